@@ -23,7 +23,7 @@ use raft_core::pack::BytesArena;
 use raft_core::record::Recorded;
 use raft_core::{
     Apply, CommitAnnouncer, Effects, Event, Index, Input, Instant, MembershipChange, Message, Node,
-    NodeId, Persist, Proposal, Refusal, SnapshotMeta, Token,
+    NodeId, Persist, Proposal, Refusal, SnapshotMeta, Term, Token,
 };
 
 use self::backups::Backups;
@@ -88,6 +88,8 @@ enum Reading {
     Backup(BackupRequest),
     /// The driver reads the state machine itself.
     Machine,
+    /// The answer has only the applied index.
+    Applied,
 }
 
 /// One member of the cluster.
@@ -309,6 +311,14 @@ impl<S: StateMachine> Replica<S> {
     #[doc(hidden)]
     pub fn await_machine(&mut self, now: Instant, token: Token, consistency: Consistency) {
         self.read(now, token, Reading::Machine, consistency);
+    }
+
+    /// Tells the replica that the log is committed up to `index`, as a node in `term` has reported. The answer
+    /// has the applied index after the next turn, which is lower if the replica lacks these entries. Internal.
+    #[doc(hidden)]
+    pub fn learn_commit(&mut self, now: Instant, token: Token, index: Index, term: Term) {
+        self.node.learn_commit(index, term);
+        self.read(now, token, Reading::Applied, Consistency::Stale);
     }
 
     fn read(&mut self, now: Instant, token: Token, reading: Reading, consistency: Consistency) {

@@ -151,8 +151,8 @@ pub(crate) struct Outputs<S: StateMachine> {
 /// other events.
 const ARRIVALS_MAX: usize = 1024;
 
-/// When the log's writer has this number of unfinished jobs, the driver accepts no requests from
-/// clients. Messages from peers have higher limits: see [`Watchdog::admits`].
+/// When the log's writer has this number of unfinished jobs, the driver delays writes and refuses the requests
+/// of operators. Reads continue. Messages from peers have higher limits: see [`Watchdog::admits`].
 const BACKLOG_MAX: usize = 1024;
 
 /// The interval at which the driver looks whether the log has room for delayed writes and appends.
@@ -271,7 +271,6 @@ impl<S: StateMachine> Driver<S> {
     async fn next_event(&mut self, stop: &CancellationToken) {
         self.arm();
         self.look_for_room();
-        let accepts_requests = self.accepts_requests();
         let ends = &mut self.inbox.ends;
         tokio::select! {
             biased;
@@ -281,7 +280,7 @@ impl<S: StateMachine> Driver<S> {
             Some(peer) = self.inbox.gone.recv() => self.on_gone(peer),
             Some(query) = self.inbox.health_queries.recv() => self.on_health_query(query),
             Some(inquiry) = ends.inquiries.recv() => self.inquirers.push(inquiry),
-            Some(request) = ends.requests.recv(), if accepts_requests => self.on_request(request),
+            Some(request) = ends.requests.recv() => self.on_request(request),
             () = &mut self.timer => self.timer_at = None,
         }
     }
@@ -305,7 +304,7 @@ impl<S: StateMachine> Driver<S> {
             let Ok(inquiry) = self.inbox.ends.inquiries.try_recv() else { break };
             self.inquirers.push(inquiry);
         }
-        let mut room = if self.accepts_requests() { ARRIVALS_MAX } else { 0 };
+        let mut room = ARRIVALS_MAX;
         while room != 0
             && let Ok(request) = self.inbox.ends.requests.try_recv()
         {
@@ -318,7 +317,6 @@ impl<S: StateMachine> Driver<S> {
     fn turn(&mut self) {
         let now = self.clock.now();
         self.requests.expire(now);
-        self.delayed.expire(now);
         self.watch_disk(now);
         self.replica.set_relief(self.outputs.budget.relief(self.replica.is_loading()));
         if !self.proposals.is_empty() {

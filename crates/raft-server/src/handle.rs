@@ -24,7 +24,7 @@ use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
 use raft_core::{Index, MembershipChange, Node, NodeId, RoleName, Term};
-use raft_replica::{Backup, Consistency, Owner, Refused, RequestKind, Status};
+use raft_replica::{Backup, Consistency, Refused, Status};
 use raft_rpc::server::Responder;
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch};
@@ -33,8 +33,8 @@ pub(crate) use self::answers::AnswerCounters;
 pub(crate) use self::batch::{BatchReplies, StreamResults};
 pub(crate) use self::inspections::{SharedInspection, StoreSignals};
 pub(crate) use self::request::{
-    ClientRequest, Operation, OperationKind, Rejection, ReplyChannel, ReplyMessage, RequestResult,
-    Write, Writes,
+    ClientRequest, Operation, OperationKind, PATIENCE_DEFAULT, Rejection, ReplyChannel,
+    ReplyMessage, RequestResult, Write, Writes,
 };
 use crate::latency::WriteLatency;
 
@@ -209,10 +209,9 @@ impl Handle {
     }
 
     /// Appends a command to the log and waits for its result.
-    pub(crate) async fn propose(&self, kind: RequestKind, client: Owner) -> RequestResult {
-        let operation = Operation::write(kind, client);
+    pub(crate) async fn propose(&self, write: Write) -> RequestResult {
         // If the answer is lost, it is unknown whether the command takes effect.
-        self.send(operation, Rejection::Replica(Refused::OutcomeUnknown))?.await
+        self.send(write.into(), Rejection::Replica(Refused::OutcomeUnknown))?.await
     }
 
     /// Passes a batch of a stream to the driver, or refuses it. The batches of a stream keep their
@@ -249,6 +248,11 @@ impl Handle {
         self.bytes_max.iter().sum()
     }
 
+    /// The part of [`Handle::bytes_max`] that only small requests may use.
+    pub(crate) fn bytes_of_small_max(&self) -> usize {
+        self.bytes_max[1]
+    }
+
     /// The memory that the requests in progress use.
     pub(crate) fn bytes_in_progress(&self) -> usize {
         let [bytes, of_small] = self.bytes_max;
@@ -270,6 +274,11 @@ impl Handle {
     ) -> RequestResult {
         let operation = Operation::Inspect { inspection, consistency, kind };
         self.send(operation, Rejection::Stopping)?.await
+    }
+
+    /// See [`Operation::LearnCommit`]. The outcome is a read with the applied index.
+    pub(crate) async fn learn_commit(&self, index: Index, term: Term) -> RequestResult {
+        self.send(Operation::LearnCommit { index, term }, Rejection::Stopping)?.await
     }
 
     /// What the driver publishes for etcd's services.

@@ -97,6 +97,9 @@ impl<S: StateMachine> Replica<S> {
                     self.result_bytes += self.result_bytes_max / MACHINE_READS_MAX;
                     self.answer(token, Outcome::Read { applied, result: Bytes::new() });
                 }
+                Some(Reading::Applied) => {
+                    self.answer(token, Outcome::Read { applied, result: Bytes::new() });
+                }
                 None => (),
             }
         }

@@ -6,13 +6,16 @@ use raft_core::{Index, MembershipChange, Token};
 use raft_replica::{Consistency, Refused, Request, StateMachine};
 
 use super::{BACKLOG_MAX, Driver};
-use crate::handle::{ClientRequest, Operation, Rejection, Write};
+use crate::handle::{ClientRequest, Operation, OperationKind, Rejection, Write};
 use crate::identity::{LEVEL_MAX, used};
 
 impl<S: StateMachine> Driver<S> {
     pub(super) fn on_request(&mut self, request: ClientRequest) {
         if self.stopping.is_some_and(|stopping| stopping.hands_over.is_none()) {
             return request.reply_channel.send_reply(Err(Rejection::Stopping));
+        }
+        if self.is_disk_behind() && request.operation.kind() == OperationKind::Admin {
+            return request.reply_channel.send_reply(Err(Rejection::Replica(Refused::Overloaded)));
         }
         if self.must_delay(&request) {
             return self.delayed.push(self.clock.now(), request);
@@ -49,6 +52,7 @@ impl<S: StateMachine> Driver<S> {
         matches!(request.operation, Operation::Propose(..))
             && self.is_leader()
             && (self.delayed.must_delay(request, self.requests.large_bytes())
+                || self.is_disk_behind()
                 || self.waits_for_state(request))
     }
 
@@ -63,8 +67,15 @@ impl<S: StateMachine> Driver<S> {
     /// submits all of them, and refers the clients to the new leader. Returns whether there were
     /// any.
     pub(super) fn submit_delayed(&mut self) -> bool {
-        self.delayed.begin_turn(self.clock.now(), &self.outputs.budget);
-        if self.is_leader() && self.replica.has_old_state() {
+        if let Some(commit_time) = self.requests.take_commit_time() {
+            self.delayed.note_commit_time(commit_time);
+        }
+        self.delayed.begin_turn(
+            self.clock.now(),
+            &self.outputs.budget,
+            self.requests.large_bytes(),
+        );
+        if self.is_leader() && (self.replica.has_old_state() || self.is_disk_behind()) {
             return false;
         }
         let mut any = false;
@@ -112,6 +123,9 @@ impl<S: StateMachine> Driver<S> {
             }
             Operation::Inspect { consistency, .. } => {
                 self.replica.await_machine(self.clock.now(), token, consistency);
+            }
+            Operation::LearnCommit { index, term } => {
+                self.replica.learn_commit(self.clock.now(), token, index, term);
             }
             Operation::ChangeMembership(change) => {
                 let mut change = MembershipChange { token, ..*change };
@@ -161,7 +175,7 @@ impl<S: StateMachine> Driver<S> {
         self.requests.stop_parked();
     }
 
-    pub(super) fn accepts_requests(&self) -> bool {
-        self.watchdog.backlog() < BACKLOG_MAX
+    fn is_disk_behind(&self) -> bool {
+        BACKLOG_MAX <= self.watchdog.backlog()
     }
 }

@@ -1,7 +1,10 @@
 //! Writes that wait until the leader can append them.
 //!
-//! A leader appends only a few megabytes of large writes at a time. So a small write never waits
-//! behind all the large writes of other clients. It also delays writes if the log must not grow.
+//! A leader appends large writes only within a [window](window). So a small write never waits behind all the large
+//! writes of other clients. It also delays writes if the log must not grow. A write waits as long as its sender allows,
+//! and only while its sender waits for the answer.
+
+mod window;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -9,26 +12,17 @@ use std::time::Duration;
 use raft_core::Instant;
 use raft_replica::Refused;
 
+use self::window::LargeWindow;
 use crate::handle::{ClientRequest, Operation, Rejection, SMALL_MAX};
 use crate::memory::budget::MemoryBudget;
-
-/// The leader appends large writes until the unanswered large writes have this many bytes: usually,
-/// and while there are small writes, too. Small writes wait until the log has written the large writes
-/// before them.
-const LARGE_IN_PROGRESS_MAX: usize = 8 << 20;
-const LARGE_BESIDE_SMALL_MAX: usize = 1 << 20;
 
 /// The leader appends no further large write in a turn when those of the turn have this many bytes.
 /// The next turn follows at once. So the followers and the disk begin with the first of many writes
 /// while the leader still works on the others.
 const LARGE_IN_TURN_MAX: usize = 1 << 20;
 
-/// How long the lower limit applies after a small write.
-const BESIDE_SMALL: Duration = Duration::from_secs(1);
-
-/// A write that has waited for this time is refused as overloaded. This is shorter than the time limit
-/// of the client for its first attempt, so the client learns that the write was not done.
-const TIME_LIMIT: Duration = Duration::from_millis(800);
+/// The interval at which the driver looks for writes that must wait no longer.
+const SWEEP_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Delayed writes, and the limits that decide how long they wait. The limit for all requests in
 /// progress also limits their number and size.
@@ -43,9 +37,13 @@ pub(super) struct DelayedWrites {
     room: [u64; 2],
     /// The size of the large writes in this turn.
     in_turn: usize,
-    /// The time when the driver last looked, and the time of the last small write.
+    window: LargeWindow,
+    /// The memory that the window may use.
+    window_max: usize,
+    /// When the turn began.
     now: Instant,
-    last_small: Option<Instant>,
+    /// When the driver last looked for writes that must wait no longer.
+    swept: Instant,
 }
 
 #[derive(Debug)]
@@ -56,9 +54,17 @@ struct Delayed {
 
 impl Default for DelayedWrites {
     fn default() -> Self {
-        let (small, large, streams) = Default::default();
-        let (now, last_small) = Default::default();
-        Self { small, large, streams, room: [u64::MAX; 2], in_turn: 0, now, last_small }
+        Self {
+            small: VecDeque::new(),
+            large: VecDeque::new(),
+            streams: BTreeMap::new(),
+            room: [u64::MAX; 2],
+            in_turn: 0,
+            window: LargeWindow::default(),
+            window_max: usize::MAX,
+            now: Instant::default(),
+            swept: Instant::default(),
+        }
     }
 }
 
@@ -71,16 +77,24 @@ pub(super) fn large_bytes(operation: &Operation) -> usize {
 }
 
 impl DelayedWrites {
-    /// Begins a turn. Learns the time, and how much the log may grow now.
-    pub(super) fn begin_turn(&mut self, now: Instant, budget: &MemoryBudget) {
+    /// Begins a turn. Learns the time, how much the log may grow now, and the size of all large writes without an answer.
+    pub(super) fn begin_turn(&mut self, now: Instant, budget: &MemoryBudget, in_progress: usize) {
         (self.now, self.in_turn) = (now, 0);
         self.room = [budget.room(true), budget.room(false)];
+        self.window_max = budget.for_buffers();
+        self.expire(now);
+        self.window.note_load(now, in_progress, self.large.len());
+    }
+
+    /// See [`LargeWindow::note_commit_time`].
+    pub(super) fn note_commit_time(&mut self, commit_time: Duration) {
+        self.window.note_commit_time(commit_time);
     }
 
     /// Notes that the log grows by a write of this size, which needs this much memory.
     pub(super) fn note_appended(&mut self, bytes: usize, memory: u64) {
         if bytes <= SMALL_MAX {
-            self.last_small = Some(self.now);
+            self.window.note_small_write(self.now);
         } else {
             self.in_turn += bytes;
         }
@@ -101,7 +115,8 @@ impl DelayedWrites {
     /// Lets a write wait.
     pub(super) fn push(&mut self, now: Instant, request: ClientRequest) {
         let is_large = self.follows_large(&request) || large_bytes(&request.operation) != 0;
-        let delayed = Delayed { until: now.after(TIME_LIMIT), request };
+        let patience = request.operation.patience().saturating_sub(request.since.elapsed());
+        let delayed = Delayed { until: now.after(patience), request };
         if is_large {
             if let Some(stream) = delayed.request.stream {
                 *self.streams.entry(stream).or_default() += 1;
@@ -127,18 +142,21 @@ impl DelayedWrites {
         self.small.pop_front().map(|delayed| delayed.request).or_else(|| self.take_large())
     }
 
-    /// Refuses writes that have waited too long.
-    pub(super) fn expire(&mut self, now: Instant) {
-        let is_over = |delayed: Option<&Delayed>| delayed.is_some_and(|it| it.until <= now);
-        while is_over(self.small.front()) || is_over(self.large.front()) {
-            let request = if is_over(self.small.front()) {
-                self.small.pop_front().map(|delayed| delayed.request)
-            } else {
-                self.take_large()
-            };
-            if let Some(request) = request {
-                request.reply_channel.send_reply(Err(Rejection::Replica(Refused::Overloaded)));
-            }
+    /// Refuses the writes whose time is over, and removes those whose senders are gone. The memory of the
+    /// latter no longer counts for the limit of all requests.
+    fn expire(&mut self, now: Instant) {
+        if now.since(self.swept) < SWEEP_INTERVAL {
+            return;
+        }
+        self.swept = now;
+        let is_over = |it: &Delayed| it.until <= now || it.request.reply_channel.is_gone();
+        let small = remove_all(&mut self.small, is_over);
+        let large = remove_all(&mut self.large, is_over);
+        for delayed in &large {
+            self.leave_stream(&delayed.request);
+        }
+        for Delayed { request, .. } in small.into_iter().chain(large) {
+            request.reply_channel.send_reply(Err(Rejection::Replica(Refused::Overloaded)));
         }
     }
 
@@ -153,9 +171,7 @@ impl DelayedWrites {
     }
 
     fn has_room_for_large(&self, in_progress: usize) -> bool {
-        let is_beside_small =
-            self.last_small.is_some_and(|last| self.now.since(last) < BESIDE_SMALL);
-        let max = if is_beside_small { LARGE_BESIDE_SMALL_MAX } else { LARGE_IN_PROGRESS_MAX };
+        let max = self.window.bytes(self.now).min(self.window_max);
         self.room[1] != 0 && in_progress < max && self.in_turn < LARGE_IN_TURN_MAX
     }
 
@@ -166,6 +182,12 @@ impl DelayedWrites {
 
     fn take_large(&mut self) -> Option<ClientRequest> {
         let request = self.large.pop_front()?.request;
+        self.leave_stream(&request);
+        Some(request)
+    }
+
+    /// Notes that a write no longer waits among the large writes.
+    fn leave_stream(&mut self, request: &ClientRequest) {
         if let Some(stream) = request.stream
             && let Some(count) = self.streams.get_mut(&stream)
         {
@@ -174,8 +196,20 @@ impl DelayedWrites {
                 self.streams.remove(&stream);
             }
         }
-        Some(request)
     }
+}
+
+/// Removes and returns the writes that meet a condition. The others keep their order.
+fn remove_all(
+    queue: &mut VecDeque<Delayed>,
+    condition: impl Fn(&Delayed) -> bool,
+) -> VecDeque<Delayed> {
+    if !queue.iter().any(&condition) {
+        return VecDeque::new();
+    }
+    let (removed, kept) = queue.drain(..).partition(condition);
+    *queue = kept;
+    removed
 }
 
 #[cfg(test)]
@@ -185,17 +219,23 @@ mod tests {
     use tokio::sync::oneshot;
 
     use super::*;
-    use crate::handle::ReplyChannel;
+    use crate::handle::{PATIENCE_DEFAULT, ReplyChannel, ReplyMessage, Write};
 
     fn write(len: usize, stream: Option<u64>) -> ClientRequest {
-        let (answer, _) = oneshot::channel();
-        let command = Bytes::from(vec![0; len]);
-        let operation =
-            Operation::write(RequestKind::Command { session: None, command }, Owner::ANONYMOUS);
-        ClientRequest { stream, ..ClientRequest::new(operation, ReplyChannel::Waits(answer)) }
+        ClientRequest { stream, ..patient_write(len, PATIENCE_DEFAULT).0 }
     }
 
-    const FULL: usize = LARGE_IN_PROGRESS_MAX;
+    fn patient_write(
+        len: usize,
+        patience: Duration,
+    ) -> (ClientRequest, oneshot::Receiver<ReplyMessage>) {
+        let (answer, ended) = oneshot::channel();
+        let kind = RequestKind::Command { session: None, command: Bytes::from(vec![0; len]) };
+        let write = Write { client: Owner::ANONYMOUS, kind, patience };
+        (ClientRequest::new(write.into(), ReplyChannel::Waits(answer)), ended)
+    }
+
+    const FULL: usize = usize::MAX;
 
     /// Sends these writes, and returns the sizes of the writes that do not wait.
     fn send(
@@ -230,12 +270,12 @@ mod tests {
         assert!(writes.is_empty() && writes.streams.is_empty());
         assert_eq!(send(&mut writes, 0, &all), [10_000, 1, 2, 3, 20_000]);
 
-        let half = LARGE_BESIDE_SMALL_MAX;
+        let half = 4 << 20;
         assert_eq!(send(&mut writes, half, &[(10_000, None)]), [10_000]);
         writes.note_appended(1, 1);
         assert!(send(&mut writes, half, &[(10_000, None)]).is_empty(), "small writes come first");
-        writes.now = Instant(0).after(BESIDE_SMALL);
-        assert_eq!(take_all(&mut writes, half), [10_000]);
+        writes.note_commit_time(Duration::from_millis(60));
+        assert_eq!(take_all(&mut writes, half), [10_000], "unless the followers are distant");
     }
 
     /// Many large writes are divided among several turns.
@@ -248,7 +288,7 @@ mod tests {
         }
         let mut turns = Vec::new();
         while !writes.is_empty() {
-            writes.begin_turn(Instant(0), &budget);
+            writes.begin_turn(Instant(0), &budget, 0);
             let sizes = std::iter::from_fn(|| {
                 let bytes = writes.take(0)?.operation.bytes();
                 writes.note_appended(bytes, 0);
@@ -259,8 +299,7 @@ mod tests {
         assert_eq!(turns, [2, 2, 1]);
     }
 
-    /// If the log must not grow at all, all writes wait in their order. After some time, they are
-    /// refused.
+    /// If the log must not grow at all, all writes wait in their order.
     #[test]
     fn writes_wait_while_the_log_must_not_grow() {
         let mut writes = DelayedWrites { room: [0, 0], ..DelayedWrites::default() };
@@ -269,12 +308,38 @@ mod tests {
         assert!(take_all(&mut writes, 0).is_empty());
         writes.room = [100, 100];
         assert_eq!(take_all(&mut writes, 0), [1, 3, 10_000, 2]);
+    }
 
-        writes.room = [0, 0];
-        assert!(send(&mut writes, 0, &all).is_empty());
-        writes.expire(Instant(0));
-        assert!(!writes.is_empty());
-        writes.expire(Instant(0).after(TIME_LIMIT));
-        assert!(writes.is_empty() && writes.streams.is_empty());
+    /// A write with little time does not wait for the refusal of the writes before it.
+    #[test]
+    fn a_write_waits_as_long_as_its_sender() {
+        let hours = Duration::from_hours;
+        for len in [1, 10_000] {
+            let mut writes = DelayedWrites::default();
+            let [mut patient, mut hurried, gone] = [4, 2, 4].map(|patience| {
+                let (request, ended) = patient_write(len, hours(patience));
+                writes.push(Instant(0), ClientRequest { stream: Some(1), ..request });
+                ended
+            });
+            drop(gone);
+            writes.expire(Instant(0).after(hours(1)));
+            assert_eq!(writes.len(), 2);
+            writes.expire(Instant(0).after(hours(3)));
+            let refused = Err(Rejection::Replica(Refused::Overloaded));
+            assert_eq!(hurried.try_recv().unwrap().ended, refused);
+            assert!(patient.try_recv().is_err());
+            assert_eq!(take_all(&mut writes, 0), [len]);
+            assert!(writes.streams.is_empty());
+        }
+    }
+
+    #[test]
+    fn large_writes_in_progress_stay_within_the_memory() {
+        let budget = MemoryBudget::new(16 << 20, u64::MAX);
+        let mut writes = DelayedWrites::default();
+        writes.note_commit_time(Duration::from_secs(1));
+        writes.begin_turn(Instant(0), &budget, 0);
+        assert_eq!(send(&mut writes, budget.for_buffers() - 1, &[(10_000, None)]), [10_000]);
+        assert!(send(&mut writes, budget.for_buffers(), &[(10_000, None)]).is_empty());
     }
 }

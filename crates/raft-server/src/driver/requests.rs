@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::mem;
+use std::time::Duration;
 
 use raft_core::{Instant, Token};
 use raft_etcd::Inspection;
@@ -25,10 +26,14 @@ pub(super) struct Requests {
     open: BTreeMap<Token, OpenRequest>,
     /// Requests that wait for a leader, in the order of their arrival and therefore of `until`.
     parked: VecDeque<Parked>,
-    /// Bytes of the commands in `parked`.
+    /// The memory of the requests in `parked`.
     parked_bytes: usize,
     /// The size of all large writes in `open`.
     large_bytes: usize,
+    /// An open write, during which no other large write has been open.
+    measured: Option<Token>,
+    /// The time that the last such write took.
+    commit_time: Option<Duration>,
 }
 
 #[derive(Debug)]
@@ -51,12 +56,12 @@ struct Parked {
     request: ClientRequest,
 }
 
-/// The maximum number and size of parked requests. Further requests are refused as overloaded.
-const PARKED_MAX: usize = 1024;
+/// The maximum memory of parked requests. Further requests are refused as overloaded.
 const PARKED_BYTES_MAX: usize = 64 << 20;
 
-/// How long a request waits for a leader: about as long as an election takes.
-const PARKED_FOR: std::time::Duration = std::time::Duration::from_millis(500);
+/// How long a request waits for a leader. The refusal reaches the project's own client before its first attempt ends,
+/// so that it asks other nodes. The client and the services repeat the request until its deadline.
+const PARKED_FOR: Duration = Duration::from_millis(500);
 
 impl Requests {
     /// Gives a request a token, which the replica uses in its answer. The writes of a batch get this
@@ -68,9 +73,10 @@ impl Requests {
             | Operation::ChangeMembership(_)
             | Operation::Transfer { .. }
             | Operation::Upgrade => Rejection::Replica(Refused::OutcomeUnknown),
-            Operation::Query { .. } | Operation::Inspect { .. } | Operation::BackUp(_) => {
-                Rejection::Stopping
-            }
+            Operation::Query { .. }
+            | Operation::Inspect { .. }
+            | Operation::LearnCommit { .. }
+            | Operation::BackUp(_) => Rejection::Stopping,
         };
         let inspection = match &operation {
             Operation::Inspect { inspection, .. } => Some(inspection.clone()),
@@ -80,6 +86,9 @@ impl Requests {
         self.last += reply_channel.unanswered() as u64;
         let since = matches!(operation, Operation::Propose(..)).then_some(since);
         let large_bytes = large_bytes(&operation);
+        if since.is_some() && (large_bytes != 0 || self.measured.is_none()) {
+            self.measured = (self.large_bytes == 0).then_some(Token(self.last));
+        }
         self.large_bytes += large_bytes;
         let open =
             OpenRequest { reply_channel, cut_short, since, applied: 0, large_bytes, inspection };
@@ -131,8 +140,13 @@ impl Requests {
         }
         let open = self.open.remove(&last).expect("the request is open");
         self.large_bytes -= open.large_bytes;
+        let is_measured = self.measured.take_if(|measured| *measured == last).is_some();
         if let Some(since) = open.since.filter(|_| open.applied != 0) {
-            stages.commit.record_counted([(took.0.saturating_duration_since(since), open.applied)]);
+            let commit_time = took.0.saturating_duration_since(since);
+            stages.commit.record_counted([(commit_time, open.applied)]);
+            if is_measured {
+                self.commit_time = Some(commit_time);
+            }
         }
         if let Some(reply) = reply {
             assert_eq!(token, last, "a request ends once");
@@ -142,8 +156,8 @@ impl Requests {
 
     /// Lets a request wait for a leader, or refuses it if too many requests wait.
     pub(super) fn park(&mut self, now: Instant, request: ClientRequest) {
-        let bytes = request.operation.bytes();
-        if self.parked.len() >= PARKED_MAX || self.parked_bytes + bytes > PARKED_BYTES_MAX {
+        let bytes = request.memory();
+        if self.parked_bytes + bytes > PARKED_BYTES_MAX {
             request.reply_channel.send_reply(Err(Rejection::Replica(Refused::Overloaded)));
             return;
         }
@@ -154,13 +168,18 @@ impl Requests {
     /// Removes and returns the oldest parked request.
     pub(super) fn unpark(&mut self) -> Option<ClientRequest> {
         let Parked { until: _, request } = self.parked.pop_front()?;
-        self.parked_bytes -= request.operation.bytes();
+        self.parked_bytes -= request.memory();
         Some(request)
     }
 
     /// The size of all large writes that wait for the replica.
     pub(super) fn large_bytes(&self) -> usize {
         self.large_bytes
+    }
+
+    /// Takes the time of the last write during which no other large write was open, if it is new.
+    pub(super) fn take_commit_time(&mut self) -> Option<Duration> {
+        self.commit_time.take()
     }
 
     /// Refuses parked requests that have waited too long.
@@ -216,6 +235,7 @@ pub(super) fn send_reply<T>(answer: oneshot::Sender<T>, value: T) {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
+    use raft_core::LogId;
     use raft_replica::{Consistency, Owner, RequestKind};
 
     use super::*;
@@ -244,19 +264,48 @@ mod tests {
         assert_eq!(requests.next_deadline(), None);
     }
 
-    /// The number of parked requests is limited.
+    /// Only their memory limits the parked requests.
     #[test]
     fn parking_is_bounded() {
         let mut requests = Requests::default();
-        let mut waiting = Vec::new();
-        for _ in 0..PARKED_MAX {
-            let (parked, ended) = request(query());
+        let mut is_parked = |operation| {
+            let (parked, mut ended) = request(operation);
             requests.park(Instant(0), parked);
-            waiting.push(ended);
-        }
-        let (parked, mut ended) = request(query());
-        requests.park(Instant(0), parked);
-        assert_eq!(ended.try_recv().unwrap().ended, Err(Rejection::Replica(Refused::Overloaded)));
+            let refusal = ended.try_recv().ok().map(|reply| reply.ended);
+            assert!(refusal.iter().all(|it| *it == Err(Rejection::Replica(Refused::Overloaded))));
+            refusal.is_none()
+        };
+        assert!((0..5000).all(|_| is_parked(query())));
+        let half = Bytes::from(vec![0; PARKED_BYTES_MAX / 2]);
+        assert!(is_parked(write(half.clone())));
+        assert!(!is_parked(write(half)));
+    }
+
+    fn write(command: Bytes) -> Operation {
+        Operation::write(RequestKind::Command { session: None, command }, Owner::ANONYMOUS)
+    }
+
+    /// Opens writes of these sizes, and answers them in their order. Returns which of them were measured.
+    fn measured(sizes: &[usize]) -> Vec<bool> {
+        let mut requests = Requests::default();
+        let admit = |&size: &usize| requests.admit(request(write(vec![0; size].into())).0).0;
+        let tokens: Vec<Token> = sizes.iter().map(admit).collect();
+        let answer = |token| {
+            let outcome =
+                Outcome::Applied { id: LogId::ZERO, result: Bytes::new(), duplicate: false };
+            let now = StdInstant::now();
+            requests.answer(Answer { token, outcome }, (now, now), &WriteLatency::default());
+            requests.take_commit_time().is_some()
+        };
+        tokens.into_iter().map(answer).collect()
+    }
+
+    #[test]
+    fn commit_time_includes_no_other_large_write() {
+        const LARGE: usize = 10_000;
+        assert_eq!(measured(&[1, 1]), [true, false]);
+        assert_eq!(measured(&[1, LARGE, 1]), [false, true, false]);
+        assert_eq!(measured(&[LARGE, LARGE, 1]), [false; 3]);
     }
 
     /// When the process exits, the outcome of an open write is unknown, but an open read had no

@@ -16,7 +16,7 @@ use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 use super::*;
-use crate::handle::{ClientRequest, Handle, Operation, ReplyChannel};
+use crate::handle::{ClientRequest, Handle, Operation, ReplyChannel, Write};
 
 /// Creates the driver of node 1, whose log begins with this membership. No other node runs.
 fn lonely(dir: &Path, bootstrap: Membership) -> Driver<KvStore> {
@@ -173,6 +173,40 @@ async fn a_leader_delays_writes_while_the_log_must_not_grow() {
     send(&mut driver, write(b"c"));
     driver.submit_delayed();
     assert_eq!(proposed(&driver), ["a", "b", "c"]);
+}
+
+/// The log's writer gets no further jobs, but the node still takes requests.
+#[tokio::test]
+async fn a_leader_whose_disk_is_far_behind_delays_writes_and_serves_reads() {
+    let dir = tempfile::tempdir().unwrap();
+    let (mut driver, mut wal) = new_leader(dir.path());
+    write_log(&mut driver, &mut wal);
+    driver.turn();
+    for _ in 0..BACKLOG_MAX {
+        driver.watchdog.started(driver.clock.now(), u64::MAX);
+    }
+    let (sender, requests) = mpsc::channel(3);
+    driver.inbox.ends.requests = requests;
+    let query = raft_kv::Query::Get { key: "key".into() }.encode();
+    let write = Write::new(RequestKind::OpenSession, Owner::ANONYMOUS);
+    let [write, mut read, mut upgrade] = [
+        Write { patience: Duration::from_hours(1), ..write }.into(),
+        Operation::Query { query, consistency: Consistency::Stale },
+        Operation::Upgrade,
+    ]
+    .map(|operation| {
+        let (answer, ended) = oneshot::channel();
+        sender.try_send(ClientRequest::new(operation, ReplyChannel::Waits(answer))).unwrap();
+        ended
+    });
+    driver.gather();
+    driver.turn();
+    read.try_recv().unwrap().ended.unwrap();
+    let overloaded = Rejection::Replica(raft_replica::Refused::Overloaded);
+    assert_eq!(upgrade.try_recv().unwrap().ended, Err(overloaded));
+    assert!(!driver.submit_delayed() && write.is_empty());
+    driver.watchdog.finished(driver.clock.now(), u64::MAX);
+    assert!(driver.submit_delayed());
 }
 
 /// A follower refuses a pre-vote while it has a leader. If it then learns that the leader's process

@@ -1,15 +1,21 @@
 //! A request to the driver, and its result.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use raft_api::reason::Reason;
-use raft_core::{MembershipChange, NodeId};
+use raft_core::{Index, MembershipChange, NodeId, Term};
 use raft_replica::{Backup, Consistency, Outcome, Owner, Refused, RequestKind};
 use raft_rpc::server::Responder;
 use smallvec::{SmallVec, smallvec};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
-use super::{BatchReplies, SharedInspection};
+use super::{BatchReplies, SharedInspection, cost};
 use crate::latency::StdInstant;
+
+/// The patience of a write whose sender names none. The project's own client waits a little longer for its first
+/// attempt, so it learns that the write was not done. It then repeats the write until its deadline.
+pub(crate) const PATIENCE_DEFAULT: Duration = Duration::from_millis(800);
 
 /// A client's request in the channel to the driver.
 #[derive(Debug)]
@@ -83,6 +89,9 @@ pub(crate) enum Operation {
     /// Runs a function on the key-value store. Even a stale inspection never sees the empty store that
     /// stands in while a snapshot is loaded.
     Inspect { inspection: SharedInspection, consistency: Consistency, kind: OperationKind },
+    /// Applies the entries up to `index`, which the leader of `term` has reported as committed, as far as the
+    /// log has them.
+    LearnCommit { index: Index, term: Term },
     /// Changes the members. The driver sets the token.
     ChangeMembership(Box<MembershipChange>),
     /// Transfers leadership.
@@ -98,11 +107,18 @@ pub(crate) enum Operation {
 pub(crate) struct Write {
     pub(crate) client: Owner,
     pub(crate) kind: RequestKind,
+    /// How long the leader may delay the write, before it refuses the write as overloaded.
+    pub(crate) patience: Duration,
 }
 
 pub(crate) type Writes = SmallVec<[Write; 1]>;
 
 impl Write {
+    /// A write with the default patience.
+    pub(crate) fn new(kind: RequestKind, client: Owner) -> Self {
+        Self { client, kind, patience: PATIENCE_DEFAULT }
+    }
+
     /// The command, unless the write opens a session.
     pub(crate) fn command(&self) -> Option<&Bytes> {
         match &self.kind {
@@ -113,6 +129,12 @@ impl Write {
 
     pub(crate) fn bytes(&self) -> usize {
         self.command().map_or(0, Bytes::len)
+    }
+}
+
+impl From<Write> for Operation {
+    fn from(write: Write) -> Self {
+        Self::Propose(smallvec![write])
     }
 }
 
@@ -150,12 +172,24 @@ impl ClientRequest {
     pub(crate) fn new(operation: Operation, reply_channel: ReplyChannel) -> Self {
         Self { operation, reply_channel, since: StdInstant::now(), stream: None, _places: None }
     }
+
+    /// The memory that the request needs.
+    pub(crate) fn memory(&self) -> usize {
+        cost(self.reply_channel.unanswered(), self.operation.bytes()).0
+    }
 }
 
 impl Operation {
-    /// A single write.
+    /// A single write with the default patience.
+    #[cfg(test)]
     pub(crate) fn write(kind: RequestKind, client: Owner) -> Self {
-        Self::Propose(smallvec![Write { client, kind }])
+        Write::new(kind, client).into()
+    }
+
+    /// How long the leader may delay the operation. The writes of a batch stay together.
+    pub(crate) fn patience(&self) -> Duration {
+        let Self::Propose(writes) = self else { return Duration::ZERO };
+        writes.iter().map(|write| write.patience).min().unwrap_or_default()
     }
 
     /// Whether the operation needs a leader, on this node or on another node.
@@ -166,6 +200,7 @@ impl Operation {
             | Self::Transfer { .. }
             | Self::Upgrade
             | Self::BackUp(_) => true,
+            Self::LearnCommit { .. } => false,
             Self::Query { consistency, .. } | Self::Inspect { consistency, .. } => {
                 *consistency == Consistency::Linearizable
             }
@@ -177,6 +212,7 @@ impl Operation {
             Self::Propose(..) => OperationKind::Write,
             Self::Query { .. } => OperationKind::Read,
             Self::Inspect { kind, .. } => *kind,
+            Self::LearnCommit { .. } => OperationKind::Own,
             Self::ChangeMembership(_) | Self::Transfer { .. } | Self::Upgrade | Self::BackUp(_) => {
                 OperationKind::Admin
             }
@@ -189,6 +225,7 @@ impl Operation {
             Self::Propose(writes) => writes.iter().map(Write::bytes).sum(),
             Self::Query { query, .. } => query.len(),
             Self::Inspect { .. }
+            | Self::LearnCommit { .. }
             | Self::ChangeMembership(_)
             | Self::Transfer { .. }
             | Self::Upgrade

@@ -1,6 +1,6 @@
 //! Tests which requests are accepted and which are refused.
 
-use raft_replica::Outcome;
+use raft_replica::{Outcome, Owner, RequestKind};
 
 use super::*;
 
@@ -61,7 +61,11 @@ fn large_requests_leave_room_for_small_ones() {
 
 /// Submits a batch of a stream with this many small writes.
 fn submit_batch(handle: &Handle, results: &StreamResults, count: usize) -> bool {
-    let writes = (0..count).map(|_| Write { client: Owner::ANONYMOUS, kind: command(300) });
+    let writes = (0..count).map(|_| Write {
+        client: Owner::ANONYMOUS,
+        kind: command(300),
+        patience: PATIENCE_DEFAULT,
+    });
     handle.submit(Ok(writes.collect()), results.batch(count), 1).is_some()
 }
 

@@ -26,7 +26,7 @@ use super::owners::{self, Forwarded, NODES};
 use super::pages::{self, PageQueries};
 use super::proposals::Proposals;
 use super::{ServiceContext, command, consistency};
-use crate::handle::{Operation, OperationKind, Rejection, ReplyMessage};
+use crate::handle::{Operation, OperationKind, Rejection, ReplyMessage, Write};
 use crate::security::access::Access;
 use crate::transport::security::Remote;
 
@@ -222,15 +222,18 @@ pub(super) fn take_up(
         Method::Propose => {
             let request = Forwarded::decode(message).map_err(|error| unreadable(&error))?;
             let client = request.owner(sender);
+            let patience = request.patience();
             let data = match identity {
                 Some(identity) => context.command_for(identity, request.data)?,
                 None => request.data,
             };
-            command(data, request.session).map(|kind| Operation::write(kind, client))
+            command(data, request.session).map(|kind| Write { client, kind, patience }.into())
         }
         Method::ForwardedOpening => {
             let request = Forwarded::decode(message).map_err(|error| unreadable(&error))?;
-            Ok(Operation::write(RequestKind::OpenSession, request.owner(sender)))
+            let client = request.owner(sender);
+            Ok(Write { client, kind: RequestKind::OpenSession, patience: request.patience() }
+                .into())
         }
         Method::Query => {
             let pb::QueryRequest { data, consistency: wire } =

@@ -2,33 +2,37 @@
 
 use std::error::Error;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
 use raft_api::pb;
-use raft_core::NodeId;
+use raft_core::{NodeId, Term};
 use raft_etcd::{
     Backend, ChangedMembers, Freshness, Inspection, LeaderAnswer, LeaderQuery, MemberChange,
     MemberError, Node, NodeError, NodeStatus, QuotaUse, Settings, SigningKey, View,
 };
 use raft_kv::auth::Auth;
-use raft_replica::{Consistency, Refused, RequestKind};
+use raft_replica::{Consistency, Outcome, Refused, RequestKind};
 use raft_rpc::client::Broken;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tonic::Code;
 use tonic::codegen::http::uri::PathAndQuery;
 
-use super::forwarding::{ForwardError, Forwarder};
+use super::forwarding::{ForwardError, Forwarder, Served};
 use super::owners::NODES;
 use super::{ServiceContext, members, peer};
-use crate::handle::{Handle, OperationKind, Rejection, SharedInspection};
+use crate::handle::{Handle, OperationKind, Rejection, SMALL_MAX, SharedInspection, Write};
 
 /// The pause before a refused read is tried again. It ends early when the leader changes.
 const PAUSE: Duration = Duration::from_millis(10);
 
-/// How long a node waits for its own copy of a committed change of the members, before it answers.
+/// The interval at which a follower that lacks a committed entry looks whether the entry has arrived.
+const LOOK_AGAIN: Duration = Duration::from_millis(50);
+
+/// How long a node waits for its own copy of a committed change of the members, before it answers, unless the
+/// election timeout is longer.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// gRPC's clients accept no larger message.
@@ -40,8 +44,6 @@ struct EtcdNode {
     forwarder: Arc<Forwarder>,
     view: watch::Receiver<View>,
     auth: watch::Receiver<Arc<Auth>>,
-    /// The highest index of a write that this node has answered. A follower answers before it applies.
-    answered: AtomicU64,
 }
 
 /// Starts the backend of etcd's services.
@@ -52,7 +54,6 @@ pub(super) fn start(forwarder: &Arc<Forwarder>, token_key: SigningKey) -> std::i
         forwarder: Arc::clone(forwarder),
         view: context.handle.signals().view.subscribe(),
         auth: context.handle.signals().auth.subscribe(),
-        answered: AtomicU64::new(0),
     };
     Backend::start(Arc::new(node), settings(context, token_key))
 }
@@ -107,13 +108,16 @@ fn settings(context: &ServiceContext, token_key: SigningKey) -> Settings {
 impl Node for EtcdNode {
     async fn write(&self, command: Bytes, until: Instant) -> Result<Bytes, NodeError> {
         let written = self.forwarder.write(command, None, NODES, until).await.map_err(error_of)?;
-        self.answered.fetch_max(written.index.0, Ordering::Relaxed);
+        if let Some(term) = written.leader_term {
+            let applying = Box::pin(timeout_at(until, self.apply(&written, term)));
+            applying.await.or(Err(NodeError::TimedOut))??;
+        }
         Ok(written.result)
     }
 
     async fn propose(&self, command: Bytes) -> Result<(), NodeError> {
         let kind = RequestKind::Command { command, session: None };
-        match self.context.handle.propose(kind, NODES).await {
+        match self.context.handle.propose(Write::new(kind, NODES)).await {
             Ok(_) => Ok(()),
             Err(Rejection::Replica(Refused::Overloaded)) => Err(NodeError::Overloaded),
             Err(_may_still_take_effect) => Err(NodeError::TimedOut),
@@ -222,7 +226,8 @@ impl Node for EtcdNode {
         let changed = members::change(&self.context, &change, until).await?;
         // Clients expect the change in this node's next list, which needs no leader.
         if changed.members.iter().any(|member| member.id == self.context.node.id.0) {
-            let until = until.min(Instant::now() + CATCH_UP_TIMEOUT);
+            let limit = CATCH_UP_TIMEOUT.max(self.context.election_timeout());
+            let until = until.min(Instant::now() + limit);
             _ = self.inspect(Freshness::Linearizable, until, Box::new(|_store| ())).await;
         }
         Ok(changed)
@@ -235,7 +240,30 @@ impl Node for EtcdNode {
 }
 
 impl EtcdNode {
-    /// Sends an inspection to the driver until it has run, also across elections.
+    /// Waits until this node has applied the entry of a write that the leader of `term` has answered. So the node
+    /// can show each write that it answers, also if the other members fail. Usually the log has the entry, and
+    /// the leader's answer proves its commit.
+    async fn apply(&self, written: &Served, term: Term) -> Result<(), NodeError> {
+        let (handle, index) = (&self.context.handle, written.index);
+        let applied = &handle.signals().applied;
+        while *applied.borrow() < index.0 {
+            match handle.learn_commit(index, term).await {
+                Ok(Outcome::Read { applied, .. }) if index <= applied => break,
+                // The node serves no further read.
+                Err(Rejection::Stopping) => break,
+                Ok(_) | Err(_) => (),
+            }
+            let lacks_memory = SMALL_MAX < written.result.len() && self.free_memory() == 0;
+            if lacks_memory || handle.view().removed {
+                // The write is done, so the only correct error is the one for an unknown outcome.
+                return Err(NodeError::TimedOut);
+            }
+            drop(timeout(LOOK_AGAIN, applied.subscribe().wait_for(|it| index.0 <= *it)).await);
+        }
+        Ok(())
+    }
+
+    /// Sends an inspection to the driver until it has run, also across elections and overloads.
     async fn repeat(
         &self,
         freshness: Freshness,
@@ -249,8 +277,8 @@ impl EtcdNode {
             let now = *view.borrow_and_update();
             let needs_leader = match freshness {
                 Freshness::Applied => false,
-                Freshness::Stale => now.leader.is_some() && now.is_member && self.may_be_behind(),
-                Freshness::Serializable => self.may_be_behind(),
+                Freshness::Stale => now.leader.is_some() && now.is_member && !self.has_caught_up(),
+                Freshness::Serializable => !self.has_caught_up(),
                 Freshness::Linearizable => true,
             };
             if needs_leader && now.removed {
@@ -267,9 +295,8 @@ impl EtcdNode {
                     handle.signals().has_caught_up.fetch_or(needs_leader, Ordering::Relaxed);
                     return Ok(());
                 }
-                Err(Rejection::Replica(Refused::Overloaded)) => return Err(NodeError::Overloaded),
                 Err(Rejection::Stopping) => return Err(NodeError::Stopped),
-                Err(_no_leader) => drop(timeout(PAUSE, view.changed()).await),
+                Err(_no_leader_or_overloaded) => drop(timeout(PAUSE, view.changed()).await),
             }
         }
     }
@@ -292,12 +319,6 @@ impl EtcdNode {
     fn out_of_time(&self) -> NodeError {
         let has_leader = self.context.handle.view().leader.is_some();
         if has_leader { NodeError::TimedOut } else { NodeError::NoLeader }
-    }
-
-    /// Whether the state may lack a write that this node has answered, also before its start.
-    fn may_be_behind(&self) -> bool {
-        let applied = *self.context.handle.signals().applied.borrow();
-        applied < self.answered.load(Ordering::Relaxed) || !self.has_caught_up()
     }
 }
 

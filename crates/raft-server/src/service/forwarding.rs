@@ -4,16 +4,25 @@
 //! A follower forwards a write to the leader and serves a read itself. The node repeats a request
 //! until its outcome is known or its time is over. All attempts of a write carry the same session
 //! and sequence number, so the write is applied once, however many attempts reach a leader.
+//!
+//! Only a lack of memory for the request itself ends it early. A request that a busy leader delays or refuses keeps
+//! this memory, and waits.
+
+mod error;
 
 use std::error::Error as _;
+use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::FutureExt as _;
+use futures_util::future::{BoxFuture, Shared, WeakShared};
+use parking_lot::Mutex;
 use raft_api::pb;
 use raft_api::reason::{ProposeAnswer, Reason};
-use raft_core::{Index, NodeId};
+use raft_core::{Index, NodeId, Term};
 use raft_replica::{Consistency, Outcome, Owner, Refused, RequestKind};
 use raft_rpc::client::Broken;
 use raft_rpc::{Loss, Reservation, ResponseBudget};
@@ -21,22 +30,19 @@ use raft_sdk::internal::Ticket;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
-use tonic::metadata::{MetadataMap, MetadataValue};
-use tonic::{Code, Status};
+use tonic::Status;
 
+pub(super) use self::error::ForwardError;
 use super::leader_channel::{LeaderChannel, LeaderConnection};
 use super::own_sessions::OwnSessions;
 use super::owners::{Forwarded, NODES};
 use super::{ServiceContext, command, mismatch};
-use crate::handle::{NodeView, Rejection};
-
-/// The trailing metadata of a request that was not served: a [`pb::Header`].
-const HEADER_KEY: &str = "raft-header-bin";
+use crate::handle::{NodeView, Rejection, SMALL_MAX, Write};
 
 /// How long the node still tries requests when it is stopping.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// How long a write waits for a leader with enough disk space.
+/// How long a write waits for a leader with enough disk space, unless two election timeouts are longer.
 const FULL_DISK_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The pauses between two attempts. They end early when the leader changes.
@@ -46,15 +52,21 @@ const PAUSE_MAX: Duration = Duration::from_millis(100);
 /// The memory that a request needs in addition to its own bytes.
 const OVERHEAD: usize = 1 << 10;
 
+/// A deadline for a task that ends with the last request that waits for it.
+const UNLIMITED: Duration = Duration::from_hours(24);
+
+/// A wait for a session that has a free sequence number.
+type Opening = BoxFuture<'static, Result<(), ForwardError>>;
+
 /// Serves requests on this node or on the leader.
 #[derive(Debug)]
 pub(crate) struct Forwarder {
     pub(super) context: ServiceContext,
     pub(super) leader: LeaderChannel,
     sessions: OwnSessions,
-    /// Locked while a session is being opened, because many simultaneous writes need only one
-    /// session.
-    opening: tokio::sync::Mutex<()>,
+    /// Simultaneous writes need only one new session. They share the wait, so the deadline of one write
+    /// does not cancel it for the others.
+    opening: Mutex<Option<WeakShared<Opening>>>,
     room: Arc<Semaphore>,
     pub(super) message_bytes_max: usize,
     stop: CancellationToken,
@@ -74,20 +86,13 @@ enum Task {
 #[derive(Debug, Default)]
 pub(super) struct Served {
     pub(super) index: Index,
+    /// The term of the leader that has answered a forwarded write.
+    pub(super) leader_term: Option<Term>,
     pub(super) result: Bytes,
     /// Whether an earlier attempt had done the write.
     pub(super) duplicate: bool,
     /// The id of the new session, if the request opened a session.
     session: u64,
-}
-
-/// Why a request was not served.
-#[derive(Debug)]
-pub(super) struct ForwardError {
-    header: pb::Header,
-    reason: Reason,
-    /// Whether the request is a write that may still take effect.
-    in_doubt: bool,
 }
 
 impl Forwarder {
@@ -103,7 +108,7 @@ impl Forwarder {
             context,
             leader: LeaderChannel::default(),
             sessions: OwnSessions::default(),
-            opening: tokio::sync::Mutex::default(),
+            opening: Mutex::default(),
             room,
             message_bytes_max,
             stop,
@@ -114,7 +119,7 @@ impl Forwarder {
     /// Appends a command to the log, under the client's session or otherwise under a session of
     /// this node.
     pub(super) async fn write(
-        &self,
+        self: &Arc<Self>,
         command: Bytes,
         session: Option<pb::Session>,
         client: Owner,
@@ -130,9 +135,9 @@ impl Forwarder {
         }
         loop {
             // The boxes keep the future of a usual write small.
-            let ticket = match self.sessions.ticket() {
+            let ticket = match self.sessions.ticket(bytes) {
                 Some(ticket) => ticket,
-                None => Box::pin(self.ticket(until)).await?,
+                None => Box::pin(self.ticket(bytes, until)).await?,
             };
             let session = ticket.header();
             let task = Task::Write { command: command.clone(), session, client: NODES };
@@ -203,44 +208,71 @@ impl Forwarder {
         self.failure(pb::Refusal::Overloaded, message)
     }
 
+    /// Reserves the memory for a request. Large requests that wait leave some memory to small requests.
     fn take_room(&self, bytes: usize) -> Result<OwnedSemaphorePermit, ForwardError> {
-        let cost = u32::try_from(bytes.saturating_add(OVERHEAD)).ok();
+        let left = self.room.available_permits().saturating_sub(bytes);
+        let may_take = bytes <= SMALL_MAX || self.context.handle.bytes_of_small_max() <= left;
+        let cost = u32::try_from(bytes.saturating_add(OVERHEAD)).ok().filter(|_| may_take);
         let permit = cost.and_then(|cost| Arc::clone(&self.room).try_acquire_many_owned(cost).ok());
         permit.ok_or_else(|| self.refused(Rejection::Replica(Refused::Overloaded)))
     }
 
-    /// Returns a sequence number from one of this node's sessions.
-    async fn ticket(&self, until: Instant) -> Result<Ticket, ForwardError> {
+    /// Waits for a sequence number from one of this node's sessions, for a write of this size.
+    async fn ticket(
+        self: &Arc<Self>,
+        bytes: usize,
+        until: Instant,
+    ) -> Result<Ticket, ForwardError> {
         loop {
-            if let Some(ticket) = self.sessions.ticket() {
+            if let Some(ticket) = self.sessions.ticket(bytes) {
                 return Ok(ticket);
             }
-            let _opening = tokio::select! {
+            tokio::select! {
                 biased;
-                opening = self.opening.lock() => opening,
                 () = self.time_is_over(until) => return Err(self.unsent()),
-            };
-            if let Some(ticket) = self.sessions.ticket() {
-                return Ok(ticket);
+                opened = self.opening() => opened?,
             }
-            if !self.sessions.has_room() {
-                return Err(self.refused(Rejection::Replica(Refused::Overloaded)));
-            }
-            let (_index, session) = self.open_session(NODES, until).await?;
-            self.sessions.add(session);
         }
+    }
+
+    /// Joins the wait for a session with a free sequence number, or begins it.
+    fn opening(self: &Arc<Self>) -> Shared<Opening> {
+        let mut current = self.opening.lock();
+        let running = current.as_ref().and_then(WeakShared::upgrade);
+        running.filter(|it| it.peek().is_none()).unwrap_or_else(|| {
+            let opening = Arc::clone(self).provide_session().boxed().shared();
+            *current = opening.downgrade();
+            opening
+        })
+    }
+
+    /// Opens a session, or waits for the oldest writes if the node may open no more.
+    async fn provide_session(self: Arc<Self>) -> Result<(), ForwardError> {
+        while self.sessions.ticket(0).is_none() {
+            if self.sessions.has_room() {
+                let (_index, session) =
+                    self.open_session(NODES, Instant::now() + UNLIMITED).await?;
+                self.sessions.add(session);
+            } else {
+                sleep(PAUSE_MAX).await;
+            }
+        }
+        Ok(())
     }
 
     /// Repeats the request until the outcome is known or the time is over.
     async fn execute(&self, task: &Task, until: Instant) -> Result<Served, ForwardError> {
         let began = Instant::now();
+        // An attempt without time for its answer would turn a refusal into an unknown outcome.
+        let round_trip = self.context.election_timeout() / 3;
+        let append_until = until - round_trip.min(until.saturating_duration_since(began) / 10);
         let (mut in_doubt, mut pause) = (false, PAUSE_MIN);
         loop {
             let view = self.context.handle.view();
             let is_sent = AtomicBool::new(false);
             let tried = tokio::select! {
                 biased;
-                tried = self.attempt(task, &is_sent) => tried,
+                tried = self.attempt(task, append_until, &is_sent) => tried,
                 () = self.time_is_over(until) => Err(self.out_of_time(&is_sent)),
             };
             let failure = match tried {
@@ -254,7 +286,7 @@ impl Forwarder {
                 | pb::Refusal::Stopping
                 | pb::Refusal::OutcomeUnknown => true,
                 // This refusal says nothing about an earlier attempt.
-                pb::Refusal::Overloaded => in_doubt,
+                pb::Refusal::Overloaded => in_doubt || Instant::now() + pause < append_until,
                 pb::Refusal::DiskFull if failure.reason == Reason::OverQuota => in_doubt,
                 // The leader is transferring its leadership to another node.
                 pb::Refusal::DiskFull => in_doubt || self.waits_for_space(began, until),
@@ -263,7 +295,6 @@ impl Forwarder {
             if may_pass {
                 Box::pin(self.pause(pause, view, until)).await;
             }
-            // An attempt without time for its answer would turn a refusal into an unknown outcome.
             if !may_pass || self.is_over(until) {
                 return Err(ForwardError { in_doubt, ..failure });
             }
@@ -282,15 +313,20 @@ impl Forwarder {
     }
 
     fn waits_for_space(&self, began: Instant, until: Instant) -> bool {
-        began.elapsed() < FULL_DISK_TIMEOUT
+        began.elapsed() < FULL_DISK_TIMEOUT.max(2 * self.context.election_timeout())
             && Instant::now() + 2 * PAUSE_MAX < until
             && !self.context.node.address_book.other_members().is_empty()
     }
 
     /// Tries the request once. A write or a linearizable read first waits until a leader is known.
     /// `is_sent` becomes true when the leader gets a write, because the write may take effect from
-    /// then on.
-    async fn attempt(&self, task: &Task, is_sent: &AtomicBool) -> Result<Served, ForwardError> {
+    /// then on. The leader may delay the write until `append_until`.
+    async fn attempt(
+        &self,
+        task: &Task,
+        append_until: Instant,
+        is_sent: &AtomicBool,
+    ) -> Result<Served, ForwardError> {
         let (kind, client) = match task {
             Task::Read { query, consistency } => {
                 if *consistency == Consistency::Linearizable {
@@ -307,11 +343,13 @@ impl Forwarder {
         };
         match self.leader().await? {
             Some(leader) if leader != self.context.node.id => {
-                Box::pin(self.forward(leader, task, client, is_sent)).await
+                Box::pin(self.forward(leader, task, client, append_until, is_sent)).await
             }
             Some(_) | None => {
                 is_sent.store(true, Ordering::Relaxed);
-                self.served(self.context.handle.propose(kind, client.clone()).await)
+                let patience = append_until.saturating_duration_since(Instant::now());
+                let write = Write { client: client.clone(), kind, patience };
+                self.served(self.context.handle.propose(write).await)
             }
         }
     }
@@ -331,7 +369,7 @@ impl Forwarder {
     fn served(&self, ended: crate::handle::RequestResult) -> Result<Served, ForwardError> {
         match ended {
             Ok(Outcome::Applied { id, result, duplicate }) => {
-                Ok(Served { index: id.index, result, duplicate, session: 0 })
+                Ok(Served { index: id.index, result, duplicate, ..Served::default() })
             }
             Ok(Outcome::SessionOpened { id, session }) => {
                 Ok(Served { index: id.index, session, ..Served::default() })
@@ -354,21 +392,32 @@ impl Forwarder {
         leader: NodeId,
         task: &Task,
         client: &Owner,
+        append_until: Instant,
         is_sent: &AtomicBool,
     ) -> Result<Served, ForwardError> {
-        let open = self.leader.get(&self.context, leader, self.message_bytes_max).await;
+        let mut view = self.context.handle.watch();
+        // An error means that this node is exiting. The leader can still answer.
+        let mut succeeded = pin!(
+            async {
+                view.wait_for(|view| view.leader.is_some_and(|now| now != leader)).await.is_ok()
+            }
+            .fuse()
+        );
+        let replaced = |refusal| {
+            self.failure(refusal, format!("{leader} was replaced as the leader before it answered"))
+        };
+        let open = tokio::select! {
+            biased;
+            open = self.leader.get(&self.context, leader, self.message_bytes_max) => open,
+            true = &mut succeeded => return Err(replaced(pb::Refusal::NotLeader)),
+        };
         let open = open.map_err(|why| self.failure(pb::Refusal::NotLeader, why))?;
         is_sent.store(true, Ordering::Relaxed);
-        let mut view = self.context.handle.watch();
-        let succeeded = view.wait_for(|view| view.leader.is_some_and(|now| now != leader));
+        let patience = append_until.saturating_duration_since(Instant::now());
         let answer = tokio::select! {
             biased;
-            answer = self.ask(&open, task, client) => answer,
-            // An error means that this node is exiting. The leader can still answer.
-            Ok(_) = succeeded => {
-                let message = format!("{leader} was replaced as the leader before it answered");
-                return Err(self.failure(pb::Refusal::OutcomeUnknown, message));
-            }
+            answer = self.ask(&open, task, client, patience) => answer,
+            true = succeeded => return Err(replaced(pb::Refusal::OutcomeUnknown)),
         };
         match answer {
             Ok((header, _, served)) if header.success => Ok(served),
@@ -396,10 +445,11 @@ impl Forwarder {
         open: &LeaderConnection,
         task: &Task,
         client: &Owner,
+        patience: Duration,
     ) -> Result<(pb::Header, Reason, Served), Status> {
         let max = self.message_bytes_max;
         let Task::Write { command, session, .. } = task else {
-            let request = Forwarded::new(client, Bytes::new(), None);
+            let request = Forwarded::new(client, Bytes::new(), None, patience);
             let opened: pb::OpenSessionResponse =
                 open.channel.unary(open.paths.open_session.clone(), &request, max).await?;
             let header = opened.header.unwrap_or_default();
@@ -407,7 +457,7 @@ impl Forwarder {
             let served = Served { index, session: opened.session_id, ..Served::default() };
             return Ok((header, Reason::Other, served));
         };
-        let request = Forwarded::new(client, command.clone(), Some(*session));
+        let request = Forwarded::new(client, command.clone(), Some(*session), patience);
         let answer = match open.stream_for(command.len()) {
             Some(writes) => match writes.call(request).await {
                 Ok(answer) => prost::Message::decode(answer)
@@ -423,7 +473,9 @@ impl Forwarder {
         };
         let (reason, duplicate) = (answer.reason(), answer.response.duplicate);
         let (header, result) = answer.into_header_and_result();
-        let served = Served { index: Index(header.index), result, duplicate, session: 0 };
+        let leader_term = Some(Term(header.term));
+        let served =
+            Served { index: Index(header.index), leader_term, result, duplicate, session: 0 };
         Ok((header, reason, served))
     }
 
@@ -488,44 +540,5 @@ impl Forwarder {
             () = sleep_until(until) => (),
             () = ended => (),
         }
-    }
-}
-
-impl ForwardError {
-    /// Returns the refusal. If any attempt may have taken effect, the outcome is unknown.
-    pub(super) fn into_refusal(mut self) -> (pb::Header, Reason) {
-        if self.in_doubt {
-            self.header.set_refusal(pb::Refusal::OutcomeUnknown);
-            self.reason = Reason::Other;
-        }
-        (self.header, self.reason)
-    }
-
-    /// Returns the status of the call, with the header as trailing metadata. UNAVAILABLE always
-    /// means that the request had no effect, because gRPC clients automatically retry after this
-    /// code.
-    pub(super) fn into_status(self, until: Instant) -> Status {
-        let in_doubt = self.in_doubt;
-        let (mut header, reason) = self.into_refusal();
-        let code = if in_doubt {
-            header.message = format!("the write may or may not be done: {}", header.message);
-            if until <= Instant::now() { Code::DeadlineExceeded } else { Code::Unknown }
-        } else {
-            code_of(header.refusal())
-        };
-        let mut metadata = MetadataMap::new();
-        let value = MetadataValue::from_bytes(&prost::Message::encode_to_vec(&header));
-        metadata.insert_bin(HEADER_KEY, value);
-        reason.attach(Status::with_metadata(code, header.message, metadata))
-    }
-}
-
-/// Returns the status code for a request that was refused without any effect.
-fn code_of(refusal: pb::Refusal) -> Code {
-    match refusal {
-        pb::Refusal::Overloaded | pb::Refusal::DiskFull => Code::ResourceExhausted,
-        pb::Refusal::Invalid | pb::Refusal::TooLarge => Code::InvalidArgument,
-        pb::Refusal::SessionUnknown | pb::Refusal::SessionStale => Code::FailedPrecondition,
-        _ => Code::Unavailable,
     }
 }

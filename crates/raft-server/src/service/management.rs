@@ -13,7 +13,7 @@ use super::rights::identity_of;
 use super::{
     ServiceContext, command, consistency, mismatch, owners, relay, transfer_refusal, wire_id,
 };
-use crate::handle::Rejection;
+use crate::handle::{Rejection, Write};
 use crate::program;
 use crate::storage::writer::Space;
 
@@ -116,7 +116,7 @@ impl ManagementRpc for Management {
             return Ok(Response::new(relay::open_session(&forwarder, request).await));
         }
         let client = owners::of_call(&request);
-        let ended = self.context.handle.propose(RequestKind::OpenSession, client).await;
+        let ended = self.context.handle.propose(Write::new(RequestKind::OpenSession, client)).await;
         self.context.opened(ended).map(Response::new)
     }
 
@@ -132,7 +132,7 @@ impl ManagementRpc for Management {
         let client = owners::of_call(&request);
         let pb::ProposeRequest { data, session } = request.into_inner();
         let ended = match command(data, session) {
-            Ok(kind) => self.context.handle.propose(kind, client).await,
+            Ok(kind) => self.context.handle.propose(Write::new(kind, client)).await,
             Err(rejection) => Err(rejection),
         };
         self.context.denial_of(&ended).map_or(Ok(()), Err)?;

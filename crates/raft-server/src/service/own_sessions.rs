@@ -5,6 +5,8 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use raft_sdk::internal::{Session, Ticket};
 
+use crate::handle::SMALL_MAX;
+
 /// The maximum number of open sessions of a node.
 pub(super) const SESSIONS_MAX: usize = 8;
 
@@ -19,10 +21,16 @@ pub(super) struct OwnSessions {
 }
 
 impl OwnSessions {
-    /// Returns a sequence number for a new write, or `None` if another session must be opened
-    /// first.
-    pub(super) fn ticket(&self) -> Option<Ticket> {
-        self.open.lock().iter().find_map(Session::try_ticket)
+    /// Returns a sequence number for a new write of this size, or `None` if another session must be opened
+    /// first. Large writes prefer the newest session and small writes the oldest, because a large write
+    /// that the leader delays keeps the window of its session from moving.
+    pub(super) fn ticket(&self, bytes: usize) -> Option<Ticket> {
+        let open = self.open.lock();
+        if bytes <= SMALL_MAX {
+            open.iter().find_map(Session::try_ticket)
+        } else {
+            open.iter().rev().find_map(Session::try_ticket)
+        }
     }
 
     /// Whether the node may open another session.
@@ -56,16 +64,16 @@ mod tests {
     #[test]
     fn oldest_write_in_flight_keeps_the_results() {
         let sessions = OwnSessions::default();
-        assert!(sessions.ticket().is_none(), "no session is open");
+        assert!(sessions.ticket(1).is_none(), "no session is open");
         sessions.add(7);
-        let [first, second, third] = [(); 3].map(|()| sessions.ticket().unwrap());
+        let [first, second, third] = [(); 3].map(|()| sessions.ticket(1).unwrap());
         assert_eq!(numbers(&third), (7, 3, 1));
         drop(second);
         assert_eq!(numbers(&third), (7, 3, 1));
         drop(first);
         assert_eq!(numbers(&third), (7, 3, 3));
         drop(third);
-        assert_eq!(numbers(&sessions.ticket().unwrap()), (7, 4, 4));
+        assert_eq!(numbers(&sessions.ticket(1).unwrap()), (7, 4, 4));
     }
 
     /// A write that takes long does not make the cluster keep an unlimited number of results.
@@ -76,7 +84,7 @@ mod tests {
         for id in 1..=SESSIONS_MAX as u64 {
             assert!(sessions.has_room());
             sessions.add(id);
-            while let Some(ticket) = sessions.ticket() {
+            while let Some(ticket) = sessions.ticket(1) {
                 assert_eq!(ticket.header().id, id);
                 // Only the first write of each session stays in flight.
                 if ticket.header().sequence == 1 {
@@ -88,17 +96,30 @@ mod tests {
         }
         assert!(!sessions.has_room());
         tickets.remove(0);
-        assert_eq!(sessions.ticket().unwrap().header().id, 1);
+        assert_eq!(sessions.ticket(1).unwrap().header().id, 1);
+    }
+
+    /// Many small writes pass each large write.
+    #[test]
+    fn delayed_large_writes_do_not_use_up_the_sessions() {
+        let sessions = OwnSessions::default();
+        sessions.add(1);
+        sessions.add(2);
+        let mut delayed = Vec::new();
+        for _ in 0..SESSIONS_MAX {
+            delayed.push(sessions.ticket(SMALL_MAX + 1).unwrap());
+            assert!((0..2 * WINDOW).all(|_| sessions.ticket(1).is_some()));
+        }
     }
 
     #[test]
     fn an_expired_session_is_not_used_again() {
         let sessions = OwnSessions::default();
         sessions.add(7);
-        let ticket = sessions.ticket().unwrap();
+        let ticket = sessions.ticket(1).unwrap();
         sessions.remove(7);
-        assert!(sessions.ticket().is_none());
+        assert!(sessions.ticket(1).is_none());
         drop(ticket);
-        assert!(sessions.ticket().is_none());
+        assert!(sessions.ticket(1).is_none());
     }
 }

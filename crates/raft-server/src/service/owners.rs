@@ -3,12 +3,15 @@
 //! The name comes from the token of the call, or else from the certificate of the connection. A node that forwards a
 //! request passes the name on, and the leader accepts a name in a request only from a sender that may use all sessions.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use raft_api::certificate_names::{client_and_cluster, of_any_node};
 use raft_api::pb;
 use raft_kv::auth::Identity;
 use raft_replica::Owner;
 
+use crate::handle::PATIENCE_DEFAULT;
 use crate::security::access::Access;
 
 /// The owner of the sessions that nodes open for themselves. No client's name begins with a dot.
@@ -18,7 +21,7 @@ pub(super) const NODES: Owner = Owner::named(Bytes::from_static(b".nodes"));
 const USER: &[u8] = b".user.";
 
 /// A `ProposeRequest`, or without data and session an `OpenSessionRequest`, with the client for which a
-/// node forwards it. Older programs skip the client.
+/// node forwards it, and the time that this client still has. Older programs skip both.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct Forwarded {
     #[prost(bytes = "bytes", tag = "1")]
@@ -27,11 +30,24 @@ pub(super) struct Forwarded {
     pub(super) session: Option<pb::Session>,
     #[prost(bytes = "bytes", optional, tag = "101")]
     client: Option<Bytes>,
+    #[prost(uint32, optional, tag = "102")]
+    patience_ms: Option<u32>,
 }
 
 impl Forwarded {
-    pub(super) fn new(client: &Owner, data: Bytes, session: Option<pb::Session>) -> Self {
-        Self { data, session, client: Some(client.name().clone()) }
+    pub(super) fn new(
+        client: &Owner,
+        data: Bytes,
+        session: Option<pb::Session>,
+        patience: Duration,
+    ) -> Self {
+        let patience_ms = Some(patience.as_millis().try_into().unwrap_or(u32::MAX));
+        Self { data, session, client: Some(client.name().clone()), patience_ms }
+    }
+
+    /// How long the leader may delay the write.
+    pub(super) fn patience(&self) -> Duration {
+        self.patience_ms.map_or(PATIENCE_DEFAULT, |ms| Duration::from_millis(ms.into()))
     }
 
     /// The client of the request, if it has arrived on a connection of `sender`.
@@ -88,7 +104,7 @@ mod tests {
     fn only_a_node_can_name_another_client() {
         let [admin, web] = ["admin", "web"].map(|name| Owner::named(name.into()));
         let received = |client: &Owner| {
-            let bytes = Forwarded::new(client, Bytes::new(), None).encode_to_vec();
+            let bytes = Forwarded::new(client, Bytes::new(), None, Duration::ZERO).encode_to_vec();
             Forwarded::decode(&*bytes).unwrap()
         };
         assert_eq!(received(&admin).owner(&NODES), admin);
@@ -102,10 +118,23 @@ mod tests {
     #[test]
     fn older_programs_read_a_forwarded_request() {
         let session = Some(pb::Session { id: 1, sequence: 2, first_outstanding: 2 });
-        let bytes = Forwarded::new(&NODES, "data".into(), session).encode_to_vec();
+        let bytes =
+            Forwarded::new(&NODES, "data".into(), session, Duration::from_secs(30)).encode_to_vec();
         let expected = pb::ProposeRequest { data: "data".into(), session };
         assert_eq!(pb::ProposeRequest::decode(&*bytes), Ok(expected));
         pb::OpenSessionRequest::decode(&*bytes).unwrap();
+    }
+
+    #[test]
+    fn only_a_sender_that_names_its_time_waits_longer_than_an_attempt() {
+        let received = |bytes: Vec<u8>| Forwarded::decode(&*bytes).unwrap().patience();
+        let minute = Duration::from_mins(1);
+        assert_eq!(
+            received(Forwarded::new(&NODES, Bytes::new(), None, minute).encode_to_vec()),
+            minute
+        );
+        let attempt = raft_sdk::Options::new(["n1:7101"]).attempt_timeout;
+        assert!(received(pb::ProposeRequest::default().encode_to_vec()) < attempt);
     }
 
     #[test]

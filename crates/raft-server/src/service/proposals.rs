@@ -234,12 +234,13 @@ impl Proposals {
 
     fn check(&self, request: Forwarded) -> Result<Write, Rejection> {
         let client = request.owner(&self.client);
+        let patience = request.patience();
         let data = match &self.identity {
             Some(identity) => self.context.command_for(identity, request.data)?,
             None => request.data,
         };
         self.context.handle.check_size(data.len())?;
-        Ok(Write { client, kind: command(data, request.session)? })
+        Ok(Write { client, kind: command(data, request.session)?, patience })
     }
 
     fn read_no_more(&mut self) {

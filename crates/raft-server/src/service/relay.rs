@@ -33,7 +33,7 @@ pub(super) async fn open_session(
 }
 
 pub(super) async fn propose(
-    forwarder: &Forwarder,
+    forwarder: &Arc<Forwarder>,
     request: Request<pb::ProposeRequest>,
 ) -> Result<ProposeAnswer, Denial> {
     let (client, until) = (owners::of_call(&request), until_of(&request));

@@ -61,3 +61,4 @@ mod typed;
 mod unread;
 mod upgrade;
 mod users;
+mod waiting;

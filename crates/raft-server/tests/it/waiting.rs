@@ -1,0 +1,149 @@
+//! Requests of etcd's API while disks hang: writes wait, and a member serves what it has answered.
+
+use futures_util::future::join_all;
+use nix::sys::signal::Signal;
+use raft_api::etcd::kv_client::KvClient;
+use raft_api::etcd::{PutRequest, RangeRequest};
+use raft_api::pb;
+use serde_json::json;
+use tokio::task::JoinSet;
+use tonic::transport::Channel;
+use tonic::{Request, Status};
+
+use crate::fault_injection::{control, in_force, laboratory};
+use crate::scrape::Scrape;
+use crate::support::{Cluster, TIME_LIMIT, connect, until};
+
+/// Three nodes whose disks can hang, after a write at each of them.
+struct Members {
+    cluster: Cluster,
+    leader: u64,
+    followers: Vec<u64>,
+    clients: Vec<KvClient<Channel>>,
+}
+
+impl Members {
+    async fn start() -> Self {
+        let mut cluster = Cluster::with(3, "  memory: 1GiB\nraft: {election_timeout: 2-3s}\n");
+        for id in cluster.ids() {
+            control(&cluster, id, &json!({"generation": 1}));
+            cluster.run(id, laboratory(&cluster, id));
+        }
+        let mut clients = Vec::new();
+        for id in cluster.ids() {
+            let mut client = KvClient::new(connect(&cluster.client_address(id)).await);
+            client.put(put_of("first", 1)).await.unwrap();
+            client.range(range_of("first")).await.unwrap();
+            clients.push(client);
+        }
+        let leader = cluster.leader().await;
+        let followers = cluster.ids().filter(|&id| id != leader).collect();
+        Self { cluster, leader, followers, clients }
+    }
+
+    fn client(&self, id: u64) -> KvClient<Channel> {
+        self.clients[usize::try_from(id).unwrap() - 1].clone()
+    }
+
+    async fn set_disks(&self, ids: &[u64], generation: u64, hangs: bool) {
+        for &id in ids {
+            control(&self.cluster, id, &json!({"generation": generation, "sync_hangs": hangs}));
+            in_force(&self.cluster, id, generation).await;
+        }
+    }
+
+    fn put(
+        &self,
+        id: u64,
+        key: &str,
+        size: usize,
+    ) -> impl Future<Output = Result<(), Status>> + use<> {
+        let (mut client, mut request) = (self.client(id), Request::new(put_of(key, size)));
+        request.set_timeout(5 * TIME_LIMIT);
+        async move { client.put(request).await.map(drop) }
+    }
+
+    /// Waits until the leader has this many requests without an answer.
+    async fn await_waiting(&self, count: usize) {
+        let waiting = async || {
+            Scrape::of(&self.cluster, self.leader).await.count("raft_requests_waiting", &[])
+        };
+        until(&format!("{count} waiting requests"), async || waiting().await == count as u64).await;
+    }
+}
+
+fn put_of(key: &str, size: usize) -> PutRequest {
+    PutRequest { key: key.to_owned().into(), value: vec![7; size].into(), ..PutRequest::default() }
+}
+
+fn range_of(prefix: &'static str) -> RangeRequest {
+    let range_end = raft_kv::prefix_end(prefix.as_bytes());
+    RangeRequest { key: prefix.into(), range_end, count_only: true, ..RangeRequest::default() }
+}
+
+/// The sizes of writes that a follower forwards in a stream, and in a call of their own.
+const LARGE: [usize; 2] = [8 << 10, 64 << 10];
+
+/// The leader can commit nothing, and large writes fill its window.
+#[tokio::test]
+async fn writes_wait_for_stalled_disks_as_long_as_their_clients() {
+    let members = Members::start().await;
+    let nodes = [members.leader, members.followers[0]];
+    members.set_disks(&members.followers, 2, true).await;
+    let mut patient = JoinSet::new();
+    for _ in 0..33 {
+        patient.spawn(members.put(members.leader, "filler", 1 << 20));
+        members.await_waiting(patient.len()).await;
+    }
+    for id in nodes {
+        for (number, size) in LARGE.into_iter().chain([10; 500]).enumerate() {
+            patient.spawn(members.put(id, &format!("done/{id}/{number}"), size));
+        }
+    }
+    members.await_waiting(patient.len()).await;
+
+    // Some clients cancel their calls, and others have little time.
+    let mut cancelled: JoinSet<_> =
+        nodes.map(|id| members.put(id, "never", LARGE[1])).into_iter().collect();
+    members.await_waiting(patient.len() + cancelled.len()).await;
+    cancelled.shutdown().await;
+    let hurried =
+        nodes.into_iter().flat_map(|id| LARGE.map(|size| (id, size))).map(|(id, size)| {
+            let (mut client, mut request) =
+                (members.client(id), Request::new(put_of("never", size)));
+            request.metadata_mut().insert("grpc-timeout", "300m".parse().unwrap());
+            async move { client.put(request).await }
+        });
+    assert!(join_all(hurried).await.iter().all(Result::is_err));
+
+    // The project's own client repeats a write itself, and must learn that an attempt had no effect.
+    let command = raft_kv::Command::Put { key: "never".into(), value: vec![7; LARGE[0]].into() };
+    let request = pb::ProposeRequest { data: command.encode(), session: None };
+    let answer = members.cluster.management(members.leader).await.propose(request).await;
+    assert_eq!(answer.unwrap().get_ref().refusal(), pb::Refusal::Overloaded);
+
+    assert!(patient.try_join_next().is_none());
+    members.await_waiting(patient.len()).await;
+    members.set_disks(&members.followers, 3, false).await;
+    for ended in patient.join_all().await {
+        ended.unwrap();
+    }
+    for (prefix, count) in [("done/", 2 * 502), ("never", 0)] {
+        let found = members.client(members.leader).range(range_of(prefix)).await.unwrap();
+        assert_eq!(found.get_ref().count, count, "{prefix}");
+    }
+}
+
+/// The follower cannot acknowledge the entry, so no heartbeat tells it of the commit.
+#[tokio::test]
+async fn last_member_shows_the_write_that_it_has_answered() {
+    let members = Members::start().await;
+    let last = members.followers[0];
+    members.set_disks(&[last], 2, true).await;
+    members.put(last, "answered", 10).await.unwrap();
+    for id in [members.leader, members.followers[1]] {
+        members.cluster.signal(id, Signal::SIGSTOP);
+    }
+    let read = RangeRequest { serializable: true, ..range_of("answered") };
+    assert_eq!(members.client(last).range(read).await.unwrap().get_ref().count, 1);
+}
