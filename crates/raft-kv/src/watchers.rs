@@ -211,6 +211,12 @@ impl Watchers {
         }
     }
 
+    /// Changes the limits. Existing watchers and responses stay, even if they exceed them. Internal.
+    #[doc(hidden)]
+    pub fn set_limits(&mut self, limits: WatchLimits) {
+        self.memory.limits = limits;
+    }
+
     /// The number of watchers.
     pub fn watchers(&self) -> usize {
         self.index.len()
@@ -470,8 +476,9 @@ impl Stream {
 
     /// Lets the stream catch up if it is behind, and has enough space to make a pass worthwhile.
     fn queue_if_due(&mut self, id: StreamId, memory: &Memory, queue: &mut VecDeque<StreamId>) {
-        let has_space =
-            self.unsent <= memory.stream_bytes_max() / 2 && self.needed <= memory.free();
+        // If the limit has fallen, the next pass needs less, because it encodes the revision in parts.
+        let needed = self.needed.min(memory.limits.unsent_bytes_max / 2);
+        let has_space = self.unsent <= memory.stream_bytes_max() / 2 && needed <= memory.free();
         if self.is_behind && has_space && !self.is_queued {
             self.is_queued = true;
             queue.push_back(id);

@@ -384,6 +384,23 @@ fn large_response_is_split_only_if_the_watcher_allows_it() {
 }
 
 #[test]
+fn stream_that_waits_for_memory_continues_under_a_lower_limit() {
+    let limits = |unsent_bytes_max| WatchLimits { unsent_bytes_max, ..Default::default() };
+    let mut member = Member::new(limits(1_000_000));
+    member.ask(create(prefix("c", 0)));
+    let others = ["a", "b"].map(|key| member.open(prefix(key, 0)));
+    member.put(&["a", "b", "c"], 400_000);
+    member.advance();
+    assert_ne!(member.watchers.streams[&member.stream].needed, 0);
+    member.watchers.set_limits(limits(100_000));
+    for other in others {
+        member.watchers.close(other);
+    }
+    member.tick(1);
+    assert_eq!(member.event_count(), Some(1));
+}
+
+#[test]
 fn huge_revision_takes_many_calls_and_one_response() {
     let mut member = member();
     for number in 0..10_000 {
