@@ -8,8 +8,8 @@ use raft_kv::auth::Identity;
 use raft_kv::messages::ResponseHeader;
 use raft_kv::request::{OPERATIONS_MAX, Request, Response, StoreError};
 use raft_kv::{ReadBudget, Store};
-use raft_rpc::ResponseBudget;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit, oneshot, watch};
+use raft_rpc::{LimitedSemaphore, ResponseBudget};
+use tokio::sync::{OwnedSemaphorePermit, SemaphorePermit, oneshot, watch};
 use tokio::time::{Instant, sleep_until, timeout_at};
 use tonic::Status;
 
@@ -51,9 +51,9 @@ struct Shared {
     snapshots: SnapshotSender,
     lease_clock: SharedClock,
     /// The memory for the calls of `KV`.
-    calls: Semaphore,
+    calls: LimitedSemaphore,
     /// The memory for the streams that tonic serves.
-    streams: Arc<Semaphore>,
+    streams: LimitedSemaphore,
     large_responses: ResponseBudget,
     /// Whether the store is known to follow version 2 of the rules.
     is_upgraded: AtomicBool,
@@ -66,19 +66,20 @@ impl Backend {
     pub fn start(node: Arc<dyn Node>, settings: Settings) -> std::io::Result<Self> {
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         let threads = (cores / 2).clamp(1, MEDIUM_THREADS_MAX);
-        let medium_reads = Worker::start("reads", threads, settings.call_bytes_max)?;
-        let long_reads = Worker::start("long-reads", 1, settings.call_bytes_max)?;
-        let passwords = Passwords::start(settings.bcrypt_cost, settings.call_bytes_max / 2)?;
+        let medium_reads = Worker::start("reads", threads, &settings.call_bytes_max)?;
+        let long_reads = Worker::start("long-reads", 1, &settings.call_bytes_max)?;
+        let login_bytes_max = settings.call_bytes_max.map(|bytes| bytes / 2);
+        let passwords = Passwords::start(settings.bcrypt_cost, &login_bytes_max)?;
         let tokens = Tokens::start(&settings)?;
         let awaited_root = watch::Sender::new(settings.root_password_file.is_some());
         let (is_upgraded, watchers) = Default::default();
         // A single call must always fit.
         let message_max = settings.request_bytes_max + MESSAGE_SLACK;
         let call_max = CALL_BYTES + message_max + OPERATIONS_MAX * OPERATION_BYTES;
-        let calls = Semaphore::new(settings.call_bytes_max.max(call_max));
-        let streams = Arc::new(Semaphore::new(2 * (settings.stream_bytes_max + message_max)));
-        let large_responses =
-            ResponseBudget::shared(settings.response_bytes_max.try_into().unwrap_or(usize::MAX));
+        let calls = LimitedSemaphore::new(settings.call_bytes_max.map(move |it| it.max(call_max)));
+        let streams =
+            LimitedSemaphore::new(settings.stream_bytes_max.map(move |it| 2 * (it + message_max)));
+        let large_responses = ResponseBudget::shared(settings.response_bytes_max.clone());
         let shared = Shared {
             node,
             settings,
@@ -153,14 +154,14 @@ impl Backend {
     /// Reserves memory for a call, if there is enough.
     pub(crate) fn take_memory(&self, bytes: usize) -> Result<SemaphorePermit<'_>, NodeError> {
         let bytes = u32::try_from(bytes).or(Err(NodeError::Overloaded))?;
-        self.0.calls.try_acquire_many(bytes).or(Err(NodeError::Overloaded))
+        self.0.calls.current().try_acquire_many(bytes).or(Err(NodeError::Overloaded))
     }
 
     /// Reserves memory for a stream that tonic serves, if there is enough.
     pub(crate) fn take_stream_memory(&self, bytes: usize) -> Result<OwnedSemaphorePermit, Status> {
         let bytes = u32::try_from(bytes).ok().filter(|_| self.node().free_memory() > 0);
-        let permit =
-            bytes.and_then(|it| Arc::clone(&self.0.streams).try_acquire_many_owned(it).ok());
+        let permit = bytes
+            .and_then(|it| Arc::clone(self.0.streams.current()).try_acquire_many_owned(it).ok());
         permit.ok_or_else(no_memory_for_stream)
     }
 
@@ -295,13 +296,13 @@ impl Backend {
             Err(read) => read,
         };
         // The large responses of other threads need most of the memory.
-        let bytes_max = MEDIUM.bytes.min(self.settings().response_bytes_max);
+        let max = self.settings().response_bytes_max.get() as u64;
+        let bytes_max = MEDIUM.bytes.min(max);
         let medium = |free: u64| ReadBudget::new(MEDIUM.steps, bytes_max.min(free / 16));
         let (read, _, result) = self.read_on(&self.0.medium_reads, until, read, medium).await?;
         if !matches!(result, Err(StoreError::ReadsTooMuch)) {
             return Ok(result?);
         }
-        let max = self.settings().response_bytes_max;
         let long =
             |free: u64| ReadBudget::new(u64::MAX, max.min(free.max(ReadBudget::SHORT.bytes)));
         let (_, ReadBudget { bytes, .. }, result) =

@@ -16,7 +16,8 @@ use raft_kv::auth::Identity;
 use raft_kv::locks::{self, Claim};
 use raft_kv::request::{self, StoreError};
 use raft_kv::{ReadBudget, Store};
-use tokio::sync::{Semaphore, oneshot};
+use raft_rpc::LimitedSemaphore;
+use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 use tonic::{Request, Response, Status};
@@ -50,7 +51,7 @@ pub(crate) struct LockService {
     /// A task for each waiting call. It outlives a cancelled call, to remove the key.
     waiters: Arc<Mutex<JoinSet<()>>>,
     /// The memory for these tasks.
-    memory: Arc<Semaphore>,
+    memory: Arc<LimitedSemaphore>,
 }
 
 /// A lock that a client holds.
@@ -67,7 +68,7 @@ impl LockService {
             backend: backend.clone(),
             watches: watches.clone(),
             waiters: Arc::default(),
-            memory: Arc::new(Semaphore::new(backend.settings().stream_bytes_max)),
+            memory: Arc::new(LimitedSemaphore::new(backend.settings().stream_bytes_max.clone())),
         }
     }
 
@@ -93,9 +94,9 @@ impl LockService {
         shared_value: Bytes,
     ) -> Result<Acquired, Status> {
         // A single call must always fit.
-        let bytes = self.backend.settings().stream_bytes_max.min(WAITER_BYTES + shared_value.len());
+        let bytes = self.memory.max().min(WAITER_BYTES + shared_value.len());
         let bytes = u32::try_from(bytes).or(Err(NodeError::TooLarge))?;
-        let memory = Arc::clone(&self.memory).try_acquire_many_owned(bytes);
+        let memory = Arc::clone(self.memory.current()).try_acquire_many_owned(bytes);
         let memory = memory.or(Err(NodeError::Overloaded))?;
         let lease = match request.lease {
             0 => self.new_lease(identity, &request.name).await?,

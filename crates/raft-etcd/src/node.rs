@@ -10,6 +10,7 @@ use raft_api::cluster::Retention;
 use raft_api::etcd::Member;
 use raft_kv::Store;
 use raft_kv::auth::Auth;
+use raft_rpc::Limit;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -183,11 +184,11 @@ pub struct Settings {
     /// The history that the leader's own compactions leave, if it makes any.
     pub auto_compaction: Option<Retention>,
     /// The memory for the calls of `KV` that are in progress.
-    pub call_bytes_max: usize,
+    pub call_bytes_max: Limit,
     /// The memory for the watchers and the unsent responses of all streams.
-    pub stream_bytes_max: usize,
+    pub stream_bytes_max: Limit,
     /// The maximum size of the response to a read, and of all large responses that are not sent yet.
-    pub response_bytes_max: u64,
+    pub response_bytes_max: Limit,
     /// The cost of the hashes of new passwords.
     pub bcrypt_cost: u32,
     /// The key that signs tokens.

@@ -28,7 +28,7 @@ use tonic::{Code, Status};
 
 pub(crate) use self::service::WatchService;
 use crate::errors::known;
-use crate::{Backend, NodeError};
+use crate::{Backend, NodeError, Settings};
 
 /// How long the watchers may use the driver's thread at a time.
 const SLICE: Duration = Duration::from_millis(1);
@@ -89,17 +89,22 @@ pub(crate) enum SubscriptionEnd {
     Failed(Status),
 }
 
+/// The present limits of the watchers.
+fn limits(settings: &Settings) -> WatchLimits {
+    let half = settings.stream_bytes_max.get() / 2;
+    WatchLimits {
+        watchers_bytes_max: half,
+        unsent_bytes_max: UNSENT_BYTES_MAX.min(half),
+        fragment_bytes: settings.request_bytes_max,
+        progress_interval: settings.progress_interval,
+        ..WatchLimits::default()
+    }
+}
+
 impl Watches {
     /// Creates the watchers of a node. They work only while [`Watches::run`] runs.
     pub(crate) fn new(backend: &Backend) -> Self {
-        let settings = backend.settings();
-        let watchers = Watchers::new(WatchLimits {
-            watchers_bytes_max: settings.stream_bytes_max / 2,
-            unsent_bytes_max: UNSENT_BYTES_MAX.min(settings.stream_bytes_max / 2),
-            fragment_bytes: settings.request_bytes_max,
-            progress_interval: settings.progress_interval,
-            ..WatchLimits::default()
-        });
+        let watchers = Watchers::new(limits(backend.settings()));
         let state = Mutex::new(WatchState { watchers, readers: BTreeMap::new() });
         Self(Arc::new(WatchesInner { backend: backend.clone(), state, work: Notify::new() }))
     }
@@ -163,6 +168,7 @@ impl Watches {
 
     fn tick(&self, now: Duration) {
         let mut state = self.state();
+        state.watchers.set_limits(limits(self.0.backend.settings()));
         state.watchers.tick(now);
         if self.0.backend.node().free_memory() == 0 {
             state.watchers.end_stalled(now);

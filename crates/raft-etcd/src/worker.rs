@@ -3,6 +3,7 @@
 use std::sync::{Arc, mpsc};
 
 use parking_lot::Mutex;
+use raft_rpc::{Limit, LimitedSemaphore};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit, oneshot};
 use tokio::time::{Instant, timeout_at};
 
@@ -17,7 +18,7 @@ pub(crate) struct Worker {
     /// Has at most one job for each thread, because each job contains a permit of `running`.
     jobs: mpsc::Sender<Job>,
     running: Arc<Semaphore>,
-    waiting: Semaphore,
+    waiting: LimitedSemaphore,
 }
 
 /// The right to run the next job. A long read clones the store only with this right, because a clone
@@ -30,7 +31,7 @@ impl Worker {
     pub(crate) fn start(
         name: &str,
         threads: usize,
-        waiting_bytes_max: usize,
+        waiting_bytes_max: &Limit,
     ) -> std::io::Result<Self> {
         let (jobs, queue) = mpsc::channel::<Job>();
         for queue in std::iter::repeat_n(Arc::new(Mutex::new(queue)), threads) {
@@ -42,13 +43,14 @@ impl Worker {
             })?;
         }
         let running = Arc::new(Semaphore::new(threads));
-        Ok(Self { jobs, running, waiting: Semaphore::new(waiting_bytes_max.max(CALL_BYTES)) })
+        let waiting = LimitedSemaphore::new(waiting_bytes_max.map(|bytes| bytes.max(CALL_BYTES)));
+        Ok(Self { jobs, running, waiting })
     }
 
     /// Reserves the memory of a call that waits with this number of bytes.
     pub(crate) fn admit(&self, bytes: usize) -> Result<SemaphorePermit<'_>, NodeError> {
         let bytes = u32::try_from(CALL_BYTES + bytes).or(Err(NodeError::Overloaded))?;
-        self.waiting.try_acquire_many(bytes).or(Err(NodeError::Overloaded))
+        self.waiting.current().try_acquire_many(bytes).or(Err(NodeError::Overloaded))
     }
 
     /// Waits until all earlier jobs have begun, and a thread is free.

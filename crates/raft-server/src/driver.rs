@@ -318,7 +318,7 @@ impl<S: StateMachine> Driver<S> {
         let now = self.clock.now();
         self.requests.expire(now);
         self.watch_disk(now);
-        self.replica.set_relief(self.outputs.budget.relief(self.replica.is_loading()));
+        self.outputs.budget.begin_turn(&mut self.replica);
         if !self.proposals.is_empty() {
             let proposals = std::mem::take(&mut self.proposals);
             self.requests.proposed(StdInstant::now(), &self.outputs.stages);

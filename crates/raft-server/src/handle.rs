@@ -26,6 +26,7 @@ use bytes::Bytes;
 use raft_core::{Index, MembershipChange, Node, NodeId, RoleName, Term};
 use raft_replica::{Backup, Consistency, Refused, Status};
 use raft_rpc::server::Responder;
+use raft_rpc::{Limit, LimitedSemaphore};
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch};
 
@@ -46,13 +47,11 @@ pub(crate) struct Handle {
     view: watch::Receiver<NodeView>,
     signals: Arc<StoreSignals>,
     /// The memory for commands and queries, from their arrival to their answer.
-    bytes: Arc<Semaphore>,
+    bytes: Arc<LimitedSemaphore>,
     /// Additional memory for small requests, which is used when `bytes` is used up.
-    bytes_of_small: Arc<Semaphore>,
+    bytes_of_small: Arc<LimitedSemaphore>,
     /// Limits the writes in batches that the replica has not received, as the channel limits other requests.
     batched: Arc<Semaphore>,
-    /// The sizes of `bytes` and `bytes_of_small`.
-    bytes_max: [usize; 2],
     command_bytes_max: usize,
     stages: Arc<WriteLatency>,
     answers: Arc<AnswerCounters>,
@@ -181,7 +180,7 @@ impl Handle {
     pub(crate) fn new(
         view: NodeView,
         command_bytes_max: usize,
-        memory: usize,
+        memory: &Limit,
         stages: Arc<WriteLatency>,
     ) -> (Self, DriverChannels) {
         let (requests, requests_end) = mpsc::channel(REQUESTS_MAX);
@@ -189,17 +188,17 @@ impl Handle {
         let signals = Arc::new(StoreSignals::new(view));
         let (view_end, view) = watch::channel(view);
         // A single request must always fit.
-        let bytes_max = memory.clamp(command_bytes_max.saturating_add(OVERHEAD), BYTES_MAX);
-        let of_small_max = BYTES_OF_SMALL_MAX.min(memory / 2);
+        let request_max = command_bytes_max.saturating_add(OVERHEAD);
+        let bytes_max = memory.map(move |bytes| bytes.clamp(request_max, BYTES_MAX));
+        let of_small_max = memory.map(|bytes| BYTES_OF_SMALL_MAX.min(bytes / 2));
         let handle = Self {
             requests,
             inquiries,
             view,
             signals: Arc::clone(&signals),
-            bytes: Arc::new(Semaphore::new(bytes_max)),
-            bytes_of_small: Arc::new(Semaphore::new(of_small_max)),
+            bytes: Arc::new(LimitedSemaphore::new(bytes_max)),
+            bytes_of_small: Arc::new(LimitedSemaphore::new(of_small_max)),
             batched: Arc::new(Semaphore::new(REQUESTS_MAX)),
-            bytes_max: [bytes_max, of_small_max],
             command_bytes_max,
             stages,
             answers: Arc::default(),
@@ -238,26 +237,25 @@ impl Handle {
     /// Whether there is currently room for a batch of this many writes and bytes.
     pub(crate) fn has_room_for(&self, writes: usize, bytes: usize) -> bool {
         let (cost, is_small) = cost(writes, bytes);
-        let is_there = |bytes: &Semaphore| cost <= bytes.available_permits();
+        let is_there = |bytes: &LimitedSemaphore| cost <= bytes.current().available_permits();
         let has_bytes = is_there(&self.bytes) || (is_small && is_there(&self.bytes_of_small));
         self.requests.capacity() > 0 && writes <= self.batched.available_permits() && has_bytes
     }
 
     /// The memory that the requests in progress may use.
-    pub(crate) fn bytes_max(&self) -> usize {
-        self.bytes_max.iter().sum()
+    pub(crate) fn bytes_max(&self) -> Limit {
+        let (bytes, of_small) = (Arc::clone(&self.bytes), Arc::clone(&self.bytes_of_small));
+        Limit::new(move || bytes.max() + of_small.max())
     }
 
     /// The part of [`Handle::bytes_max`] that only small requests may use.
     pub(crate) fn bytes_of_small_max(&self) -> usize {
-        self.bytes_max[1]
+        self.bytes_of_small.max()
     }
 
     /// The memory that the requests in progress use.
     pub(crate) fn bytes_in_progress(&self) -> usize {
-        let [bytes, of_small] = self.bytes_max;
-        let available = self.bytes.available_permits() + self.bytes_of_small.available_permits();
-        (bytes + of_small).saturating_sub(available)
+        self.bytes.held() + self.bytes_of_small.held()
     }
 
     /// Reads the state machine.
@@ -406,8 +404,8 @@ impl Handle {
         request: ClientRequest,
     ) -> Result<OwnedSemaphorePermit, (Rejection, ReplyChannel)> {
         let (cost, is_small) = cost(request.reply_channel.unanswered(), request.operation.bytes());
-        let of_small = || take(&self.bytes_of_small, cost).filter(|_| is_small);
-        let Some(permit) = take(&self.bytes, cost).or_else(of_small) else {
+        let of_small = || take(self.bytes_of_small.current(), cost).filter(|_| is_small);
+        let Some(permit) = take(self.bytes.current(), cost).or_else(of_small) else {
             return Err((Rejection::Replica(Refused::Overloaded), request.reply_channel));
         };
         match self.requests.try_send(request) {

@@ -220,7 +220,7 @@ impl ServiceContext {
         if reason != Reason::OverQuota {
             return format!("the disk of {} is full: nothing was written", self.node.id);
         }
-        let quota = ByteSize(self.node.budget.quota);
+        let quota = ByteSize(self.node.budget.quota());
         format!(
             "the write would exceed the quota of {quota} for all keys, values and their overhead {OVER_QUOTA}: nothing was written"
         )

@@ -98,8 +98,7 @@ async fn run_once<S: StateMachine + Default>(
     let clock = Clock::start();
     let owns_process = options.owns_process && Services::of::<S>() == Services::WithKv;
     let budget = Arc::new(MemoryBudget::of(config, node).enforced_if(owns_process));
-    let limits =
-        Limits::raise(budget.for_buffers(), connection_threads::count(options, node, &budget));
+    let limits = Limits::raise(connection_threads::count(options, node, &budget));
     if options.joins && options.join_address.is_none() {
         preflight::check_address(config, node).await?;
     }
@@ -133,9 +132,10 @@ async fn run_once<S: StateMachine + Default>(
     let bound = [peers.bound(), clients.bound()];
     preflight::warn_of_ports(config, node, &bound, &me.identity).await;
     let threads = connection_threads::start(options, limits.threads, &budget)?;
+    let clients = LimitedPort::new(clients.listen()?, budget.connection_limit(limits.clients));
     let ports = BoundPorts {
         peers: LimitedPort::new(peers.listen()?, limits.peers),
-        clients: LimitedPort { threads, ..LimitedPort::new(clients.listen()?, limits.clients) },
+        clients: LimitedPort { threads, ..clients },
     };
     preflight::warn_of_settings(config, id);
     report_cut(id, &opened.report);

@@ -17,6 +17,7 @@ use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, Shared};
 use parking_lot::Mutex;
+use raft_rpc::Limit;
 use ring::hmac;
 
 use self::remembered::RememberedPasswords;
@@ -65,7 +66,7 @@ struct WaitingLogin<'a> {
 
 impl Passwords {
     /// The calls that wait for the thread may have `waiting_bytes_max` together.
-    pub(crate) fn start(cost: u32, waiting_bytes_max: usize) -> io::Result<Self> {
+    pub(crate) fn start(cost: u32, waiting_bytes_max: &Limit) -> io::Result<Self> {
         let worker = Arc::new(Worker::start("passwords", 1, waiting_bytes_max)?);
         let key = hmac::Key::new(hmac::HMAC_SHA256, &rand::random::<[u8; 32]>());
         Ok(Self { worker, cost, remembered: Arc::default(), queues: Mutex::default(), key })

@@ -85,7 +85,7 @@ struct Unverified {
 
 impl Tokens {
     pub(crate) fn start(settings: &Settings) -> io::Result<Self> {
-        let worker = Worker::start("tokens", 1, settings.call_bytes_max)?;
+        let worker = Worker::start("tokens", 1, &settings.call_bytes_max)?;
         let key = Arc::clone(&settings.token_key);
         let (verified, needs_key, is_unpublished) = Default::default();
         Ok(Self { key, ttl: settings.token_ttl, worker, verified, needs_key, is_unpublished })

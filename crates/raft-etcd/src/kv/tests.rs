@@ -117,7 +117,7 @@ async fn request_beyond_a_limit_is_refused() {
 
 #[tokio::test]
 async fn calls_beyond_their_memory_are_refused() {
-    let fixture = Fixture::with(|it| it.call_bytes_max = 0);
+    let fixture = Fixture::with(|it| it.call_bytes_max = 0.into());
     fixture.node.set_leader(None);
     let (call, large) = (call(&fixture), put("a", 1 << 20));
     let mut waiting = Vec::new();
@@ -137,7 +137,7 @@ async fn calls_beyond_their_memory_are_refused() {
 
 #[tokio::test]
 async fn long_read_runs_on_its_thread_within_the_budget() {
-    let fixture = Fixture::with(|it| it.response_bytes_max = 1 << 20);
+    let fixture = Fixture::with(|it| it.response_bytes_max = (1 << 20).into());
     for key in 0..3000 {
         fixture.node.put(&format!("a{key}"), "1");
         fixture.node.put(&format!("b{key}"), &"1".repeat(400));

@@ -143,7 +143,8 @@ async fn reader_grants_renews_and_revokes_nothing() {
 
 #[tokio::test]
 async fn list_of_leases_is_refused_beyond_the_limit_for_responses() {
-    let fixture = Fixture::with(|settings| settings.response_bytes_max = 1500 * ITEM_OVERHEAD);
+    let fixture =
+        Fixture::with(|settings| settings.response_bytes_max = (1500 * ITEM_OVERHEAD).into());
     let list = async || fixture.leases().lease_leases(fixture.request(LeaseLeasesRequest {})).await;
     (1..=1500).for_each(|id| fixture.lease_with(id, 60, &[]));
     assert!(list().await.unwrap().into_inner().leases.iter().map(|it| it.id).eq(1..=1500));
@@ -153,7 +154,7 @@ async fn list_of_leases_is_refused_beyond_the_limit_for_responses() {
 
 #[tokio::test]
 async fn idle_keep_alive_streams_count_in_the_memory_for_streams() {
-    let fixture = Fixture::with(|settings| settings.stream_bytes_max = 1 << 20);
+    let fixture = Fixture::with(|settings| settings.stream_bytes_max = (1 << 20).into());
     let open = async || fixture.leases().lease_keep_alive(fixture.request(stream::pending())).await;
     let mut streams = Vec::new();
     while let Ok(stream) = open().await {

@@ -98,7 +98,7 @@ async fn waiter_outlasts_a_compaction_of_the_deletion() {
 
 #[tokio::test]
 async fn waiters_beyond_the_limit_are_refused() {
-    let fixture = with_leases(Fixture::with(|it| it.stream_bytes_max = 16 * WAITER_BYTES));
+    let fixture = with_leases(Fixture::with(|it| it.stream_bytes_max = (16 * WAITER_BYTES).into()));
     ended(enqueued(&fixture, 1).await).await.unwrap();
     let mut waiters = Vec::new();
     for _ in 0..16 {

@@ -67,7 +67,7 @@ async fn stream_gets_small_and_large_events_after_its_last_request() {
 
 #[tokio::test]
 async fn deletion_that_exceeds_the_memory_for_watches_arrives_in_one_response() {
-    let fixture = Fixture::with(|settings| settings.stream_bytes_max = 200_000);
+    let fixture = Fixture::with(|settings| settings.stream_bytes_max = 200_000.into());
     let value = "v".repeat(1000);
     (0..1000).for_each(|number| _ = fixture.node.put(&format!("a{number:03}"), &value));
     let request = WatchCreateRequest { prev_kv: true, ..prefix("a", 0) };
@@ -110,7 +110,7 @@ async fn new_watcher_outlasts_an_outage() {
 
 #[tokio::test]
 async fn flood_of_requests_is_answered_in_order_with_little_memory() {
-    let fixture = Fixture::with(|settings| settings.stream_bytes_max = 200_000);
+    let fixture = Fixture::with(|settings| settings.stream_bytes_max = 200_000.into());
     let mut requests = vec![create(prefix("a", 0)); 500];
     let progress = RequestUnion::ProgressRequest(WatchProgressRequest {});
     requests.push(WatchRequest { request_union: Some(progress) });
@@ -174,7 +174,7 @@ async fn idle_watcher_gets_progress_notifications() {
 
 #[tokio::test]
 async fn stalled_streams_give_their_memory_to_a_stream_that_reads() {
-    let fixture = Fixture::with(|settings| settings.stream_bytes_max = 2 << 20);
+    let fixture = Fixture::with(|settings| settings.stream_bytes_max = (2 << 20).into());
     let mut streams = Vec::new();
     for _ in 0..4 {
         streams.push(watching(&fixture, prefix("a", 0)).await);

@@ -50,7 +50,7 @@ fn with_log(dir: &Path, bootstrap: Membership) -> (Driver<KvStore>, Wal) {
     let Opened { replica, wal, .. } = opened.unwrap();
     let stages = Arc::new(WriteLatency::default());
     let (_, ends) =
-        Handle::new(NodeView::of(replica.node()), 1 << 20, usize::MAX, Arc::clone(&stages));
+        Handle::new(NodeView::of(replica.node()), 1 << 20, &usize::MAX.into(), Arc::clone(&stages));
     let ((_, peers), (_, completions), (_, gone), (_, health_queries)) =
         (mpsc::channel(1), mpsc::channel(1), mpsc::channel(1), mpsc::channel(1));
     let outputs = Outputs {

@@ -14,7 +14,7 @@ fn handle() -> (Handle, DriverChannels) {
         has_lost_data: false,
         members_as_of: Index(1),
     };
-    Handle::new(view, 1 << 20, usize::MAX, Arc::default())
+    Handle::new(view, 1 << 20, &usize::MAX.into(), Arc::default())
 }
 
 /// A command with this cost in bytes.

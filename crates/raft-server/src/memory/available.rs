@@ -1,18 +1,58 @@
 //! Determines the memory that this process may use, and the memory that it uses.
 
 use std::fs::{File, read_to_string};
+use std::io;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-/// The number of bytes that this process may use: its part of the machine's memory if `sharers`
-/// processes share the machine, or less if a control group limits it.
+use rustix::io::Errno;
+
+/// The memory that the process may use. Both numbers can change while it runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Available {
+    /// The number of bytes of the machine's memory.
+    pub(super) machine: u64,
+    /// The limit of the control groups.
+    pub(super) group: Option<u64>,
+}
+
+impl Available {
+    /// Fails if the process lacks the descriptors or the memory to read the limit.
+    pub(super) fn read() -> io::Result<Self> {
+        let groups = read_if_readable(Path::new("/proc/self/cgroup"))?;
+        let group = limit_of_groups(Path::new("/sys/fs/cgroup"), &groups)?;
+        Ok(Self { machine: machine(), group })
+    }
+
+    /// Like [`Available::read`], for a caller that knows no earlier limit.
+    pub(super) fn read_or_machine() -> Self {
+        Self::read().unwrap_or_else(|_| Self { machine: machine(), group: None })
+    }
+
+    /// The number of bytes that this process may use: its part of the machine's memory if `sharers`
+    /// processes share the machine, or less if a control group limits it.
+    pub(super) fn for_one_of(self, sharers: u64) -> u64 {
+        (self.machine / sharers.max(1)).min(self.group.unwrap_or(u64::MAX))
+    }
+}
+
+/// See [`Available::for_one_of`].
 pub(crate) fn available(sharers: u64) -> u64 {
+    Available::read_or_machine().for_one_of(sharers)
+}
+
+fn machine() -> u64 {
     let info = rustix::system::sysinfo();
-    let machine = info.totalram.saturating_mul(info.mem_unit.max(1).into());
-    let part = machine / sharers.max(1);
-    let groups = read_to_string("/proc/self/cgroup").unwrap_or_default();
-    limit_of_groups(Path::new("/sys/fs/cgroup"), &groups).map_or(part, |limit| limit.min(part))
+    info.totalram.saturating_mul(info.mem_unit.max(1).into())
+}
+
+/// A missing or forbidden file counts as empty. A passing shortage is an error, because it must not lift a limit.
+fn read_if_readable(file: &Path) -> io::Result<String> {
+    read_to_string(file).or_else(|error| match Errno::from_io_error(&error) {
+        Some(Errno::MFILE | Errno::NFILE | Errno::NOMEM) => Err(error),
+        _ => Ok(String::new()),
+    })
 }
 
 /// The number of bytes of memory that this process occupies, or 0 if it is unknown.
@@ -39,7 +79,7 @@ fn resident_and_shared() -> [u64; 2] {
 /// The lowest limit of the process's control groups and of all groups above them. `groups` is the
 /// content of `/proc/self/cgroup`. In a container, the paths there may be those of the host, and
 /// only the root of the mounted hierarchy exists.
-fn limit_of_groups(root: &Path, groups: &str) -> Option<u64> {
+fn limit_of_groups(root: &Path, groups: &str) -> io::Result<Option<u64>> {
     let limits = groups.lines().flat_map(|line| {
         let mut fields = line.splitn(3, ':').skip(1);
         let controllers = fields.next().unwrap_or_default();
@@ -56,8 +96,9 @@ fn limit_of_groups(root: &Path, groups: &str) -> Option<u64> {
         let above = group.ancestors().take_while(|group| group.starts_with(&top));
         above.flat_map(|group| files.iter().map(|file| group.join(file))).collect::<Vec<PathBuf>>()
     });
+    let texts: Vec<_> = limits.map(|file| read_if_readable(&file)).collect::<io::Result<_>>()?;
     // A group without a limit contains the word `max`.
-    limits.filter_map(|file| read_to_string(file).ok()?.trim().parse().ok()).min()
+    Ok(texts.iter().filter_map(|text| text.trim().parse().ok()).min())
 }
 
 #[cfg(test)]
@@ -68,7 +109,7 @@ mod tests {
     #[test]
     fn the_lowest_limit_of_the_groups_applies() {
         let root = tempfile::tempdir().unwrap();
-        let limit = |groups| limit_of_groups(root.path(), groups);
+        let limit = |groups| limit_of_groups(root.path(), groups).unwrap();
         let write = |file: &str, text: &str| {
             let file = root.path().join(file);
             std::fs::create_dir_all(file.parent().unwrap()).unwrap();

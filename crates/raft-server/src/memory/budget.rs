@@ -13,15 +13,30 @@
 //! that writes slow down evenly and do not stop.
 //!
 //! The parts are estimates, and together they can exceed the limit. The [`MemoryGauge`] prevents that.
+//!
+//! The limit can change while the node runs. So no part keeps a number: it asks for each use, or holds a [`Limit`].
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Duration;
 
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_console::units::ByteSize;
+use raft_core::NodeId;
 use raft_replica::{MemoryUse, Relief, Replica, StateMachine};
+use raft_rpc::Limit;
+use tokio::task::spawn_blocking;
+use tokio::time::sleep;
 
-use super::available;
+use super::allowance::{Allowance, AllowanceRule, nodes_on_host};
+use super::available::Available;
 use super::gauge::{MemoryGauge, ReplicaLoad};
+
+/// The interval at which a node reads the limit of its memory.
+const LIMIT_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The memory that a connection needs besides its messages.
+const CONNECTION_BYTES: usize = 32 << 10;
 
 /// The least number of bytes that a step of a snapshot job writes.
 const STEP_BYTES: u64 = 1 << 20;
@@ -52,13 +67,18 @@ const RESULTS_MAX: usize = 8 << 20;
 /// the snapshot thread its progress.
 #[derive(Debug, Default)]
 pub(crate) struct MemoryBudget {
-    /// The number of bytes that the replica must not exceed.
-    pub(crate) bytes: u64,
-    /// The maximum number of bytes of the state.
-    pub(crate) quota: u64,
+    rule: AllowanceRule,
+    /// The present [`Allowance`].
+    process_max: AtomicU64,
+    bytes: AtomicU64,
+    quota: AtomicU64,
+    /// Whether the replica has yet to get these limits.
+    has_new_limits: AtomicBool,
     pub(crate) gauge: MemoryGauge,
-    /// The memory at which the kernel ends the process, if the node and its store are all that uses it.
-    process_max: Option<u64>,
+    /// Whether the node and its store are all that uses the memory of the process.
+    owns_process: bool,
+    /// The quota at the last check of the alarm.
+    checked_quota: AtomicU64,
     /// The size of the state when the quota became full, or 0 if it is not full.
     full_at: AtomicU64,
     data: AtomicU64,
@@ -79,12 +99,6 @@ pub(crate) struct MemoryBudget {
     snapshot_needs_space: AtomicBool,
 }
 
-/// The number of nodes that share the host of this node. It is at least 1.
-pub(crate) fn nodes_on_host(config: &ClusterSpec, node: &NodeConfig) -> u64 {
-    let host = |node: &NodeConfig| node.peer.rsplit_once(':').map(|(host, _)| host.to_owned());
-    config.nodes.iter().filter(|other| host(other) == host(node)).count().max(1) as u64
-}
-
 fn get(number: &AtomicU64) -> u64 {
     number.load(Ordering::Relaxed)
 }
@@ -94,59 +108,117 @@ fn set(number: &AtomicU64, value: u64) {
 }
 
 impl MemoryBudget {
-    /// Creates a budget of `bytes` bytes, with a quota for the state.
+    /// Creates a fixed budget of `bytes` bytes, with a quota for the state.
+    #[cfg(test)]
     pub(crate) fn new(bytes: u64, quota: u64) -> Self {
-        Self { bytes, quota, free: bytes.into(), ..Self::default() }
+        Self { bytes: bytes.into(), quota: quota.into(), free: bytes.into(), ..Self::default() }
     }
 
     /// Returns the node's budget, from the cluster file or from the memory that the process may use.
-    /// Nodes on the same host share its memory.
     pub(crate) fn of(config: &ClusterSpec, node: &NodeConfig) -> Self {
-        let limits = config.memory_limits;
-        let usual = available::available(nodes_on_host(config, node)) / 2;
-        let bytes = limits.memory.unwrap_or(usual);
-        // Messages show a whole number of MiB in a short form.
-        let wanted = limits.quota.unwrap_or((bytes / 3 * 2).next_multiple_of(1 << 20));
-        let quota = wanted.min((bytes.max(usual) / 4 * 3).next_multiple_of(1 << 20));
-        if quota < wanted {
-            let (node, wanted, quota) = (node.id, ByteSize(wanted), ByteSize(quota));
-            tracing::warn!(%node, %wanted, %quota, "using a lower quota, because the memory holds no more");
-        } else if bytes / 4 * 3 < quota {
-            let (node, memory, quota) = (node.id, ByteSize(bytes), ByteSize(quota));
-            tracing::warn!(%node, %memory, %quota, "storage.quota leaves too little memory for the log: writes will be slow, and the node can exceed storage.memory");
-        }
-        Self::new(bytes, quota)
+        let rule = AllowanceRule {
+            settings: config.memory_limits,
+            nodes_on_host: nodes_on_host(config, node),
+        };
+        let allowance = rule.apply(Available::read_or_machine());
+        allowance.warn_of_quota(node.id);
+        let budget = Self { rule, free: allowance.budget.into(), ..Self::default() };
+        budget.adopt(allowance);
+        budget
     }
 
     /// Lets the gauge enforce the limit of the process. The memory of another state machine, or of a program
     /// that embeds the node, is not the node's to give up.
     pub(crate) fn enforced_if(self, owns_process: bool) -> Self {
-        Self { process_max: owns_process.then(|| available::available(1)), ..self }
+        Self { owns_process, ..self }
     }
 
-    /// Measures the process, and returns what the replica must give up. The process may use twice the budget,
-    /// or more for a state that needs it.
-    pub(crate) fn relief(&self, is_loading: bool) -> Relief {
-        let needed = self.bytes.max(get(&self.state) / 3 * 4).saturating_mul(2);
-        let limit = needed.min(self.process_max.unwrap_or(u64::MAX));
-        self.gauge.set_limit(limit, self.process_max.is_some());
+    /// Follows the changes of the memory that the process may use. Never returns.
+    pub(crate) async fn follow_limit(self: Arc<Self>, node: NodeId) {
+        loop {
+            sleep(LIMIT_INTERVAL).await;
+            // The kernel delays these reads while it changes any control group.
+            if let Ok(Ok(available)) = spawn_blocking(Available::read).await {
+                self.note_available(node, available);
+            }
+        }
+    }
+
+    fn note_available(&self, node: NodeId, available: Available) {
+        let allowance = self.rule.apply(available);
+        // All other numbers follow from these two.
+        if (allowance.process, allowance.budget) == (get(&self.process_max), self.bytes()) {
+            return;
+        }
+        self.adopt(allowance);
+        let sizes = [allowance.process, allowance.budget, allowance.quota];
+        let [limit, memory, quota] = sizes.map(|bytes| ByteSize(bytes >> 10 << 10));
+        tracing::info!(%node, %limit, %memory, %quota, "the memory limit of the process has changed");
+        allowance.warn_of_quota(node);
+    }
+
+    fn adopt(&self, allowance: Allowance) {
+        set(&self.process_max, allowance.process);
+        set(&self.bytes, allowance.budget);
+        set(&self.quota, allowance.quota);
+        self.has_new_limits.store(true, Ordering::Release);
+    }
+
+    /// The number of bytes that the replica must not exceed.
+    pub(crate) fn bytes(&self) -> u64 {
+        get(&self.bytes)
+    }
+
+    /// The maximum number of bytes of the state.
+    pub(crate) fn quota(&self) -> u64 {
+        get(&self.quota)
+    }
+
+    /// The memory for one kind of buffer for clients, at this moment.
+    pub(crate) fn for_buffers(&self) -> usize {
+        usize::try_from(self.bytes() / BUFFER_PART).unwrap_or(usize::MAX)
+    }
+
+    /// [`MemoryBudget::for_buffers`], for a part of the node that keeps the limit.
+    pub(crate) fn buffer_limit(self: &Arc<Self>) -> Limit {
+        let budget = Arc::clone(self);
+        Limit::new(move || budget.for_buffers())
+    }
+
+    /// The number of connections of clients for which there is memory, if there are descriptors for `max`.
+    pub(crate) fn connection_limit(self: &Arc<Self>, max: usize) -> Limit {
+        self.buffer_limit().map(move |bytes| (bytes / CONNECTION_BYTES).min(max).max(1))
+    }
+
+    /// Gives a replica its first limits.
+    pub(crate) fn limit<S: StateMachine>(&self, replica: &mut Replica<S>) {
+        self.set_limits(replica);
+        self.publish(&replica.memory_use(), replica.room());
+    }
+
+    /// Passes changed limits on to the replica, and tells it what it must give up.
+    pub(crate) fn begin_turn<S: StateMachine>(&self, replica: &mut Replica<S>) {
+        if self.has_new_limits.swap(false, Ordering::Acquire) {
+            self.set_limits(replica);
+        }
+        replica.set_relief(self.relief(replica.is_loading()));
+    }
+
+    fn set_limits<S: StateMachine>(&self, replica: &mut Replica<S>) {
+        replica.set_memory_budget(self.bytes());
+        replica.set_quota(self.quota());
+        replica.limit_results((self.for_buffers() / 4).min(RESULTS_MAX));
+    }
+
+    /// Measures the process. It may use twice the budget, or more for a state that needs it.
+    fn relief(&self, is_loading: bool) -> Relief {
+        let needed = self.bytes().max(get(&self.state) / 3 * 4).saturating_mul(2);
+        let limit = if self.owns_process { needed.min(get(&self.process_max)) } else { needed };
+        self.gauge.set_limit(limit, self.owns_process);
         let mut estimates = MemoryUse::default();
         [estimates.state, estimates.log, estimates.snapshot] = self.parts();
         estimates.history = self.history();
         self.gauge.relief(ReplicaLoad { estimates, is_building: self.is_building(), is_loading })
-    }
-
-    /// The memory for one kind of buffer for clients.
-    pub(crate) fn for_buffers(&self) -> usize {
-        usize::try_from(self.bytes / BUFFER_PART).unwrap_or(usize::MAX)
-    }
-
-    /// Gives the replica its limits.
-    pub(crate) fn limit<S: StateMachine>(&self, replica: &mut Replica<S>) {
-        replica.set_memory_budget(self.bytes);
-        replica.set_quota(self.quota);
-        replica.limit_results((self.for_buffers() / 4).min(RESULTS_MAX));
-        self.publish(&replica.memory_use(), replica.room());
     }
 
     /// Publishes the memory that the replica uses, and its room.
@@ -163,12 +235,14 @@ impl MemoryBudget {
     /// the cluster has left, so the alarm begins only when the node `has_applied_all` entries.
     pub(crate) fn check_quota(&self, has_applied_all: bool) {
         let (state, full_at) = (get(&self.state), get(&self.full_at));
-        let margin = self.quota / QUOTA_MARGIN_PART;
-        if self.quota - margin < state {
+        let quota = self.quota();
+        let margin = quota / QUOTA_MARGIN_PART;
+        let has_grown = self.checked_quota.swap(quota, Ordering::Relaxed) < quota;
+        if quota - margin < state {
             if has_applied_all {
                 self.note_refusal();
             }
-        } else if full_at != 0 && state + margin < full_at {
+        } else if full_at != 0 && (has_grown || state + margin < full_at) {
             set(&self.full_at, 0);
             tracing::info!("the quota has room for writes again");
         }
@@ -177,8 +251,8 @@ impl MemoryBudget {
     /// Notes that the quota refuses a write. This says little about a state below half of the quota.
     pub(crate) fn note_refusal(&self) {
         let state = get(&self.state);
-        if self.quota / 2 < state && self.full_at.fetch_max(state, Ordering::Relaxed) == 0 {
-            let (state, quota) = (ByteSize(state), ByteSize(self.quota));
+        if self.quota() / 2 < state && self.full_at.fetch_max(state, Ordering::Relaxed) == 0 {
+            let (state, quota) = (ByteSize(state), ByteSize(self.quota()));
             tracing::warn!(%state, %quota, "the quota is full, so the leader refuses writes that need space: delete keys, or give the nodes more memory and quota");
         }
     }
@@ -220,7 +294,7 @@ impl MemoryBudget {
     }
 
     fn reserve_for_small(&self) -> u64 {
-        (self.bytes / 32).min(RESERVE_FOR_SMALL_MAX)
+        (self.bytes() / 32).min(RESERVE_FOR_SMALL_MAX)
     }
 
     /// The part of the initial room that belongs to the unwritten part of the snapshot.
@@ -284,6 +358,52 @@ mod tests {
     fn publish(budget: &MemoryBudget, [state, log]: [u64; 2]) {
         set(&budget.state, state * MIB);
         set(&budget.log, log * MIB);
+    }
+
+    /// Returns the budget and the quota in MiB, after the control group has got this limit.
+    fn resize(budget: &MemoryBudget, limit: u64) -> [u64; 2] {
+        budget.note_available(NodeId(1), Available { machine: 1 << 40, group: Some(limit * MIB) });
+        [budget.bytes() / MIB, budget.quota() / MIB]
+    }
+
+    #[test]
+    fn defaults_follow_the_limit_in_both_directions() {
+        let budget = Arc::new(MemoryBudget::default());
+        let (buffers, connections) = (budget.buffer_limit(), budget.connection_limit(20_000));
+        for (limit, expected, slots) in [
+            (1024, [512, 342], 2048),
+            (192, [96, 64], 384),
+            (6144, [3072, 2048], 12_288),
+            (24_576, [12_288, 8192], 20_000),
+        ] {
+            assert_eq!(resize(&budget, limit), expected);
+            assert_eq!((buffers.get() as u64, connections.get()), (limit * MIB / 16, slots));
+        }
+    }
+
+    #[test]
+    fn settings_stay_when_the_limit_changes() {
+        let mut budget = MemoryBudget::default();
+        budget.rule.settings.quota = Some(90 * MIB);
+        assert_eq!(resize(&budget, 1024), [512, 90]);
+        assert_eq!(resize(&budget, 192), [96, 72], "as at a start, the memory holds no more");
+        assert_eq!(resize(&budget, 2048), [1024, 90]);
+        budget.rule.settings.memory = Some(200 * MIB);
+        for limit in [512, 4096] {
+            assert_eq!(resize(&budget, limit), [200, 90]);
+            assert_eq!(get(&budget.process_max), limit * MIB);
+        }
+    }
+
+    #[test]
+    fn the_alarm_follows_the_quota() {
+        let budget = MemoryBudget::default();
+        publish(&budget, [100, 0]);
+        for (limit, is_full) in [(1024, false), (192, true), (256, true), (1024, false)] {
+            resize(&budget, limit);
+            budget.check_quota(true);
+            assert_eq!(budget.is_quota_full(), is_full, "{limit} MiB");
+        }
     }
 
     #[test]

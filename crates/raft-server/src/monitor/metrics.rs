@@ -242,11 +242,11 @@ impl Instruments {
             "The memory for the state, the history, the log and a running snapshot.",
             state + budget.history() + log + snapshot,
         );
-        text.gauge("raft_memory_budget_bytes", "The limit of raft_memory_bytes.", budget.bytes);
+        text.gauge("raft_memory_budget_bytes", "The limit of raft_memory_bytes.", budget.bytes());
         text.gauge(
             "raft_state_quota_bytes",
             "The maximum memory for all keys and values.",
-            budget.quota,
+            budget.quota(),
         );
         text.gauge("raft_sessions", "The number of open sessions.", health.status.sessions);
         text.gauge(

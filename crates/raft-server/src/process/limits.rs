@@ -3,7 +3,7 @@
 
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
-/// The maximum numbers of simultaneous connections, and the number of threads for those of clients.
+/// The numbers of connections for which there are descriptors, and the number of threads for those of clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Limits {
     pub(crate) clients: usize,
@@ -20,14 +20,10 @@ const OF_THREAD: usize = 4;
 /// The threads may have one part in this many of all descriptors.
 const THREADS_PART: usize = 16;
 
-/// The memory that a connection needs besides its messages.
-const CONNECTION_BYTES: usize = 32 << 10;
-
 impl Limits {
     /// Raises the process's limit of file descriptors as far as the system allows, and divides the
-    /// descriptors between clients and peers. The connections of clients may need `memory` bytes, and
-    /// have up to this number of threads.
-    pub(crate) fn raise(memory: usize, threads: usize) -> Self {
+    /// descriptors between clients and peers. The connections of clients have up to this number of threads.
+    pub(crate) fn raise(threads: usize) -> Self {
         let limit = getrlimit(Resource::RLIMIT_NOFILE).map(|(soft, hard)| {
             match setrlimit(Resource::RLIMIT_NOFILE, hard, hard) {
                 Ok(()) => hard,
@@ -36,12 +32,11 @@ impl Limits {
         });
         // If the limit cannot be read, 1024 is assumed, the usual soft limit of Linux.
         let limit = limit.map_or(1024, |limit| usize::try_from(limit).unwrap_or(usize::MAX));
-        Self::within(limit, memory / CONNECTION_BYTES, threads)
+        Self::within(limit, threads)
     }
 
-    fn within(descriptors: usize, clients_max: usize, threads: usize) -> Self {
+    fn within(descriptors: usize, threads: usize) -> Self {
         let threads = threads.min(descriptors / THREADS_PART / OF_THREAD);
-        let descriptors = descriptors.min(RESERVE + OF_THREAD * threads + clients_max);
         let reserve = RESERVE.min(descriptors / 2);
         let clients = (descriptors - reserve).saturating_sub(OF_THREAD * threads);
         Self { clients: clients.max(1), peers: (reserve / 2).max(1), threads }
@@ -55,13 +50,13 @@ mod tests {
     #[test]
     fn connection_limits_leave_descriptors_for_files() {
         let within = |descriptors, threads| {
-            let Limits { clients, peers, threads } = Limits::within(descriptors, 1 << 20, threads);
+            let Limits { clients, peers, threads } = Limits::within(descriptors, threads);
             [clients, peers, threads]
         };
         assert_eq!(within(128, 0), [64, 32, 0]);
         assert_eq!(within(128, 64), [56, 32, 2]);
         assert_eq!(within(1024, 0), [768, 128, 0]);
         assert_eq!(within(1 << 20, 64), [(1 << 20) - 512, 128, 64]);
-        assert_eq!(within(usize::MAX, 0), [1 << 20, 128, 0]);
+        assert_eq!(within(usize::MAX, 0), [usize::MAX - 256, 128, 0]);
     }
 }

@@ -26,9 +26,9 @@ impl Management {
             log_bytes,
             snapshot_bytes,
             request_bytes: u64::try_from(request_bytes).unwrap_or(u64::MAX),
-            budget_bytes: budget.bytes,
+            budget_bytes: budget.bytes(),
             data_bytes: budget.data(),
-            quota_bytes: budget.quota,
+            quota_bytes: budget.quota(),
             snapshot_needs_space: budget.snapshot_needs_space(),
         }
     }

@@ -36,7 +36,7 @@ const LOOK_AGAIN: Duration = Duration::from_millis(50);
 const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// gRPC's clients accept no larger message.
-const RESPONSE_BYTES_MAX: u64 = i32::MAX as u64;
+const RESPONSE_BYTES_MAX: usize = i32::MAX as usize;
 
 #[derive(Debug)]
 struct EtcdNode {
@@ -95,8 +95,8 @@ fn settings(context: &ServiceContext, token_key: SigningKey) -> Settings {
         election_timeout: config.raft.election_timeout.min(),
         auto_compaction: config.etcd.retention,
         call_bytes_max: context.handle.bytes_max(),
-        stream_bytes_max: budget.for_buffers() / 2,
-        response_bytes_max: RESPONSE_BYTES_MAX.min(budget.bytes / 4),
+        stream_bytes_max: budget.buffer_limit().map(|bytes| bytes / 2),
+        response_bytes_max: budget.buffer_limit().map(|bytes| RESPONSE_BYTES_MAX.min(2 * bytes)),
         bcrypt_cost: config.auth.bcrypt_cost,
         token_key: token_key.into(),
         token_ttl: config.auth.token_ttl,

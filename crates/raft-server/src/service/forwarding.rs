@@ -25,9 +25,9 @@ use raft_api::reason::{ProposeAnswer, Reason};
 use raft_core::{Index, NodeId, Term};
 use raft_replica::{Consistency, Outcome, Owner, Refused, RequestKind};
 use raft_rpc::client::Broken;
-use raft_rpc::{Loss, Reservation, ResponseBudget};
+use raft_rpc::{LimitedSemaphore, Loss, Reservation, ResponseBudget};
 use raft_sdk::internal::Ticket;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
@@ -67,7 +67,7 @@ pub(crate) struct Forwarder {
     /// Simultaneous writes need only one new session. They share the wait, so the deadline of one write
     /// does not cancel it for the others.
     opening: Mutex<Option<WeakShared<Opening>>>,
-    room: Arc<Semaphore>,
+    room: LimitedSemaphore,
     pub(super) message_bytes_max: usize,
     stop: CancellationToken,
     /// When this node began to stop.
@@ -103,7 +103,7 @@ impl Forwarder {
         message_bytes_max: usize,
         stop: CancellationToken,
     ) -> Self {
-        let room = Arc::new(Semaphore::new(context.handle.bytes_max()));
+        let room = LimitedSemaphore::new(context.handle.bytes_max());
         Self {
             context,
             leader: LeaderChannel::default(),
@@ -210,10 +210,11 @@ impl Forwarder {
 
     /// Reserves the memory for a request. Large requests that wait leave some memory to small requests.
     fn take_room(&self, bytes: usize) -> Result<OwnedSemaphorePermit, ForwardError> {
-        let left = self.room.available_permits().saturating_sub(bytes);
+        let room = self.room.current();
+        let left = room.available_permits().saturating_sub(bytes);
         let may_take = bytes <= SMALL_MAX || self.context.handle.bytes_of_small_max() <= left;
         let cost = u32::try_from(bytes.saturating_add(OVERHEAD)).ok().filter(|_| may_take);
-        let permit = cost.and_then(|cost| Arc::clone(&self.room).try_acquire_many_owned(cost).ok());
+        let permit = cost.and_then(|cost| Arc::clone(room).try_acquire_many_owned(cost).ok());
         permit.ok_or_else(|| self.refused(Rejection::Replica(Refused::Overloaded)))
     }
 

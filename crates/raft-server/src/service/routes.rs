@@ -95,23 +95,9 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
     let ClientServices { forwarder, etcd, stop } = services;
     let context = forwarder.context.clone();
     let message_max = message_max(&context);
-    let unfinished_bytes_max = context.node.budget.for_buffers().min(UNFINISHED_BYTES_MAX);
-    // A connection can fill its window with requests that the node has not read yet.
-    let window = u32::try_from(unfinished_bytes_max / 8).unwrap_or(u32::MAX).max(WINDOW_MIN);
-    let options = raft_rpc::server::Options {
-        stream_window: STREAM_WINDOW.min(window / 2),
-        connection_window: CONNECTION_WINDOW.min(window),
-        streams_max: CLIENT_STREAMS_MAX,
-        resets_max: CLIENT_RESETS_MAX,
-        pending_resets_max: CLIENT_PENDING_RESETS_MAX,
-        frame_bytes_max: PIECE_BYTES_MAX,
-        message_bytes_max: message_max,
-        unfinished_bytes_max: unfinished_bytes_max.max(2 * context.handle.command_bytes_max()),
-        keepalive: KeepAlive {
-            interval: CLIENT_KEEPALIVE_INTERVAL,
-            patience: CLIENT_KEEPALIVE_TIMEOUT,
-        },
-    };
+    let command_max = context.handle.command_bytes_max();
+    let memory = context.node.budget.buffer_limit();
+    let options = move || client_options(memory.get(), message_max, command_max);
     let incoming = accepted(port, PortRole::Clients, &context.node.security);
     let generation = Generation::new(stop.clone());
     let renewals = generation.renewals(&context.node.security);
@@ -129,7 +115,7 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
             thread: socket.thread(),
         })
     };
-    raft_rpc::server::serve_with_renewals(
+    raft_rpc::server::serve_with_changing_options(
         incoming,
         (calls, routes),
         options,
@@ -137,6 +123,31 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
     )
     .await;
     tasks.shutdown().await;
+}
+
+/// Returns the limits of the port for clients, if each kind of buffer may have `memory` bytes.
+fn client_options(
+    memory: usize,
+    message_max: usize,
+    command_max: usize,
+) -> raft_rpc::server::Options {
+    let unfinished_bytes_max = memory.min(UNFINISHED_BYTES_MAX);
+    // A connection can fill its window with requests that the node has not read yet.
+    let window = u32::try_from(unfinished_bytes_max / 8).unwrap_or(u32::MAX).max(WINDOW_MIN);
+    raft_rpc::server::Options {
+        stream_window: window / 2,
+        connection_window: window,
+        streams_max: CLIENT_STREAMS_MAX,
+        resets_max: CLIENT_RESETS_MAX,
+        pending_resets_max: CLIENT_PENDING_RESETS_MAX,
+        frame_bytes_max: PIECE_BYTES_MAX,
+        message_bytes_max: message_max,
+        unfinished_bytes_max: unfinished_bytes_max.max(2 * command_max),
+        keepalive: KeepAlive {
+            interval: CLIENT_KEEPALIVE_INTERVAL,
+            patience: CLIENT_KEEPALIVE_TIMEOUT,
+        },
+    }
 }
 
 /// Returns the routes to the services that tonic serves, and starts the tasks of these services.

@@ -7,7 +7,8 @@ use raft_rpc::server::ConnectionThreads;
 
 use super::ServerBuilder;
 use crate::error::ServerError;
-use crate::memory::budget::{MemoryBudget, nodes_on_host};
+use crate::memory::allowance::nodes_on_host;
+use crate::memory::budget::MemoryBudget;
 
 /// A request needs three to five times as many instructions on these threads as on the driver's, so more should not help.
 const USUAL_MAX: u64 = 8;
@@ -19,7 +20,7 @@ const BUDGET_OF_THREAD: u64 = 128 << 20;
 pub(super) fn count(options: &ServerBuilder, node: &NodeConfig, budget: &MemoryBudget) -> usize {
     let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get() as u64);
     let cores = if options.owns_process { cores / nodes_on_host(&options.config, node) } else { 0 };
-    options.connection_threads.unwrap_or_else(|| usual_count(cores, budget.bytes))
+    options.connection_threads.unwrap_or_else(|| usual_count(cores, budget.bytes()))
 }
 
 pub(super) fn start(

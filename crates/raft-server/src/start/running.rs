@@ -99,7 +99,7 @@ impl<S: StateMachine> Running<S> {
         let disk = DiskThreads::start(wal, lock, snapshots, &stages, &budget, &options.threads)?;
         let view = NodeView::of(replica.node());
         let (handle, ends) =
-            Handle::new(view, command_bytes_max, budget.for_buffers(), Arc::clone(&stages));
+            Handle::new(view, command_bytes_max, &budget.buffer_limit(), Arc::clone(&stages));
         let inbox =
             Inbox { ends, peers: batches, completions: disk.completions, gone, health_queries };
         let outputs = Outputs {
@@ -180,6 +180,7 @@ impl<S: StateMachine> Running<S> {
         network.spawn(routes::serve_peers(services, inbound, ports.peers, frame_bytes_max));
         network.spawn(dialing.run());
         network.spawn(copies.run());
+        network.spawn(Arc::clone(&budget).follow_limit(node));
         network.spawn(async move { budget.gauge.follow_releases().await });
         let mut driver = JoinSet::new();
         driver.spawn(catch_panic(with_batched_wakeups(Box::pin(self.driver.run(stop)))));

@@ -19,7 +19,10 @@ struct Users {
 
 impl Users {
     fn new(waiting_bytes_max: usize) -> Self {
-        Self { passwords: Passwords::start(4, waiting_bytes_max).unwrap(), stored: hash(b"pw", 4) }
+        Self {
+            passwords: Passwords::start(4, &waiting_bytes_max.into()).unwrap(),
+            stored: hash(b"pw", 4),
+        }
     }
 
     fn log_in(&self, name: &'static str, password: &str) -> Login<'_> {

@@ -72,7 +72,7 @@ pub(crate) fn restore<S: StateMachine>(
             return Ok((restore_backup::<S>(from, (&disk, into), (id, new))?, None));
         };
         let budget = MemoryBudget::of(config, member);
-        let strict = importer(budget.quota.min(budget.bytes));
+        let strict = importer(budget.quota().min(budget.bytes()));
         let read = read_etcd_snapshot(&Importer { skips_checksum, drops_auth, ..strict }, &*file);
         let Imported { store, auth } =
             read.map_err(|error| RestoreError::of_snapshot(source.name(), error))?;

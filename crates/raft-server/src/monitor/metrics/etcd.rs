@@ -26,7 +26,7 @@ impl Instruments {
             etcd.counters().failed_writes(),
         );
         let help = "The same as raft_state_quota_bytes.";
-        text.gauge("etcd_server_quota_backend_bytes", help, node.budget.quota);
+        text.gauge("etcd_server_quota_backend_bytes", help, node.budget.quota());
         let [state, ..] = node.budget.parts();
         for name in ["etcd_mvcc_db_total_size_in_bytes", "etcd_mvcc_db_total_size_in_use_in_bytes"]
         {

@@ -1,0 +1,58 @@
+//! Derives the budget and the quota of a node from its settings and from the memory that the process may use.
+
+use raft_api::cluster::{ClusterSpec, MemoryLimits, NodeConfig};
+use raft_console::units::ByteSize;
+use raft_core::NodeId;
+
+use super::available::Available;
+
+/// The memory that a node may use, in bytes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Allowance {
+    /// The memory at which the kernel ends the process.
+    pub(super) process: u64,
+    /// The limit for the replica.
+    pub(super) budget: u64,
+    /// The limit for the state.
+    pub(super) quota: u64,
+    /// The quota of the settings, or the default. The memory may hold less.
+    wanted_quota: u64,
+}
+
+/// The settings from which an [`Allowance`] follows.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct AllowanceRule {
+    pub(super) settings: MemoryLimits,
+    /// Nodes on the same host share its memory.
+    pub(super) nodes_on_host: u64,
+}
+
+/// The number of nodes that share the host of this node. It is at least 1.
+pub(crate) fn nodes_on_host(config: &ClusterSpec, node: &NodeConfig) -> u64 {
+    let host = |node: &NodeConfig| node.peer.rsplit_once(':').map(|(host, _)| host.to_owned());
+    config.nodes.iter().filter(|other| host(other) == host(node)).count().max(1) as u64
+}
+
+impl AllowanceRule {
+    pub(super) fn apply(self, available: Available) -> Allowance {
+        let usual = available.for_one_of(self.nodes_on_host) / 2;
+        let budget = self.settings.memory.unwrap_or(usual);
+        // Messages show a whole number of MiB in a short form.
+        let wanted_quota =
+            self.settings.quota.unwrap_or((budget / 3 * 2).next_multiple_of(1 << 20));
+        let quota = wanted_quota.min((budget.max(usual) / 4 * 3).next_multiple_of(1 << 20));
+        Allowance { process: available.for_one_of(1), budget, quota, wanted_quota }
+    }
+}
+
+impl Allowance {
+    /// Logs a warning if the quota does not fit the memory.
+    pub(super) fn warn_of_quota(self, node: NodeId) {
+        let [memory, quota, wanted] = [self.budget, self.quota, self.wanted_quota].map(ByteSize);
+        if self.quota < self.wanted_quota {
+            tracing::warn!(%node, %wanted, %quota, "using a lower quota, because the memory holds no more");
+        } else if self.budget / 4 * 3 < self.quota {
+            tracing::warn!(%node, %memory, %quota, "storage.quota leaves too little memory for the log: writes will be slow, and the node can exceed storage.memory");
+        }
+    }
+}
