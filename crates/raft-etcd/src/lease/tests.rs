@@ -143,8 +143,8 @@ async fn reader_grants_renews_and_revokes_nothing() {
 
 #[tokio::test]
 async fn list_of_leases_is_refused_beyond_the_limit_for_responses() {
-    let fixture =
-        Fixture::with(|settings| settings.response_bytes_max = (1500 * ITEM_OVERHEAD).into());
+    let bytes_max = usize::try_from(1500 * ITEM_OVERHEAD).unwrap();
+    let fixture = Fixture::with(|settings| settings.response_bytes_max = bytes_max.into());
     let list = async || fixture.leases().lease_leases(fixture.request(LeaseLeasesRequest {})).await;
     (1..=1500).for_each(|id| fixture.lease_with(id, 60, &[]));
     assert!(list().await.unwrap().into_inner().leases.iter().map(|it| it.id).eq(1..=1500));
