@@ -40,7 +40,8 @@ pub(crate) const SYNCS: u32 = 3;
 /// won.
 const DOUBLED_MAX: u32 = 4;
 
-/// The maximum additional time for an election, in election timeouts.
+/// The maximum additional time for a first election, in election timeouts. A single stall of the disk must
+/// not delay elections for long. But every sync may be that slow, so the limit doubles like the time.
 const SLACK_MAX: u32 = 20;
 
 impl Node {
@@ -299,7 +300,8 @@ impl Node {
     /// The time that the disk writes of an election take.
     fn time_for_writes(&self) -> Duration {
         let writes = self.disk.expected_latency(self.now).saturating_mul(SYNCS);
-        writes.min(self.config.election_timeout.saturating_mul(SLACK_MAX))
+        let timeouts_max = SLACK_MAX << self.undecided.min(DOUBLED_MAX);
+        writes.min(self.config.election_timeout.saturating_mul(timeouts_max))
     }
 
     /// Gives the election under way as much time as the disk needs. A node that has just started

@@ -305,3 +305,21 @@ fn writes_go_on_after_a_few_syncs() {
     }
     assert!(late.is_empty(), "{late:#?}");
 }
+
+/// The syncs of an election take longer than a first election may last.
+#[test]
+fn a_leader_is_elected_if_every_sync_takes_ten_seconds() {
+    const SYNCS_MAX: u32 = 20;
+    let sync = Duration::from_secs(10);
+    for (nodes, seed) in [3, 5].into_iter().flat_map(|nodes| (0..5).map(move |it| (nodes, it))) {
+        let mut world = World::new(seed, nodes, sync);
+        world.run_until(world.now.after(sync + ms(100)));
+        world.inflict(Fault::Kill(Whom::Leader, Duration::from_hours(1)));
+        let syncs = (1..=SYNCS_MAX).find(|_| {
+            world.run_until(world.now.after(sync));
+            world.find(Whom::Leader).is_some()
+        });
+        println!("{nodes} nodes, seed {seed}: a leader after {syncs:?} syncs");
+        assert!(syncs.is_some(), "{nodes} nodes elect no leader with the seed {seed}");
+    }
+}
