@@ -11,8 +11,7 @@ use raft_api::pb::{FORWARD, Refusal};
 use raft_api::reason::{ProposeAnswer, Reason};
 use raft_rpc::Loss;
 use raft_rpc::client::{Broken, Channel};
-use tokio::time::error::Elapsed;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 use tonic::codegen::http::uri::PathAndQuery;
 use tonic::metadata::MetadataValue;
 use tonic::{Code, Request, Response, Status};
@@ -21,6 +20,7 @@ use crate::cause::NodeFault;
 use crate::connect::{Api, MESSAGE_BYTES_MAX};
 use crate::identity::NodeIdentity;
 use crate::kv::etcd::{EtcdReply, EtcdRequest};
+use crate::late::PendingAnswer;
 use crate::link::{Connection, Link};
 use crate::session::Ticket;
 use crate::trace::TracedAnswer;
@@ -104,7 +104,16 @@ impl<F: Into<NodeFault>> From<F> for AttemptError {
     }
 }
 
-impl LeaderRequest<'_> {
+impl<'a> LeaderRequest<'a> {
+    /// Like [`LeaderRequest::send`], for an answer that can outlast its attempt.
+    pub(crate) fn send_boxed(
+        self,
+        link: Arc<Link>,
+        meant: Option<(u64, Instant)>,
+    ) -> PendingAnswer<'a> {
+        Box::pin(async move { self.send(&link, meant).await })
+    }
+
     /// Whether the request changes the replicated state, so that an attempt without an answer has
     /// an unknown outcome.
     pub(crate) fn is_write(&self) -> bool {
@@ -218,7 +227,7 @@ impl LeaderRequest<'_> {
         let mut answer = answer.unwrap_or_else(|status| {
             // Do not blame the service at this address for a lost write: another connection may
             // have carried the write to a node.
-            let fault = if self.is_write() { of_status(&status) } else { fault_at(link, &status) };
+            let fault = if self.is_write() { of_status(&status) } else { link.fault(&status) };
             Err(failed_on(link, &connection, fault))
         });
         if let (Some(_), Err(error)) = (relayed, &mut answer)
@@ -385,21 +394,18 @@ pub(crate) fn judge(header: pb::Header, reason: Reason) -> Result<Receipt, Attem
 /// Measures the time in which a node refuses an invalid write. The write has sequence number 0, and
 /// a session's numbers begin at 1.
 pub(crate) async fn knock(link: &Link, within: Duration) -> Result<Duration, NodeFault> {
-    let connection = timeout(within, link.connection(0)).await.unwrap_or_else(silent)?;
-    let request = pb::ProposeRequest { data: Bytes::new(), session: Some(pb::Session::default()) };
-    let began = Instant::now();
-    match timeout(within, propose(&connection.channel, request)).await {
-        Ok(Ok(_answer)) => Ok(began.elapsed()),
-        Ok(Err(status)) => {
+    let knocking = async {
+        let connection = link.connection(0).await?;
+        let session = Some(pb::Session::default());
+        let request = pb::ProposeRequest { data: Bytes::new(), session };
+        let began = Instant::now();
+        if let Err(status) = propose(&connection.channel, request).await {
             link.discard(&connection);
-            Err(fault_at(link, &status))
+            return Err(link.fault(&status));
         }
-        Err(elapsed) => silent(elapsed),
-    }
-}
-
-fn silent<T>(_elapsed: Elapsed) -> Result<T, NodeFault> {
-    Err(Fault::new(FaultKind::TimedOut, "").into())
+        Ok(began.elapsed())
+    };
+    link.answer_within(within, knocking).await
 }
 
 /// Asks a node for information about itself, even if the node belongs to another cluster.
@@ -417,34 +423,43 @@ pub(crate) async fn ask_with_identity<T: TracedAnswer>(
     within: Duration,
     call: impl AsyncFnOnce(Api) -> Result<Response<T>, Status>,
 ) -> Result<(T, Arc<NodeIdentity>), NodeFault> {
-    let began = Instant::now();
+    traced(link, ask_untraced(link, within, call)).await
+}
+
+/// Reports a question and its answer to the tracer.
+pub(crate) async fn traced<T: TracedAnswer>(
+    link: &Link,
+    asking: impl Future<Output = Result<(T, Arc<NodeIdentity>), NodeFault>>,
+) -> Result<(T, Arc<NodeIdentity>), NodeFault> {
     let span = link.span(T::WHAT);
+    let answer = asking.await;
+    span.end(answer.as_ref().map(|(answer, _)| answer), T::words);
+    answer
+}
+
+/// Like [`ask_with_identity`], for a task that can outlast its operation.
+pub(crate) async fn ask_untraced<T>(
+    link: &Link,
+    within: Duration,
+    call: impl AsyncFnOnce(Api) -> Result<Response<T>, Status>,
+) -> Result<(T, Arc<NodeIdentity>), NodeFault> {
+    let began = Instant::now();
     let asking = async {
         let connection = link.any_connection().await?;
         let answer = call(connection.api()).await.map(Response::into_inner);
         let answer = answer.map_err(|status| {
             link.discard(&connection);
-            fault_at(link, &status)
+            link.fault(&status)
         });
-        Ok((answer?, connection))
+        Ok::<_, NodeFault>((answer?, connection))
     };
-    let answer = timeout(within, asking).await.unwrap_or_else(silent);
-    span.end(answer.as_ref().map(|(answer, _)| answer), T::words);
-    let (answer, connection) = answer?;
+    let (answer, connection) = link.answer_within(within, asking).await?;
     if connection.identity.cluster_id != 0 {
         return Ok((answer, connection.identity));
     }
     // Meanwhile the cluster may have got an id or other members.
-    let left = within.saturating_sub(began.elapsed());
-    let identity = timeout(left, link.identity_since(began, &connection)).await;
-    Ok((answer, identity.unwrap_or_else(silent)?))
-}
-
-/// Converts a gRPC status of this node. If the service at this address does not speak HTTP/2, the
-/// fault names this cause and not the broken connection.
-pub(crate) fn fault_at(link: &Link, status: &Status) -> NodeFault {
-    let fault = of_status(status);
-    link.protocol_fault().filter(|_| !fault.kind.is_answer()).unwrap_or(fault)
+    let identity = link.answer_within(within, link.identity_since(began, &connection)).await?;
+    Ok((answer, identity))
 }
 
 pub(crate) fn of_status(status: &Status) -> NodeFault {

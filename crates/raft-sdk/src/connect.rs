@@ -40,6 +40,11 @@ const PIECE_BYTES_MAX: u32 = 1 << 20;
 pub(crate) const KEEPALIVE: KeepAlive =
     KeepAlive { interval: Duration::from_secs(1), patience: Duration::from_secs(1) };
 
+/// A TLS handshake may take this many times the limit for opening a connection. The node has answered by then, and
+/// may be busy with the handshakes of other clients, which a new attempt would only add to.
+#[cfg(feature = "tls")]
+const HANDSHAKE_FACTOR: u32 = 8;
+
 /// The generated client of the management service.
 pub(crate) type Api = ManagementRpcClient<Channel>;
 
@@ -55,6 +60,18 @@ pub async fn channel(
     greeting: &Arc<Greeting>,
     certificate: Option<&ClientCertificate>,
     keepalive: KeepAlive,
+) -> Result<Channel, NodeFault> {
+    channel_in_steps(addr, within, greeting, certificate, keepalive, || ()).await
+}
+
+/// Like [`channel`]. Calls `on_step` after each round trip.
+pub(crate) async fn channel_in_steps(
+    addr: &str,
+    within: Duration,
+    greeting: &Arc<Greeting>,
+    certificate: Option<&ClientCertificate>,
+    keepalive: KeepAlive,
+    on_step: impl Fn(),
 ) -> Result<Channel, NodeFault> {
     let unreachable = |error: &dyn std::fmt::Display| {
         NodeFault::from(Fault::new(FaultKind::Unreachable, error.to_string()))
@@ -74,12 +91,14 @@ pub async fn channel(
     #[cfg(feature = "tls")]
     if let Some(certificate) = certificate {
         let stream = dial(&authority, within).await?;
+        on_step();
         let credentials = certificate.credentials();
         // On the heap, because a handshake needs much more memory than any request.
         let connecting = Box::pin(credentials.connect(stream, certificate.name_at(addr)));
-        let connecting = timeout(within, connecting).await;
+        let connecting = timeout(within.saturating_mul(HANDSHAKE_FACTOR), connecting).await;
         match connecting.map_err(|_elapsed| unreachable(&"the TLS handshake took too long"))? {
             Ok(stream) => {
+                on_step();
                 let channel = Box::pin(Channel::open_tls(stream, authority, options)).await;
                 return channel.map_err(|error| unreachable(&error));
             }
@@ -89,6 +108,7 @@ pub async fn channel(
         }
     }
     let stream = dial(&authority, within).await?;
+    on_step();
     let stream = PlainStream { stream, greeting: Some(Arc::clone(greeting)) };
     timeout(within, Channel::open(stream, authority, options))
         .await

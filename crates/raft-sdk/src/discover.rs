@@ -26,7 +26,8 @@ use crate::{ClientCertificate, LeaderInfo, Options, Reasons};
 /// nodes.
 const STRAGGLERS: Duration = Duration::from_millis(20);
 
-/// Time limit for reading the members' addresses. The client can do without them for now.
+/// How long a search waits for the members' addresses, unless the nodes have been slower than that. The client can
+/// do without them for now.
 const LEARNING: Duration = Duration::from_millis(300);
 
 /// Interval at which the client reads the members again while it uses a leader.
@@ -237,9 +238,9 @@ impl Directory {
     }
 
     /// Searches for a leader and stores it. If there is none, returns each node's reason. The
-    /// search takes little longer than `within`, unless it has to wait for the search of another
-    /// operation.
-    pub(crate) async fn search(&self, within: Duration) -> Result<(), Reasons> {
+    /// search gives up a node that is silent for `within`. It takes little longer than `limit`, unless it has to
+    /// wait for the search of another operation.
+    pub(crate) async fn search(&self, within: Duration, limit: Duration) -> Result<(), Reasons> {
         let since = Instant::now();
         let mut last = loop {
             let (last, has_waited) = match self.searching.try_lock() {
@@ -260,11 +261,12 @@ impl Directory {
             drop(last);
             sleep(STRAGGLERS.min(since.elapsed() / 8)).await;
         };
-        match self.ask_all(within).await {
+        match self.ask_all(within, Instant::now() + limit).await {
             Ok(leader) => {
                 self.adopt(leader.clone());
                 if !self.known.borrow().learnt && self.is_to_relearn(RELEARNING) {
-                    drop(Box::pin(self.members_from(&leader, LEARNING)).await);
+                    let within = LEARNING.max(since.elapsed()).min(within);
+                    drop(Box::pin(self.members_from(&leader, within)).await);
                 }
                 Ok(())
             }
@@ -276,7 +278,7 @@ impl Directory {
                 if answered && self.is_to_relearn(RELEARNING_LEADERLESS) {
                     // The next search waits for this, and the old leader may never answer.
                     let within = since.elapsed().clamp(STRAGGLERS, LEARNING);
-                    drop(Box::pin(self.configuration(within)).await);
+                    drop(Box::pin(self.configuration(within, Instant::now() + within)).await);
                 }
                 *last = Some((Instant::now(), reasons.clone()));
                 Err(reasons)
@@ -294,7 +296,8 @@ impl Directory {
     /// Searches for another leader while the known leader does not answer.
     pub(crate) async fn search_other_leader(&self) {
         let Ok(_alone) = self.searching.try_lock() else { return };
-        if let Ok(leader) = self.ask_all(self.options.attempt_timeout).await {
+        let within = self.options.attempt_timeout;
+        if let Ok(leader) = self.ask_all(within, Instant::now() + within).await {
             self.adopt(leader);
         }
     }
@@ -309,7 +312,7 @@ impl Directory {
         if !self.is_to_relearn(RELEARNING) {
             return work.await;
         }
-        let mut reading = Box::pin(self.members_from(leader, LEARNING));
+        let mut reading = Box::pin(self.members_from(leader, self.options.attempt_timeout));
         tokio::select! {
             biased;
             done = &mut work => {

@@ -49,6 +49,7 @@ mod error;
 pub mod health;
 mod identity;
 mod kv;
+mod late;
 mod link;
 mod login;
 mod membership;

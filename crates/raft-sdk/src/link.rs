@@ -4,26 +4,34 @@
 //! immediately. Only the retry loop makes pauses: a pause here would lengthen every failover. On
 //! each new connection, the client first asks for the node's identity.
 
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+mod dialer;
+
+use std::panic::resume_unwind;
+use std::pin::pin;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use raft_api::pb;
-use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_rpc::CallStream;
 use raft_rpc::client::Channel;
-use tokio::time::Instant;
-use tonic::Code;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, timeout};
+use tonic::Status;
 use tonic::codegen::http::uri::PathAndQuery;
 
-use crate::attempt::fault_at;
+use self::dialer::Dialer;
 use crate::cause::NodeFault;
 use crate::choice::ConnectionChoice;
-use crate::connect::{Api, Greeting, KEEPALIVE, MESSAGE_BYTES_MAX, channel};
+use crate::connect::{Api, MESSAGE_BYTES_MAX};
 use crate::identity::{ClusterBinding, NodeIdentity};
+use crate::late::Question;
 use crate::login::Authenticator;
 use crate::trace::Span;
-use crate::{FaultCause, FaultKind, Options, Tracer};
+use crate::{Fault, FaultCause, FaultKind, Options};
+
+/// The round trips of a new connection: TCP, TLS, and the node's identity.
+const CONNECT_STEPS: usize = 3;
 
 /// After a node has not answered, the client asks other nodes first for this time.
 const AVOIDANCE: Duration = Duration::from_secs(2);
@@ -41,16 +49,11 @@ type WriteStream = CallStream<pb::ProposeRequest>;
 #[derive(Debug)]
 pub(crate) struct Link {
     addr: Arc<str>,
-    connect_timeout: Duration,
+    dialer: Arc<Dialer>,
     /// The cluster that the client works with.
     binding: Arc<ClusterBinding>,
     /// Whether large writes share a stream, too.
     pipelined: bool,
-    tracer: Option<Tracer>,
-    /// The protocol of the last peer at this address.
-    greeting: Arc<Greeting>,
-    /// Whether the client refused the certificate of the last peer at this address.
-    pub(crate) is_untrusted: AtomicBool,
     /// Until this time, requests that any member can answer go to other nodes first, because this
     /// node did not answer.
     avoided_until: Mutex<Option<Instant>>,
@@ -58,12 +61,13 @@ pub(crate) struct Link {
     leader_term: AtomicU64,
     slots: Vec<Slot>,
     pub(crate) choice: ConnectionChoice,
+    pub(crate) who_leads: Question<(pb::GetLeaderResponse, Arc<NodeIdentity>)>,
 }
 
 #[derive(Debug, Default)]
 struct Slot {
     current: Mutex<Current>,
-    /// Held by the task that connects.
+    /// Held by the caller that waits for a new connection.
     connecting: tokio::sync::Mutex<Connecting>,
 }
 
@@ -72,10 +76,12 @@ struct Connecting {
     /// The last error and its time. Tasks that waited for the same connection return this error
     /// too.
     failure: Option<(Instant, NodeFault)>,
-    /// A connection on which the node has not answered who it is. It remains for the next attempt
-    /// if the node is slow.
-    unidentified: Option<Arc<Channel>>,
+    /// Opens the connection. It continues when its caller stops waiting, and the next caller gets its result.
+    task: JoinSet<Dialled>,
 }
+
+/// The end of an attempt to connect, and its result.
+type Dialled = (Instant, Result<(Channel, NodeIdentity), NodeFault>);
 
 #[derive(Debug, Default)]
 struct Current {
@@ -88,6 +94,8 @@ struct Current {
     /// The id of the client's cluster when the client last checked that the node belongs to it.
     trusted_for: Option<u64>,
     writes: Option<Arc<WriteStream>>,
+    /// When the client last replaced the stream of this connection.
+    stream_replaced_at: Option<Instant>,
 }
 
 /// A connection that worked a moment ago.
@@ -111,41 +119,34 @@ impl Connection {
     }
 }
 
+fn write_stream(channel: &Channel) -> Arc<WriteStream> {
+    Arc::new(WriteStream::new(channel.clone(), PROPOSE_STREAM, MESSAGE_BYTES_MAX))
+}
+
 fn api(channel: &Channel) -> Api {
     Api::new(channel.clone())
         .max_decoding_message_size(MESSAGE_BYTES_MAX)
         .max_encoding_message_size(MESSAGE_BYTES_MAX)
 }
 
-/// Computes by how many milliseconds a node's clock is ahead of this machine's clock. The node read
-/// its clock between `asked` and now.
-fn clock_ahead(clock_ms: u64, asked: SystemTime) -> Option<i64> {
-    let answered_after = asked.elapsed().unwrap_or_default() / 2;
-    let ours = (asked + answered_after).duration_since(UNIX_EPOCH).ok()?.as_millis();
-    let theirs = i64::try_from(clock_ms).ok().filter(|clock_ms| *clock_ms != 0)?;
-    theirs.checked_sub(i64::try_from(ours).ok()?)
-}
-
 impl Link {
     pub(crate) fn new(addr: &str, options: &Options, binding: &Arc<ClusterBinding>) -> Self {
         Self {
             addr: addr.into(),
-            connect_timeout: options.connect_timeout,
+            dialer: Arc::new(Dialer::new(addr, options, binding)),
             binding: Arc::clone(binding),
             pipelined: options.pipelined,
-            tracer: options.tracer.clone(),
-            greeting: Arc::default(),
-            is_untrusted: AtomicBool::default(),
             avoided_until: Mutex::default(),
             leader_term: AtomicU64::default(),
             slots: (0..options.connections.max(1)).map(|_| Slot::default()).collect(),
             choice: ConnectionChoice::default(),
+            who_leads: Question::new(),
         }
     }
 
     /// A link to the same node with a connection of its own.
     pub(crate) fn apart(&self) -> Self {
-        let (connect_timeout, tracer) = (self.connect_timeout, self.tracer.clone());
+        let (connect_timeout, tracer) = (self.dialer.connect_timeout, self.dialer.tracer.clone());
         let options = Options { connect_timeout, tracer, ..Options::new([&*self.addr]) };
         Self::new(&self.addr, &options, &self.binding)
     }
@@ -211,12 +212,18 @@ impl Link {
 
     /// Begins a step for the tracer. The caller ends it with the node's answer.
     pub(crate) fn span(&self, what: &'static str) -> Span<'_> {
-        Span::begin(self.tracer.as_ref(), &self.addr, what)
+        Span::begin(self.dialer.tracer.as_ref(), &self.addr, what)
     }
 
-    /// The fault if the service at this address does not speak HTTP/2.
-    pub(crate) fn protocol_fault(&self) -> Option<NodeFault> {
-        self.greeting.fault()
+    /// Converts a gRPC status of this node. If the service at this address does not speak HTTP/2, the
+    /// fault names this cause and not the broken connection.
+    pub(crate) fn fault(&self, status: &Status) -> NodeFault {
+        self.dialer.fault(status)
+    }
+
+    /// Whether the client refused the certificate of the last peer at this address.
+    pub(crate) fn is_untrusted(&self) -> bool {
+        self.dialer.is_untrusted.load(Ordering::Relaxed)
     }
 
     /// A connection to a node of the client's cluster, for a request of this size. Opens a
@@ -292,113 +299,77 @@ impl Link {
         }
         let since = Instant::now();
         let mut connecting = self.slots[slot].connecting.lock().await;
-        if let Some(connection) = self.current(slot) {
-            return Ok(connection);
-        }
-        if let Some((_, fault)) = connecting.failure.as_ref().filter(|(at, _)| since <= *at) {
-            return Err(fault.clone());
-        }
-        match Box::pin(self.connect(&mut connecting.unidentified)).await {
-            Ok((channel, identity)) => {
-                let identity = Arc::new(identity);
-                let writes =
-                    WriteStream::new((*channel).clone(), PROPOSE_STREAM, MESSAGE_BYTES_MAX);
-                let writes = Arc::new(writes);
-                let mut current = self.lock(slot);
-                *current = Current {
-                    number: current.number + 1,
-                    channel: Some(Arc::clone(&channel)),
-                    identity: Arc::clone(&identity),
-                    identified_at: Some(Instant::now()),
-                    trusted_for: None,
-                    writes: Some(Arc::clone(&writes)),
-                };
-                Ok(Connection {
-                    channel,
-                    writes,
-                    identity,
-                    trusted_for: None,
-                    slot,
-                    number: current.number,
-                })
+        loop {
+            if let Some(connection) = self.current(slot) {
+                return Ok(connection);
             }
-            Err(fault) => {
-                connecting.failure = Some((Instant::now(), fault.clone()));
-                Err(fault)
+            if let Some((_, fault)) = connecting.failure.as_ref().filter(|(at, _)| since <= *at) {
+                return Err(fault.clone());
+            }
+            if connecting.task.is_empty() {
+                self.begin_to_connect(&mut connecting.task);
+            }
+            match connecting.task.join_next().await {
+                Some(Ok((at, Ok((channel, identity))))) => {
+                    return Ok(self.store(slot, channel, identity, at));
+                }
+                Some(Ok((at, Err(fault)))) => connecting.failure = Some((at, fault)),
+                Some(Err(error)) if error.is_panic() => resume_unwind(error.into_panic()),
+                // The runtime of an earlier caller has ended.
+                Some(Err(_)) | None => (),
             }
         }
     }
 
-    /// Connects and asks for the node's identity. If the caller stops waiting, the connection
-    /// remains in `unidentified` for the next caller.
-    async fn connect(
+    fn begin_to_connect(&self, task: &mut JoinSet<Dialled>) {
+        let dialer = Arc::clone(&self.dialer);
+        task.spawn(async move {
+            let made = dialer.connect().await;
+            (Instant::now(), made)
+        });
+    }
+
+    fn store(
         &self,
-        unidentified: &mut Option<Arc<Channel>>,
-    ) -> Result<(Arc<Channel>, NodeIdentity), NodeFault> {
-        if let Some(channel) = unidentified.clone() {
-            let identity = self.identify(&channel).await;
-            *unidentified = None;
-            let is_broken = |fault: &NodeFault| {
-                matches!(fault.kind, FaultKind::ConnectionClosed | FaultKind::ConnectionLost)
-            };
-            // If the connection has broken meanwhile, open a new connection.
-            if !identity.as_ref().is_err_and(is_broken) {
-                return Ok((channel, identity?));
-            }
-        }
-        let certificate = self.binding.certificate();
-        let (within, greeting) = (self.connect_timeout, &self.greeting);
-        let mut made = channel(&self.addr, within, greeting, certificate, KEEPALIVE).await;
-        if made.as_ref().is_err_and(|fault| fault.kind == FaultKind::Unreachable)
-            && let Some(detour) = self.binding.detour(&self.addr)
-        {
-            made = channel(&detour, within, greeting, certificate, KEEPALIVE).await;
-        }
-        let cause = made.as_ref().err().and_then(|fault| fault.cause);
-        self.is_untrusted.store(cause == Some(FaultCause::UntrustedNode), Ordering::Relaxed);
-        let channel = Arc::clone(unidentified.insert(Arc::new(made?)));
-        let identity = self.identify(&channel).await;
-        *unidentified = None;
-        Ok((channel, identity?))
+        slot: usize,
+        channel: Channel,
+        identity: NodeIdentity,
+        at: Instant,
+    ) -> Connection {
+        let writes = write_stream(&channel);
+        let channel = Arc::new(channel);
+        let identity = Arc::new(identity);
+        let mut current = self.lock(slot);
+        *current = Current {
+            number: current.number + 1,
+            channel: Some(Arc::clone(&channel)),
+            identity: Arc::clone(&identity),
+            identified_at: Some(at),
+            trusted_for: None,
+            writes: Some(Arc::clone(&writes)),
+            stream_replaced_at: None,
+        };
+        Connection { channel, writes, identity, trusted_for: None, slot, number: current.number }
     }
 
-    /// Asks for the node's identity. Programs of older versions only name the members.
-    async fn identify(&self, channel: &Channel) -> Result<NodeIdentity, NodeFault> {
-        let span = self.span("identity");
-        let mut cluster =
-            ClusterRpcClient::new(channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX);
-        let asked = SystemTime::now();
-        let mut answer = match cluster.get_identity(pb::GetIdentityRequest {}).await {
-            Ok(answer) => {
-                let file = answer.metadata().get(raft_api::status_warnings::EXPIRING_FILE);
-                let expiring_file = file.and_then(|file| file.to_str().ok()).map(str::to_owned);
-                let name = answer.metadata().get_bin(raft_api::status_warnings::STATE_MACHINE);
-                let state_machine =
-                    name.and_then(|name| String::from_utf8(name.to_bytes().ok()?.into()).ok());
-                let detours = answer.metadata().get_all(raft_api::status_warnings::DETOURS).iter();
-                self.binding
-                    .note_detours(detours.filter_map(|it| it.to_str().ok()?.split_once('=')));
-                let answer = answer.into_inner();
-                let clock_ahead_ms = clock_ahead(answer.clock_ms, asked);
-                let identity = NodeIdentity::from(answer);
-                let own = identity.own_address().map(|own| (own, &*self.addr));
-                self.binding.note_detours(own.into_iter());
-                Ok(NodeIdentity { clock_ahead_ms, expiring_file, state_machine, ..identity })
+    /// Waits for a request to this node until the node has been silent for `limit`. Each round trip of a new
+    /// connection restarts this time, so a distant node needs no longer limit for its first request.
+    pub(crate) async fn answer_within<T, E: From<Fault>>(
+        &self,
+        limit: Duration,
+        request: impl Future<Output = Result<T, E>>,
+    ) -> Result<T, E> {
+        let mut request = pin!(request);
+        let mut since = Instant::now();
+        for _ in 0..=CONNECT_STEPS {
+            let left = limit.saturating_sub(since.elapsed());
+            if let Ok(answer) = timeout(left, &mut request).await {
+                return answer;
             }
-            Err(status) => Err(status),
-        };
-        if answer.as_ref().is_err_and(|status| status.code() == Code::Unimplemented) {
-            let request = pb::GetConfigurationRequest {};
-            answer = match api(channel).get_configuration(request).await {
-                Ok(answer) => Ok(NodeIdentity::from(answer.into_inner())),
-                // This is another service. The next request will report that.
-                Err(status) if status.code() == Code::Unimplemented => Ok(NodeIdentity::default()),
-                Err(status) => Err(status),
-            };
+            let Some(step) = self.dialer.last_step().filter(|&step| since < step) else { break };
+            since = step;
         }
-        let answer = answer.map_err(|status| fault_at(self, &status));
-        span.end(answer.as_ref(), NodeIdentity::words);
-        answer
+        Err(Fault::new(FaultKind::TimedOut, "").into())
     }
 
     /// The identity of the node. The client asks again, unless it has asked since this time.
@@ -418,7 +389,7 @@ impl Link {
         &self,
         connection: &Connection,
     ) -> Result<Arc<NodeIdentity>, NodeFault> {
-        let identity = Arc::new(self.identify(&connection.channel).await?);
+        let identity = Arc::new(self.dialer.identify(&connection.channel).await?);
         let mut current = self.lock(connection.slot);
         if current.number == connection.number {
             current.identity = Arc::clone(&identity);
@@ -457,6 +428,18 @@ impl Link {
         }
     }
 
+    /// Gives later writes another stream than an overdue write that began at this time, because a stream
+    /// answers in order. The writes in the old stream continue.
+    pub(crate) fn replace_streams(&self, began: Instant) {
+        for slot in 0..self.slots.len() {
+            let mut current = self.lock(slot);
+            if current.stream_replaced_at.is_none_or(|at| at <= began) {
+                current.writes = current.channel.as_deref().map(write_stream);
+                current.stream_replaced_at = Some(Instant::now());
+            }
+        }
+    }
+
     /// Whether a write of this size uses the stream of its connection.
     pub(crate) fn shares_stream(&self, bytes: usize) -> bool {
         self.pipelined || bytes <= SHARED_BYTES_MAX
@@ -466,7 +449,7 @@ impl Link {
     /// tracer needs the general way.
     pub(crate) fn ready_for(&self, bytes: usize, node: u64) -> Option<Connection> {
         let connection =
-            (bytes <= SHARED_BYTES_MAX && self.tracer.is_none()).then(|| self.current(0))?;
+            (bytes <= SHARED_BYTES_MAX && self.dialer.tracer.is_none()).then(|| self.current(0))?;
         let cluster_id = Some(self.binding.cluster_id());
         connection
             .filter(|it| it.trusted_for == cluster_id && it.identity.node == node)

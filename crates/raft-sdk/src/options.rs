@@ -16,12 +16,14 @@ pub struct Options {
     /// Connections to each node. All small requests share the first connection, and large requests use
     /// the others.
     pub connections: usize,
-    /// Time limit for an attempt. After each attempt of an operation that timed out, the client
-    /// doubles the limit, so that it does not send a slow cluster more and more repeated requests.
+    /// The time without an answer after which the client begins the next attempt. It still accepts a late
+    /// answer to the earlier attempt. The time doubles after each such attempt at the leader, so that the
+    /// client does not send a slow cluster more and more repeated requests.
     pub attempt_timeout: Duration,
     /// Time limit for an operation with all its attempts, unless the call sets another limit.
     pub operation_timeout: Duration,
-    /// Time limit for opening a connection.
+    /// Time limit for opening a TCP connection. It must be longer than a round trip, and should be shorter
+    /// than `attempt_timeout`: a write then ends as failed, and not as unknown, if no connection opens.
     pub connect_timeout: Duration,
     /// Pause before the second attempt. The later pauses double, with jitter. A client that has just
     /// lost its leader searches five times as often for a moment.
@@ -47,7 +49,7 @@ impl Options {
             connections: 1,
             attempt_timeout: Duration::from_secs(1),
             operation_timeout: Duration::from_secs(5),
-            connect_timeout: Duration::from_millis(300),
+            connect_timeout: Duration::from_millis(750),
             backoff_min: Duration::from_millis(5),
             backoff_max: Duration::from_millis(100),
             pipelined: false,

@@ -132,9 +132,9 @@ impl RunningTransfer<'_> {
     async fn ask(&mut self, leader: &Leader) -> Result<bool, TransferError> {
         self.tries.attempts += 1;
         let ask = LeaderRequest::TransferLeadership(self.to.unwrap_or(0));
-        let began = Instant::now();
-        let ends = self.tries.attempt_begun_ends(began);
-        let Err(error) = self.client.attempt(ask, leader, began, ends).await else {
+        // The leader would refuse a second request while it works on the first, which takes several syncs.
+        let attempt = self.client.attempt(ask, leader, Instant::now(), self.tries.deadline);
+        let Err(error) = attempt.await else {
             return Ok(true);
         };
         let kind = error.fault.kind;

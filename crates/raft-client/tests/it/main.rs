@@ -12,6 +12,7 @@ mod bench_command;
 mod command_line;
 mod deadlines;
 mod discovery;
+mod distance;
 mod etcd;
 mod fake;
 mod golden;

@@ -15,7 +15,7 @@ fn options(endpoint: String) -> Options {
 }
 
 /// Lets the nodes announce this address for a node. Returns its true address.
-fn hide(fakes: &Fakes, id: u64, announced: &str) -> String {
+pub(crate) fn hide(fakes: &Fakes, id: u64, announced: &str) -> String {
     let mut world = fakes.world();
     announced.clone_into(&mut world.members.get_mut(&id).unwrap().client_addr);
     world.addrs.insert(id, announced.to_owned()).unwrap()

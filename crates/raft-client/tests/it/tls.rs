@@ -18,7 +18,7 @@ pub(crate) fn text(output: &Output) -> String {
 
 impl ServerCluster {
     /// Runs `raft-server certs`.
-    fn certs(&self, arguments: &[&str]) -> String {
+    pub(crate) fn certs(&self, arguments: &[&str]) -> String {
         let output = self.run_server(&[&["certs", "--config", "cluster.yaml"], arguments].concat());
         assert!(output.status.success(), "{}", text(&output));
         text(&output)

@@ -11,7 +11,7 @@ use tokio::time::timeout;
 use tonic::Streaming;
 
 use super::{Client, ReadFrom};
-use crate::attempt::{AttemptError, fault_at, judge};
+use crate::attempt::{AttemptError, judge};
 use crate::cause::NodeFault;
 use crate::connect::MESSAGE_BYTES_MAX;
 use crate::link::Link;
@@ -98,7 +98,7 @@ async fn begin_at(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
         .max_decoding_message_size(MESSAGE_BYTES_MAX);
     let silent = |_elapsed| Fault::new(FaultKind::TimedOut, "");
     let asked = timeout(PART_MAX, api.backup(pb::BackupRequest {})).await.map_err(silent)?;
-    let parts = asked.map_err(|status| fault_at(link, &status))?.into_inner();
+    let parts = asked.map_err(|status| link.fault(&status))?.into_inner();
     let cluster = connection.identity.cluster.clone();
     let cluster_id = connection.identity.cluster_id;
     let mut stream = BackupStream {
@@ -176,7 +176,7 @@ impl BackupStream {
             Ok(Ok(None)) => {
                 Err(Fault::new(FaultKind::ConnectionLost, "the backup is incomplete").into())
             }
-            Ok(Err(status)) => Err(fault_at(&self.link, &status)),
+            Ok(Err(status)) => Err(self.link.fault(&status)),
             Err(_elapsed) => Err(Fault::new(FaultKind::TimedOut, "").into()),
         }
     }

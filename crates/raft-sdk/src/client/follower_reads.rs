@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use tokio::time::{Instant, sleep, timeout_at};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use super::{Client, LEADER_ALONE, ReadFrom};
 use crate::attempt::{AttemptError, LeaderRequest, Reply};
+use crate::late::OverdueAttempts;
 use crate::link::Link;
 use crate::retry::{RequestError, RetryState};
 use crate::{FailedKind, Fault, FaultKind};
@@ -66,6 +67,7 @@ impl Client {
         tries: &mut RetryState,
     ) -> Result<Reply, RequestError> {
         self.find_cluster(tries).await?;
+        let mut overdue = OverdueAttempts::new();
         loop {
             let links = self.readers(from);
             let count = links.len();
@@ -78,8 +80,16 @@ impl Client {
                 // Leave time to ask the other members before the deadline.
                 let ends =
                     if place + 1 < count { usual.min(began + tries.left() / 2) } else { usual };
-                let silent = |_elapsed| Err(Fault::new(FaultKind::TimedOut, "").into());
-                let answer = timeout_at(ends, ask.send(&link, None)).await.unwrap_or_else(silent);
+                let mut request = ask.send_boxed(Arc::clone(&link), None);
+                let (link, began, answer) = tokio::select! {
+                    biased;
+                    ((link, began), reply) = overdue.success() => (link, began, Ok(reply)),
+                    answer = &mut request => (link, began, answer),
+                    () = sleep_until(ends) => {
+                        overdue.push((Arc::clone(&link), began), request);
+                        (link, began, Err(Fault::new(FaultKind::TimedOut, "").into()))
+                    }
+                };
                 self.notify(&link, ask, began, &answer);
                 match answer {
                     Ok(mut reply) => {
@@ -113,8 +123,7 @@ impl Client {
         if directory.knows_cluster() || directory.links().len() < 2 {
             return Ok(());
         }
-        let within = tries.attempt_timeout.min(tries.left() / 2);
-        if let Err(reasons) = directory.search(within).await
+        if let Err(reasons) = directory.search(tries.attempt_timeout, tries.left() / 2).await
             && reasons.conflict().is_some()
         {
             tries.reasons.renew(reasons);

@@ -1,5 +1,6 @@
 //! Finds the leader, and sends requests to it until it answers.
 
+use std::ops::Range;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,6 +12,7 @@ use super::Client;
 use super::first_attempt::UnfinishedAttempt;
 use crate::attempt::{AttemptError, LeaderRequest, Reply};
 use crate::discover::{Directory, Leader};
+use crate::late::{OverdueAttempts, PendingAnswer};
 use crate::link::Link;
 use crate::retry::{RequestError, RetryState};
 use crate::{Attempt, ClientError, FailedKind, Fault, FaultKind, Step};
@@ -21,6 +23,16 @@ pub(super) const SILENCE: Duration = Duration::from_millis(250);
 /// The pause between these searches. The other nodes need an election timeout to notice that the
 /// leader's host is gone, and elect the next leader between two searches.
 const SEARCH_AGAIN: Duration = Duration::from_millis(30);
+
+/// An attempt at the leader that has ended, or for which the client has stopped waiting.
+struct EndedAttempt<'a> {
+    leader: Leader,
+    began: Instant,
+    ends: Instant,
+    answer: Result<Reply, AttemptError>,
+    /// The answer that may still arrive.
+    overdue: Option<PendingAnswer<'a>>,
+}
 
 impl Client {
     /// The leader. Searches for a leader if the client knows none.
@@ -45,8 +57,8 @@ impl Client {
             }
             // The search ends shortly before the deadline, so that the error can contain its
             // results.
-            let within = tries.attempt_timeout.min(tries.left().mul_f64(0.9));
-            match timeout_at(tries.deadline, Box::pin(directory.search(within))).await {
+            let search = directory.search(tries.attempt_timeout, tries.left().mul_f64(0.9));
+            match timeout_at(tries.deadline, Box::pin(search)).await {
                 Ok(Ok(())) => continue,
                 Ok(Err(reasons)) if reasons.are_final() => {
                     tries.reasons.renew(reasons);
@@ -97,64 +109,110 @@ impl Client {
         ask: LeaderRequest<'_>,
         tries: &mut RetryState,
     ) -> Result<Reply, RequestError> {
-        let known = if ask.needs_leader_itself() { Directory::leader } else { Directory::route };
+        let mut overdue = OverdueAttempts::new();
+        let mut must_pause = false;
         loop {
-            let (leader, began, sent) = match first.take() {
-                Some(UnfinishedAttempt { leader, answer }) => (leader, tries.started, Some(answer)),
-                None => {
-                    let leader = self.find(known, tries).await.map_err(RequestError::Over)?;
-                    (leader, Instant::now(), None)
+            let next = async {
+                if must_pause {
+                    tries.pause(FailedKind::Unserved).await?;
                 }
+                self.next_attempt(first.take(), ask, tries).await
             };
-            tries.attempts += 1;
-            if tries.attempts > 1 {
-                self.0.tally.retry();
-            }
-            tries.under_way = ask.is_write();
-            let ends = tries.attempt_begun_ends(began);
-            let request = pin!(async {
-                match sent {
-                    Some(answer) => answer.await,
-                    None => ask.send(&leader.link, Some((leader.node, ends))).await,
+            let attempt = tokio::select! {
+                biased;
+                ((leader, began, ends), reply) = overdue.success() => {
+                    EndedAttempt { leader, began, ends, answer: Ok(reply), overdue: None }
                 }
-            });
-            let attempt = pin!(self.await_answer(request, &leader, began, ends));
-            let answer = self.0.directory.learning_beside(&leader, attempt).await;
+                attempt = next => attempt.map_err(RequestError::Over)?,
+            };
+            let EndedAttempt { leader, began, ends, answer, overdue: pending } = attempt;
             tries.under_way = false;
             self.notify(&leader.link, ask, began, &answer);
-            let error = match answer {
+            must_pause = match answer {
                 Ok(reply) => return Ok(self.receive(reply, &leader, tries)),
-                Err(error) => error,
+                Err(error) => self.on_failed_attempt(ask, &leader, began..ends, error, tries)?,
             };
-            let kind = error.fault.kind;
-            self.0.tally.fault(kind);
-            tries.doubt |= ask.is_write() && kind.may_have_happened();
-            // A relay gives up shortly before the end of the attempt.
-            let is_relayed = leader.is_behind_relay();
-            let was_slow = is_relayed && (ends - began) / 2 < began.elapsed();
-            tries.timeouts += u32::from(kind == FaultKind::TimedOut || was_slow);
-            tries.reasons.add(leader.link.addr(), error.fault.clone());
-            if !kind.is_answer() {
-                leader.link.avoid();
-            }
-            if kind == FaultKind::SessionUnknown && !tries.doubt {
-                return Err(RequestError::SessionGone);
-            }
-            if let Some(ending) = tries.final_ending(kind) {
-                return Err(RequestError::Over(ending));
-            }
-            // After the first broken connection or stream, the search for the leader begins at once. Without
-            // any time left, the search would only blame nodes that had no time to answer.
-            let is_lost = !kind.is_answer() || kind == FaultKind::NotTakenUp;
-            let is_first_loss = tries.attempts == 1 && is_lost && !tries.left().is_zero();
-            if self.on_leader_error(&leader, error, tries) && !is_first_loss {
-                // An attempt without time for its answer would turn this refusal into a doubt.
-                if is_relayed && kind == FaultKind::NotLeader && tries.left() < SILENCE {
-                    return Err(RequestError::Over(tries.end(FailedKind::NoLeader)));
+            if let Some(pending) = pending {
+                if matches!(ask, LeaderRequest::Propose { .. }) {
+                    leader.link.replace_streams(began);
                 }
-                tries.pause(FailedKind::Unserved).await.map_err(RequestError::Over)?;
+                overdue.push((leader, began, ends), pending);
             }
         }
+    }
+
+    /// Finds the leader and makes an attempt, or continues the first attempt.
+    async fn next_attempt<'a>(
+        &self,
+        first: Option<UnfinishedAttempt>,
+        ask: LeaderRequest<'a>,
+        tries: &mut RetryState,
+    ) -> Result<EndedAttempt<'a>, ClientError> {
+        let known = if ask.needs_leader_itself() { Directory::leader } else { Directory::route };
+        let (leader, began, sent) = match first {
+            Some(UnfinishedAttempt { leader, answer }) => (leader, tries.started, Some(answer)),
+            None => (self.find(known, tries).await?, Instant::now(), None),
+        };
+        tries.attempts += 1;
+        if tries.attempts > 1 {
+            self.0.tally.retry();
+        }
+        tries.under_way = ask.is_write();
+        let ends = tries.attempt_begun_ends(began);
+        // A relay refuses before its time limit, so that a write can end as failed. Once the cluster has been
+        // slow and no such certainty is at stake, the relay gets all the time.
+        let is_patient = tries.timeouts > 0 && (tries.doubt || !ask.is_write());
+        let meant = (leader.node, if is_patient { tries.deadline } else { ends });
+        let mut request: PendingAnswer<'a> = match sent {
+            Some(answer) => answer,
+            None => ask.send_boxed(Arc::clone(&leader.link), Some(meant)),
+        };
+        let waited = {
+            let waiting = pin!(self.await_answer(request.as_mut(), &leader, began, ends));
+            self.0.directory.learning_beside(&leader, waiting).await
+        };
+        let overdue = matches!(waited, Err(FaultKind::TimedOut)).then_some(request);
+        let answer = waited.unwrap_or_else(|kind| Err(Fault::new(kind, "").into()));
+        Ok(EndedAttempt { leader, began, ends, answer, overdue })
+    }
+
+    /// Records the failure of an attempt that had this time. Returns whether the client should pause before
+    /// the next attempt, or the error that ends the operation.
+    fn on_failed_attempt(
+        &self,
+        ask: LeaderRequest<'_>,
+        leader: &Leader,
+        time: Range<Instant>,
+        error: AttemptError,
+        tries: &mut RetryState,
+    ) -> Result<bool, RequestError> {
+        let kind = error.fault.kind;
+        self.0.tally.fault(kind);
+        tries.doubt |= ask.is_write() && kind.may_have_happened();
+        // A relay gives up shortly before the end of the attempt.
+        let is_relayed = leader.is_behind_relay();
+        let was_slow = is_relayed && (time.end - time.start) / 2 < time.start.elapsed();
+        tries.timeouts += u32::from(kind == FaultKind::TimedOut || was_slow);
+        tries.reasons.add(leader.link.addr(), error.fault.clone());
+        if !kind.is_answer() {
+            leader.link.avoid();
+        }
+        if kind == FaultKind::SessionUnknown && !tries.doubt {
+            return Err(RequestError::SessionGone);
+        }
+        if let Some(ending) = tries.final_ending(kind) {
+            return Err(RequestError::Over(ending));
+        }
+        // After the first broken connection or stream, the search for the leader begins at once. Without
+        // any time left, the search would only blame nodes that had no time to answer.
+        let is_lost = !kind.is_answer() || kind == FaultKind::NotTakenUp;
+        let is_first_loss = tries.attempts == 1 && is_lost && !tries.left().is_zero();
+        let must_pause = self.on_leader_error(leader, error, tries) && !is_first_loss;
+        // An attempt without time for its answer would turn this refusal into a doubt.
+        if must_pause && is_relayed && kind == FaultKind::NotLeader && tries.left() < SILENCE {
+            return Err(RequestError::Over(tries.end(FailedKind::NoLeader)));
+        }
+        Ok(must_pause)
     }
 
     /// Reports an attempt to the observer, if there is one.
@@ -265,20 +323,23 @@ impl Client {
         ends: Instant,
     ) -> Result<Reply, AttemptError> {
         let request = pin!(ask.send(&leader.link, Some((leader.node, ends))));
-        self.await_answer(request, leader, began, ends).await
+        self.await_answer(request, leader, began, ends)
+            .await
+            .unwrap_or_else(|kind| Err(Fault::new(kind, "").into()))
     }
 
+    /// Returns the answer, or why the client has stopped waiting for it.
     async fn await_answer(
         &self,
-        mut request: Pin<&mut impl Future<Output = Result<Reply, AttemptError>>>,
+        mut request: Pin<&mut (impl Future<Output = Result<Reply, AttemptError>> + ?Sized)>,
         leader: &Leader,
         began: Instant,
         ends: Instant,
-    ) -> Result<Reply, AttemptError> {
+    ) -> Result<Result<Reply, AttemptError>, FaultKind> {
         let directory = &self.0.directory;
         let first_look = began + SILENCE;
         if let Ok(answer) = timeout_at(first_look.min(ends), &mut request).await {
-            return answer;
+            return Ok(answer);
         }
         let mut watch = directory.watch();
         let watching = async {
@@ -294,9 +355,9 @@ impl Client {
         };
         tokio::select! {
             biased;
-            answer = &mut request => answer,
-            () = sleep_until(ends) => Err(Fault::new(FaultKind::TimedOut, "").into()),
-            kind = watching => Err(Fault::new(kind, "").into()),
+            answer = &mut request => Ok(answer),
+            () = sleep_until(ends) => Err(FaultKind::TimedOut),
+            kind = watching => Err(kind),
         }
     }
 }

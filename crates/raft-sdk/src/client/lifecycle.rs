@@ -4,12 +4,11 @@
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_rpc::client::Channel;
-use tokio::time::timeout;
 use tonic::{Response, Status};
 
 use super::Client;
+use crate::Fault;
 use crate::attempt::of_status;
-use crate::{Fault, FaultKind};
 
 impl Client {
     /// Asks the node at this address to become the only member of a new cluster. Internal.
@@ -59,7 +58,6 @@ impl Client {
                 answer => answer,
             }
         };
-        let silent = |_elapsed| Err(Fault::new(FaultKind::TimedOut, "").into());
-        Ok(timeout(self.0.options.attempt_timeout, asking).await.unwrap_or_else(silent)?)
+        Ok(link.answer_within(self.0.options.attempt_timeout, asking).await?)
     }
 }

@@ -2,11 +2,9 @@
 
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
-use tokio::time::timeout;
 
 use super::Client;
-use crate::attempt::fault_at;
-use crate::{Fault, FaultKind};
+use crate::Fault;
 
 /// The memory of a node in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -43,13 +41,12 @@ impl Client {
             let connection = link.any_connection().await?;
             let mut cluster = ClusterRpcClient::new((*connection.channel).clone());
             let answer = cluster.get_memory(pb::GetMemoryRequest {}).await;
-            let answer = answer.map_err(|status| Fault::from(fault_at(&link, &status)))?;
+            let answer = answer.map_err(|status| Fault::from(link.fault(&status)))?;
             let history = answer.metadata().get(raft_api::status_warnings::HISTORY_BYTES);
             let history = history.and_then(|it| it.to_str().ok()?.parse().ok()).unwrap_or(0);
             Ok(NodeMemory { history, ..answer.into_inner().into() })
         };
-        let silent = |_elapsed| Err(Fault::new(FaultKind::TimedOut, ""));
-        timeout(self.0.options.attempt_timeout, asking).await.unwrap_or_else(silent)
+        link.answer_within(self.0.options.attempt_timeout, asking).await
     }
 }
 

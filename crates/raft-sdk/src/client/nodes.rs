@@ -1,11 +1,10 @@
 //! Asks nodes about themselves and about the cluster.
 
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::future::{join, join_all};
 use raft_api::pb;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 
 use super::{Client, DISCOVERY_TIMEOUT_MIN, LeaderInfo, NodeStatus};
 use crate::attempt::{ask_node, knock};
@@ -14,7 +13,7 @@ use crate::connect::Api;
 use crate::identity::NodeIdentity;
 use crate::link::Link;
 use crate::retry::RetryState;
-use crate::{ClientError, FailedKind, Fault, FaultKind};
+use crate::{ClientError, FailedKind, Fault};
 
 impl Client {
     /// Finds the leader.
@@ -36,10 +35,19 @@ impl Client {
         &self,
         within: Duration,
     ) -> Result<pb::GetConfigurationResponse, ClientError> {
+        self.get_configuration_until(within, Instant::now() + within).await
+    }
+
+    /// Like [`Client::get_configuration_within`], but a distant node that makes progress has time until `ends`.
+    pub(crate) async fn get_configuration_until(
+        &self,
+        within: Duration,
+        ends: Instant,
+    ) -> Result<pb::GetConfigurationResponse, ClientError> {
         let mut tries = RetryState::new(&self.0.options, within);
         loop {
             let within = tries.attempt_ends().saturating_duration_since(Instant::now());
-            match self.0.directory.configuration(within).await {
+            match self.0.directory.configuration(within, ends).await {
                 Ok(answer) => return Ok(answer),
                 Err(reasons) => tries.reasons = reasons,
             }
@@ -77,7 +85,7 @@ impl Client {
     /// Whether the client refused the certificate of the last node at this address. Internal.
     #[doc(hidden)]
     pub fn distrusts(&self, addr: &str) -> bool {
-        self.0.directory.link(addr).is_untrusted.load(Ordering::Relaxed)
+        self.0.directory.link(addr).is_untrusted()
     }
 
     /// Declares whether the following requests of this client and its clones are for the key-value
@@ -102,8 +110,7 @@ impl Client {
             let identity = link.identity_since(since, &connection).await?;
             Ok(NodeIdentity::clone(&identity))
         };
-        let silent = |_elapsed| Err(Fault::new(FaultKind::TimedOut, ""));
-        timeout(self.0.options.attempt_timeout, asking).await.unwrap_or_else(silent)
+        link.answer_within(self.0.options.attempt_timeout, asking).await
     }
 
     /// Measures the round-trip time of a request to the node at this address. The request is an

@@ -11,15 +11,13 @@ use std::time::Duration;
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use raft_api::pb;
 use tokio::time::{Instant, timeout_at};
-use tonic::{Response, Status};
 
 use super::{Directory, Leader, STRAGGLERS};
-use crate::attempt::ask_with_identity;
+use crate::attempt::{ask_untraced, ask_with_identity, traced};
 use crate::cause::NodeFault;
 use crate::connect::Api;
 use crate::identity::{ClusterChoice, NodeIdentity, Responders, foreign};
 use crate::link::Link;
-use crate::trace::TracedAnswer;
 use crate::{Fault, FaultKind, Reasons};
 
 /// A node's answer and identity.
@@ -44,8 +42,8 @@ struct Search<'a> {
 }
 
 impl Directory {
-    /// Asks all known nodes for the leader.
-    pub(super) async fn ask_all(&self, within: Duration) -> Result<Leader, Reasons> {
+    /// Asks all known nodes for the leader. Waits until `ends`, but not for a node that is silent for `within`.
+    pub(super) async fn ask_all(&self, within: Duration, ends: Instant) -> Result<Leader, Reasons> {
         let (floor, suspect) = {
             let known = self.known.borrow();
             (known.term, known.suspect.clone())
@@ -64,7 +62,7 @@ impl Directory {
             removed: None,
             reasons: Reasons::default(),
         };
-        let ends = Instant::now() + within;
+        let is_cut_short = ends < Instant::now() + self.options.attempt_timeout;
         let mut first_answer: Option<Instant> = None;
         loop {
             let until = match first_answer {
@@ -101,7 +99,7 @@ impl Directory {
         }
         // A search that the operation's deadline cuts short does not show that the other nodes are gone.
         let has_silent = !asked.is_empty() || search.reasons.have(FaultKind::TimedOut);
-        if has_silent && within < self.options.attempt_timeout && self.binding.is_chosen() {
+        if has_silent && is_cut_short && self.binding.is_chosen() {
             let mut candidates = std::mem::take(&mut search.candidates);
             candidates.retain(|(_, identity)| search.is_ours(identity));
             search.candidates = candidates;
@@ -119,10 +117,12 @@ impl Directory {
     }
 
     /// Reads the members from any node, and stores their addresses. The client uses the answer with
-    /// the latest term. After the first answer, it waits only briefly for the other nodes.
+    /// the latest term. After the first answer, it waits only briefly for the other nodes. The time
+    /// limits are those of [`Directory::ask_all`].
     pub(crate) async fn configuration(
         &self,
         within: Duration,
+        ends: Instant,
     ) -> Result<pb::GetConfigurationResponse, Reasons> {
         let mut asked = FuturesUnordered::new();
         let mut names = BTreeSet::new();
@@ -130,7 +130,6 @@ impl Directory {
         let mut reasons = Reasons::default();
         let mut responders = Responders::new(self.addresses_of_cluster());
         let mut answers: Vec<(pb::GetConfigurationResponse, Arc<NodeIdentity>)> = Vec::new();
-        let ends = Instant::now() + within;
         let mut until = ends;
         loop {
             // Ask the members in the answers too, because all nodes known before may have been
@@ -153,16 +152,14 @@ impl Directory {
                 }
             };
             self.note_removed(&link, answer.removed);
-            let mut time_limit = within;
             if !answer.removed {
                 responders.add(link.addr(), &identity);
                 // A node without a leader may be the rest of a cluster that was founded anew.
                 let is_certain = answer.leader_id != 0 && responders.is_backed(&identity);
                 if is_certain {
-                    time_limit = STRAGGLERS;
+                    until = until.min(Instant::now() + STRAGGLERS);
                 }
             }
-            until = ends.min(until.min(Instant::now() + time_limit));
             for member in &answer.members {
                 if !member.client_addr.is_empty() {
                     self.link(&member.client_addr);
@@ -193,13 +190,15 @@ impl Directory {
         best.max_by_key(rank).ok_or(reasons)
     }
 
+    /// A search does not wait for a distant node after a near node has answered, so the next search gets that answer.
     pub(super) async fn who_leads(
         &self,
         link: Arc<Link>,
         within: Duration,
     ) -> NodeAnswer<pb::GetLeaderResponse> {
-        let call = async |mut api: Api| api.get_leader(pb::GetLeaderRequest {}).await;
-        self.ask_ours(link, within, call, |answer| &answer.cluster).await
+        let asking = link.who_leads.ask(|| ask_who_leads(Arc::clone(&link), within));
+        let answer = traced(&link, asking).await;
+        (link, answer.and_then(|answer| self.of_ours(answer, |it| &it.cluster)))
     }
 
     pub(super) async fn ask_members(
@@ -208,32 +207,26 @@ impl Directory {
         within: Duration,
     ) -> NodeAnswer<pb::GetConfigurationResponse> {
         let call = async |mut api: Api| api.get_configuration(pb::GetConfigurationRequest {}).await;
-        self.ask_ours(link, within, call, |answer| &answer.cluster).await
+        let answer = ask_with_identity(&link, within, call).await;
+        (link, answer.and_then(|answer| self.of_ours(answer, |it| &it.cluster)))
     }
 
-    /// Asks a node. Its answer counts only if the node belongs to the client's cluster, as far as
-    /// the client knows its cluster.
-    async fn ask_ours<T: TracedAnswer>(
+    /// Accepts an answer only if its node belongs to the client's cluster, as far as the client knows
+    /// its cluster.
+    fn of_ours<T>(
         &self,
-        link: Arc<Link>,
-        within: Duration,
-        call: impl AsyncFnOnce(Api) -> Result<Response<T>, Status>,
+        (answer, identity): (T, Arc<NodeIdentity>),
         cluster: impl Fn(&T) -> &str,
-    ) -> NodeAnswer<T> {
-        let answer = async {
-            let (answer, identity) = ask_with_identity(&link, within, call).await?;
-            let found = cluster(&answer);
-            if let Some(meant) = self.meant().filter(|meant| !found.is_empty() && meant != found) {
-                return Err(NodeFault::of_other_name(found, &meant));
-            }
-            // The client may have chosen its cluster after it connected to this node.
-            if self.binding.is_chosen() {
-                self.binding.check(&identity)?;
-            }
-            Ok((answer, identity))
-        };
-        let answer = answer.await;
-        (link, answer)
+    ) -> Result<(T, Arc<NodeIdentity>), NodeFault> {
+        let found = cluster(&answer);
+        if let Some(meant) = self.meant().filter(|meant| !found.is_empty() && meant != found) {
+            return Err(NodeFault::of_other_name(found, &meant));
+        }
+        // The client may have chosen its cluster after it connected to this node.
+        if self.binding.is_chosen() {
+            self.binding.check(&identity)?;
+        }
+        Ok((answer, identity))
     }
 
     /// The name of the client's cluster: from the options, or that of the first leader found.
@@ -386,6 +379,14 @@ impl Search<'_> {
             }
         }
     }
+}
+
+async fn ask_who_leads(
+    link: Arc<Link>,
+    within: Duration,
+) -> Result<(pb::GetLeaderResponse, Arc<NodeIdentity>), NodeFault> {
+    let call = async |mut api: Api| api.get_leader(pb::GetLeaderRequest {}).await;
+    ask_untraced(&link, within, call).await
 }
 
 /// Whether this node belongs to the selected cluster.

@@ -1,0 +1,82 @@
+//! Clients that are far from the nodes. Each test has a delay at which no attempt ends in time.
+
+use std::fs;
+use std::time::Duration;
+
+use chaos_net::{Link, Net, Shape};
+use raft_api::ClusterSpec;
+use raft_api::pb::Refusal;
+use raft_client::{Client, Consistency, Options};
+
+use crate::fake::{Act, Fakes};
+use crate::relay::hide;
+use crate::server_cluster::ServerCluster;
+use crate::tls::text;
+
+const ROUND_TRIP: Duration = Duration::from_millis(340);
+const TIME_LIMIT: Duration = Duration::from_secs(30);
+
+/// Returns the address of a proxy for a node.
+async fn proxy(net: &Net, id: u64, addr: &str) -> String {
+    net.add(Link::new(0, id), None, addr.parse().unwrap()).await.unwrap().to_string()
+}
+
+async fn delay(net: &Net, id: u64) {
+    net.shape(Link::new(0, id), Shape::late(ROUND_TRIP / 2, Duration::ZERO)).await.unwrap();
+}
+
+/// Starts nodes whose leader is behind a proxy, and a client that has made its first write.
+async fn behind_proxy(count: u64, attempt_timeout: Duration) -> (Fakes, Net, Client) {
+    let (fakes, net) = (Fakes::start(count), Net::without_idle_connections(0));
+    hide(&fakes, 1, &proxy(&net, 1, &fakes.addr(1)).await);
+    let options = Options::new(fakes.addrs());
+    let client = Client::new(Options { attempt_timeout, operation_timeout: TIME_LIMIT, ..options });
+    client.put("k".into(), "1".into()).await.unwrap();
+    (fakes, net, client)
+}
+
+/// Only the first attempt gets an answer, as when its repetitions wait for later syncs.
+#[tokio::test]
+async fn a_late_answer_ends_a_write() {
+    let (fakes, net, client) = behind_proxy(1, ROUND_TRIP / 2).await;
+    delay(&net, 1).await;
+    fakes.script(1, [Act::ApplyTwice]);
+    fakes.script(1, [Act::Hang; 100]);
+    client.put("k".into(), "2".into()).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_late_answer_ends_a_read_from_any_node() {
+    let (_fakes, net, client) = behind_proxy(1, ROUND_TRIP / 2).await;
+    delay(&net, 1).await;
+    assert_eq!(client.get("k".into(), Consistency::Stale).await.unwrap().value, Some("1".into()));
+}
+
+/// After a failed attempt, the client believes only the leader itself that it still leads. The near follower
+/// always answers first.
+#[tokio::test]
+async fn a_near_follower_does_not_hide_a_distant_leader() {
+    let (fakes, net, client) = behind_proxy(2, Options::new([""]).attempt_timeout).await;
+    delay(&net, 1).await;
+    fakes.script(1, [Act::Refuse(Refusal::Stopping)]);
+    assert_eq!(client.put("k".into(), "2".into()).await.unwrap().receipt.node, 1);
+}
+
+/// The program needs no options for a distant cluster with TLS.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_program_works_at_a_distance() {
+    let (mut real, net) = (ServerCluster::prepared(), Net::without_idle_connections(0));
+    let path = real.dir.path().join("cluster.yaml");
+    let mut yaml = fs::read_to_string(&path).unwrap();
+    for node in ClusterSpec::load(&path).unwrap().nodes {
+        let (own, far) = (&node.client, proxy(&net, node.id.0, &node.client).await);
+        delay(&net, node.id.0).await;
+        let moved = format!("client: {far}, listen: {{client: ['{own}']}}");
+        yaml = yaml.replace(&format!("client: {own}"), &moved);
+    }
+    fs::write(&path, yaml).unwrap();
+    real.certs(&[]);
+    (1..=3).for_each(|id| real.start_node(id));
+    real.until(&["put", "key", "value"], |output| output.status.success());
+    real.until(&["status"], |output| text(output).contains("3/3 up"));
+}

@@ -1,0 +1,104 @@
+//! Answers that arrive after the client has begun its next attempt.
+//!
+//! A distant node or a slow disk delays every attempt alike. If each attempt cancelled the one before, none would
+//! ever succeed.
+
+use std::future::poll_fn;
+use std::task::Poll;
+
+use futures_util::future::BoxFuture;
+use tokio::sync::Mutex;
+use tokio::task::JoinSet;
+use tokio::time::Instant;
+
+use crate::attempt::{AttemptError, Reply};
+use crate::cause::NodeFault;
+
+/// The answer to an attempt that was sent.
+pub(crate) type PendingAnswer<'a> = BoxFuture<'a, Result<Reply, AttemptError>>;
+
+/// The number of overdue attempts that an operation keeps. The oldest attempts are answered first, so later
+/// ones are cancelled.
+const OVERDUE_MAX: usize = 8;
+
+/// The attempts of one operation that had no answer in time. Each has a `T`, which says where it went.
+pub(crate) struct OverdueAttempts<'a, T>(Vec<(T, PendingAnswer<'a>)>);
+
+impl<'a, T> OverdueAttempts<'a, T> {
+    pub(crate) fn new() -> Self {
+        Self(Vec::new())
+    }
+
+    pub(crate) fn push(&mut self, target: T, answer: PendingAnswer<'a>) {
+        if self.0.len() < OVERDUE_MAX {
+            self.0.push((target, answer));
+        }
+    }
+
+    /// Waits for an attempt that succeeds. A late failure changes nothing: the operation has already
+    /// counted the attempt as one with an unknown outcome.
+    pub(crate) async fn success(&mut self) -> (T, Reply) {
+        poll_fn(|context| {
+            let mut place = 0;
+            while let Some((_, answer)) = self.0.get_mut(place) {
+                match answer.as_mut().poll(context) {
+                    Poll::Ready(Ok(reply)) => return Poll::Ready((self.0.remove(place).0, reply)),
+                    Poll::Ready(Err(_)) => drop(self.0.remove(place)),
+                    Poll::Pending => place += 1,
+                }
+            }
+            Poll::Pending
+        })
+        .await
+    }
+}
+
+/// A question that callers ask one node again and again. If a caller stops waiting, the next caller can get its answer.
+#[derive(Debug)]
+pub(crate) struct Question<T>(Mutex<JoinSet<TimedAnswer<T>>>);
+
+#[derive(Debug)]
+struct TimedAnswer<T> {
+    /// An answer stays valid for as long as it took. So a caller never gets an old answer from a near node.
+    valid_until: Instant,
+    result: Result<T, NodeFault>,
+}
+
+impl<T: Send + 'static> Question<T> {
+    pub(crate) fn new() -> Self {
+        Self(Mutex::new(JoinSet::new()))
+    }
+
+    /// Returns the result of `asking`, or the answer to an earlier caller if that arrives first.
+    pub(crate) async fn ask<F>(&self, asking: impl Fn() -> F) -> Result<T, NodeFault>
+    where
+        F: Future<Output = Result<T, NodeFault>> + Send + 'static,
+    {
+        let Ok(mut task) = self.0.try_lock() else { return asking().await };
+        if let Some(Ok(TimedAnswer { valid_until, result: Ok(answer) })) = task.try_join_next()
+            && Instant::now() < valid_until
+        {
+            return Ok(answer);
+        }
+        if task.is_empty() {
+            task.spawn(timed(asking()));
+            return match task.join_next().await {
+                Some(Ok(answer)) => answer.result,
+                Some(Err(_)) | None => asking().await,
+            };
+        }
+        let result = tokio::select! {
+            biased;
+            Some(Ok(TimedAnswer { result: Ok(answer), .. })) = task.join_next() => Ok(answer),
+            result = asking() => result,
+        };
+        *task = JoinSet::new();
+        result
+    }
+}
+
+async fn timed<T>(asking: impl Future<Output = Result<T, NodeFault>>) -> TimedAnswer<T> {
+    let began = Instant::now();
+    let result = asking.await;
+    TimedAnswer { valid_until: Instant::now() + began.elapsed(), result }
+}

@@ -1,0 +1,140 @@
+//! Opens a connection to an address, and asks for the identity of its node.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use raft_api::pb;
+use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
+use raft_rpc::client::Channel;
+use tokio::time::Instant;
+use tonic::{Code, Status};
+
+use super::api;
+use crate::attempt::of_status;
+use crate::cause::NodeFault;
+use crate::connect::{Greeting, KEEPALIVE, MESSAGE_BYTES_MAX, channel_in_steps};
+use crate::identity::{ClusterBinding, NodeIdentity};
+use crate::trace::Span;
+use crate::{FaultCause, FaultKind, Options, Tracer};
+
+/// The part of a link that its tasks need to open connections.
+#[derive(Debug)]
+pub(super) struct Dialer {
+    addr: Arc<str>,
+    pub(super) connect_timeout: Duration,
+    binding: Arc<ClusterBinding>,
+    pub(super) tracer: Option<Tracer>,
+    /// The protocol of the last peer at this address.
+    greeting: Arc<Greeting>,
+    /// Whether the client refused the certificate of the last peer at this address.
+    pub(super) is_untrusted: AtomicBool,
+    /// When a new connection last completed a round trip.
+    last_step: Mutex<Option<Instant>>,
+}
+
+/// Computes by how many milliseconds a node's clock is ahead of this machine's clock. The node read
+/// its clock between `asked` and now.
+fn clock_ahead(clock_ms: u64, asked: SystemTime) -> Option<i64> {
+    let answered_after = asked.elapsed().unwrap_or_default() / 2;
+    let ours = (asked + answered_after).duration_since(UNIX_EPOCH).ok()?.as_millis();
+    let theirs = i64::try_from(clock_ms).ok().filter(|clock_ms| *clock_ms != 0)?;
+    theirs.checked_sub(i64::try_from(ours).ok()?)
+}
+
+impl Dialer {
+    pub(super) fn new(addr: &str, options: &Options, binding: &Arc<ClusterBinding>) -> Self {
+        Self {
+            addr: addr.into(),
+            connect_timeout: options.connect_timeout,
+            binding: Arc::clone(binding),
+            tracer: options.tracer.clone(),
+            greeting: Arc::default(),
+            is_untrusted: AtomicBool::default(),
+            last_step: Mutex::default(),
+        }
+    }
+
+    /// Connects and asks for the node's identity.
+    pub(super) async fn connect(&self) -> Result<(Channel, NodeIdentity), NodeFault> {
+        let mut made = self.channel(&self.addr).await;
+        if made.as_ref().is_err_and(|fault| fault.kind == FaultKind::Unreachable)
+            && let Some(detour) = self.binding.detour(&self.addr)
+        {
+            made = self.channel(&detour).await;
+        }
+        let cause = made.as_ref().err().and_then(|fault| fault.cause);
+        self.is_untrusted.store(cause == Some(FaultCause::UntrustedNode), Ordering::Relaxed);
+        let channel = made?;
+        let identity = self.identify(&channel).await?;
+        self.note_step();
+        Ok((channel, identity))
+    }
+
+    async fn channel(&self, addr: &str) -> Result<Channel, NodeFault> {
+        let certificate = self.binding.certificate();
+        let on_step = || self.note_step();
+        channel_in_steps(
+            addr,
+            self.connect_timeout,
+            &self.greeting,
+            certificate,
+            KEEPALIVE,
+            on_step,
+        )
+        .await
+    }
+
+    fn note_step(&self) {
+        *self.last_step.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+    }
+
+    pub(super) fn last_step(&self) -> Option<Instant> {
+        *self.last_step.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// See [`Link::fault`](super::Link::fault).
+    pub(super) fn fault(&self, status: &Status) -> NodeFault {
+        let fault = of_status(status);
+        self.greeting.fault().filter(|_| !fault.kind.is_answer()).unwrap_or(fault)
+    }
+
+    /// Asks for the node's identity. Programs of older versions only name the members.
+    pub(super) async fn identify(&self, channel: &Channel) -> Result<NodeIdentity, NodeFault> {
+        let span = Span::begin(self.tracer.as_ref(), &self.addr, "identity");
+        let mut cluster =
+            ClusterRpcClient::new(channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX);
+        let asked = SystemTime::now();
+        let mut answer = match cluster.get_identity(pb::GetIdentityRequest {}).await {
+            Ok(answer) => {
+                let file = answer.metadata().get(raft_api::status_warnings::EXPIRING_FILE);
+                let expiring_file = file.and_then(|file| file.to_str().ok()).map(str::to_owned);
+                let name = answer.metadata().get_bin(raft_api::status_warnings::STATE_MACHINE);
+                let state_machine =
+                    name.and_then(|name| String::from_utf8(name.to_bytes().ok()?.into()).ok());
+                let detours = answer.metadata().get_all(raft_api::status_warnings::DETOURS).iter();
+                self.binding
+                    .note_detours(detours.filter_map(|it| it.to_str().ok()?.split_once('=')));
+                let answer = answer.into_inner();
+                let clock_ahead_ms = clock_ahead(answer.clock_ms, asked);
+                let identity = NodeIdentity::from(answer);
+                let own = identity.own_address().map(|own| (own, &*self.addr));
+                self.binding.note_detours(own.into_iter());
+                Ok(NodeIdentity { clock_ahead_ms, expiring_file, state_machine, ..identity })
+            }
+            Err(status) => Err(status),
+        };
+        if answer.as_ref().is_err_and(|status| status.code() == Code::Unimplemented) {
+            let request = pb::GetConfigurationRequest {};
+            answer = match api(channel).get_configuration(request).await {
+                Ok(answer) => Ok(NodeIdentity::from(answer.into_inner())),
+                // This is another service. The next request will report that.
+                Err(status) if status.code() == Code::Unimplemented => Ok(NodeIdentity::default()),
+                Err(status) => Err(status),
+            };
+        }
+        let answer = answer.map_err(|status| self.fault(&status));
+        span.end(answer.as_ref(), NodeIdentity::words);
+        answer
+    }
+}
