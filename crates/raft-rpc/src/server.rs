@@ -12,7 +12,7 @@ mod threads;
 mod unary;
 mod unary_handler;
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::Arc;
@@ -254,7 +254,7 @@ pub async fn serve_with_changing_options<I, T, D>(
     let mut incoming = pin!(incoming);
     let mut stop = pin!(stop);
     let mut connections = JoinSet::new();
-    let mut queues: HashMap<Id, Arc<CompletionQueue<D::Ended>>> = HashMap::new();
+    let mut queues: BTreeMap<Id, Arc<CompletionQueue<D::Ended>>> = BTreeMap::new();
     let mut stopping = false;
     let present = options.clone();
     let memory = Limit::new(move || present().unfinished_bytes_max);
