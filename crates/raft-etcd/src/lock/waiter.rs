@@ -201,7 +201,7 @@ impl Waiter {
             let until = Instant::now() + PATIENCE;
             match write_txn(&self.backend, &self.identity, txn.clone(), until).await {
                 Err(CallError::Node(NodeError::TimedOut | NodeError::NoLeader)) => {
-                    sleep(PAUSE).await
+                    sleep(PAUSE).await;
                 }
                 ended => return ended,
             }

@@ -145,7 +145,7 @@ async fn random_calls_keep_a_reported_lock_and_leave_no_other_key() {
             match if step < 12 { random.random_range(0..8) } else { 2 + step % 4 } {
                 0 | 1 => calls.push(begun(&fixture, 2).await),
                 2 | 3 if !calls.is_empty() => {
-                    drop(calls.remove(random.random_range(..calls.len())))
+                    drop(calls.remove(random.random_range(..calls.len())));
                 }
                 7 => delete(&fixture, "job/1"),
                 _ if writes > 0 => {
@@ -158,12 +158,11 @@ async fn random_calls_keep_a_reported_lock_and_leave_no_other_key() {
             let is_first = fixture.node.store().get(b"job/1").is_none();
             let key = key(&fixture);
             has_confirmed |= is_first && key.as_ref().is_some_and(|it| it.version > 1);
-            calls.retain_mut(|call| {
-                let Some(ended) = call.try_join_next() else { return true };
+            for ended in calls.iter_mut().filter_map(Call::try_join_next) {
                 assert!(ended.unwrap().is_ok() && is_first, "seed {seed}");
                 token.get_or_insert(key.as_ref().unwrap().create_revision);
-                false
-            });
+            }
+            calls.retain(|call| !call.is_empty());
             assert!(token.is_none() || token == key.map(|it| it.create_revision), "seed {seed}");
         }
         // A client can always give up while its call takes the free lock.
