@@ -1,5 +1,6 @@
 //! The operations from which all services are built.
 
+use std::future::pending;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
@@ -12,9 +13,10 @@ use raft_rpc::{LimitedSemaphore, ResponseBudget};
 use tokio::sync::{OwnedSemaphorePermit, SemaphorePermit, oneshot, watch};
 use tokio::time::{Instant, sleep_until, timeout_at};
 use tonic::Status;
+use tonic::codegen::http::HeaderMap;
 
 use crate::auth::{Passwords, StreamRights, Tokens};
-use crate::caller::{Caller, TIME_LIMIT};
+use crate::caller::{Caller, TIME_LIMIT, requires_leader};
 use crate::errors::{CallError, no_memory_for_stream};
 use crate::kv::{CALL_BYTES, OPERATION_BYTES};
 use crate::lease::expiry::SharedClock;
@@ -197,6 +199,13 @@ impl Backend {
             }
             Ok(caller)
         }
+    }
+
+    /// Waits until a call with these headers must end, because it has `hasleader` and the node has no leader.
+    pub fn lacks_leader(&self, headers: &HeaderMap) -> impl Future<Output = NodeError> + use<> {
+        let backend = self.clone();
+        let is_required = requires_leader(headers);
+        async move { if is_required { backend.leader_lost().await } else { pending().await } }
     }
 
     /// Fails if the node has no leader, and gets none soon.

@@ -51,7 +51,14 @@ impl Calls {
             time_limit(headers),
             awaits_root,
         );
-        Admission::Later(Box::pin(later))
+        let lacks_leader = etcd.lacks_leader(headers);
+        Admission::Later(Box::pin(async move {
+            tokio::select! {
+                biased;
+                admitted = later => admitted,
+                error = lacks_leader => Err(error.into()),
+            }
+        }))
     }
 
     async fn admit_later(

@@ -173,6 +173,18 @@ async fn new_cluster_serves_no_client_before_root_has_its_password() {
     timeout(WAITING, Caller::at(&cluster, 1).await.put("key")).await.unwrap_err();
 }
 
+/// With `hasleader`, a client asks to be sent away by a node that cannot reach a leader.
+#[tokio::test]
+async fn wait_for_the_users_ends_without_a_leader_if_the_client_asks_for_that() {
+    let mut cluster = Cluster::with(3, AUTH);
+    fs::write(cluster.dir.path().join("root.txt"), ROOT_PASSWORD).unwrap();
+    cluster.start(1);
+    let mut request = Request::new(put("key"));
+    request.metadata_mut().insert("hasleader", "true".parse().unwrap());
+    let mut client = etcd::kv_client::KvClient::new(Caller::at(&cluster, 1).await.channel);
+    assert_eq!(client.put(request).await.unwrap_err().message(), "etcdserver: no leader");
+}
+
 #[tokio::test]
 async fn restarted_node_without_a_majority_does_not_call_authentication_disabled() {
     let (mut cluster, _root) = started(3, "").await;
