@@ -47,9 +47,9 @@ use crate::service::Services;
 use crate::service::lifecycle::Lifecycle;
 use crate::storage::disk::NodeDisk;
 use crate::storage::fault_injection;
-use crate::transport::LocalNode;
 use crate::transport::accept::LimitedPort;
 use crate::transport::ports::Port;
+use crate::transport::{LocalNode, inflight_bytes_max};
 
 /// Runs a node until `stop` is cancelled, and cancels `serving` when the node begins to serve.
 pub(crate) async fn run<S: StateMachine + Default>(
@@ -247,6 +247,7 @@ fn open<S: StateMachine + Default>(
         fast_failover: raft.fast_failover,
         failover_stagger: raft.heartbeat.mul_f64(FAILOVER_STAGGER),
         trailing_entries: raft.trailing_entries,
+        inflight_bytes_max: inflight_bytes_max(budget),
         uncommitted_bytes_max: usual.uncommitted_bytes_max.min(2 * budget.for_buffers()),
         ..usual
     };

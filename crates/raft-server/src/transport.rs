@@ -48,6 +48,7 @@ use self::security::Security;
 use self::with_sender::WithSender;
 use crate::identity::{ClusterIdentity, Supported};
 use crate::latency::BucketCounts;
+use crate::memory::budget::MemoryBudget;
 
 /// Sends messages to all peers. It is cheap to clone, and any thread can use it.
 #[derive(Clone, Debug, Default)]
@@ -87,6 +88,9 @@ pub(crate) struct LocalNode {
     pub(crate) identity: Arc<ClusterIdentity>,
     /// The certificates, if the cluster uses TLS.
     pub(crate) security: Security,
+    /// The time limit for connecting to a peer, which covers at least three round trips. The limits for the later
+    /// steps are multiples of it.
+    connect_timeout: Duration,
     /// Whether this process has found another running process with its id and incarnation.
     has_duplicate: Arc<AtomicBool>,
 }
@@ -94,6 +98,13 @@ pub(crate) struct LocalNode {
 /// The flow-control windows: how many bytes may be in flight on one stream, and on one connection.
 pub(crate) const STREAM_WINDOW: u32 = 4 << 20;
 pub(crate) const CONNECTION_WINDOW: u32 = 8 << 20;
+
+/// The most bytes of entries or of a snapshot that are under way to a peer. They fill a link of 1 Gbit/s with a
+/// round trip of 250 ms.
+pub(crate) const INFLIGHT_BYTES_MAX: usize = 32 << 20;
+
+/// The time limit for connecting to a peer, unless the election timeout is longer.
+const CONNECT_TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 /// The maximum size of an HTTP/2 frame. A message in a single frame does not have to be assembled.
 pub(crate) const PIECE_BYTES_MAX: u32 = 1 << 20;
@@ -109,6 +120,11 @@ const FRAME_BYTES_MIN: usize = 16 << 20;
 /// several messages up to a limit.
 pub(crate) fn frame_bytes_max(command_bytes_max: usize) -> usize {
     FRAME_BYTES_MIN.max(command_bytes_max.saturating_add(4 << 20))
+}
+
+/// The number of bytes of entries or of a snapshot that may be under way between this node and a peer.
+pub(crate) fn inflight_bytes_max(budget: &MemoryBudget) -> usize {
+    INFLIGHT_BYTES_MAX.min(budget.for_buffers() / 2)
 }
 
 impl Network {
@@ -161,6 +177,7 @@ impl LocalNode {
             incarnation,
             identity,
             security,
+            connect_timeout: config.raft.election_timeout.min().max(CONNECT_TIMEOUT_MIN),
             has_duplicate: Arc::default(),
         }
     }

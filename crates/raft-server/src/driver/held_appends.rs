@@ -10,10 +10,7 @@ use raft_core::{Body, Entry, Instant, Message};
 use raft_replica::StateMachine;
 
 use super::Driver;
-
-/// The maximum size of the waiting entries. Further appends are dropped, and the leader repeats
-/// them.
-const BYTES_MAX: usize = 16 << 20;
+use crate::transport::INFLIGHT_BYTES_MAX;
 
 /// Appends in the order of their arrival.
 #[derive(Debug, Default)]
@@ -33,9 +30,10 @@ fn bytes_of(message: &Message) -> usize {
 }
 
 impl HeldAppends {
-    /// Lets a message wait, or drops it if the waiting entries have `memory` bytes.
+    /// Lets a message wait, or drops it if the waiting entries have `memory` bytes, or more than a leader
+    /// sends at a time. The leader repeats a dropped append.
     fn push(&mut self, message: Message, memory: usize) {
-        if self.bytes < BYTES_MAX.min(memory) {
+        if self.bytes < INFLIGHT_BYTES_MAX.min(memory) {
             self.bytes += bytes_of(&message);
             self.messages.push_back(message);
         }
@@ -113,7 +111,7 @@ mod tests {
     fn waiting_appends_have_a_limit() {
         let mut held = HeldAppends::default();
         (1..100).for_each(|index| held.push(append(index), usize::MAX));
-        for index in 1..=16 {
+        for index in 1..=32 {
             assert_eq!(held.pop(), Some(append(index)));
         }
         assert!(held.is_empty());

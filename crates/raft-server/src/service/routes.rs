@@ -32,7 +32,7 @@ use crate::transport::accept::{LimitedPort, accepted};
 use crate::transport::inbound::Inbound;
 use crate::transport::security::{PortRole, Security};
 use crate::transport::socket::Socket;
-use crate::transport::{CONNECTION_WINDOW, KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW};
+use crate::transport::{KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW, inflight_bytes_max};
 
 /// The minimum of the size limit for clients' messages. It exceeds the largest command, so that a
 /// command that is slightly too large gets a specific error.
@@ -213,9 +213,11 @@ pub(crate) async fn serve_peers(
     port: LimitedPort,
     frame_bytes_max: usize,
 ) {
+    let inflight = u32::try_from(inflight_bytes_max(&context.node.budget)).unwrap_or(u32::MAX);
+    let stream_window = inflight.max(STREAM_WINDOW);
     let options = raft_rpc::server::Options {
-        stream_window: STREAM_WINDOW,
-        connection_window: CONNECTION_WINDOW,
+        stream_window,
+        connection_window: stream_window + STREAM_WINDOW,
         streams_max: CLIENT_STREAMS_MAX,
         // A peer uses the same connection for a long time, so the number of broken streams must not
         // close it.

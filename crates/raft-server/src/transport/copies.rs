@@ -78,7 +78,7 @@ impl Watch {
 /// Asks the address in the log. Returns the address of the original node if another process with
 /// this node's identity answers there.
 pub(crate) async fn find_original(me: &LocalNode, in_log: &str) -> Option<SocketAddr> {
-    let answer = ask(&me.security, in_log).await?;
+    let answer = ask(me, in_log).await?;
     let speaker = answer.speaker;
     let same =
         (answer.cluster, speaker.node, speaker.incarnation) == (me.cluster, me.id, me.incarnation);

@@ -6,8 +6,6 @@ use std::time::Duration;
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use tokio::time::{sleep, timeout};
 
-use super::greeting::CONNECT_TIMEOUT;
-
 /// When the attempts to reach the port begin, in milliseconds. A killed process closes its sockets
 /// step by step, so the first attempts may be too early.
 const ATTEMPTS_MS: [u64; 4] = [0, 1, 4, 12];
@@ -17,7 +15,7 @@ const ATTEMPTS_MS: [u64; 4] = [0, 1, 4, 12];
 ///
 /// No attempt waits for an earlier one. While the kernel closes the port, it can drop a request for a
 /// connection without an answer, and TCP repeats the request only after a second.
-pub(super) async fn refusal<T, F>(connect: impl Fn() -> F) -> Option<io::Error>
+pub(super) async fn refusal<T, F>(limit: Duration, connect: impl Fn() -> F) -> Option<io::Error>
 where
     F: Future<Output = io::Result<T>>,
 {
@@ -27,7 +25,7 @@ where
         if ms > 0 {
             sleep(Duration::from_millis(ms)).await;
         }
-        timeout(CONNECT_TIMEOUT, connect()).await
+        timeout(limit, connect()).await
     }));
     while let Some(attempt) = attempts.next().await {
         if let Ok(Err(error)) = attempt
@@ -47,6 +45,8 @@ mod tests {
 
     use super::*;
 
+    const LIMIT: Duration = Duration::from_secs(1);
+
     #[tokio::test]
     async fn an_attempt_without_an_answer_does_not_delay_the_next() {
         // The port refuses only while another attempt is waiting.
@@ -57,12 +57,16 @@ mod tests {
                 Err(_) => Err(ErrorKind::ConnectionRefused.into()),
             }
         };
-        assert!(refusal(connect).await.is_some());
+        assert!(refusal(LIMIT, connect).await.is_some());
     }
 
     #[tokio::test]
     async fn only_a_refusal_proves_an_exit() {
-        assert!(refusal(|| ready(Ok(()))).await.is_none());
-        assert!(refusal(|| ready(Err::<(), _>(ErrorKind::HostUnreachable.into()))).await.is_none());
+        assert!(refusal(LIMIT, || ready(Ok(()))).await.is_none());
+        assert!(
+            refusal(LIMIT, || ready(Err::<(), _>(ErrorKind::HostUnreachable.into())))
+                .await
+                .is_none()
+        );
     }
 }

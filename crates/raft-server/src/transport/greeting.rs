@@ -4,7 +4,6 @@ use std::error::Error;
 use std::future::poll_fn;
 use std::net::SocketAddr;
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
 
 use prost::Message as _;
 use raft_api::pb;
@@ -15,15 +14,9 @@ use tokio::time::timeout;
 use tonic::Status;
 use tonic::codegen::http::uri::{Authority, PathAndQuery};
 
-use super::security::Security;
 use super::socket::Socket;
 use super::with_sender::WithSender;
-use super::{CONNECTION_WINDOW, KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW};
-
-pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
-
-/// The time limit of [`ask`], including the connection.
-const ASK_TIMEOUT: Duration = Duration::from_millis(1500);
+use super::{CONNECTION_WINDOW, KEEPALIVE, LocalNode, PIECE_BYTES_MAX, STREAM_WINDOW};
 
 /// The maximum size of a notice at the beginning of a stream.
 pub(super) const GREETING_BYTES_MAX: usize = 64 << 10;
@@ -66,16 +59,17 @@ pub(crate) async fn channel(
 
 /// Finds out which process answers at `address`, without announcing this node. Returns `None` if no
 /// node answers in time.
-pub(crate) async fn ask(security: &Security, address: &str) -> Option<Answer> {
+pub(crate) async fn ask(me: &LocalNode, address: &str) -> Option<Answer> {
     let answer = async {
-        let socket = security.connect(address, None).await.ok()?;
+        let socket = me.security.connect(address, None).await.ok()?;
         let remote = socket.peer_addr().ok()?;
         let mut stream = open(socket, address, GREETING_BYTES_MAX).await.ok()?;
         let WithSender { message, process, .. } = next_notice(&mut stream).await?.ok()?;
         let speaker = speaker(&message, &process);
         Some(Answer { cluster: ClusterId(message.cluster), speaker, address: remote })
     };
-    timeout(ASK_TIMEOUT, answer).await.ok().flatten()
+    // TCP, TLS and the notice take up to four round trips.
+    timeout(me.connect_timeout * 3 / 2, answer).await.ok().flatten()
 }
 
 /// Returns the process that sent this notice.

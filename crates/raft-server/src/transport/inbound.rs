@@ -227,7 +227,7 @@ impl Inbound {
         {
             return Ok(());
         }
-        let answer = Box::pin(ask(security, announced)).await;
+        let answer = Box::pin(ask(&self.me, announced)).await;
         if answer.is_some_and(|it| it.cluster == self.me.cluster && it.speaker == speaker) {
             return Ok(());
         }
@@ -270,7 +270,7 @@ impl Inbound {
     /// Finds the process at a member's address that has the incarnation of `speaker`.
     async fn find_member(&self, speaker: Speaker) -> Option<Answer> {
         for address in self.address_book.peer_addresses(speaker.node) {
-            let answer = ask(&self.me.security, &address).await.filter(|answer| {
+            let answer = ask(&self.me, &address).await.filter(|answer| {
                 answer.cluster == self.me.cluster
                     && answer.speaker == Speaker { process: answer.speaker.process, ..speaker }
             });

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::future::{pending, poll_fn};
 use std::io;
+use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
@@ -25,7 +26,7 @@ use tonic::Status;
 use super::address_book::{AddressBook, SharedAddressBook};
 use super::exit_probe::refusal;
 use super::fence::{FencedStream, PeerFence};
-use super::greeting::{CONNECT_TIMEOUT, next_notice, open, poll_notice, speaker};
+use super::greeting::{next_notice, open, poll_notice, speaker};
 use super::outbox::{Batches, Outbox};
 use super::with_sender::WithSender;
 use super::{LocalNode, Peers};
@@ -83,13 +84,9 @@ enum Broken {
     Unwanted,
 }
 
-/// Time limit for the handshakes and the peer's first notice. It ends before the keepalive closes the
-/// connection.
-const GREETING_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// A peer can refuse a stream only after it knows the caller. If it does not refuse within this
-/// time, the stream counts as working.
-const REFUSED_WITHIN: Duration = Duration::from_secs(2);
+/// A peer that has not greeted this node within this time counts as silent. An empty node must learn this before it
+/// would regard the peer as absent, so the time does not grow with the election timeout.
+const SILENT_AFTER: Duration = Duration::from_secs(2);
 
 /// How long this node still dials a peer after the peer was a member or there was a message for it,
 /// such as the notice of its removal. It dials the peer again when the peer connects.
@@ -240,7 +237,8 @@ impl Dialer {
     /// Tells the driver after a broken connection if the peer's process has exited, and returns
     /// whether it has.
     async fn probe_exit(&self) -> bool {
-        let Some(error) = refusal(|| TcpStream::connect(&self.address)).await else { return false };
+        let connect = || TcpStream::connect(&self.address);
+        let Some(error) = refusal(self.me.connect_timeout, connect).await else { return false };
         tracing::debug!(node = %self.me.id, peer = %self.peer, %error, "the peer's process has exited");
         if self.gone.try_send(self.peer).is_err() {
             // The driver is busy, and will notice the missing heartbeats instead.
@@ -305,7 +303,7 @@ impl Dialer {
         let unreachable = |why: &str| Broken::Unreachable(why.to_owned());
         // A timeout changes nothing: the port of a frozen process accepts no more connections when its
         // backlog is full.
-        let connected = timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await;
+        let connected = timeout(self.me.connect_timeout, TcpStream::connect(address)).await;
         let stream = connected.map_err(|_late| unreachable("timeout"))?.map_err(|error| {
             let is_refused = self.is_not_listening(&error);
             let port = if is_refused { Reachability::Refused } else { Reachability::Unknown };
@@ -314,9 +312,17 @@ impl Dialer {
         })?;
         // Only the timeout shows a silent process. A proxy also accepts connections for a process that
         // does not run, but then closes them.
-        let greeted = timeout(GREETING_TIMEOUT, self.read_greeting(stream, address)).await;
-        let port = if greeted.is_err() { Reachability::Silent } else { Reachability::Unknown };
-        self.outbox.note_port(port);
+        let mut reading = pin!(self.read_greeting(stream, address));
+        let greeted = match timeout(SILENT_AFTER, &mut reading).await {
+            Ok(greeted) => {
+                self.outbox.note_port(Reachability::Unknown);
+                Ok(greeted)
+            }
+            Err(_late) => {
+                self.outbox.note_port(Reachability::Silent);
+                timeout(self.answer_timeout().saturating_sub(SILENT_AFTER), reading).await
+            }
+        };
         let (mut stream, greeting) =
             greeted.map_err(|_late| unreachable("the peer did not identify itself in time"))??;
         let Err(why) = self.check(&greeting) else { return Ok((stream, greeting)) };
@@ -330,11 +336,16 @@ impl Dialer {
                 stream.flush().await.ok()?;
                 next_notice(&mut stream).await?.ok()
             };
-            if let Ok(None) = timeout(GREETING_TIMEOUT, answer).await {
+            if let Ok(None) = timeout(self.answer_timeout(), answer).await {
                 return Err(Broken::Unreachable(why));
             }
         }
         Err(Broken::Refused(why))
+    }
+
+    /// The time limit for the peer's first notice, with the handshakes, and for its refusal of a stream.
+    fn answer_timeout(&self) -> Duration {
+        2 * self.me.connect_timeout
     }
 
     /// Opens a stream on a new connection, and waits for the peer's first notice.
@@ -402,7 +413,7 @@ impl Dialer {
             // The peer refuses a stream only after it knows the caller. If it refuses again, the
             // log needs no new line.
             let broken = poll_fn(|context| sending.poll(context));
-            if let Ok(broken) = timeout(REFUSED_WITHIN, broken).await {
+            if let Ok(broken) = timeout(self.answer_timeout(), broken).await {
                 return broken;
             }
         }
