@@ -213,7 +213,7 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = DATA, hide_short_help = true)]
     read_from: Readers,
 
-    /// Time limit of one attempt at an operation.
+    /// Time after which an attempt without an answer counts as timed out.
     #[arg(short = 't', long, default_value = "1s", value_name = "TIME", value_parser = time_to_wait)]
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     attempt_timeout: HumanDuration,
