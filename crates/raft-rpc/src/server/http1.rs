@@ -14,7 +14,7 @@ use hyper::server::conn::http1::Builder;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, ReadBuf};
-use tokio::time::{Instant, Sleep, sleep};
+use tokio::time::{Instant, Sleep, sleep, timeout};
 use tonic::body::Body;
 
 use super::completion_queue::CompletionQueue;
@@ -27,13 +27,17 @@ use crate::read_ahead::ReadAhead;
 /// The beginning of HTTP/2's connection preface.
 const PREFACE: &[u8] = b"PRI ";
 
+/// After this time, the server assumes that a silent client uses HTTP/2 and waits for the server's settings.
+/// Pools and busy clients connect long before they send with HTTP/1.1, so this is only a little less than the time
+/// after which a node closes a silent connection.
+const SILENCE_MAX: Duration = Duration::from_secs(8);
+
 /// How long a connection may wait for the headers of its next request. It is longer than the usual intervals
 /// of clients that poll.
 const IDLE_MAX: Duration = Duration::from_secs(90);
 
 /// Finds out whether the client uses HTTP/1, if the TLS handshake has not chosen the `version`. The returned
-/// socket still has all data. In both versions the client sends first, and the owner of the socket decides how long
-/// it may be silent.
+/// socket still has all data.
 pub(super) async fn detect<T: AsyncRead + Unpin>(
     mut socket: T,
     version: Option<Version>,
@@ -43,7 +47,8 @@ pub(super) async fn detect<T: AsyncRead + Unpin>(
     }
     let (mut first, mut length) = ([0; PREFACE.len()], 0);
     while length < PREFACE.len() && PREFACE.starts_with(&first[..length]) {
-        match socket.read(&mut first[length..]).await? {
+        let Ok(read) = timeout(SILENCE_MAX, socket.read(&mut first[length..])).await else { break };
+        match read? {
             0 => break,
             more => length += more,
         }
@@ -179,7 +184,6 @@ mod tests {
 
     use http::Response;
     use tokio::io::{AsyncWriteExt as _, duplex};
-    use tokio::time::timeout;
 
     use super::*;
 
@@ -204,18 +208,6 @@ mod tests {
             };
             assert_eq!(tokio::join!(sending, receiving).1, (sent.to_vec(), expected));
         }
-    }
-
-    /// A pool opens a connection before it has a request, and a busy client sends late.
-    /// This test has no runtime, so any timer would panic.
-    #[test]
-    fn no_time_decides_the_version() {
-        let (mut client, server) = duplex(64);
-        let mut detecting = Box::pin(detect(server, None));
-        assert!((&mut detecting).now_or_never().is_none());
-        client.write_all(b"POST / HTTP/1.1").now_or_never().unwrap().unwrap();
-        let (_socket, is_http1) = detecting.now_or_never().unwrap().unwrap();
-        assert!(is_http1);
     }
 
     /// The client sends these requests and reads nothing. `/large` has an answer, and other paths have none.

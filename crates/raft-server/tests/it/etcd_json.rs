@@ -3,6 +3,7 @@
 mod fuzz;
 
 use std::process::Command;
+use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -12,7 +13,7 @@ use hyper::client::conn::http1::{SendRequest, handshake};
 use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
 use serde_json::{Value, json};
-use tokio::io::AsyncReadExt as _;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -158,7 +159,7 @@ async fn refused_requests_change_nothing_and_keep_their_connection() {
         post("kv/put", put.to_string())
     };
     for mut client in HttpClient::both(&cluster).await {
-        // The large requests take time to encode, and a node closes a connection that never sends anything.
+        // The large requests take time to encode, and a connection that is silent for 8 s counts as HTTP/2.
         assert_eq!(client.text(get("/livez")).await.0, 200);
         for (request, code, text) in [
             (with("origin", "http://page.example", put(0)), 403, "Origin"),
@@ -208,9 +209,22 @@ async fn pages_are_served_without_a_leader() {
             assert!(answer.0 == code && answer.1.contains(text), "{path}: {answer:?}");
         }
     }
+}
+
+#[tokio::test]
+async fn silent_clients_can_use_both_versions_of_http() {
+    let mut cluster = Cluster::new(1);
+    cluster.start(1);
+    cluster.leader().await;
+    let mut waiting = TcpStream::connect(cluster.client_address(1)).await.unwrap();
+    // A pool opens a connection some seconds before its first request.
+    let mut pooled = TcpStream::connect(cluster.client_address(1)).await.unwrap();
+    timeout(Duration::from_secs(3), pooled.read_u8()).await.unwrap_err();
+    let request = b"GET /livez HTTP/1.1\r\nHost: node\r\n\r\n";
+    pooled.write_all(request).await.unwrap();
+    assert_eq!(&pooled.read_u32().await.unwrap().to_be_bytes(), b"HTTP");
     // A client that waits for the first bytes gets HTTP/2's frame SETTINGS.
-    let mut socket = TcpStream::connect(cluster.client_address(1)).await.unwrap();
-    assert_eq!(timeout(TIME_LIMIT, socket.read_u32()).await.unwrap().unwrap() & 0xff, 4);
+    assert_eq!(timeout(TIME_LIMIT, waiting.read_u32()).await.unwrap().unwrap() & 0xff, 4);
 }
 
 #[tokio::test]
