@@ -13,7 +13,7 @@ use raft_kv::{Command, Query};
 use raft_replica::{Outcome, RequestKind};
 
 use super::{Asker, World};
-use crate::agenda::{Arrival, Event, Party};
+use crate::agenda::{Arrival, Event};
 use crate::client::Ask;
 use crate::host::{End, Host};
 use crate::invariants::Violation;
@@ -90,7 +90,8 @@ impl World {
         self.demand_read(leader, self.env.now_us, bound)
     }
 
-    /// Restarts all nodes under the conditions. Returns the size of their chunks of snapshots.
+    /// Restarts all nodes under the conditions, also those of a former cluster, because the checks compare
+    /// every node with the new settings. Returns the size of their chunks of snapshots.
     fn begin_conditions(&mut self) -> Result<u64, Violation> {
         let conditions = self.env.scenario.conditions;
         self.env.witness.trace.note(self.env.now_us, format_args!("{conditions:?} begin"));
@@ -100,7 +101,7 @@ impl World {
         let chunk_bytes = size / if conditions.slowness_us == 0 { CHUNKS } else { SLOW_CHUNKS };
         self.env.scenario.begin_conditions(usize::try_from(chunk_bytes).unwrap_or(usize::MAX));
         self.env.network.set_distance(conditions.distance_us);
-        let runs = |host: &&Host| host.party == Party::Cluster && host.replica().is_some();
+        let runs = |host: &&Host| host.replica().is_some();
         let running: Vec<NodeId> = self.hosts.values().filter(runs).map(|host| host.at).collect();
         for id in running {
             self.on_host(id, |host, env| host.end(env, End::Kill));
