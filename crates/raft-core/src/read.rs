@@ -144,12 +144,14 @@ impl Node {
     }
 
     /// Releases the reads of the answered request and of all earlier requests. All of them began
-    /// before the answered request left.
+    /// before the answered request left. The index is the leader's commit index, so the reads need not
+    /// wait for a heartbeat that reports it.
     pub(crate) fn on_read_index_reply(&mut self, from: NodeId, id: ReadId, index: Index) {
         let Role::Follower(follower) = &mut self.role else { return };
         if follower.leader != Some(from) || id.start != self.start || self.questions < id.number {
             return;
         }
+        self.commit = self.commit.max(index.min(follower.received));
         while let Some(asked) = follower.asked.pop_front_if(|asked| asked.number <= id.number) {
             let ready = |token| ReadReady { token, index };
             self.effects.reads.extend(asked.tokens.into_iter().map(ready));

@@ -76,3 +76,11 @@
     - file: crates/raft-core/src/read.rs
       find: leader.heartbeat_due.min(self.now.after(gathering))
       replace: leader.heartbeat_due.max(self.now.after(gathering))
+
+- name: the answer to a read commits entries of another leader
+  found_by:
+    - script read/answer_commits_only_received_entries
+  places:
+    - file: crates/raft-core/src/read.rs
+      find: index.min(follower.received)
+      replace: index.min(self.log.last().index)
