@@ -23,6 +23,9 @@ const PATIENCE_US: u64 = 3_000_000;
 const RESTART_US: u64 = 2_000_000;
 /// The maximum time that a client waits after a refusal.
 const BACKOFF_US: u64 = 20_000;
+/// The time that a client or an application waits after a timeout when the faults are over. Otherwise they could
+/// overload a slow cluster for ever.
+pub(crate) const OVERLOAD_US: u64 = 3_000_000;
 
 /// A request to a node.
 #[derive(Clone, Debug)]
@@ -166,7 +169,8 @@ impl Client {
                 operation.perhaps |= operation.attempts > 0;
                 let repeatable = operation.input == Input::Get || self.session.is_some();
                 if operation.give_up_us <= around.now_us || (operation.perhaps && !repeatable) {
-                    return self.give_up(around);
+                    let rest = self.give_up(around);
+                    return if around.faulty { rest } else { self.wait(OVERLOAD_US) };
                 }
                 if operation.attempts > 0 {
                     around.sometimes.hit(Mark::Retried);

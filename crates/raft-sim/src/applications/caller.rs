@@ -11,7 +11,7 @@ use raft_replica::{Outcome, Refused, RequestKind};
 
 use super::{Common, Hosts, accepts, messages};
 use crate::agenda::Env;
-use crate::client::{Ask, Move};
+use crate::client::{Ask, Move, OVERLOAD_US};
 use crate::rng::Rng;
 
 /// The time that a caller waits for an answer.
@@ -22,9 +22,6 @@ const PATIENCE_US: u64 = 1_000_000;
 const BACKOFF_US: u64 = 40_000;
 /// The minimum time that a caller waits after a call has failed.
 const FAILURE_US: u64 = 100_000;
-/// The time that a caller waits after a timeout when the faults are over. Otherwise the callers could
-/// overload a slow cluster for ever.
-const OVERLOAD_US: u64 = 3_000_000;
 
 /// The subject of a call.
 pub(super) enum Intent {
