@@ -7,7 +7,6 @@
 mod dialer;
 
 use std::panic::resume_unwind;
-use std::pin::pin;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -354,22 +353,26 @@ impl Link {
 
     /// Waits for a request to this node until the node has been silent for `limit`. Each round trip of a new
     /// connection restarts this time, so a distant node needs no longer limit for its first request.
-    pub(crate) async fn answer_within<T, E: From<Fault>>(
+    pub(crate) fn answer_within<T, E: From<Fault>>(
         &self,
         limit: Duration,
         request: impl Future<Output = Result<T, E>>,
-    ) -> Result<T, E> {
-        let mut request = pin!(request);
-        let mut since = Instant::now();
-        for _ in 0..=CONNECT_STEPS {
-            let left = limit.saturating_sub(since.elapsed());
-            if let Ok(answer) = timeout(left, &mut request).await {
-                return answer;
+    ) -> impl Future<Output = Result<T, E>> {
+        // An `async fn` would keep two copies of the request in the future of every caller.
+        let mut request = Box::pin(request);
+        async move {
+            let mut since = Instant::now();
+            for _ in 0..=CONNECT_STEPS {
+                let left = limit.saturating_sub(since.elapsed());
+                if let Ok(answer) = timeout(left, &mut request).await {
+                    return answer;
+                }
+                let step = self.dialer.last_step().filter(|&step| since < step);
+                let Some(step) = step else { break };
+                since = step;
             }
-            let Some(step) = self.dialer.last_step().filter(|&step| since < step) else { break };
-            since = step;
+            Err(Fault::new(FaultKind::TimedOut, "").into())
         }
-        Err(Fault::new(FaultKind::TimedOut, "").into())
     }
 
     /// The identity of the node. The client asks again, unless it has asked since this time.
