@@ -91,11 +91,7 @@ impl ChunkFlow {
     pub(crate) fn on_answer(&mut self, confirmed: u64, now: Instant, config: &Config) {
         let was_asked = self.question.take().is_some();
         if self.confirmed < confirmed {
-            let took = self.on_progress(confirmed, now, config);
-            // The time until the answer to a question may include an outage.
-            if !was_asked {
-                self.latency = took.min(config.election_timeout);
-            }
+            self.on_progress(confirmed, now, config);
         } else if was_asked {
             self.has_lost |= !self.inflight.is_empty();
             self.inflight.clear();
@@ -104,14 +100,15 @@ impl ChunkFlow {
         }
     }
 
-    /// Adjusts the window to the confirmed chunks. Returns the time that the last of them has taken.
-    fn on_progress(&mut self, confirmed: u64, now: Instant, config: &Config) -> Duration {
-        let mut took = self.latency;
+    /// Adjusts the window to the confirmed chunks.
+    fn on_progress(&mut self, confirmed: u64, now: Instant, config: &Config) {
         while let Some((end, departure)) = self.inflight.pop_front_if(|(end, _)| *end <= confirmed)
         {
             let bytes = end.saturating_sub(self.confirmed);
             self.confirmed = end;
-            took = now.since(departure.at);
+            let took = now.since(departure.at);
+            // A longer time may include an outage, and must not delay the next question as long.
+            self.latency = took.min(config.election_timeout);
             self.window = if config.election_timeout < took {
                 self.window.saturating_sub(bytes)
             } else {
@@ -120,7 +117,6 @@ impl ChunkFlow {
             };
         }
         self.confirmed = confirmed;
-        took
     }
 
     /// Whether an answer is overdue. The peer has answered heartbeat `round`, which left after the oldest

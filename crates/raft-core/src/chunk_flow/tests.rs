@@ -78,6 +78,20 @@ fn late_chunks_are_not_sent_twice() {
     assert_eq!(transfer.send(), [6 * CHUNK, 7 * CHUNK]);
 }
 
+/// A slow disk answers every chunk after the next heartbeat. The leader asks only about the first chunk.
+#[test]
+fn leader_learns_the_time_of_a_chunk_despite_a_question() {
+    let mut transfer = Transfer::new();
+    let later = |now: Instant| now.after(Duration::from_millis(200));
+    transfer.send();
+    transfer.now = later(transfer.now);
+    assert!(transfer.flow.is_overdue(1, transfer.now, &transfer.config));
+    transfer.flow.on_question(transfer.departure());
+    transfer.answer(CHUNK);
+    transfer.send();
+    assert!(!transfer.flow.is_overdue(1, later(transfer.now), &transfer.config));
+}
+
 /// After a loss, the leader goes back to the first missing byte, and the window grows slowly.
 #[test]
 fn lost_chunks_are_sent_again() {

@@ -10,13 +10,14 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use raft_core::{NodeId, Token};
 use raft_kv::{Command, Query};
-use raft_replica::{Outcome, RequestKind};
+use raft_replica::{Outcome, Replica, RequestKind};
 
 use super::{Asker, World};
 use crate::agenda::{Arrival, Event};
 use crate::client::Ask;
 use crate::host::{End, Host};
 use crate::invariants::Violation;
+use crate::machine::SimStore;
 use crate::scenario::conditions::SNAPSHOT_ENTRIES;
 
 /// The number of writes that independent clients send within a round trip.
@@ -96,8 +97,8 @@ impl World {
         let conditions = self.env.scenario.conditions;
         self.env.witness.trace.note(self.env.now_us, format_args!("{conditions:?} begin"));
         let replicas = self.hosts.values().filter_map(Host::replica);
-        let size = replicas.filter_map(|it| it.node().snapshot()).map(|meta| meta.size).max();
-        let size = size.unwrap_or_default() + WRITES * VALUE_BYTES;
+        let size = replicas.map(expected_snapshot_bytes).max().unwrap_or_default();
+        let size = size + WRITES * VALUE_BYTES;
         let chunk_bytes = size / if conditions.slowness_us == 0 { CHUNKS } else { SLOW_CHUNKS };
         self.env.scenario.begin_conditions(usize::try_from(chunk_bytes).unwrap_or(usize::MAX));
         self.env.network.set_distance(conditions.distance_us);
@@ -212,6 +213,13 @@ impl World {
         let what = format!("{what} within {bound:?}, under {conditions:?}; {}", self.show());
         Violation::named("nodes serve despite distance and slow disks")(what)
     }
+}
+
+/// The approximate size of a replica's next snapshot. Its last snapshot may be much older than its state.
+fn expected_snapshot_bytes(replica: &Replica<SimStore>) -> u64 {
+    let memory = replica.memory_use();
+    let last = replica.node().snapshot().map_or(0, |meta| meta.size);
+    last.max(memory.data + memory.history)
 }
 
 fn read() -> Ask {
