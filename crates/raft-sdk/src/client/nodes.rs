@@ -49,7 +49,7 @@ impl Client {
             let within = tries.attempt_ends().saturating_duration_since(Instant::now());
             match self.0.directory.configuration(within, ends).await {
                 Ok(answer) => return Ok(answer),
-                Err(reasons) => tries.reasons = reasons,
+                Err(reasons) => tries.reasons.renew(reasons),
             }
             if tries.reasons.are_final() {
                 return Err(tries.end(FailedKind::Rejected));
