@@ -1,6 +1,6 @@
 //! Writes that wait until the leader can append them.
 //!
-//! A leader appends large writes only within a [window](window). So a small write never waits behind all the large
+//! A leader appends large writes only within a [`window`]. So a small write never waits behind all the large
 //! writes of other clients. It also delays writes if the log must not grow. A write waits as long as its sender allows,
 //! and only while its sender waits for the answer.
 
