@@ -300,7 +300,7 @@ pub enum Event {
         /// The reason.
         reason: TransferRefusal,
     },
-    /// This node's disk has not finished a write for an election timeout.
+    /// This leader's disk has not finished a write for an election timeout, so it transfers leadership.
     DiskStalled,
     /// A peer says that this node is no longer a member. The node starts no election for a while,
     /// unless a leader sends it a message.

@@ -99,8 +99,6 @@ pub struct Node {
     pub(crate) promotable_until: Instant,
     /// The request for a leadership transfer that waits for the next leader.
     pub(crate) awaited_successor: Option<AwaitedSuccessor>,
-    /// The time at which this node last transferred its leadership because of its own disk.
-    pub(crate) stalled: Option<Instant>,
     /// The committed entry as of which this node is not a member, according to another node, and
     /// the time until which this node believes it.
     pub(crate) removed: Option<(LogId, Instant)>,
@@ -178,7 +176,6 @@ impl Node {
             lost_commit: Index(0),
             promotable_until: Instant(0),
             awaited_successor: None,
-            stalled: None,
             removed: None,
             is_bootstrap_member,
             questions: 0,

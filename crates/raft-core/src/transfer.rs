@@ -53,10 +53,6 @@ pub enum TransferReadiness {
     Nobody,
 }
 
-/// The minimum number of heartbeats between two transfers because of a stalled disk. If all disks
-/// stall, the leadership would only move in circles.
-const STALLS_APART: u32 = 1200;
-
 impl Node {
     pub(crate) fn on_transfer(&mut self, token: Token, to: Option<NodeId>) {
         match self.find_successor(to) {
@@ -257,20 +253,20 @@ impl Node {
         }
     }
 
-    /// Transfers leadership if this leader's disk stalls. Such a leader can still commit entries
-    /// that the other nodes have on their disks, but it cannot count its own disk.
+    /// Transfers leadership if this leader's disk stalls while the other nodes commit entries without it.
+    /// Only such a commit shows that their disks are better, because an idle disk does not look slow. A
+    /// leader that every majority needs stays, and serves reads.
     pub(crate) fn hand_over_if_stalled(&mut self) {
-        let Role::Leader(leader) = &self.role else { return };
-        let apart = self.config.heartbeat.saturating_mul(STALLS_APART);
         // By then, the followers have reported whether their disks stall as well.
         let rounds = self.config.heartbeat.saturating_mul(2);
         let timeout = self.config.election_timeout.saturating_add(rounds);
-        let lately = self.stalled.is_some_and(|at| self.now < at.after(apart));
-        if leader.transfer.is_some() || lately || !self.disk.is_stalled(self.now, timeout) {
-            return;
+        let others_commit = self.disk.durable() < self.commit;
+        if others_commit
+            && self.disk.is_stalled(self.now, timeout)
+            && let Ok(Some(to)) = self.find_successor(None)
+        {
+            self.effects.events.push(Event::DiskStalled);
+            self.start_transfer(None, to);
         }
-        self.effects.events.push(Event::DiskStalled);
-        self.stalled = Some(self.now);
-        self.hand_over();
     }
 }

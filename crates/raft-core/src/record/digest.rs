@@ -117,7 +117,6 @@ impl Digest {
             awaited_successor,
             lost_commit,
             promotable_until,
-            stalled,
             removed,
             staging,
             is_bootstrap_member,
@@ -130,7 +129,7 @@ impl Digest {
             self.entry(entry);
         }
         self.debug(&(now, hard_state, role, members, snapshot, commit, applying, applied));
-        let gone = (failed_leader, lost_commit, promotable_until, stalled, removed);
+        let gone = (failed_leader, lost_commit, promotable_until, removed);
         self.debug(&(disk, rng, gone, staging, is_bootstrap_member, start, questions));
         self.debug(&(failed, heard_term, voted_at, undecided, awaited_successor));
         self.debug(&(

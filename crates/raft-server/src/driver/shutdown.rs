@@ -68,14 +68,7 @@ impl<S: StateMachine> Driver<S> {
             TransferReadiness::NoQuorum => stopping.since.after(HAND_OVER_ANYWAY) <= now,
             TransferReadiness::Nobody => false,
         };
-        if may {
-            self.transfer_leadership();
-        }
-    }
-
-    /// Asks the core to transfer leadership to the most suitable node, unless a transfer is under way.
-    pub(super) fn transfer_leadership(&mut self) {
-        if !self.handing_over {
+        if may && !self.handing_over {
             let (answer, _) = oneshot::channel();
             let reply_channel = ReplyChannel::Waits(answer);
             self.submit(ClientRequest::new(Operation::Transfer { to: None }, reply_channel));

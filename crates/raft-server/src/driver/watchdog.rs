@@ -1,7 +1,7 @@
 //! Notices a disk that finishes no writes.
 //!
 //! Such a disk often works again, as after a snapshot or a failover of the storage. So the node waits for it without a
-//! time limit. Meanwhile it reports the stall, and leaves the leadership to a node with a working disk.
+//! time limit. Meanwhile it reports the stall, and the core leaves the leadership to a node with a working disk.
 //!
 //! The node's memory stays limited. It does not shorten its log before the disk has the entries, so the budget of the
 //! log also covers the unwritten entries. [`Watchdog::admits`] limits the number of jobs.
@@ -9,7 +9,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use raft_core::{Body, Instant, TransferReadiness};
+use raft_core::{Body, Instant};
 use raft_replica::StateMachine;
 
 use super::{BACKLOG_MAX, Driver};
@@ -25,8 +25,6 @@ pub(super) struct Watchdog {
     unfinished: VecDeque<u64>,
     /// How long the writer has worked on the first of them.
     waited: Duration,
-    /// How often [`Watchdog::check`] has raised an alarm for this job.
-    alarms: u32,
     checked: Instant,
     /// Whether the writer waits for free space, which the node reports in another way.
     paused: bool,
@@ -58,7 +56,7 @@ impl Watchdog {
         if self.unfinished.len() == before {
             return None;
         }
-        let stall = (self.alarms != 0).then_some(self.waited);
+        let stall = (STALLED_AFTER <= self.waited).then_some(self.waited);
         self.restart(now);
         stall
     }
@@ -71,20 +69,18 @@ impl Watchdog {
 
     fn restart(&mut self, now: Instant) {
         self.waited = Duration::ZERO;
-        self.alarms = 0;
         self.checked = now;
     }
 
-    /// Advances the count. Returns true each time that the job has taken another [`STALLED_AFTER`].
+    /// Advances the count. Returns true once for each job that takes [`STALLED_AFTER`].
     fn check(&mut self, now: Instant) -> bool {
         if self.paused || self.unfinished.is_empty() {
             return false;
         }
+        let was_stalled = STALLED_AFTER <= self.waited;
         self.waited += now.since(self.checked).min(STEP + STEP / 2);
         self.checked = now;
-        let is_due = STALLED_AFTER * (self.alarms + 1) <= self.waited;
-        self.alarms += u32::from(is_due);
-        is_due
+        !was_stalled && STALLED_AFTER <= self.waited
     }
 
     /// How long the writer has worked on its oldest job.
@@ -116,22 +112,11 @@ impl Watchdog {
 }
 
 impl<S: StateMachine> Driver<S> {
-    /// Reports a stall, and transfers leadership. The core has tried that earlier, but only once, and
-    /// the other disks may have stalled at that time.
+    /// Reports a stall.
     pub(super) fn watch_disk(&mut self, now: Instant) {
-        if !self.watchdog.check(now) {
-            return;
-        }
-        if self.watchdog.alarms == 1 {
+        if self.watchdog.check(now) {
             let seconds = STALLED_AFTER.as_secs();
             tracing::warn!(node = %self.me, "the disk has not finished a write in {seconds} s: the node waits for it, and is not ready");
-        }
-        let node = self.replica.node();
-        // A leader that every majority needs stays: it serves reads, and the others could elect nobody.
-        let others_commit = node.durable_index() < node.commit_index()
-            && node.transfer_readiness() == TransferReadiness::Ready;
-        if others_commit {
-            self.transfer_leadership();
         }
     }
 
@@ -167,7 +152,7 @@ mod tests {
         watchdog.started(at(10), 2);
         assert!(alarms(&mut watchdog, 11..15).is_empty());
         assert_eq!(watchdog.finished(at(14), 1), None);
-        assert_eq!(alarms(&mut watchdog, 15..27), [19, 24]);
+        assert_eq!(alarms(&mut watchdog, 15..27), [19]);
         assert_eq!(watchdog.finished(at(26), 2), Some(Duration::from_secs(12)));
         assert!(alarms(&mut watchdog, 27..100).is_empty());
         assert_eq!((watchdog.waited(), watchdog.next_deadline()), (Duration::ZERO, None));

@@ -43,8 +43,6 @@ struct Bound {
 
 const AT_ONCE: Bound = Bound { round_trips: 0, syncs: 0, heartbeats: 0, election_timeouts: 0 };
 
-const SYNC: Bound = Bound { syncs: 1, ..AT_ONCE };
-
 /// A write waits for the sync under way, and for its own sync.
 const WRITE: Bound = Bound { round_trips: 1, syncs: 2, ..AT_ONCE };
 
@@ -90,14 +88,7 @@ impl World {
         let snapshot = self.hosts[&successor].replica().and_then(|it| it.node().snapshot());
         let chunks = snapshot.map_or(0, |meta| meta.size.div_ceil(chunk_bytes));
         let bound = Bound { syncs: CATCH_UP.syncs + 2 * chunks, ..CATCH_UP };
-        let leadership = self.leadership();
-        let caught_up = self.demand_read(leader, self.env.now_us, bound);
-        // A leader transfers its leadership if its write stalls while the other disks are idle.
-        let has_slow_leader = self.env.scenario.election_us() < self.duration_us(SYNC);
-        if caught_up.is_err() && has_slow_leader && self.leadership() != leadership {
-            return self.demand_read(leader, self.env.now_us, ELECTION);
-        }
-        caught_up
+        self.demand_read(leader, self.env.now_us, bound)
     }
 
     /// Restarts all nodes under the conditions, also those of a former cluster, because the checks compare
