@@ -341,7 +341,8 @@ impl Log {
         Some(low)
     }
 
-    fn end_bytes(&self, index: Index) -> u64 {
+    /// The size of the log up to `index`. It includes the entries that were compacted.
+    pub(crate) fn end_bytes(&self, index: Index) -> u64 {
         match self.mark(index) {
             Some(mark) => mark.end_bytes,
             None if index <= self.base.index => self.base_bytes,

@@ -59,6 +59,8 @@ pub(crate) enum Progress {
 /// An append without an answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Inflight {
+    /// The size of the log before the append. The log may drop the entries while they are under way.
+    pub(crate) start_bytes: u64,
     /// The last entry of the append.
     pub(crate) last: Index,
     /// The latest heartbeat round before the append. If the answer to a later round does not

@@ -121,8 +121,10 @@ impl Node {
                     return false;
                 }
                 let bound = u64::try_from(self.config.inflight_bytes_max).unwrap_or(u64::MAX);
-                let under_way = || self.log.bytes_between(peer.matched, next.prev());
-                if !inflight.is_empty() && bound <= under_way() {
+                let is_full = |oldest: &Inflight| {
+                    bound <= self.log.end_bytes(next.prev()).saturating_sub(oldest.start_bytes)
+                };
+                if inflight.front().is_some_and(is_full) {
                     return false;
                 }
                 (*next, false)
@@ -141,14 +143,14 @@ impl Node {
             looking || entries.iter().any(|it| matches!(it.payload, Payload::Config(_)));
         let met = if sends_incarnations { self.known_incarnations() } else { BTreeMap::new() };
         let sent = entries.last().map_or(prev.index, |entry| entry.id.index);
-        self.note_sent(to, sent);
+        self.note_sent(to, prev.index, sent);
         self.send(to, Body::Append(Append { prev, entries, commit: self.commit, met }));
         !looking && sent < last
     }
 
-    fn note_sent(&mut self, to: NodeId, last: Index) {
+    fn note_sent(&mut self, to: NodeId, prev: Index, last: Index) {
         let Role::Leader(leader) = &mut self.role else { return };
-        let append = Inflight { last, round: leader.round };
+        let append = Inflight { start_bytes: self.log.end_bytes(prev), last, round: leader.round };
         match leader.peers.get_mut(to).map(|peer| &mut peer.progress) {
             Some(Progress::Probe { waiting, .. }) => *waiting = Some(append),
             Some(Progress::Replicate { next, inflight }) => {

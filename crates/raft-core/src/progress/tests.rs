@@ -214,11 +214,11 @@ proptest! {
                 (1, _) => peer.on_received(Index(index), round),
                 (2, _) => peer.probe(Index(index)),
                 (_, Progress::Probe { next, waiting }) => {
-                    *waiting = Some(Inflight { last: Index(next.0 + index), round });
+                    *waiting = Some(Inflight { start_bytes: 0, last: Index(next.0 + index), round });
                 }
                 (_, Progress::Replicate { next, inflight }) => {
                     let last = Index(next.0 + index);
-                    inflight.push_back(Inflight { last, round });
+                    inflight.push_back(Inflight { start_bytes: 0, last, round });
                     *next = last.next();
                 }
                 (_, Progress::Snapshot { .. }) => (),

@@ -320,10 +320,10 @@ async fn reads_never_go_back_while_a_snapshot_is_loaded() {
     put(&writer, "first", "value").await;
     range(&reader, prefix("first")).await;
     cluster.signal(behind, Signal::SIGSTOP);
-    for key in 0..20 {
+    // The leader sends a silent follower at most 32 MiB and one further message.
+    for key in 0..36 {
         put(&writer, &format!("key{}", key % 8), vec![7; MIB]).await;
     }
-    // The leader sends a silent follower less than these writes.
     let unsent = cluster.status(leader).await.last_index;
     until("the other nodes to drop entries that the follower lacks", async || {
         put(&writer, "key0", vec![7; MIB]).await;
