@@ -6,7 +6,8 @@
 //!
 //! The peer answers each chunk with the number of bytes that it has, and does not name the chunk. So an answer
 //! without progress proves no loss. If an answer is overdue, the leader sends a *question*, which is a chunk
-//! without data. Only if the next answer shows no progress, the leader goes back to the first missing byte.
+//! without data, and begins again with the smallest window. Only if the next answer shows no progress, the
+//! leader goes back to the first missing byte.
 
 use alloc::collections::VecDeque;
 use core::time::Duration;
@@ -96,6 +97,9 @@ impl ChunkFlow {
             self.has_lost |= !self.inflight.is_empty();
             self.inflight.clear();
             self.confirmed = confirmed;
+        }
+        if was_asked {
+            // The remaining chunks may be lost, and the peer would then discard all later chunks.
             self.window = 0;
         }
     }

@@ -71,11 +71,24 @@ fn late_chunks_are_not_sent_twice() {
     assert_eq!(transfer.send(), [2 * CHUNK, 3 * CHUNK]);
     transfer.flow.on_question(transfer.departure());
     transfer.answer(2 * CHUNK);
-    assert_eq!(transfer.send(), [4 * CHUNK, 5 * CHUNK]);
     transfer.answer(3 * CHUNK);
     transfer.answer(3 * CHUNK); // The answer to the question.
     transfer.answer(CHUNK); // An answer that was overtaken.
-    assert_eq!(transfer.send(), [6 * CHUNK, 7 * CHUNK]);
+    assert_eq!(transfer.send(), [4 * CHUNK, 5 * CHUNK]);
+}
+
+/// The peer has restarted after the first of two chunks, and its answer was lost.
+#[test]
+fn no_chunk_follows_a_lost_chunk() {
+    let mut transfer = Transfer::new();
+    transfer.run(&[100]);
+    assert_eq!(transfer.send(), [2 * CHUNK, 3 * CHUNK]);
+    transfer.flow.on_question(transfer.departure());
+    transfer.answer(2 * CHUNK);
+    assert_eq!(transfer.send(), []);
+    transfer.flow.on_question(transfer.departure());
+    transfer.answer(2 * CHUNK);
+    assert_eq!(transfer.send(), [3 * CHUNK]);
 }
 
 /// A slow disk answers every chunk after the next heartbeat. The leader asks only about the first chunk.

@@ -16,11 +16,12 @@ async fn a_transfer_goes_on_after_the_receiver_was_killed() {
     let (mut cluster, behind) = one_is_behind().await;
     let size = snapshot_size(&cluster, cluster.leader().await);
     cluster.start(behind);
-    let before = received_some(&cluster, behind).await;
+    staged_some(&cluster, behind).await;
     cluster.kill(behind);
+    let before = staged_bytes(&cluster, behind);
     cluster.start(behind);
     let again = received_all(&cluster, behind).await;
-    // Data that was in flight at the SIGKILL may be sent again.
+    // The chunk that the node was writing at the SIGKILL may be sent again.
     assert!(again < size - before + MIB, "{before} and then {again} of {size}");
 }
 
@@ -33,7 +34,7 @@ async fn a_transfer_goes_on_after_the_sender_was_killed() {
     let (size, held) =
         (snapshot_size(&cluster, leader), cluster.status(leader).await.snapshot_index);
     cluster.start(behind);
-    let before = received_some(&cluster, behind).await;
+    let before = staged_some(&cluster, behind).await;
     cluster.kill(leader);
     cluster.start(leader);
     let all = received_all(&cluster, behind).await;
@@ -75,16 +76,23 @@ fn snapshot_size(cluster: &Cluster, id: u64) -> u64 {
     files.map(|file| file.unwrap().metadata().unwrap().len()).max().unwrap()
 }
 
-/// Waits until the node has received a part of the snapshot, and returns the number of bytes.
-async fn received_some(cluster: &Cluster, id: u64) -> u64 {
+/// The size of a node's staging file. The node may have received further chunks, which wait for the disk.
+fn staged_bytes(cluster: &Cluster, id: u64) -> u64 {
+    let path = cluster.data_dir(id).join("snapshots/incoming.part");
+    path.metadata().map_or(0, |file| file.len())
+}
+
+/// Waits until the node has written a part of the snapshot, and returns the number of bytes.
+async fn staged_some(cluster: &Cluster, id: u64) -> u64 {
     let mut management = cluster.management(id).await;
     loop {
+        let staged = staged_bytes(cluster, id);
+        if 4 * MIB <= staged {
+            return staged;
+        }
         let request = raft_api::pb::StatusRequest::default();
         let status = management.status(request).await.unwrap().into_inner();
         assert_eq!(status.snapshot_index, 0, "it was too fast to be disturbed");
-        if 4 * MIB <= status.snapshot_bytes_received {
-            return status.snapshot_bytes_received;
-        }
         sleep(Duration::from_millis(1)).await;
     }
 }
