@@ -55,15 +55,16 @@ impl Node {
         leader.reads.push_back((leader.round.saturating_add(1), reader));
     }
 
-    /// Starts a round for waiting reads. If an earlier round still waits for answers, the reads wait
+    /// Starts a round for waiting reads. If earlier reads still wait for their round, the new reads wait
     /// for a moment, so that many reads share a round. They do not wait for the answers of distant
     /// peers, which would cost them a second round trip.
     pub(crate) fn start_read_round(&mut self) {
         let Role::Leader(leader) = &self.role else { return };
-        if leader.reads.back().is_none_or(|(round, _)| *round <= leader.round) {
+        let has_round = |(round, _): &(u64, Reader)| *round <= leader.round;
+        if leader.reads.back().is_none_or(has_round) {
             return;
         }
-        if leader.round <= self.confirmed_round() {
+        if !leader.reads.front().is_some_and(has_round) {
             self.broadcast_heartbeat();
         } else if let Role::Leader(leader) = &mut self.role {
             let gathering = self.config.heartbeat.checked_div(GATHERING_PART).unwrap_or_default();
