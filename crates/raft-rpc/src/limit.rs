@@ -79,7 +79,8 @@ impl LimitedSemaphore {
 
     fn resize(&self) {
         let _resizing = self.resizing.lock().unwrap_or_else(PoisonError::into_inner);
-        let (size, max) = (self.size.load(Ordering::Acquire), self.max());
+        let size = self.size.load(Ordering::Acquire);
+        let max = self.max();
         let new_size = if size < max {
             self.semaphore.add_permits(max - size);
             max
@@ -107,7 +108,8 @@ pub(crate) mod tests {
         let (limit, set) = changing(10);
         let permits = LimitedSemaphore::new(limit);
         let take = |count| permits.current().try_acquire_many(count).ok();
-        let (five, three) = (take(5).unwrap(), take(3).unwrap());
+        let five = take(5).unwrap();
+        let three = take(3).unwrap();
         set(4);
         assert!(take(1).is_none());
         assert_eq!((permits.held(), permits.max()), (8, 4));

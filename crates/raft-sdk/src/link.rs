@@ -145,7 +145,8 @@ impl Link {
 
     /// A link to the same node with a connection of its own.
     pub(crate) fn apart(&self) -> Self {
-        let (connect_timeout, tracer) = (self.dialer.connect_timeout, self.dialer.tracer.clone());
+        let connect_timeout = self.dialer.connect_timeout;
+        let tracer = self.dialer.tracer.clone();
         let options = Options { connect_timeout, tracer, ..Options::new([&*self.addr]) };
         Self::new(&self.addr, &options, &self.binding)
     }

@@ -244,7 +244,8 @@ impl Handle {
 
     /// The memory that the requests in progress may use.
     pub(crate) fn bytes_max(&self) -> Limit {
-        let (bytes, of_small) = (Arc::clone(&self.bytes), Arc::clone(&self.bytes_of_small));
+        let bytes = Arc::clone(&self.bytes);
+        let of_small = Arc::clone(&self.bytes_of_small);
         Limit::new(move || bytes.max() + of_small.max())
     }
 

@@ -455,7 +455,9 @@ pub(super) fn check_former_data_dir(
     if has_data(&node.data_dir) || !has_data(&former) {
         return Ok(());
     }
-    let (id, former, own) = (node.id.0, former.display(), node.data_dir.display());
+    let id = node.id.0;
+    let former = former.display();
+    let own = node.data_dir.display();
     let what = format!(
         "node {id} has no data in {own}, but an older program may have put them into {former}"
     );

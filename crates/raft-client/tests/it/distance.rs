@@ -27,7 +27,8 @@ async fn delay(net: &Net, id: u64) {
 
 /// Starts nodes whose leader is behind a proxy, and a client that has made its first write.
 async fn behind_proxy(count: u64, attempt_timeout: Duration) -> (Fakes, Net, Client) {
-    let (fakes, net) = (Fakes::start(count), Net::without_idle_connections(0));
+    let fakes = Fakes::start(count);
+    let net = Net::without_idle_connections(0);
     hide(&fakes, 1, &proxy(&net, 1, &fakes.addr(1)).await);
     let options = Options::new(fakes.addrs());
     let client = Client::new(Options { attempt_timeout, operation_timeout: TIME_LIMIT, ..options });
@@ -65,11 +66,13 @@ async fn a_near_follower_does_not_hide_a_distant_leader() {
 /// The program needs no options for a distant cluster with TLS.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_program_works_at_a_distance() {
-    let (mut real, net) = (ServerCluster::prepared(), Net::without_idle_connections(0));
+    let mut real = ServerCluster::prepared();
+    let net = Net::without_idle_connections(0);
     let path = real.dir.path().join("cluster.yaml");
     let mut yaml = fs::read_to_string(&path).unwrap();
     for node in ClusterSpec::load(&path).unwrap().nodes {
-        let (own, far) = (&node.client, proxy(&net, node.id.0, &node.client).await);
+        let own = &node.client;
+        let far = proxy(&net, node.id.0, &node.client).await;
         delay(&net, node.id.0).await;
         let moved = format!("client: {far}, listen: {{client: ['{own}']}}");
         yaml = yaml.replace(&format!("client: {own}"), &moved);

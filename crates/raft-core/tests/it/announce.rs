@@ -89,7 +89,8 @@ fn commit_after_answer(terms: &[u64], index: u64) -> u64 {
         entries: (1..).zip(terms).map(entry).collect(),
         ..Restored::default()
     };
-    let (config, tape) = (Config::new(ClusterId(1), N2, Incarnation(2)), RefCell::default());
+    let config = Config::new(ClusterId(1), N2, Incarnation(2));
+    let tape = RefCell::default();
     let mut node = Recorded::restore(config, restored, Instant(0), Some(&tape)).unwrap();
     node.learn_commit(Index(index), Term(2));
     let commit = node.commit_index();

@@ -72,11 +72,13 @@ impl Flags {
 
     /// Refuses to start empty if an older program has put the member's data into its working directory.
     pub fn refuse_misplaced_data(&self) -> Result<(), Failure> {
-        let (dir, own) = (self.data_dir(), self.node_dir());
+        let dir = self.data_dir();
+        let own = self.node_dir();
         let Some(working) = former_base_directory(&dir).filter(|_| !is_of_node(&own)) else {
             return Ok(());
         };
-        let (former, file) = (working.join(NODE_DIR), dir.join(FILE));
+        let former = working.join(NODE_DIR);
+        let file = dir.join(FILE);
         let is_older = |text: String| text.starts_with(FIRST_LINE) && !text.contains(SECOND_LINE);
         let (place, otherwise) = if is_of_node(&former) {
             let otherwise =

@@ -125,7 +125,8 @@ async fn chunks_of_large_deletion(free_memory: u64) -> Vec<Bytes> {
 
     let create =
         json!({ "key": "YQ==", "range_end": "ZA==", "prev_kv": true, "start_revision": 5 });
-    let (watch, json) = (method("watch"), json!({ "create_request": create }).to_string());
+    let watch = method("watch");
+    let json = json!({ "create_request": create }).to_string();
     let mut call = Request::new(request::to_grpc(watch, json.as_bytes()).unwrap());
     *call.uri_mut() = watch.path.parse().unwrap();
     *call.extensions_mut() = fixture.request(()).into_parts().1;

@@ -252,7 +252,8 @@ impl MemoryBudget {
     pub(crate) fn note_refusal(&self) {
         let state = get(&self.state);
         if self.quota() / 2 < state && self.full_at.fetch_max(state, Ordering::Relaxed) == 0 {
-            let (state, quota) = (ByteSize(state), ByteSize(self.quota()));
+            let state = ByteSize(state);
+            let quota = ByteSize(self.quota());
             tracing::warn!(%state, %quota, "the quota is full, so the leader refuses writes that need space: delete keys, or give the nodes more memory and quota");
         }
     }
@@ -369,7 +370,8 @@ mod tests {
     #[test]
     fn defaults_follow_the_limit_in_both_directions() {
         let budget = Arc::new(MemoryBudget::default());
-        let (buffers, connections) = (budget.buffer_limit(), budget.connection_limit(20_000));
+        let buffers = budget.buffer_limit();
+        let connections = budget.connection_limit(20_000);
         for (limit, expected, slots) in [
             (1024, [512, 342], 2048),
             (192, [96, 64], 384),

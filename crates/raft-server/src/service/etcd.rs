@@ -244,7 +244,8 @@ impl EtcdNode {
     /// can show each write that it answers, also if the other members fail. Usually the log has the entry, and
     /// the leader's answer proves its commit.
     async fn apply(&self, written: &Served, term: Term) -> Result<(), NodeError> {
-        let (handle, index) = (&self.context.handle, written.index);
+        let handle = &self.context.handle;
+        let index = written.index;
         let applied = &handle.signals().applied;
         while *applied.borrow() < index.0 {
             match handle.learn_commit(index, term).await {

@@ -190,7 +190,8 @@ async fn await_voters(
     promoted: Option<NodeId>,
     commit: Index,
 ) -> Result<(), MemberError> {
-    let (began, limit) = (Instant::now(), context.election_timeout());
+    let began = Instant::now();
+    let limit = context.election_timeout();
     let silence = |peer: &PeerStatus| Duration::from_millis(peer.heard_ms.saturating_add(1));
     loop {
         let waited = began.elapsed();

@@ -132,7 +132,8 @@ impl Listener {
 
     /// Lets a new connection wait for a slot.
     fn wait(&mut self, connection: ((TcpStream, SocketAddr), bool)) {
-        let (whom, max) = (self.whom, self.limit.max());
+        let whom = self.whom;
+        let max = self.limit.max();
         if max <= self.limit.open_count() && self.throttle.may("full") {
             tracing::warn!(
                 whom,

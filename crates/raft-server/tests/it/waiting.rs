@@ -58,7 +58,8 @@ impl Members {
         key: &str,
         size: usize,
     ) -> impl Future<Output = Result<(), Status>> + use<> {
-        let (mut client, mut request) = (self.client(id), Request::new(put_of(key, size)));
+        let mut client = self.client(id);
+        let mut request = Request::new(put_of(key, size));
         request.set_timeout(5 * TIME_LIMIT);
         async move { client.put(request).await.map(drop) }
     }
@@ -109,8 +110,8 @@ async fn writes_wait_for_stalled_disks_as_long_as_their_clients() {
     cancelled.shutdown().await;
     let hurried =
         nodes.into_iter().flat_map(|id| LARGE.map(|size| (id, size))).map(|(id, size)| {
-            let (mut client, mut request) =
-                (members.client(id), Request::new(put_of("never", size)));
+            let mut client = members.client(id);
+            let mut request = Request::new(put_of("never", size));
             request.metadata_mut().insert("grpc-timeout", "300m".parse().unwrap());
             async move { client.put(request).await }
         });

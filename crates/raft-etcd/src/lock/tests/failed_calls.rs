@@ -72,7 +72,8 @@ async fn call_that_still_waits_gets_the_lock() {
 #[tokio::test]
 async fn late_call_keeps_the_key_of_its_repetition() {
     let fixture = locked().await;
-    let (repeated, late) = (begun(&fixture, 2).await, begun(&fixture, 2).await);
+    let repeated = begun(&fixture, 2).await;
+    let late = begun(&fixture, 2).await;
     fixture.node.stall();
     cancel(late).await;
     revoke(&fixture, 1);
@@ -134,10 +135,13 @@ async fn calls_that_fail_without_a_leader_write_nothing() {
 /// Calls with one lease begin and are cancelled while the holder unlocks, and their writes take effect in any order.
 #[tokio::test]
 async fn random_calls_keep_a_reported_lock_and_leave_no_other_key() {
-    let (mut held, mut removed) = (0, 0);
+    let mut held = 0;
+    let mut removed = 0;
     for seed in 0..200 {
-        let (fixture, mut random) = (locked().await, StdRng::seed_from_u64(seed));
-        let (mut calls, mut token) = (Vec::<Call>::new(), None);
+        let fixture = locked().await;
+        let mut random = StdRng::seed_from_u64(seed);
+        let mut calls = Vec::<Call>::new();
+        let mut token = None;
         let mut has_confirmed = false;
         fixture.node.stall();
         for step in 0.. {

@@ -39,13 +39,15 @@ impl Setup {
 
     /// Checks the node whose data directory has this name, and leaves it stopped.
     async fn check(&mut self, name: &str) {
-        let (first, second) = (tempdir().unwrap(), tempdir_in("/dev/shm").unwrap());
+        let first = tempdir().unwrap();
+        let second = tempdir_in("/dev/shm").unwrap();
         self.start_in(first.path());
         self.cluster.put("key", b"value").await;
         self.cluster.kill(1);
         assert_eq!(fs::read_dir(first.path()).unwrap().count(), 0);
 
-        let (own, former) = (self.shared.path().join(name), second.path().join(name));
+        let own = self.shared.path().join(name);
+        let former = second.path().join(name);
         fs::rename(&own, &former).unwrap();
         let refusal = self.refusal_in(second.path());
         for part in [former.display().to_string(), format!(" to {}", own.display())] {
