@@ -68,6 +68,7 @@ async fn dial_at(cluster: &Cluster, who: &str, address: &str) -> TlsStream<TcpSt
     };
     let credentials = Credentials::from_pem(&chain, &key, &read("ca.crt").unwrap()).unwrap();
     let socket = TcpStream::connect(address).await.unwrap();
+    socket.set_nodelay(true).unwrap();
     credentials.connect(socket, "n1.test.raft-node.internal").await.unwrap()
 }
 

@@ -2,6 +2,7 @@
 
 mod changes;
 mod clients;
+mod decisions;
 mod routes;
 
 use std::fs;
