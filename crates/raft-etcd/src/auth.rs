@@ -67,7 +67,7 @@ impl Backend {
     /// Fails unless the client has all rights after all acknowledged changes.
     pub(crate) async fn confirm_admin(&self, caller: &Caller) -> Result<(), CallError> {
         let identity = caller.identity.clone();
-        if identity == Identity::NODE {
+        if identity == Identity::Node {
             return Ok(());
         }
         let check = move |store: &Store| check_admin(store, &identity);
@@ -88,7 +88,7 @@ impl Backend {
 
     /// The command with which this node makes a request of its own.
     pub(crate) fn own_command(&self, request: &raft_kv::request::Request) -> bytes::Bytes {
-        let command = self.auth().command_for(&Identity::NODE, request.encode());
+        let command = self.auth().command_for(&Identity::Node, request.encode());
         command.expect("a request is not internal")
     }
 }

@@ -44,7 +44,7 @@ impl Caller {
     /// The caller of a call that tonic serves. An unknown client has no rights.
     pub(crate) fn of<T>(request: &tonic::Request<T>) -> Self {
         let Client { identity, stop } = request.extensions().get().cloned().unwrap_or_else(|| {
-            Client { identity: Identity::invalid(), stop: CancellationToken::new() }
+            Client { identity: Identity::Invalid, stop: CancellationToken::new() }
         });
         let headers = request.metadata().as_ref();
         Self { identity, stop, until: until_of(request), requires_leader: requires_leader(headers) }

@@ -238,7 +238,7 @@ fn readable_keys(
     mut budget: ReadBudget,
 ) -> Result<Vec<Bytes>, StoreError> {
     let rights = store.rights(identity)?;
-    if !matches!(identity, Identity::Listed(_)) && !store.allows_lease(&rights, id, KeyUse::Read) {
+    if !identity.is_listed() && !store.allows_lease(&rights, id, KeyUse::Read) {
         return Err(StoreError::PermissionDenied);
     }
     store.lease_keys(id).try_for_each(|key| spend(&mut budget, 1, key.len()))?;

@@ -335,14 +335,16 @@ impl Fixture {
 
     /// A request of a client with all rights.
     pub(crate) fn request<T>(&self, message: T) -> tonic::Request<T> {
-        self.request_as(Rights::All, message)
+        self.request_of(Identity::Node, message)
     }
 
     pub(crate) fn request_as<T>(&self, rights: Rights, message: T) -> tonic::Request<T> {
+        self.request_of(Identity::Listed(rights), message)
+    }
+
+    pub(crate) fn request_of<T>(&self, identity: Identity, message: T) -> tonic::Request<T> {
         let mut request = tonic::Request::new(message);
-        request
-            .extensions_mut()
-            .insert(Client { identity: Identity::Listed(rights), stop: self.stop.clone() });
+        request.extensions_mut().insert(Client { identity, stop: self.stop.clone() });
         request
     }
 }

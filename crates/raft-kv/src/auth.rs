@@ -152,6 +152,8 @@ impl Auth {
     /// The present rights of a client. All routes to the store take the rights from here.
     pub fn rights(&self, identity: &Identity) -> Result<Rights, StoreError> {
         match identity {
+            Identity::Node => Ok(Rights::All),
+            Identity::Invalid => Err(StoreError::InvalidToken),
             Identity::Listed(rights) => Ok(rights.clone()),
             Identity::Anonymous => self.rights_of_unknown(None),
             Identity::Certificate(name) => self.rights_of_unknown(Some(name)),

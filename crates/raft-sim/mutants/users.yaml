@@ -3,11 +3,11 @@
     - simulation
   places:
     - file: crates/raft-kv/src/auth/identity.rs
-      find: Identity::Listed(_) if has_users => Identity::NODE.prefix(command),
+      find: Identity::Listed(_) | Identity::Node if has_users => Identity::Node.prefix(command),
       replace: |
-        Identity::Listed(_) if has_users => Identity::NODE.prefix(command),
+        Identity::Listed(_) | Identity::Node if has_users => Identity::Node.prefix(command),
         Identity::User { .. } if self.rights(identity).is_ok_and(|it| it.allows_some_write()) => {
-            Identity::NODE.prefix(command)
+            Identity::Node.prefix(command)
         }
 
 - name: a token outlasts a new password

@@ -104,7 +104,7 @@ async fn set_up(backend: &Backend, password: &str) -> Result<(), CallError> {
     let hash = Some(backend.passwords().hash(password).await?);
     let change = AuthChange::new(ChangeKind::SetUpRoot, ROOT, ROOT);
     let change = AuthChange { hash, revision: auth.revision(), ..change };
-    backend.change_auth(&Identity::NODE, &change, until).await?;
+    backend.change_auth(&Identity::Node, &change, until).await?;
     tracing::info!("gave root the password in its file; clients need credentials");
     Ok(())
 }

@@ -221,7 +221,7 @@ impl Backend {
         let Some(key) = self.missing_key() else { return Ok(()) };
         let until = Instant::now() + PUBLISH_TIME;
         let change = AuthChange::new(ChangeKind::AddTokenKey, "", "");
-        self.change_auth(&Identity::NODE, &AuthChange { token_key: Some(key), ..change }, until)
+        self.change_auth(&Identity::Node, &AuthChange { token_key: Some(key), ..change }, until)
             .await?;
         // The next login must find the key.
         Ok(self.run(crate::Freshness::Serializable, until, |_| ()).await?)

@@ -24,7 +24,7 @@ fn call(fixture: &Fixture) -> KvCall {
     let until = Instant::now() + Duration::from_mins(1);
     KvCall {
         encoder,
-        identity: Identity::NODE,
+        identity: Identity::Node,
         until,
         requires_leader: false,
         local: Freshness::Serializable,

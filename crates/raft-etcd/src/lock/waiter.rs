@@ -217,7 +217,7 @@ impl Waiter {
         };
         loop {
             // The client may have lost its rights, and its key must not stay in the queue.
-            match write_txn(&self.backend, &Identity::NODE, txn.clone(), Instant::now() + PATIENCE)
+            match write_txn(&self.backend, &Identity::Node, txn.clone(), Instant::now() + PATIENCE)
                 .await
             {
                 Err(CallError::Node(error))

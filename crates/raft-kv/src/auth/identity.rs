@@ -42,8 +42,12 @@ pub enum Identity {
         /// For a token: the serial number of the password.
         serial: Option<u64>,
     },
-    /// A client whose rights the cluster file lists, or a member.
+    /// A client whose keys the cluster file lists.
     Listed(Rights),
+    /// A node, or a client to which the cluster file gives the rights of a node.
+    Node,
+    /// A client whose credentials are invalid. It has no rights.
+    Invalid,
 }
 
 /// The prefix of a command.
@@ -56,19 +60,16 @@ enum Sender<'a> {
 }
 
 impl Identity {
-    /// The identity of a node's own commands.
-    pub const NODE: Self = Self::Listed(Rights::All);
-
-    /// The identity of a client whose token is invalid. No user has its name.
-    pub fn invalid() -> Self {
-        Self::User { name: "".into(), serial: Some(1) }
+    /// Whether the rights come from the cluster file, and not from the users.
+    pub fn is_listed(&self) -> bool {
+        matches!(self, Self::Listed(_) | Self::Node)
     }
 
     /// The name of the user that the client is, or may be.
     pub fn name(&self) -> Option<&str> {
         match self {
             Self::Certificate(name) | Self::User { name, .. } => Some(name),
-            Self::Anonymous | Self::Listed(_) => None,
+            Self::Anonymous | Self::Listed(_) | Self::Node | Self::Invalid => None,
         }
     }
 
@@ -77,7 +78,7 @@ impl Identity {
         let out = Writer::new(IDENTIFIED, command.len() + self.name().map_or(0, str::len));
         let out = match self {
             Self::Anonymous => return command,
-            Self::Listed(Rights::All) => out.rest(&[ALL]),
+            Self::Node | Self::Listed(Rights::All) => out.rest(&[ALL]),
             Self::Listed(rights) => {
                 let key_permission = rights.permissions().cloned().collect();
                 let role = Role { name: Bytes::new(), key_permission };
@@ -87,6 +88,8 @@ impl Identity {
             Self::User { name, serial } => {
                 out.rest(&[USER]).bytes(name.as_bytes()).u64(serial.unwrap_or(0))
             }
+            // No user has the empty name.
+            Self::Invalid => out.rest(&[USER]).bytes(b"").u64(1),
         };
         out.rest(&command).finish()
     }
@@ -99,7 +102,7 @@ impl Identity {
     /// The query for the store. The node has checked the query of a listed client.
     pub fn query(&self, query: Bytes) -> Result<Bytes, StoreError> {
         refuse_internal(&query)?;
-        Ok(if matches!(self, Self::Listed(_)) { &Self::NODE } else { self }.prefix(query))
+        Ok(if self.is_listed() { &Self::Node } else { self }.prefix(query))
     }
 }
 
@@ -156,8 +159,10 @@ impl Auth {
         // Authentication needs the user root, so a cluster without users pays nothing.
         let has_users = self.is_enabled || !self.users.is_empty();
         Ok(match identity {
-            Identity::Listed(_) if has_users => Identity::NODE.prefix(command),
-            Identity::Listed(_) | Identity::Certificate(_) if !has_users => command,
+            Identity::Listed(_) | Identity::Node if has_users => Identity::Node.prefix(command),
+            Identity::Listed(_) | Identity::Node | Identity::Certificate(_) if !has_users => {
+                command
+            }
             _ => identity.prefix(command),
         })
     }

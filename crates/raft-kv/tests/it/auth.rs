@@ -19,7 +19,7 @@ use crate::requests::{put, range, txn, upgraded};
 const DENIED: Result<(), StoreError> = Err(StoreError::PermissionDenied);
 
 fn apply(store: &mut Store, change: &AuthChange) -> Result<(), AuthError> {
-    AuthChange::decode_result(&store.apply_bytes(&Identity::NODE.change(change))).unwrap().map(drop)
+    AuthChange::decode_result(&store.apply_bytes(&Identity::Node.change(change))).unwrap().map(drop)
 }
 
 fn change(store: &mut Store, kind: ChangeKind, user: &str, role: &str) -> Result<(), AuthError> {
@@ -106,7 +106,7 @@ fn use_of_a_lease_needs_the_right_to_write_all_its_keys() {
         run(&mut store, who, &Request::Grant(LeaseGrantRequest { ttl: 9, id })).unwrap();
         let attach = |key| PutRequest { lease: id, ..put(key, "") };
         for key in keys {
-            run(&mut store, &Identity::NODE, &Request::Put(attach(key))).unwrap();
+            run(&mut store, &Identity::Node, &Request::Put(attach(key))).unwrap();
         }
         assert_eq!(run(&mut store, &user, &Request::Revoke(Revoke::expiry(id, 1))), DENIED);
         for request in [
@@ -152,7 +152,7 @@ fn store_denies_a_command_that_was_prepared_before_a_revocation() {
 fn client_cannot_choose_its_identity_or_change_users_by_a_command() {
     let (mut store, user) = guarded();
     let forged =
-        store.auth().command_for(&Identity::NODE, Request::Put(put("z", "")).encode()).unwrap();
+        store.auth().command_for(&Identity::Node, Request::Put(put("z", "")).encode()).unwrap();
     let disable = AuthChange::new(Disable, "", "");
     for who in [&user, &Identity::Anonymous] {
         assert_eq!(run_command(&mut store, who, forged.clone()), DENIED);
@@ -215,7 +215,7 @@ fn users_roles_and_keys_have_limits_and_count_in_the_quota() {
     let permissions = vec![Permission::default(); PERMISSIONS_MAX + 1];
     assert_eq!(auth.put_role("r", permissions), Err(AuthError::TooManyPermissions));
 
-    let growth = |kind| store.growth(&Identity::NODE.change(&AuthChange::new(kind, "u", "r")));
+    let growth = |kind| store.growth(&Identity::Node.change(&AuthChange::new(kind, "u", "r")));
     assert_eq!(
         [AddUser, GrantRole, ChangePassword, RevokeRole].map(|it| growth(it) > 0),
         [true, true, false, false]
@@ -263,7 +263,7 @@ fn older_rules_know_no_identities_and_no_users() {
     assert!(store == upgraded());
     let listed = Identity::Listed(Rights::limited(&[""], &["a"]));
     run(&mut store, &listed, &Request::Grant(LeaseGrantRequest { ttl: 9, id: 1 })).unwrap();
-    run(&mut store, &Identity::NODE, &Request::Put(PutRequest { lease: 1, ..put("z", "") }))
+    run(&mut store, &Identity::Node, &Request::Put(PutRequest { lease: 1, ..put("z", "") }))
         .unwrap();
     assert_eq!(run(&mut store, &listed, &Request::Revoke(Revoke::new(1))), DENIED);
 }

@@ -182,13 +182,13 @@ impl Access {
     /// Who the client is, unless it has a token.
     pub(crate) fn identity(&self, config: &AuthConfig) -> Identity {
         match self {
-            Self::Full => Identity::NODE,
+            Self::Full => Identity::Node,
             Self::Keys(keys) => Identity::Listed(keys.rights.clone()),
             Self::Open(Some(name)) if config.trusts_certificates => {
                 Identity::Certificate(Arc::clone(name))
             }
             Self::Open(_) => Identity::Anonymous,
-            Self::Unlisted(_) | Self::None(..) => Identity::invalid(),
+            Self::Unlisted(_) | Self::None(..) => Identity::Invalid,
         }
     }
 

@@ -22,8 +22,7 @@ impl Calls {
         let (token, is_enabled) = (token_of(headers), etcd.auth().is_enabled());
         // After its start, a node must learn whether it has to write identities into the log.
         let is_early = self.identity != Identity::Anonymous && !etcd.has_caught_up();
-        let awaits_root =
-            !is_enabled && !matches!(self.identity, Identity::Listed(_)) && etcd.awaits_root();
+        let awaits_root = !is_enabled && !self.identity.is_listed() && etcd.awaits_root();
         if !is_enabled
             && !is_early
             && !awaits_root
@@ -99,9 +98,7 @@ impl Calls {
         let is_enabled = etcd.auth().is_enabled();
         let config = &self.connection.context.node.config.auth;
         let identity = match (token, &self.connection.access) {
-            (Some(token), _) if is_enabled => {
-                etcd.identify(token).unwrap_or_else(Identity::invalid)
-            }
+            (Some(token), _) if is_enabled => etcd.identify(token).unwrap_or(Identity::Invalid),
             (_, Access::Unlisted(name)) if is_enabled && config.trusts_certificates => {
                 Identity::User { name: Arc::clone(name), serial: None }
             }
@@ -118,7 +115,7 @@ impl Calls {
             return access.check_method(path);
         };
         match (need_of(path), &self.identity) {
-            (_, Identity::Listed(_)) => access.check_method(path),
+            (_, Identity::Listed(_) | Identity::Node) => access.check_method(path),
             // The service refuses each watcher, as in etcd.
             (Need::Nothing | Need::KeysOfWatchers, _) => Ok(()),
             (need, _) => self.check_rights(etcd, &need).map_err(|error| {

@@ -117,8 +117,7 @@ impl Handler for Calls {
 
     fn message_check(&self, path: &str) -> Option<MessageCheck> {
         // The store checks the keys of a user.
-        let is_listed = matches!(self.identity, Identity::Listed(_));
-        is_listed.then(|| self.connection.access.message_check(path))?
+        self.identity.is_listed().then(|| self.connection.access.message_check(path))?
     }
 
     fn revocation(&self) -> Option<BoxFuture<'static, ()>> {

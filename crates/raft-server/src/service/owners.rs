@@ -81,8 +81,13 @@ pub(crate) fn of_client(name: Option<&str>) -> Owner {
 
 /// The owner for a client with a token.
 pub(super) fn of_token(identity: &Identity) -> Option<Owner> {
-    let Identity::User { name, serial: Some(_) } = identity else { return None };
-    Some(Owner::named([USER, name.as_bytes()].concat().into()))
+    match identity {
+        Identity::User { name, serial: Some(_) } => {
+            Some(Owner::named([USER, name.as_bytes()].concat().into()))
+        }
+        Identity::Invalid => Some(UNKNOWN),
+        _ => None,
+    }
 }
 
 /// The owner of a call that tonic serves.

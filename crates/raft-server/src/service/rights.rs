@@ -19,7 +19,7 @@ pub(super) struct Denial(pub(super) StoreError);
 
 /// The client of a call that tonic serves. An unknown client has no rights.
 pub(super) fn identity_of<T>(request: &tonic::Request<T>) -> Identity {
-    request.extensions().get().map_or_else(Identity::invalid, |it: &Client| it.identity.clone())
+    request.extensions().get().map_or(Identity::Invalid, |it: &Client| it.identity.clone())
 }
 
 impl ServiceContext {
@@ -65,7 +65,7 @@ impl ServiceContext {
         &self,
         identity: Identity,
     ) -> Result<Result<(), Rejection>, Denial> {
-        if self.has_users() && identity != Identity::NODE {
+        if self.has_users() && identity != Identity::Node {
             let nothing = SharedInspection::new(Box::new(|_store| ()));
             let read = self.handle.inspect(nothing, Consistency::Linearizable, OperationKind::Own);
             if let Err(rejection) = read.await {

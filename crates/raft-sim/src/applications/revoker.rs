@@ -109,7 +109,7 @@ impl Role for Revoker {
             Step::Change(kind) => {
                 let [key, range_end] = KEY;
                 let name = if kind == ChangeKind::SetUpRoot { ROOT } else { &self.name };
-                Identity::NODE.change(&AuthChange {
+                Identity::Node.change(&AuthChange {
                     hash: Some(Bytes::from_static(b"hash")),
                     permission: Some(Permission { perm_type: Type::Write.into(), key, range_end }),
                     revision: auth.revision(),

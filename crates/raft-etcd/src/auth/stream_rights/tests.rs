@@ -15,8 +15,8 @@ use tokio::time::timeout;
 use tonic::{Status, Streaming};
 
 use super::*;
+use crate::NodeError;
 use crate::testing::{Fixture, MemoryNode};
-use crate::{Client, NodeError};
 
 const KEY: &str = "a/1";
 
@@ -24,14 +24,14 @@ fn change(node: &MemoryNode, kind: ChangeKind) {
     let permission = Permission { key: "a".into(), range_end: "b".into(), ..Permission::default() };
     let (user, role, permission) = ("u".into(), "r".into(), Some(permission));
     let change = AuthChange { kind: kind.into(), user, role, permission, ..AuthChange::default() };
-    let result = node.change(|store| store.apply_bytes(&Identity::NODE.change(&change)));
+    let result = node.change(|store| store.apply_bytes(&Identity::Node.change(&change)));
     AuthChange::decode_result(&result).unwrap().unwrap();
 }
 
 fn put(node: &MemoryNode, value: &'static str) {
     let put =
         Request::Put(PutRequest { key: KEY.into(), value: value.into(), ..Default::default() });
-    let command = node.store().auth().command_for(&Identity::NODE, put.encode()).unwrap();
+    let command = node.store().auth().command_for(&Identity::Node, put.encode()).unwrap();
     node.change(|store| store.apply_bytes(&command));
     assert_eq!(node.store().get(KEY.as_bytes()).unwrap(), value);
 }
@@ -47,10 +47,7 @@ async fn with_user() -> Fixture {
 }
 
 fn as_user<T>(fixture: &Fixture, message: T) -> tonic::Request<T> {
-    let identity = Identity::User { name: "u".into(), serial: None };
-    let mut request = tonic::Request::new(message);
-    request.extensions_mut().insert(Client { identity, stop: fixture.stop.clone() });
-    request
+    fixture.request_of(Identity::User { name: "u".into(), serial: None }, message)
 }
 
 async fn watch(fixture: &Fixture) -> Streaming<WatchResponse> {

@@ -165,7 +165,7 @@ fn add_users(node: &mut KvNode) {
         };
         node.request(RequestKind::Command {
             session: None,
-            command: Identity::NODE.change(&change),
+            command: Identity::Node.change(&change),
         });
     }
     let user = node.store().auth().identify(&"user".into(), u64::MAX).unwrap();

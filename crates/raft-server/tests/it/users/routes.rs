@@ -148,7 +148,7 @@ async fn every_route_checks_the_keys_of_a_user_at_leader_and_follower() {
         let answer: ProposeAnswer =
             web.ask("/raft.v1.ManagementRpc/ProposeStream", write.clone()).await.unwrap();
         assert_eq!(answer.response.success, expected.is_ok(), "{answer:?}");
-        let as_node = Auth::at_revision(1, true).command_for(&Identity::NODE, write).unwrap();
+        let as_node = Auth::at_revision(1, true).command_for(&Identity::Node, write).unwrap();
         assert_eq!(
             web.call("/raft.v1.ManagementRpc/Propose", as_node).await,
             Err(Code::PermissionDenied)
