@@ -102,6 +102,7 @@ pub(crate) struct Driver<S: StateMachine> {
     /// See [`Inquiry::TimeOffset`].
     time_offset_ms: u64,
     watchdog: Watchdog,
+    snapshot_watchdog: Watchdog,
     /// Information from leaders about the end of the log.
     leader_commit: LeaderCommit,
     /// The last request for a pre-vote, and when it arrived. See [`Driver::on_gone`].
@@ -141,6 +142,7 @@ pub(crate) struct Outputs<S: StateMachine> {
     pub(crate) peers: Peers,
     pub(crate) jobs: Arc<Queue<writer::Job>>,
     pub(crate) snapshots: Arc<Queue<SnapshotJob<S>>>,
+    pub(crate) snapshot_steps: Arc<crate::storage::snapshots::Steps>,
     pub(crate) budget: Arc<MemoryBudget>,
     pub(crate) address_book: Arc<SharedAddressBook>,
     pub(crate) identity: Arc<ClusterIdentity>,
@@ -204,6 +206,7 @@ impl<S: StateMachine> Driver<S> {
             trace: None,
             time_offset_ms: 0,
             watchdog: Watchdog::default(),
+            snapshot_watchdog: Watchdog::default(),
             leader_commit: LeaderCommit::default(),
             pre_vote: None,
             followed: None,

@@ -1,5 +1,5 @@
 //! What a replica does while its disk is full. The rest of the log is reserved for votes and other
-//! hard state.
+//! hard state. A replica whose snapshots stall gives up its leadership in the same way.
 
 use std::time::Duration;
 
@@ -16,8 +16,15 @@ const HAND_OVER_AGAIN: Duration = Duration::from_millis(100);
 #[derive(Debug, Default)]
 pub(super) struct Space {
     is_short: bool,
+    have_snapshots_stalled: bool,
     /// Earliest time of the next attempt to transfer leadership.
     hand_over_at: Instant,
+}
+
+impl Space {
+    fn prevents_leading(&self) -> bool {
+        self.is_short || self.have_snapshots_stalled
+    }
 }
 
 impl<S: StateMachine> Replica<S> {
@@ -31,7 +38,14 @@ impl<S: StateMachine> Replica<S> {
             // log to free space.
             self.failed_snapshots.end_pause();
         }
-        self.space = Space { is_short: short, ..Space::default() };
+        self.space.is_short = short;
+        self.space.hand_over_at = Instant::default();
+    }
+
+    /// Sets whether the disk for snapshots has stalled. The log cannot shrink meanwhile. Internal.
+    #[doc(hidden)]
+    pub fn set_snapshots_stalled(&mut self, have_stalled: bool) {
+        self.space.have_snapshots_stalled = have_stalled;
     }
 
     /// Whether to refuse a new entry because there is no space. Followers, and leaders that are
@@ -40,11 +54,12 @@ impl<S: StateMachine> Replica<S> {
         self.space.is_short && self.is_leader() && self.node.successor().is_none()
     }
 
-    /// Transfers leadership if this replica leads and has no space, and a voter has reported in
-    /// this term that its disk has space.
+    /// Transfers leadership if this replica's disk prevents it from leading, and a voter has reported
+    /// in this term that its disk is better.
     pub(super) fn make_way(&mut self) {
         let now = self.node.now();
-        if self.refuses_for_space()
+        if self.space.prevents_leading()
+            && self.node.successor().is_none()
             && self.space.hand_over_at <= now
             && let Some(to) = self.node.successor_with_space()
         {
@@ -53,10 +68,10 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Reports a full disk to the leader in the same way as a slow disk, so that the leader does
+    /// Reports such a disk to the leader in the same way as a slow disk, so that the leader does
     /// not transfer leadership to this node.
     pub(super) fn warn_leaders(&mut self) {
-        if !self.space.is_short {
+        if !self.space.prevents_leading() {
             return;
         }
         let later = self.turn.persist.iter_mut().flat_map(|Persist { then_send, .. }| then_send);

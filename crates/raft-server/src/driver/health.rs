@@ -136,7 +136,7 @@ impl<S: StateMachine> Driver<S> {
             committed: commit
                 .max(self.leader_commit.committed)
                 .max(Index(status.leader.is_some().into())),
-            disk_wait: self.watchdog.waited(),
+            disk_wait: self.watchdog.waited().max(self.snapshot_watchdog.waited()),
             requests_waiting: self.requests.len()
                 + self.delayed.len()
                 + self.inbox.ends.requests.len(),

@@ -57,6 +57,7 @@ fn with_log(dir: &Path, bootstrap: Membership) -> (Driver<KvStore>, Wal) {
         peers: Peers::default(),
         jobs: Arc::new(Queue::new(1)),
         snapshots: Arc::new(Queue::new(1)),
+        snapshot_steps: Arc::default(),
         budget: Arc::new(MemoryBudget::new(u64::MAX, u64::MAX)),
         address_book: Arc::new(SharedAddressBook::new(
             &config,

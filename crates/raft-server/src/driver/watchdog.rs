@@ -15,7 +15,7 @@ use raft_replica::StateMachine;
 use super::{BACKLOG_MAX, Driver};
 use crate::storage::writer;
 
-/// Measures how long the log's writer has worked on its oldest job.
+/// Measures how long the log's writer, or the thread for snapshots, has worked on its oldest job.
 ///
 /// Time during which the process itself did not run does not count, because the disk of a process
 /// that was suspended is healthy.
@@ -117,6 +117,24 @@ impl<S: StateMachine> Driver<S> {
         if self.watchdog.check(now) {
             let seconds = STALLED_AFTER.as_secs();
             tracing::warn!(node = %self.me, "the disk has not finished a write in {seconds} s: the node waits for it, and is not ready");
+        }
+        self.watch_snapshots(now);
+    }
+
+    /// Snapshots may have a disk of their own. Without them the log fills the memory, so a leader must hand over.
+    fn watch_snapshots(&mut self, now: Instant) {
+        let (finished, under_way) = self.outputs.snapshot_steps.now();
+        if let Some(stall) = self.snapshot_watchdog.finished(now, finished) {
+            tracing::info!(node = %self.me, seconds = stall.as_secs(), "the disk for snapshots works again");
+            self.replica.set_snapshots_stalled(false);
+        }
+        if let Some(step) = under_way.filter(|_| self.snapshot_watchdog.backlog() == 0) {
+            self.snapshot_watchdog.started(now, step);
+        }
+        if self.snapshot_watchdog.check(now) {
+            let seconds = STALLED_AFTER.as_secs();
+            tracing::warn!(node = %self.me, "the disk for snapshots has not finished a write in {seconds} s: the node waits for it, and is not ready");
+            self.replica.set_snapshots_stalled(true);
         }
     }
 

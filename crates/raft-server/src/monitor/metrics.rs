@@ -162,7 +162,8 @@ impl Instruments {
         let help =
             "1 if a write to the log takes longer than an election timeout, or did recently.";
         text.gauge("raft_disk_slow", help, slow);
-        let help = "The time that the disk has taken for the present write to the log.";
+        let help =
+            "The time that the disk has taken for the present write to the log or a snapshot.";
         text.gauge("raft_disk_wait_seconds", help, health.disk_wait.as_secs_f64());
         let snapshots = [
             ("built", &counters.snapshots_built),

@@ -24,6 +24,7 @@ pub(super) struct DiskThreads<S: StateMachine> {
     pub(super) queues: Queues<S>,
     pub(super) completions: mpsc::Receiver<Completion<S>>,
     pub(super) stats: Arc<writer::Stats>,
+    pub(super) snapshot_steps: Arc<snapshots::Steps>,
     /// Counts the backups that wait for the snapshot thread.
     pub(super) backups: TaskTracker,
     /// Returns the lock of the data directory when the log's writer has ended. A writer with a stalled disk
@@ -82,10 +83,12 @@ impl<S: StateMachine> DiskThreads<S> {
         let (jobs, budget) = (Arc::clone(&queues.snapshots), Arc::clone(budget));
         let backups = TaskTracker::new();
         let waiting = backups.clone();
+        let snapshot_steps = Arc::new(snapshots::Steps::default());
+        let steps = Arc::clone(&snapshot_steps);
         spawn("snapshots", running, move || {
-            snapshots::run(store, &jobs, &completions_end, &budget, waiting);
+            snapshots::run(store, &jobs, &completions_end, &budget, waiting, &steps);
         })?;
-        Ok(Self { queues, completions, stats, backups, written })
+        Ok(Self { queues, completions, stats, snapshot_steps, backups, written })
     }
 }
 

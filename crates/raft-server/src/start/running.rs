@@ -106,6 +106,7 @@ impl<S: StateMachine> Running<S> {
             peers: peers.clone(),
             jobs: Arc::clone(&disk.queues.log),
             snapshots: Arc::clone(&disk.queues.snapshots),
+            snapshot_steps: disk.snapshot_steps,
             budget: Arc::clone(&budget),
             address_book: Arc::clone(&address_book),
             identity: Arc::clone(&identity),

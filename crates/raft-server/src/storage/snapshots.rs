@@ -4,6 +4,7 @@
 //! after lowering it. While nobody waits, it leaves the processor and the disk to other threads by pausing.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use raft_replica::{SnapshotDone, SnapshotJob, SnapshotStore, StateMachine, StorageError};
@@ -34,6 +35,27 @@ const PAUSE_MAX: Duration = Duration::from_millis(100);
 /// the freed space at once, and other accesses wait meanwhile.
 const REMOVAL_PAUSE: Duration = Duration::from_millis(20);
 
+/// Counts the beginnings and the ends of the thread's steps, so that the driver can notice a stalled disk. A step is a
+/// short job, or a short part of a long job.
+#[derive(Debug, Default)]
+pub(crate) struct Steps(AtomicU64);
+
+impl Steps {
+    /// The number of the last finished step, and that of the step under way.
+    pub(crate) fn now(&self) -> (u64, Option<u64>) {
+        let count = self.0.load(Ordering::Relaxed);
+        (count / 2, (count % 2 == 1).then_some(count / 2 + 1))
+    }
+
+    fn begin(&self) {
+        self.0.fetch_add(1, Ordering::Relaxed);
+    }
+
+    fn end(&self) {
+        self.0.fetch_add(1, Ordering::Relaxed);
+    }
+}
+
 /// Runs the jobs in their order, until the queue is closed. `backups` counts the backups that wait for a snapshot.
 pub(crate) fn run<S: StateMachine>(
     mut store: SnapshotStore,
@@ -41,8 +63,9 @@ pub(crate) fn run<S: StateMachine>(
     completions: &mpsc::Sender<Completion<S>>,
     budget: &Arc<MemoryBudget>,
     backups: TaskTracker,
+    steps: &Arc<Steps>,
 ) {
-    store.set_pace(pace(Arc::clone(jobs), Arc::clone(budget), backups));
+    store.set_pace(pace(Arc::clone(jobs), Arc::clone(budget), backups, Arc::clone(steps)));
     let mut resumptions = Resumptions::default();
     while let Some(batch) = jobs.take_all() {
         for job in batch {
@@ -54,7 +77,10 @@ pub(crate) fn run<S: StateMachine>(
             let done = if job.is_load() {
                 load(&mut store, job, completions)
             } else {
-                store.run_and_keep(job, &mut image)
+                steps.begin();
+                let done = store.run_and_keep(job, &mut image);
+                steps.end();
+                done
             };
             budget.begin_job(false);
             if let Some(meta) = done.as_ref().ok().and_then(SnapshotDone::built) {
@@ -138,9 +164,11 @@ fn pace<S: StateMachine>(
     jobs: Arc<Queue<SnapshotJob<S>>>,
     budget: Arc<MemoryBudget>,
     backups: TaskTracker,
+    steps: Arc<Steps>,
 ) -> impl FnMut() + Send + 'static {
     let mut since: Option<Instant> = None;
     move || {
+        steps.end();
         let worked = since.map_or(Duration::ZERO, |since| since.elapsed());
         // Writes without room wait for the next snapshot, which begins only after this job.
         let delays_writes = !budget.is_building() && budget.room(false) == 0;
@@ -150,6 +178,7 @@ fn pace<S: StateMachine>(
             jobs.pause_unless(pause, SnapshotJob::is_for_a_peer);
         }
         since = Some(Instant::now());
+        steps.begin();
     }
 }
 

@@ -10,6 +10,7 @@ use nix::unistd::Pid;
 use raft_api::pb;
 use test_support::{installed, skip};
 
+use crate::http::answers;
 use crate::support::{Cluster, until};
 
 /// Delays every sync of a running process until this value is dropped.
@@ -21,9 +22,19 @@ struct SlowDisk {
 
 impl SlowDisk {
     fn of(cluster: &Cluster, id: u64) -> Option<Self> {
-        let injection = "inject=fdatasync,fsync:delay_enter=900000";
+        Self::with(cluster, id, &["-e", "inject=fdatasync,fsync:delay_enter=900000"])
+    }
+
+    /// Stalls only the syncs of the directory for snapshots.
+    fn for_snapshots(cluster: &Cluster, id: u64) -> Option<Self> {
+        let path = cluster.data_dir(id).join("snapshots");
+        let injection = "inject=fdatasync,fsync:delay_enter=600000000";
+        Self::with(cluster, id, &["-P", path.to_str().unwrap(), "-e", injection])
+    }
+
+    fn with(cluster: &Cluster, id: u64, injection: &[&str]) -> Option<Self> {
         let mut command = Command::new(installed("strace")?);
-        command.args(["-f", "-o", "/dev/null", "-e", "trace=fdatasync,fsync", "-e", injection]);
+        command.args(["-f", "-o", "/dev/null", "-e", "trace=fdatasync,fsync"]).args(injection);
         command.arg("-p").arg(cluster.pid(id).to_string());
         #[expect(clippy::zombie_processes, reason = "dropping the result waits for it")]
         let mut child = command.stdin(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
@@ -95,4 +106,23 @@ async fn stalled_disk_transfers_leadership() {
     for round in 0..5 {
         assert!(cluster.get(&format!("round {round}")).await.is_some());
     }
+}
+
+/// The log of this leader could not shrink, and its memory would soon hold up all writes.
+#[tokio::test]
+async fn stalled_snapshots_are_reported_and_transfer_leadership() {
+    let mut cluster = Cluster::with(3, "raft: {snapshot: {entries: 20}}\n");
+    cluster.start_all();
+    cluster.put("before", b"value").await;
+    let slow = cluster.leader().await;
+    let Some(stall) = SlowDisk::for_snapshots(&cluster, slow) else { return };
+    for _ in 0..50 {
+        cluster.put("meanwhile", b"value").await;
+    }
+    answers(&cluster, slow, "/readyz", 503, "the disk has stalled").await;
+    until("another leader", async || cluster.leader().await != slow).await;
+    assert!(cluster.log(slow).contains("the disk for snapshots has not finished a write in 5 s"));
+
+    drop(stall);
+    answers(&cluster, slow, "/readyz", 200, "ok").await;
 }
