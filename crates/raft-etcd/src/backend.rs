@@ -12,6 +12,8 @@ use raft_kv::{ReadBudget, Store};
 use raft_rpc::{LimitedSemaphore, ResponseBudget};
 use tokio::sync::{OwnedSemaphorePermit, SemaphorePermit, oneshot, watch};
 use tokio::time::{Instant, sleep_until, timeout_at};
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
 use tonic::Status;
 use tonic::codegen::http::HeaderMap;
 
@@ -52,6 +54,10 @@ struct Shared {
     awaited_root: watch::Sender<bool>,
     snapshots: SnapshotSender,
     lease_clock: SharedClock,
+    /// Ends the calls that wait for locks.
+    locks_end: CancellationToken,
+    /// Counts the tasks of these calls.
+    lock_waiters: TaskTracker,
     /// The memory for the calls of `KV`.
     calls: LimitedSemaphore,
     /// The memory for the streams that tonic serves.
@@ -92,6 +98,8 @@ impl Backend {
             awaited_root,
             snapshots: SnapshotSender::new(),
             lease_clock: SharedClock::new(),
+            locks_end: CancellationToken::new(),
+            lock_waiters: TaskTracker::new(),
             calls,
             streams,
             large_responses,
@@ -119,6 +127,22 @@ impl Backend {
         function: impl FnOnce(&Store) -> R + Send + 'static,
     ) -> Result<R, NodeError> {
         self.run(Freshness::Applied, Instant::now() + TIME_LIMIT, function).await
+    }
+
+    /// Ends all calls that wait for locks, and waits until their keys are deleted. A node calls this function before it
+    /// stops, while it can still write.
+    pub async fn withdraw_from_locks(&self) {
+        self.0.locks_end.cancel();
+        self.0.lock_waiters.close();
+        self.0.lock_waiters.wait().await;
+    }
+
+    pub(crate) fn locks_end(&self) -> &CancellationToken {
+        &self.0.locks_end
+    }
+
+    pub(crate) fn lock_waiters(&self) -> &TaskTracker {
+        &self.0.lock_waiters
     }
 
     pub(crate) fn passwords(&self) -> &Passwords {

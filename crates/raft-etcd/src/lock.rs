@@ -82,6 +82,7 @@ impl LockService {
     ) -> Result<Acquired, Status> {
         tokio::select! {
             biased;
+            () = self.backend.locks_end().cancelled() => Err(NodeError::Stopped.into()),
             error = self.backend.interrupted(&caller) => Err(error.into()),
             acquired = self.contend(&caller.identity, request, value) => acquired,
         }
@@ -123,7 +124,7 @@ impl LockService {
             while let Some(ended) = waiters.try_join_next() {
                 ended.expect("a waiter does not panic");
             }
-            waiters.spawn(waiter.run(reply));
+            waiters.spawn(self.backend.lock_waiters().track_future(waiter.run(reply)));
         }
         result.await.or(Err(NodeError::Stopped))?.map(Grant::accept)
     }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use raft_api::cluster::NodeConfig;
+use raft_etcd::Backend;
 use raft_replica::disk::DirLock;
 use raft_replica::{Opened, StateMachine, take_unfinished_entry};
 use raft_rpc::server::with_batched_wakeups;
@@ -45,6 +46,9 @@ const GONE_MAX: usize = 64;
 /// log. A node with a stalled disk then still stops within 5 s.
 const CLOSE_MAX: Duration = Duration::from_millis(500);
 pub(super) const FLUSH_MAX: Duration = Duration::from_secs(2);
+
+/// The time for deleting the keys of the calls that wait for locks, unless the election timeout is longer.
+const WITHDRAWAL_MAX: Duration = Duration::from_secs(1);
 
 /// The ports with their maximum numbers of connections.
 pub(super) struct BoundPorts {
@@ -157,7 +161,7 @@ impl<S: StateMachine> Running<S> {
         }
     }
 
-    /// Serves until the node stops. Then the driver, the log, the clients and the peers end in this
+    /// Serves until the node stops. Then the waits for locks, the driver, the log, the clients and the peers end in this
     /// order. The peers come last, because open writes still need their acknowledgements.
     pub(super) async fn until_stopped(
         self,
@@ -173,6 +177,8 @@ impl<S: StateMachine> Running<S> {
         let security = self.context.node.security.clone();
         let (budget, threads) =
             (Arc::clone(&self.context.node.budget), Arc::clone(&ports.clients.threads));
+        let withdrawal_max = WITHDRAWAL_MAX.max(self.context.election_timeout());
+        let withdrawn = withdraw_after(stop, self.services.etcd.clone(), withdrawal_max);
         let services = (self.context, self.services.etcd.clone());
         clients.spawn(routes::serve_clients(self.services, ports.clients, pages));
         let mut network = JoinSet::new();
@@ -183,8 +189,13 @@ impl<S: StateMachine> Running<S> {
         network.spawn(copies.run());
         network.spawn(Arc::clone(&budget).follow_limit(node));
         network.spawn(async move { budget.gauge.follow_releases().await });
+        let driver_stop = CancellationToken::new();
+        network.spawn(withdrawn.map({
+            let driver_stop = driver_stop.clone();
+            move |()| driver_stop.cancel()
+        }));
         let mut driver = JoinSet::new();
-        driver.spawn(catch_panic(with_batched_wakeups(Box::pin(self.driver.run(stop)))));
+        driver.spawn(catch_panic(with_batched_wakeups(Box::pin(self.driver.run(driver_stop)))));
 
         // Only a runtime that shuts down cancels the task.
         let ended = driver.join_next().await.and_then(Result::ok).unwrap_or(Ok(()));
@@ -207,6 +218,14 @@ impl<S: StateMachine> Running<S> {
             "messages that were not delivered"
         );
         ended
+    }
+}
+
+/// Waits for the stop. Then deletes the keys of the calls that wait for locks, because such a key would block its lock.
+async fn withdraw_after(stop: CancellationToken, etcd: Option<Backend>, time_max: Duration) {
+    stop.cancelled().await;
+    if let Some(etcd) = etcd {
+        drop(timeout(time_max, etcd.withdraw_from_locks()).await);
     }
 }
 

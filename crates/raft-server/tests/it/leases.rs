@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use futures_util::{StreamExt as _, stream};
+use nix::sys::signal::Signal;
 use raft_api::etcd::election_client::ElectionClient;
 use raft_api::etcd::kv_client::KvClient;
 use raft_api::etcd::lease_client::LeaseClient;
@@ -214,4 +215,27 @@ async fn flood_of_leases_causes_no_election_and_stops_at_the_quota() {
     assert!(flood(600, 1).await[0].is_err() && began.elapsed() < Duration::from_secs(2));
     assert_eq!(renew(&node, granted[0].unwrap(), true).await.unwrap(), 600);
     assert_eq!(cluster.status(leader).await.term, term);
+}
+
+/// The key would otherwise get the lock later, and block it until its lease ends.
+#[tokio::test]
+async fn stopping_node_deletes_the_keys_of_its_waiting_calls() {
+    let (mut cluster, ids, nodes) = started("raft: {election_timeout: 2-4s}\n").await;
+    let lock = async |node: &Channel, lease| {
+        LockClient::new(node.clone()).lock(LockRequest { name: "lock".into(), lease }).await
+    };
+    let observer = &nodes[2];
+    lock(observer, grant(observer, 600).await.unwrap()).await.unwrap();
+    for position in [1, 0] {
+        let lease = grant(observer, 600).await.unwrap();
+        let stop = async {
+            until_key_count(observer, lease, 1).await;
+            cluster.signal(ids[position], Signal::SIGTERM);
+        };
+        let (waited, ()) = tokio::join!(lock(&nodes[position], lease), stop);
+        assert_eq!(waited.unwrap_err().code(), Code::Unavailable);
+        assert!(cluster.ended(ids[position]).await.success());
+        cluster.start(ids[position]);
+        assert_eq!(keys(observer, lease).await, Some(Vec::new()));
+    }
 }
