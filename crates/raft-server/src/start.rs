@@ -15,6 +15,7 @@ mod running;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, OnceLock};
 
 use raft_api::NodeAddresses;
@@ -35,6 +36,7 @@ pub(crate) use self::joining::{ask_members, first_start};
 pub(crate) use self::preflight::check_memory;
 pub(crate) use self::running::panic_error;
 use self::running::{BoundPorts, FLUSH_MAX, Running};
+use crate::driver::STALLED_AFTER;
 use crate::error::ServerError;
 use crate::identity::{ClusterIdentity, used};
 use crate::memory::budget::MemoryBudget;
@@ -120,7 +122,7 @@ async fn run_once<S: StateMachine + Default>(
     let faults = options.debug_faults.as_deref();
     let new_disk = || fault_injection::disk(Arc::<NodeDisk>::default(), node, faults);
     let disk = &*disk.insert(disk.clone().map_or_else(new_disk, Ok)?);
-    let opened = open::<S>(options, node, disk, sink, clock, &budget)
+    let opened = reporting_delay(id, || open::<S>(options, node, disk, sink, clock, &budget))
         .map_err(|error| open_error(error, config, node))?;
     let identity = Arc::new(identify(&opened.replica));
     let me = LocalNode::new(config, id, opened.report.incarnation, identity, security);
@@ -219,6 +221,22 @@ fn unknown_node(config: &ClusterSpec, id: NodeId) -> ServerError {
         several => format!("nodes {}", several.join(", ")),
     };
     ServerError::UnknownNode { id: id.0, file, known }
+}
+
+/// Opens the data directory, and says so in the log if that takes long.
+fn reporting_delay<T>(id: NodeId, open: impl FnOnce() -> T) -> T {
+    let (is_open, opening) = mpsc::channel::<()>();
+    let report = move || {
+        if opening.recv_timeout(STALLED_AFTER) == Err(RecvTimeoutError::Timeout) {
+            let seconds = STALLED_AFTER.as_secs();
+            tracing::warn!(node = %id, "still opening the data directory after {seconds} s: it has much data, or its disk stalls");
+        }
+    };
+    // The node also starts without this thread.
+    drop(std::thread::Builder::new().spawn(report));
+    let opened = open();
+    drop(is_open);
+    opened
 }
 
 fn record_into(dir: PathBuf, id: NodeId) -> Result<Recording, ServerError> {
