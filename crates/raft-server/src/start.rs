@@ -100,7 +100,7 @@ async fn run_once<S: StateMachine + Default>(
     let clock = Clock::start();
     let owns_process = options.owns_process && Services::of::<S>() == Services::WithKv;
     let budget = Arc::new(MemoryBudget::of(config, node).enforced_if(owns_process));
-    let limits = Limits::raise(connection_threads::count(options, node, &budget));
+    let limits = Limits::raise(connection_threads::count(options, node, &budget))?;
     if options.joins && options.join_address.is_none() {
         preflight::check_address(config, node).await?;
     }

@@ -3,6 +3,8 @@
 
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
+use crate::error::ServerError;
+
 /// The numbers of connections for which there are descriptors, and the number of threads for those of clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Limits {
@@ -14,6 +16,9 @@ pub(crate) struct Limits {
 /// Descriptors that are reserved for the log, snapshots and peers.
 const RESERVE: usize = 256;
 
+/// With fewer descriptors, the reserve would not suffice for the node's own files.
+const DESCRIPTORS_MIN: usize = 64;
+
 /// The descriptors of the runtime of a thread for connections.
 const OF_THREAD: usize = 4;
 
@@ -23,7 +28,7 @@ const THREADS_PART: usize = 16;
 impl Limits {
     /// Raises the process's limit of file descriptors as far as the system allows, and divides the
     /// descriptors between clients and peers. The connections of clients have up to this number of threads.
-    pub(crate) fn raise(threads: usize) -> Self {
+    pub(crate) fn raise(threads: usize) -> Result<Self, ServerError> {
         let limit = getrlimit(Resource::RLIMIT_NOFILE).map(|(soft, hard)| {
             match setrlimit(Resource::RLIMIT_NOFILE, hard, hard) {
                 Ok(()) => hard,
@@ -32,7 +37,13 @@ impl Limits {
         });
         // If the limit cannot be read, 1024 is assumed, the usual soft limit of Linux.
         let limit = limit.map_or(1024, |limit| usize::try_from(limit).unwrap_or(usize::MAX));
-        Self::within(limit, threads)
+        if limit < DESCRIPTORS_MIN {
+            return Err(ServerError::Settings {
+                reason: format!("the process may open {limit} files, but needs {DESCRIPTORS_MIN}"),
+                hint: "raise the limit with `ulimit -n`, or with LimitNOFILE of systemd".to_owned(),
+            });
+        }
+        Ok(Self::within(limit, threads))
     }
 
     fn within(descriptors: usize, threads: usize) -> Self {

@@ -89,3 +89,12 @@ async fn the_exit_file_replaces_no_other_content() {
     assert_eq!(cluster.ended(1).await.code(), Some(2));
     assert_eq!(std::fs::read_to_string(&path).unwrap(), "something else");
 }
+
+/// A few idle clients would otherwise take the descriptors that the log needs.
+#[tokio::test]
+async fn a_node_does_not_start_with_too_few_file_descriptors() {
+    let mut cluster = Cluster::new(1);
+    cluster.start_with_descriptors(1, 48);
+    assert_eq!(cluster.ended(1).await.code(), Some(2));
+    assert!(cluster.log(1).contains("may open 48 files, but needs 64"), "{}", cluster.log(1));
+}
