@@ -81,6 +81,11 @@ pub enum Problem {
         /// The reason, as far as the reports show it.
         cause: Cause,
     },
+    /// A node's disk is slow, and has stored no entry between two reports.
+    DiskStalled {
+        /// The node.
+        node: u64,
+    },
     /// A node has not applied a certain index yet.
     Behind {
         /// The node.
@@ -120,6 +125,7 @@ impl Problem {
             | Self::LostEntries { node, .. }
             | Self::Unheard { node, .. }
             | Self::Stuck { node, .. }
+            | Self::DiskStalled { node }
             | Self::Behind { node, .. } => Some(*node),
         }
     }
@@ -129,8 +135,9 @@ impl fmt::Display for Problem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NoLeader => f.write_str(
-                "all nodes answer, but there is no leader: an election is in progress, or too many \
-                 nodes refuse each other because their data directories were replaced",
+                "all nodes answer, but there is no leader: an election is in progress, the election \
+                 timeout is too short for the distance between the nodes, or too many nodes refuse \
+                 each other because their data directories were replaced",
             ),
             Self::NothingCommitted { leader } => {
                 write!(f, "n{leader} is the leader, but has committed no entry")
@@ -166,6 +173,9 @@ impl fmt::Display for Problem {
                 f,
                 "n{node} answers, but makes no progress at index {applied} of {committed}{cause}"
             ),
+            Self::DiskStalled { node } => {
+                write!(f, "n{node} waits for its disk, and continues when the disk answers")
+            }
             Self::Behind { node, applied, goal, cause } => {
                 write!(f, "n{node} answers, but is at index {applied} of {goal}{cause}")
             }
@@ -241,16 +251,30 @@ fn lost_majority(nodes: &[(&StatusResponse, Option<&NodeIdentity>)]) -> Option<P
     (members <= 2 * new.len()).then_some(Problem::NewDirectories { new, old, last_index })
 }
 
-/// Whether newer reports could show more: a node is behind the leader, or the leader has not applied
-/// anything yet.
+/// Whether newer reports could show more: a node is behind the leader or waits for its disk, or the
+/// leader has not applied anything yet.
 pub fn is_uneven(reports: &[&StatusResponse]) -> bool {
     leader(reports).is_some_and(|leader| {
         let applied = leader.applied_index;
-        applied == 0 || reports.iter().any(|report| report.applied_index < applied)
+        applied == 0 || reports.iter().any(|it| it.applied_index < applied || waits_for_disk(it))
     })
 }
 
-/// The problems of nodes that answer, but get no entries from the leader.
+fn waits_for_disk(report: &StatusResponse) -> bool {
+    report.disk_slow && report.durable_index < report.last_index
+}
+
+/// The problem of a node that has waited for its disk in both reports, without any progress.
+fn stalled_disk(node: &StatusResponse, earlier: &[&StatusResponse]) -> Option<Problem> {
+    let before = earlier.iter().find(|report| report.node_id == node.node_id)?;
+    // Without a second poll, the caller passes the same report twice.
+    let has_stalled = before.uptime_ms < node.uptime_ms
+        && waits_for_disk(before)
+        && before.durable_index == node.durable_index;
+    has_stalled.then_some(Problem::DiskStalled { node: node.node_id })
+}
+
+/// The problems of nodes that answer, but get no entries from the leader or cannot store them.
 ///
 /// `earlier` has reports of the same nodes from a moment before. They distinguish a busy node from a
 /// node that makes no progress. Without earlier reports, the function finds fewer problems.
@@ -265,7 +289,8 @@ pub fn replication_problems(
         (leader.commit_index == 0).then_some(Problem::NothingCommitted { leader: leader.node_id });
     let followers = reports.iter().filter(|it| it.node_id != leader.node_id && !it.removed);
     let problems = followers.filter_map(|node| problem_of_follower(node, leader, reports, earlier));
-    nothing_committed.into_iter().chain(problems).collect()
+    let disks = reports.iter().filter_map(|node| stalled_disk(node, earlier));
+    nothing_committed.into_iter().chain(disks).chain(problems).collect()
 }
 
 fn problem_of_follower(

@@ -2,6 +2,7 @@
 
 use nix::sys::signal::Signal;
 use raft_api::pb;
+use raft_sdk::health::{Problem, replication_problems};
 use serde_json::json;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -96,6 +97,12 @@ async fn a_cluster_outlasts_a_pause_of_all_disks() {
         answers(&cluster, id, "/readyz", 503, STALLED).await;
     }
     assert_eq!(cluster.leader().await, leader);
+    let earlier = cluster.status(leader).await;
+    until("a report of the stall", async || {
+        let problems = replication_problems(&[&cluster.status(leader).await], &[&earlier]);
+        problems == [Problem::DiskStalled { node: leader }]
+    })
+    .await;
 
     for id in cluster.ids().filter(|&id| id != leader) {
         control(&cluster, id, &json!({"generation": 2}));
