@@ -3,6 +3,7 @@
 
 mod key;
 mod passwords;
+mod published_key;
 pub(crate) mod root;
 mod service;
 mod stream_rights;
@@ -11,7 +12,6 @@ mod tests;
 mod tokens;
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use raft_kv::Store;
 use raft_kv::auth::{Auth, AuthChange, Identity, Rights};
@@ -22,9 +22,10 @@ use tonic::codegen::http::{HeaderMap, HeaderValue};
 
 pub use self::key::SigningKey;
 pub(crate) use self::passwords::Passwords;
+pub(crate) use self::published_key::KeyPublication;
 pub(crate) use self::service::AuthService;
 pub(crate) use self::stream_rights::StreamRights;
-pub(crate) use self::tokens::Tokens;
+pub use self::tokens::{TokenState, Tokens};
 use crate::caller::Caller;
 use crate::errors::CallError;
 use crate::kv::CALL_BYTES;
@@ -48,13 +49,23 @@ impl Backend {
         self.node().has_caught_up()
     }
 
+    /// Checks the signature of a token.
+    pub async fn verify(
+        &self,
+        token: &HeaderValue,
+        until: Instant,
+    ) -> Result<TokenState, NodeError> {
+        self.tokens().verify(token, until, |key| self.is_published(key)).await
+    }
+
     /// Like [`Backend::await_users`], for a caller that can also decide with the users that the node knows. Gives up
     /// without a leader, and leaves half of the time for the call itself.
-    pub async fn catch_up(&self, time_limit: Duration) -> Result<(), NodeError> {
+    pub async fn catch_up(&self, until: Instant) -> Result<(), NodeError> {
+        let half = until.saturating_duration_since(Instant::now()) / 2;
         tokio::select! {
             biased;
             error = self.leader_lost() => Err(error),
-            caught_up = self.await_users(Instant::now() + time_limit / 2) => caught_up,
+            caught_up = self.await_users(Instant::now() + half) => caught_up,
         }
     }
 

@@ -17,7 +17,7 @@ use tokio_util::task::TaskTracker;
 use tonic::Status;
 use tonic::codegen::http::HeaderMap;
 
-use crate::auth::{Passwords, StreamRights, Tokens};
+use crate::auth::{KeyPublication, Passwords, StreamRights, Tokens};
 use crate::caller::{Caller, TIME_LIMIT, requires_leader};
 use crate::errors::{CallError, no_memory_for_stream};
 use crate::kv::{CALL_BYTES, OPERATION_BYTES};
@@ -51,6 +51,7 @@ struct Shared {
     long_reads: Worker,
     passwords: Passwords,
     tokens: Tokens,
+    key_publication: KeyPublication,
     awaited_root: watch::Sender<bool>,
     snapshots: SnapshotSender,
     lease_clock: SharedClock,
@@ -95,6 +96,7 @@ impl Backend {
             long_reads,
             passwords,
             tokens,
+            key_publication: KeyPublication::default(),
             awaited_root,
             snapshots: SnapshotSender::new(),
             lease_clock: SharedClock::new(),
@@ -153,8 +155,13 @@ impl Backend {
         &self.0.awaited_root
     }
 
-    pub(crate) fn tokens(&self) -> &Tokens {
+    /// The tokens that this node makes and checks.
+    pub fn tokens(&self) -> &Tokens {
         &self.0.tokens
+    }
+
+    pub(crate) fn key_publication(&self) -> &KeyPublication {
+        &self.0.key_publication
     }
 
     pub(crate) fn node(&self) -> &dyn Node {

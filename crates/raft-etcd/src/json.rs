@@ -16,7 +16,7 @@ use bytes::Bytes;
 use futures_util::stream::{self, Stream, StreamExt as _, TryStreamExt as _};
 use http_body::Frame;
 use http_body_util::{Full, StreamBody};
-use raft_rpc::server::{Admission, Handler, HttpRequest};
+use raft_rpc::server::{Handler, HttpRequest};
 use raft_rpc::{Received, ResponseBudget, timeout_of};
 use serde_json::json;
 use tokio::sync::Semaphore;
@@ -165,11 +165,7 @@ async fn admit(
         return Err(Status::unimplemented("Method Not Allowed"));
     }
     let metadata = metadata(&head.headers);
-    let own = match handler.admit(path, &metadata) {
-        Admission::Usual => None,
-        Admission::With(own) => Some(own),
-        Admission::Later(admitting) => Some(admitting.await?),
-    };
+    let own = handler.admit(path, &metadata).handler().await?;
     let handler = own.as_ref().unwrap_or(handler);
     handler.permit(path)?;
     // The services check the keys of their calls. A further check must not be skipped by accident.

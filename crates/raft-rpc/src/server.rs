@@ -177,6 +177,20 @@ pub enum Admission<D> {
     With(D),
     /// The handler that this future returns. Its error is the answer to the call.
     Later(BoxFuture<'static, Result<D, Status>>),
+    /// No handler. This is the answer to the call.
+    Refused(Status),
+}
+
+impl<D> Admission<D> {
+    /// Waits for the handler of the call. `None` stands for the handler of the connection.
+    pub async fn handler(self) -> Result<Option<D>, Status> {
+        match self {
+            Self::Usual => Ok(None),
+            Self::With(own) => Ok(Some(own)),
+            Self::Later(admitting) => admitting.await.map(Some),
+            Self::Refused(status) => Err(status),
+        }
+    }
 }
 
 /// The limits of a connection.

@@ -2,4 +2,5 @@
 
 pub(crate) mod access;
 pub(crate) mod certificates;
+pub(crate) mod gate;
 pub(crate) mod presented;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use raft_kv::Store;
 use raft_kv::auth::{AuthChange, AuthError, ChangeKind, Identity, ROOT};
 use tokio::task::spawn_blocking;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, timeout_at};
 use tonic::{Code, Status};
 
 use super::passwords::PASSWORD_BYTES_MAX;
@@ -72,7 +72,7 @@ impl Backend {
     }
 
     /// Waits until authentication is enabled, or the node no longer [awaits root](Backend::awaits_root).
-    pub async fn require_root(&self, time_limit: Duration) -> Result<(), Status> {
+    pub async fn require_root(&self, until: Instant) -> Result<(), Status> {
         let _memory = self.take_memory(CALL_BYTES)?;
         let mut awaited = self.awaited_root().subscribe();
         let mut auth = self.node().auth().clone();
@@ -82,7 +82,7 @@ impl Backend {
                 Ok(_) = auth.wait_for(|auth| auth.is_enabled()) => (),
             }
         };
-        if timeout(time_limit, waiting).await.is_ok() {
+        if timeout_at(until, waiting).await.is_ok() {
             return Ok(());
         }
         Err(known(Code::Unavailable, "the node has not set the password of root yet"))

@@ -78,7 +78,7 @@ impl AuthService {
     /// Returns whether the node has caught up. Otherwise it answers by the users that it knows. It waits instead if it may
     /// not have applied the start of authentication again since its own start.
     async fn catch_up(&self, until: Instant) -> Result<bool, NodeError> {
-        if self.0.catch_up(until.saturating_duration_since(Instant::now())).await.is_ok() {
+        if self.0.catch_up(until).await.is_ok() {
             return Ok(true);
         }
         if self.0.has_caught_up() || self.0.auth().is_enabled() {
@@ -152,9 +152,11 @@ impl auth_server::Auth for AuthService {
         }
         // Without a deadline, the wait for the check may have taken any time.
         let until = if has_deadline { until } else { Instant::now() + TIME_LIMIT };
-        let token = self.0.issue(name, auth.revision(), until).await?.ok_or_else(|| {
-            known(Code::FailedPrecondition, "this member has no private key that signs tokens")
-        })?;
+        self.0.await_key(until).await;
+        let token =
+            self.0.tokens().issue(name, auth.revision(), until).await?.ok_or_else(|| {
+                known(Code::FailedPrecondition, "this member has no private key that signs tokens")
+            })?;
         Ok(Response::new(AuthenticateResponse { header: Some(self.0.header(0)), token }))
     }
 

@@ -1,6 +1,7 @@
 //! Passwords and tokens. The tests of raft-server have the routes, and several nodes.
 
 use std::process::Command;
+use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
@@ -16,6 +17,7 @@ use tonic::{Code, Status};
 
 use super::*;
 use crate::Settings;
+use crate::caller::TIME_LIMIT;
 use crate::testing::Fixture;
 
 impl Fixture {
@@ -49,8 +51,8 @@ impl Fixture {
 
     pub(super) async fn accepts(&self, token: &str) -> bool {
         let token = token.parse().unwrap();
-        self.backend.verify(&token).await.unwrap();
-        self.backend.identify(&token).is_some()
+        let state = self.backend.verify(&token, Instant::now() + TIME_LIMIT).await.unwrap();
+        state.identity(&self.backend.auth()).is_some()
     }
 }
 

@@ -11,40 +11,47 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 use parking_lot::Mutex;
-use raft_kv::auth::{AuthChange, ChangeKind, Identity, TokenKey};
+use raft_kv::auth::{Auth, Identity};
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
-use tokio::sync::{Notify, watch};
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 use tonic::codegen::http::HeaderValue;
 
 use super::key::{SigningKey, verify_drawn};
-use crate::caller::TIME_LIMIT;
-use crate::errors::CallError;
 use crate::worker::Worker;
-use crate::{Backend, NodeError, Settings};
+use crate::{NodeError, Settings};
 
 /// The number of tokens whose last use a node remembers. Any other token ends at the time in its claims.
 const REMEMBERED_MAX: usize = 16_384;
 
-/// The time for appending the node's key. The attempt ends earlier only without a leader, or if the leader refuses it.
-const PUBLISH_TIME: Duration = Duration::from_hours(1);
-
 /// A token for the longest name, with the longest signature, is shorter.
 const TOKEN_BYTES_MAX: usize = 4 << 10;
 
+/// What a node knows about the token of a call. The revision is that of the users at the login.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(missing_docs, reason = "the variants describe their fields")]
+pub enum TokenState {
+    /// The call has no token.
+    Absent,
+    /// The token is unreadable, or its time is over.
+    Invalid,
+    /// The node has yet to check the signature.
+    Unchecked { revision: u64 },
+    /// No key that the node knows has made the signature.
+    Unsigned { revision: u64 },
+    /// The signature is correct.
+    Signed { user: Arc<str>, revision: u64 },
+}
+
+/// Makes and checks tokens.
 #[derive(Debug)]
-pub(crate) struct Tokens {
+pub struct Tokens {
     key: Arc<SigningKey>,
     ttl: Duration,
     /// Signatures would delay heartbeats, and must not wait behind passwords.
     worker: Worker,
     /// The tokens with a correct signature, by their hashes.
     verified: Mutex<BTreeMap<TokenHash, Verified>>,
-    /// Asks [`Backend::publish_keys`] to append the node's key.
-    needs_key: Notify,
-    /// Whether its last attempt has failed, for example without a majority or with full disks.
-    is_unpublished: watch::Sender<bool>,
 }
 
 type TokenHash = [u8; 32];
@@ -83,16 +90,106 @@ struct Unverified {
     signature: Vec<u8>,
 }
 
+impl TokenState {
+    /// The user of the token, unless the token is invalid for these users.
+    pub fn identity(&self, auth: &Auth) -> Option<Identity> {
+        let Self::Signed { user, revision } = self else { return None };
+        auth.identify(user, *revision)
+    }
+
+    /// Whether the token may come from a later state of the users, or from a key that was published since.
+    pub fn may_be_newer(&self, auth: &Auth) -> bool {
+        match self {
+            Self::Absent | Self::Invalid => false,
+            Self::Unchecked { revision }
+            | Self::Unsigned { revision }
+            | Self::Signed { revision, .. } => auth.revision() <= *revision,
+        }
+    }
+}
+
 impl Tokens {
     pub(crate) fn start(settings: &Settings) -> io::Result<Self> {
-        let worker = Worker::start("tokens", 1, &settings.call_bytes_max)?;
-        let key = Arc::clone(&settings.token_key);
-        let (verified, needs_key, is_unpublished) = Default::default();
-        Ok(Self { key, ttl: settings.token_ttl, worker, verified, needs_key, is_unpublished })
+        Ok(Self {
+            key: Arc::clone(&settings.token_key),
+            ttl: settings.token_ttl,
+            worker: Worker::start("tokens", 1, &settings.call_bytes_max)?,
+            verified: Mutex::default(),
+        })
+    }
+
+    /// The state of a token, without a check of its signature. This use prolongs the token, because many clients
+    /// never log in again.
+    pub fn state_of(&self, token: &HeaderValue) -> TokenState {
+        if let Some(signed) = self.use_verified(&hash_of(bare(token))) {
+            return signed;
+        }
+        Unverified::of(token).map_or(TokenState::Invalid, |it| TokenState::Unchecked {
+            revision: it.claims.revision,
+        })
+    }
+
+    fn use_verified(&self, hash: &TokenHash) -> Option<TokenState> {
+        let now = Instant::now();
+        let mut verified = self.verified.lock();
+        let known = verified.get_mut(hash).filter(|known| now < known.ends)?;
+        if self.key.is_drawn() {
+            known.ends = now + self.ttl;
+        }
+        Some(TokenState::Signed { user: Arc::clone(&known.user), revision: known.revision })
+    }
+
+    /// Checks the signature of a token. `is_published` says whether a drawn key belongs to a member.
+    pub(super) async fn verify(
+        &self,
+        token: &HeaderValue,
+        until: Instant,
+        is_published: impl FnOnce(&[u8]) -> bool,
+    ) -> Result<TokenState, NodeError> {
+        let Some(Unverified { header, claims, signed, signature }) = Unverified::of(token) else {
+            return Ok(TokenState::Invalid);
+        };
+        let hash = hash_of(bare(token));
+        let permit = self.worker.permit(until).await?;
+        // Many calls with the same token may have waited.
+        if let Some(signed) = self.use_verified(&hash) {
+            return Ok(signed);
+        }
+        let own_key = Arc::clone(&self.key);
+        let named_key = BASE64.decode(header.kid).ok();
+        let named_key = named_key.filter(|key| own_key.is_drawn() && is_published(key));
+        let check = move || match named_key {
+            Some(key) => verify_drawn(&key, signed.as_bytes(), &signature),
+            None => own_key.verify(signed.as_bytes(), &signature),
+        };
+        if !self.worker.run(permit, check).await? {
+            return Ok(TokenState::Unsigned { revision: claims.revision });
+        }
+        self.remember(hash, claims);
+        Ok(self.use_verified(&hash).unwrap_or(TokenState::Invalid))
+    }
+
+    /// Makes a token for a user whose password was correct at this revision. `None` if the node cannot sign.
+    pub(super) async fn issue(
+        &self,
+        username: String,
+        revision: u64,
+        until: Instant,
+    ) -> Result<Option<String>, NodeError> {
+        let kid = BASE64.encode(self.key.own_public_key().unwrap_or_default());
+        let header = Header { alg: self.key.method().to_owned(), typ: "JWT".to_owned(), kid };
+        let claims = Claims { username, revision, exp: (unix_time() + self.ttl).as_secs() + 1 };
+        let signed = format!("{}.{}", part(&header), part(&claims));
+        let key = Arc::clone(&self.key);
+        let sign =
+            move || Some(format!("{signed}.{}", BASE64.encode(key.sign(signed.as_bytes())?)));
+        let token = self.worker.run(self.worker.permit(until).await?, sign).await?;
+        Ok(token.inspect(|token| self.remember(hash_of(token.as_bytes()), claims)))
     }
 
     fn remember(&self, token: TokenHash, Claims { username, revision, exp }: Claims) {
-        let (now, mut verified) = (Instant::now(), self.verified.lock());
+        let now = Instant::now();
+        let mut verified = self.verified.lock();
         if verified.len() >= REMEMBERED_MAX {
             let mut ends: Vec<_> = verified.values().map(|it| it.ends).collect();
             let dropped = *ends.select_nth_unstable(REMEMBERED_MAX / 4).1;
@@ -111,120 +208,9 @@ impl Unverified {
         let (header, claims) = signed.split_once('.')?;
         let claims: Claims = serde_json::from_slice(&BASE64.decode(claims).ok()?).ok()?;
         let header = serde_json::from_slice(&BASE64.decode(header).ok()?).ok()?;
-        let (signed, signature) = (signed.to_owned(), BASE64.decode(signature).ok()?);
+        let signed = signed.to_owned();
+        let signature = BASE64.decode(signature).ok()?;
         (unix_time().as_secs() < claims.exp).then_some(Self { header, claims, signed, signature })
-    }
-}
-
-impl Backend {
-    /// The user of a token whose signature the node has checked, if the token is still valid. This use prolongs the
-    /// token, because many clients never log in again.
-    pub fn identify(&self, token: &HeaderValue) -> Option<Identity> {
-        let (tokens, now, hash) = (self.tokens(), Instant::now(), hash_of(bare(token)));
-        let mut verified = tokens.verified.lock();
-        let known = verified.get_mut(&hash).filter(|known| now < known.ends)?;
-        let identity = self.auth().identify(&known.user, known.revision)?;
-        if tokens.key.is_drawn() {
-            known.ends = now + tokens.ttl;
-        }
-        Some(identity)
-    }
-
-    /// Whether a token may come from a state that this node has not reached.
-    pub fn may_be_newer(&self, token: &HeaderValue) -> bool {
-        Unverified::of(token).is_some_and(|it| self.auth().revision() <= it.claims.revision)
-    }
-
-    /// Checks the signature of a token, so that [`Backend::identify`] accepts it if it is correct.
-    pub async fn verify(&self, token: &HeaderValue) -> Result<(), NodeError> {
-        let Some(Unverified { header, claims, signed, signature }) = Unverified::of(token) else {
-            return Ok(());
-        };
-        let tokens = self.tokens();
-        let permit = tokens.worker.permit(Instant::now() + TIME_LIMIT).await?;
-        // Many calls with the same token may have waited.
-        if self.identify(token).is_some() {
-            return Ok(());
-        }
-        let (key, named) = (Arc::clone(&tokens.key), BASE64.decode(header.kid).unwrap_or_default());
-        let is_of_member =
-            |it: &TokenKey| it.public_key == named && self.node().is_member(it.member);
-        let is_published = key.is_drawn() && self.auth().token_keys().iter().any(is_of_member);
-        let check = move || {
-            if is_published {
-                verify_drawn(&named, signed.as_bytes(), &signature)
-            } else {
-                key.verify(signed.as_bytes(), &signature)
-            }
-        };
-        if tokens.worker.run(permit, check).await? {
-            tokens.remember(hash_of(bare(token)), claims);
-        }
-        Ok(())
-    }
-
-    /// Makes a token for a user whose password was correct at this revision. `None` if the node cannot sign.
-    pub(super) async fn issue(
-        &self,
-        username: String,
-        revision: u64,
-        until: Instant,
-    ) -> Result<Option<String>, NodeError> {
-        let tokens = self.tokens();
-        self.await_key(until).await;
-        let kid = BASE64.encode(tokens.key.own_public_key().unwrap_or_default());
-        let header = Header { alg: tokens.key.method().to_owned(), typ: "JWT".to_owned(), kid };
-        let claims = Claims { username, revision, exp: (unix_time() + tokens.ttl).as_secs() + 1 };
-        let (key, signed) =
-            (Arc::clone(&tokens.key), format!("{}.{}", part(&header), part(&claims)));
-        let sign =
-            move || Some(format!("{signed}.{}", BASE64.encode(key.sign(signed.as_bytes())?)));
-        let token = tokens.worker.run(tokens.worker.permit(until).await?, sign).await?;
-        Ok(token.inspect(|token| tokens.remember(hash_of(token.as_bytes()), claims)))
-    }
-
-    /// The public half of this process's key, unless the store has it.
-    fn missing_key(&self) -> Option<TokenKey> {
-        let public_key = self.tokens().key.own_public_key()?;
-        let key = TokenKey { member: self.settings().member_id, public_key };
-        (!self.auth().token_keys().contains(&key)).then_some(key)
-    }
-
-    /// Until the store has the node's key, a token is valid only at this node. A login must also work in a cluster that
-    /// takes no writes, so it waits for half of its time, and after a failure only for a few round trips.
-    async fn await_key(&self, until: Instant) {
-        let mut attempts = self.tokens().is_unpublished.subscribe();
-        if self.missing_key().is_some() {
-            let mut wait = until.saturating_duration_since(Instant::now()) / 2;
-            if *attempts.borrow() {
-                wait = wait.min(self.settings().election_timeout);
-            }
-            self.tokens().needs_key.notify_one();
-            drop(timeout(wait, attempts.changed()).await);
-        }
-    }
-
-    /// Appends the node's key whenever a login needs it, even if its client gives up. Runs until the node stops.
-    pub(crate) async fn publish_keys(self) {
-        loop {
-            self.tokens().needs_key.notified().await;
-            let is_published = tokio::select! {
-                biased;
-                _error = self.leader_lost() => false,
-                appended = self.append_key() => appended.is_ok(),
-            };
-            self.tokens().is_unpublished.send_replace(!is_published);
-        }
-    }
-
-    async fn append_key(&self) -> Result<(), CallError> {
-        let Some(key) = self.missing_key() else { return Ok(()) };
-        let until = Instant::now() + PUBLISH_TIME;
-        let change = AuthChange::new(ChangeKind::AddTokenKey, "", "");
-        self.change_auth(&Identity::Node, &AuthChange { token_key: Some(key), ..change }, until)
-            .await?;
-        // The next login must find the key.
-        Ok(self.run(crate::Freshness::Serializable, until, |_| ()).await?)
     }
 }
 
@@ -257,22 +243,9 @@ mod tests {
             for verified in fixture.backend.tokens().verified.lock().values_mut() {
                 verified.ends -= Duration::from_mins(minutes);
             }
-            assert_eq!(fixture.backend.identify(&token).is_some(), is_valid);
+            let state = fixture.backend.tokens().state_of(&token);
+            assert_eq!(matches!(state, TokenState::Signed { .. }), is_valid);
         }
-    }
-
-    #[tokio::test]
-    async fn node_outlasts_a_long_sync_of_its_key() {
-        let fixture = Fixture::with_root(|_| ()).await;
-        fixture.node.stall();
-        let resuming = async {
-            while fixture.node.stalled_writes() == 0 {
-                tokio::task::yield_now().await;
-            }
-            fixture.node.resume_after(Duration::from_secs(20));
-        };
-        tokio::join!(fixture.log_in("root", "pw"), resuming).0.unwrap();
-        assert!(!*fixture.backend.tokens().is_unpublished.borrow());
     }
 
     #[tokio::test]
@@ -285,7 +258,7 @@ mod tests {
             tokens.remember(hash_of(&number.to_le_bytes()), claims);
         }
         assert!(tokens.verified.lock().len() <= REMEMBERED_MAX);
-        assert!(fixture.backend.identify(&first.parse().unwrap()).is_none());
+        assert!(matches!(tokens.state_of(&first.parse().unwrap()), TokenState::Unchecked { .. }));
         assert!(fixture.accepts(&first).await);
     }
 }

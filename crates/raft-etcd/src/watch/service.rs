@@ -151,7 +151,8 @@ impl OpenStream {
             Box::pin(self.await_fresh_store()).await?;
             // This node may not know a new right yet.
             if batch.iter().any(|request| check(rights, request).is_err()) {
-                Box::pin(self.watches.0.backend.catch_up(TIME_LIMIT)).await.unwrap_or_default();
+                let until = Instant::now() + TIME_LIMIT;
+                Box::pin(self.watches.0.backend.catch_up(until)).await.unwrap_or_default();
             }
             for request in batch {
                 poll_fn(|context| self.poll_space(context)).await?;

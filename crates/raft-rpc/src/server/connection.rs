@@ -368,6 +368,7 @@ where
         match self.handler.admit(request.uri().path(), request.headers()) {
             Admission::Usual => self.begin(context, None, request, respond, until),
             Admission::With(own) => self.begin(context, Some(own), request, respond, until),
+            Admission::Refused(status) => refuse(respond, status),
             Admission::Later(admitting) => self.slow.push(Box::pin(async move {
                 let admitted = tokio::select! {
                     biased;

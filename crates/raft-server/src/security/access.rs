@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use prost::Message;
-use raft_api::cluster::{AccessRules, AuthConfig, ClientRights};
+use raft_api::cluster::{AccessRules, ClientRights};
 use raft_api::pb;
 use raft_api::reason::Reason;
 use raft_api::status_warnings::DENIED;
@@ -19,6 +19,8 @@ use raft_kv::{Command, Query};
 use raft_rpc::server::MessageCheck;
 use serde_json::json;
 use tonic::Status;
+
+use super::gate::file_allows;
 
 /// The rights of the process at the other end of a connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -180,11 +182,11 @@ impl Access {
     }
 
     /// Who the client is, unless it has a token.
-    pub(crate) fn identity(&self, config: &AuthConfig) -> Identity {
+    pub(crate) fn identity(&self, trusts_certificates: bool) -> Identity {
         match self {
             Self::Full => Identity::Node,
             Self::Keys(keys) => Identity::Listed(keys.rights.clone()),
-            Self::Open(Some(name)) if config.trusts_certificates => {
+            Self::Open(Some(name)) if trusts_certificates => {
                 Identity::Certificate(Arc::clone(name))
             }
             Self::Open(_) => Identity::Anonymous,
@@ -194,33 +196,28 @@ impl Access {
 
     /// Whether the process may forward requests to the port for peers.
     pub(crate) fn check_member(&self) -> Result<(), Status> {
-        self.check_method("")
+        let need = Need::Everything;
+        if file_allows(self, &need) { Ok(()) } else { Err(self.refusal(&need, false)) }
     }
 
-    /// Whether the file lets the client call a method at all.
-    pub(crate) fn check_method(&self, path: &str) -> Result<(), Status> {
-        let keys = match self {
-            Self::Full | Self::Open(_) => return Ok(()),
-            Self::Keys(keys) => keys,
-            Self::Unlisted(client) => {
+    /// The answer to a call that the file does not allow.
+    pub(crate) fn refusal(&self, need: &Need, is_of_etcd: bool) -> Status {
+        match (self, need) {
+            (Self::None(reason, why), _) => denied(*reason, why.to_string()),
+            (Self::Unlisted(client), _) => {
                 let why =
                     format!("the section `access` of the cluster file does not name {client}");
-                return Err(denied(Reason::Denied, format!("{DENIED}: {why}")));
+                denied(Reason::Denied, format!("{DENIED}: {why}"))
             }
-            Self::None(reason, why) => return Err(denied(*reason, why.to_string())),
-        };
-        let what = match need_of(path) {
-            Need::SomeWrite if !keys.rights.allows_some_write() => "may not write any key",
-            Need::Everything => "may only read and write keys",
-            _ => return Ok(()),
-        };
-        if is_of_etcd(path) {
-            return Err(raft_etcd::status_of(StoreError::PermissionDenied));
+            (Self::Keys(keys), Need::SomeWrite) if !is_of_etcd => {
+                keys.denied("may not write any key")
+            }
+            (Self::Keys(keys), _) if !is_of_etcd => keys.denied("may only read and write keys"),
+            _ => raft_etcd::status_of(StoreError::PermissionDenied),
         }
-        Err(keys.denied(what))
     }
 
-    /// The check for the messages of a call that [`Access::check_method`] has permitted.
+    /// The check for the messages of a call that the gate has admitted.
     pub(crate) fn message_check(&self, path: &str) -> Option<MessageCheck> {
         let Self::Keys(keys) = self else { return None };
         let (Need::Reads(decide) | Need::Writes(decide)) = need_of(path) else { return None };
@@ -375,8 +372,8 @@ mod tests {
             (&web, "KV/NewMethod", false),
             (&web, "Maintenance/HashKV", false),
         ] {
-            let checked = access.check_method(&format!("/etcdserverpb.{method}"));
-            assert_eq!(checked.is_ok(), may, "{access:?} {method}");
+            let need = need_of(&format!("/etcdserverpb.{method}"));
+            assert_eq!(file_allows(access, &need), may, "{access:?} {method}");
         }
     }
 
@@ -439,8 +436,8 @@ mod tests {
             (&reader, status, true),
             (&Access::None(Reason::Denied, "unknown client".into()), status, false),
         ] {
-            let checked = access.check_method(&format!("/raft.v1.{method}"));
-            assert_eq!(checked.is_ok(), may, "{access:?} {method}");
+            let need = need_of(&format!("/raft.v1.{method}"));
+            assert_eq!(file_allows(access, &need), may, "{access:?} {method}");
         }
     }
 

@@ -1,11 +1,9 @@
-//! Finds out who makes a call at the port for clients, and whether this client may call the method.
+//! Passes each call at the port for clients through the [gate](crate::security::gate), and gets what the gate lacks.
 
-use std::sync::Arc;
-use std::time::Duration;
+use std::sync::{Arc, LazyLock};
 
-use raft_etcd::{Backend, time_limit, token_of};
-use raft_kv::auth::{Identity, Rights};
-use raft_kv::request::StoreError;
+use raft_etcd::{Backend, TokenState, time_limit, token_of};
+use raft_kv::auth::{Auth, Identity};
 use raft_rpc::server::Admission;
 use tokio::time::Instant;
 use tonic::Status;
@@ -13,119 +11,121 @@ use tonic::codegen::http::{HeaderMap, HeaderValue};
 
 use super::calls::Calls;
 use super::rights::Denial;
-use crate::security::access::{Access, Need, is_of_etcd, need_of};
+use crate::security::access::{Need, is_of_etcd, need_of};
+use crate::security::gate::{Decision, Missing, Recency, Refusal, Users, decide};
+
+/// The users of a state machine other than the key-value store.
+static NO_USERS: LazyLock<Auth> = LazyLock::new(Auth::default);
+
+/// A call, and what the node has learned for it.
+struct Call {
+    need: Need,
+    is_of_etcd: bool,
+    token: TokenState,
+    has_caught_up: bool,
+    lacks_leader: bool,
+}
 
 impl Calls {
-    /// Before a node refuses a client, it catches up once, because it may not know a new user or token yet.
     pub(super) fn admission(&self, path: &str, headers: &HeaderMap) -> Admission<Self> {
-        let Some(etcd) = &self.connection.etcd else { return Admission::Usual };
-        let (token, is_enabled) = (token_of(headers), etcd.auth().is_enabled());
-        // After its start, a node must learn whether it has to write identities into the log.
-        let is_early = self.identity != Identity::Anonymous && !etcd.has_caught_up();
-        let awaits_root = !is_enabled && !self.identity.is_listed() && etcd.awaits_root();
-        if !is_enabled
-            && !is_early
-            && !awaits_root
-            && !token.is_some_and(|token| etcd.may_be_newer(token))
-        {
-            return Admission::Usual;
-        }
-        let need = need_of(path);
-        if matches!(need, Need::Nothing) || matches!(self.connection.access, Access::None(..)) {
-            return Admission::Usual;
-        }
-        let calls = self.identified(etcd, token);
-        let is_settled = if is_enabled {
-            calls.check_rights(etcd, &need).is_ok()
-        } else {
-            token.is_none() && !need.may_write() && !awaits_root
+        let etcd = self.connection.etcd.as_ref();
+        let token = token_of(headers);
+        let call = Call {
+            need: need_of(path),
+            is_of_etcd: is_of_etcd(path),
+            token: etcd.map_or(TokenState::Absent, |etcd| state_of(etcd, token)),
+            has_caught_up: false,
+            lacks_leader: false,
         };
-        if is_settled {
-            return Admission::With(calls);
-        }
-        let later = self.clone().admit_later(
-            etcd.clone(),
-            need,
-            token.cloned(),
-            time_limit(headers),
-            awaits_root,
-        );
-        let lacks_leader = etcd.lacks_leader(headers);
-        Admission::Later(Box::pin(async move {
-            tokio::select! {
-                biased;
-                admitted = later => admitted,
-                error = lacks_leader => Err(error.into()),
+        match self.decide(&call) {
+            Decision::Admit(identity) if identity == self.identity => Admission::Usual,
+            Decision::Admit(identity) => Admission::With(self.with(identity)),
+            Decision::Refuse(refusal) => Admission::Refused(self.status_of(refusal, &call)),
+            Decision::CatchUp(_) => {
+                let etcd = etcd.expect("without users, the gate lacks nothing").clone();
+                let lacks_leader = etcd.lacks_leader(headers);
+                let until = Instant::now() + time_limit(headers);
+                let later = self.clone().admit_later(etcd, call, token.cloned(), until);
+                Admission::Later(Box::pin(async move {
+                    tokio::select! {
+                        biased;
+                        admitted = later => admitted,
+                        error = lacks_leader => Err(error.into()),
+                    }
+                }))
             }
-        }))
+        }
     }
 
     async fn admit_later(
         self,
         etcd: Backend,
-        need: Need,
+        mut call: Call,
         token: Option<HeaderValue>,
-        time_limit: Duration,
-        awaits_root: bool,
+        until: Instant,
     ) -> Result<Self, Status> {
-        let until = Instant::now() + time_limit;
-        if awaits_root {
-            etcd.require_root(time_limit).await?;
+        loop {
+            let missing = match self.decide(&call) {
+                Decision::Admit(identity) => return Ok(self.with(identity)),
+                Decision::Refuse(refusal) => return Err(self.status_of(refusal, &call)),
+                Decision::CatchUp(missing) => missing,
+            };
+            match missing {
+                Missing::Signature => {
+                    let token = token.as_ref().expect("only a token has a signature");
+                    call.token = etcd.verify(token, until).await?;
+                    continue;
+                }
+                Missing::RootPassword => etcd.require_root(until).await?,
+                Missing::ChangesIfPossible => {
+                    call.has_caught_up = etcd.catch_up(until).await.is_ok();
+                    call.lacks_leader = !call.has_caught_up;
+                }
+                Missing::Changes => {
+                    etcd.await_users(until).await?;
+                    call.has_caught_up = true;
+                }
+            }
+            // The node may know further keys by now.
+            call.token = state_of(&etcd, token.as_ref());
         }
-        let Some(token) = &token else {
-            // Without a leader, the node decides with the users that it knows.
-            etcd.catch_up(time_limit).await.unwrap_or_default();
-            return Ok(self.identified(&etcd, None));
-        };
-        etcd.verify(token).await?;
-        let calls = self.identified(&etcd, Some(token));
-        if etcd.auth().is_enabled() && calls.check_rights(&etcd, &need).is_ok() {
-            return Ok(calls);
-        }
-        let caught_up = etcd.catch_up(time_limit).await;
-        etcd.verify(token).await?;
-        // Some clients never log in again, so a node must not call a token invalid that it cannot judge.
-        if caught_up.is_err() && etcd.identify(token).is_none() && etcd.may_be_newer(token) {
-            etcd.await_users(until).await?;
-            etcd.verify(token).await?;
-        }
-        Ok(self.identified(&etcd, Some(token)))
     }
 
-    /// The handler for the client, by the users that the node knows now. A token precedes the certificate, and counts
-    /// only while authentication is enabled.
-    fn identified(&self, etcd: &Backend, token: Option<&HeaderValue>) -> Self {
-        let is_enabled = etcd.auth().is_enabled();
-        let config = &self.connection.context.node.config.auth;
-        let identity = match (token, &self.connection.access) {
-            (Some(token), _) if is_enabled => etcd.identify(token).unwrap_or(Identity::Invalid),
-            (_, Access::Unlisted(name)) if is_enabled && config.trusts_certificates => {
-                Identity::User { name: Arc::clone(name), serial: None }
-            }
-            _ => self.identity.clone(),
+    /// Asks the gate, with the users that the node knows now.
+    fn decide(&self, call: &Call) -> Decision {
+        let etcd = self.connection.etcd.as_ref();
+        // The users only get newer, so these properties also hold for users that are read after them.
+        let recency = match etcd {
+            Some(_) if call.has_caught_up => Recency::Current,
+            Some(etcd) if etcd.has_caught_up() => Recency::Running,
+            Some(_) => Recency::Restarted,
+            None => Recency::Current,
         };
+        let awaits_root = etcd.is_some_and(Backend::awaits_root);
+        let auth = etcd.map(Backend::auth);
+        let users = Users {
+            auth: auth.as_deref().map_or(&NO_USERS, Arc::as_ref),
+            recency,
+            lacks_leader: call.lacks_leader,
+            awaits_root,
+            trusts_certificates: self.connection.context.node.config.auth.trusts_certificates,
+        };
+        decide(&self.connection.access, &call.token, &users, &call.need)
+    }
+
+    fn with(&self, identity: Identity) -> Self {
         Self { connection: Arc::clone(&self.connection), identity }
     }
 
-    /// Whether the client may call a method at all. Each request passes this check before any handler gets it.
-    pub(super) fn check_method(&self, path: &str) -> Result<(), Status> {
-        let access = &self.connection.access;
-        let etcd = self.connection.etcd.as_ref().filter(|etcd| etcd.auth().is_enabled());
-        let Some(etcd) = etcd.filter(|_| !matches!(access, Access::None(..))) else {
-            return access.check_method(path);
-        };
-        match (need_of(path), &self.identity) {
-            (_, Identity::Listed(_) | Identity::Node) => access.check_method(path),
-            // The service refuses each watcher, as in etcd.
-            (Need::Nothing | Need::KeysOfWatchers, _) => Ok(()),
-            (need, _) => self.check_rights(etcd, &need).map_err(|error| {
-                if is_of_etcd(path) { raft_etcd::status_of(error) } else { Denial(error).into() }
-            }),
+    fn status_of(&self, refusal: Refusal, call: &Call) -> Status {
+        match refusal {
+            Refusal::ByFile => self.connection.access.refusal(&call.need, call.is_of_etcd),
+            Refusal::ByUsers(error) if call.is_of_etcd => raft_etcd::status_of(error),
+            Refusal::ByUsers(error) => Denial(error).into(),
         }
     }
+}
 
-    fn check_rights(&self, etcd: &Backend, need: &Need) -> Result<(), StoreError> {
-        let rights: Rights = etcd.auth().rights(&self.identity)?;
-        if matches!(need, Need::Everything) { rights.check_all() } else { Ok(()) }
-    }
+fn state_of(etcd: &Backend, token: Option<&HeaderValue>) -> TokenState {
+    token.map_or(TokenState::Absent, |token| etcd.tokens().state_of(token))
 }

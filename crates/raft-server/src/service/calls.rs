@@ -99,7 +99,6 @@ impl Handler for Calls {
     }
 
     fn permit(&self, path: &str) -> Result<(), Status> {
-        self.check_method(path)?;
         self.connection.etcd.as_ref().and_then(|_| raft_etcd::unsupported(path)).map_or(Ok(()), Err)
     }
 
@@ -200,7 +199,8 @@ impl Handler for Calls {
 
 impl Calls {
     pub(crate) fn new(connection: ClientConnection) -> Self {
-        let identity = connection.access.identity(&connection.context.node.config.auth);
+        let identity =
+            connection.access.identity(connection.context.node.config.auth.trusts_certificates);
         Self { connection: Arc::new(connection), identity }
     }
 

@@ -3,7 +3,7 @@
 
 use bytes::Bytes;
 use http_body_util::Full;
-use hyper::{Method, Response, Uri};
+use hyper::{HeaderMap, Method, Response, Uri};
 use raft_etcd::{Backend, json_error};
 use raft_rpc::server::{Handler as _, HttpRequest};
 use tokio::sync::{mpsc, oneshot};
@@ -34,7 +34,7 @@ pub(super) async fn respond(calls: &Calls, etcd: &Backend, request: HttpRequest)
 }
 
 async fn page(calls: &Calls, request: HttpRequest) -> Result<Response<Body>, Status> {
-    calls.permit(HEALTH_CHECK)?;
+    calls.admit(HEALTH_CHECK, &HeaderMap::new()).handler().await?;
     let HttpRequest { head, budget, .. } = request;
     let busy = || Status::resource_exhausted("too many requests for pages at a time");
     let (answer, page) = oneshot::channel();

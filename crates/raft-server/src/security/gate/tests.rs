@@ -1,0 +1,168 @@
+//! The gate for a node that may lag. `tests/it/users/decisions.txt` has the answers of a node that is up to date.
+
+use raft_api::reason::Reason;
+use raft_kv::auth::{ROOT, Rights, User};
+
+use super::*;
+use crate::security::access::{KeyAccess, need_of};
+
+/// The revision of the users. `web` got its password at the revision before.
+const REVISION: u64 = 5;
+
+/// A method of each kind.
+const METHODS: [&str; 8] = [
+    "/etcdserverpb.Auth/AuthStatus",
+    "/etcdserverpb.KV/Range",
+    "/etcdserverpb.KV/Txn",
+    "/etcdserverpb.Watch/Watch",
+    "/etcdserverpb.KV/Put",
+    "/raft.v1.Kv/Get",
+    "/raft.v1.Kv/Put",
+    "/etcdserverpb.KV/Compact",
+];
+
+const RECENCIES: [Recency; 3] = [Recency::Restarted, Recency::Running, Recency::Current];
+
+fn auth(is_enabled: bool) -> Auth {
+    let mut auth = Auth::at_revision(REVISION, is_enabled);
+    for (name, roles) in [("root", vec![ROOT.to_owned()]), ("web", Vec::new())] {
+        auth.put_user(User { name: name.to_owned(), hash: None, roles, serial: REVISION - 1 })
+            .unwrap();
+    }
+    auth
+}
+
+fn accesses() -> [Access; 8] {
+    let keys = |write: &[&str]| {
+        let rights = Rights::limited(&["a"], write);
+        Access::Keys(KeyAccess { client: "listed".to_owned(), rights, has_keys: true }.into())
+    };
+    [
+        Access::Full,
+        Access::Open(None),
+        Access::Open(Some("web".into())),
+        Access::Unlisted("web".into()),
+        Access::Unlisted("guest".into()),
+        keys(&[]),
+        keys(&["a"]),
+        Access::None(Reason::Certificate, "removed".into()),
+    ]
+}
+
+fn signed(user: &str, revision: u64) -> TokenState {
+    TokenState::Signed { user: user.into(), revision }
+}
+
+fn tokens() -> Vec<TokenState> {
+    let mut tokens = vec![TokenState::Absent, TokenState::Invalid];
+    for revision in REVISION - 2..=REVISION + 1 {
+        tokens.extend([TokenState::Unchecked { revision }, TokenState::Unsigned { revision }]);
+        tokens.extend(["root", "web", "guest"].map(|user| signed(user, revision)));
+    }
+    tokens
+}
+
+fn users(auth: &Auth, recency: Recency) -> Users<'_> {
+    Users { auth, recency, lacks_leader: false, awaits_root: false, trusts_certificates: true }
+}
+
+/// Every view of these users.
+fn views(auth: &Auth) -> impl Iterator<Item = Users<'_>> {
+    RECENCIES.into_iter().flat_map(move |recency| {
+        (0..8).map(move |bits| Users {
+            lacks_leader: bits & 1 != 0,
+            awaits_root: bits & 2 != 0,
+            trusts_certificates: bits & 4 != 0,
+            ..users(auth, recency)
+        })
+    })
+}
+
+/// Checks that a rule holds for every combination.
+fn assert_always(rule: impl Fn(&Access, &TokenState, &Users<'_>, &Need, Decision) -> bool) {
+    let auths = [auth(false), auth(true)];
+    let tokens = tokens();
+    for users in auths.iter().flat_map(views) {
+        for access in &accesses() {
+            for token in &tokens {
+                for method in METHODS {
+                    let need = need_of(method);
+                    let decision = decide(access, token, &users, &need);
+                    let holds = rule(access, token, &users, &need, decision.clone());
+                    assert!(holds, "{decision:?} for {access:?} {token:?} {method} {users:?}");
+                }
+            }
+        }
+    }
+}
+
+/// So the table of a node that is up to date also limits what any other node admits.
+#[test]
+fn an_older_view_only_makes_calls_wait() {
+    assert_always(|access, token, users, need, decision| {
+        let current = Users { recency: Recency::Current, lacks_leader: false, ..*users };
+        matches!(decision, Decision::CatchUp(_))
+            || decision == decide(access, token, &current, need)
+    });
+}
+
+#[test]
+fn a_node_tries_to_catch_up_before_the_users_refuse_a_call() {
+    assert_always(|_, _, users, _, decision| {
+        !matches!(decision, Decision::Refuse(Refusal::ByUsers(_)))
+            || users.recency == Recency::Current
+            || users.lacks_leader
+    });
+}
+
+/// Otherwise the loop around the gate would not end.
+#[test]
+fn the_gate_asks_for_nothing_that_the_node_has() {
+    assert_always(|_, token, users, _, decision| match decision {
+        Decision::CatchUp(Missing::RootPassword) => users.awaits_root && !users.auth.is_enabled(),
+        Decision::CatchUp(Missing::Signature) => matches!(token, TokenState::Unchecked { .. }),
+        Decision::CatchUp(Missing::ChangesIfPossible) => {
+            users.recency != Recency::Current && !users.lacks_leader
+        }
+        Decision::CatchUp(Missing::Changes) => users.recency != Recency::Current,
+        Decision::Admit(_) | Decision::Refuse(_) => true,
+    });
+}
+
+#[test]
+fn only_listed_clients_pass_before_root_has_its_password() {
+    assert_always(|_, _, users, need, decision| {
+        let Decision::Admit(identity) = decision else { return true };
+        let is_open = users.awaits_root && !users.auth.is_enabled();
+        !is_open || identity.is_listed() || matches!(need, Need::Nothing)
+    });
+}
+
+#[test]
+fn a_node_without_a_leader_waits_only_for_a_token_that_it_cannot_judge() {
+    let auth = auth(true);
+    let users = Users { lacks_leader: true, ..users(&auth, Recency::Running) };
+    let decision = |token| decide(&Access::Open(None), &token, &users, &Need::Client);
+    let invalid = Decision::Refuse(Refusal::ByUsers(StoreError::InvalidToken));
+    assert!(matches!(decision(signed("web", REVISION)), Decision::Admit(_)));
+    assert_eq!(decision(signed("web", REVISION - 2)), invalid);
+    assert_eq!(decision(TokenState::Unsigned { revision: REVISION - 1 }), invalid);
+    for token in [TokenState::Unsigned { revision: REVISION }, signed("guest", REVISION + 1)] {
+        assert_eq!(decision(token), Decision::CatchUp(Missing::Changes));
+    }
+}
+
+#[test]
+fn a_cluster_without_users_delays_only_the_first_writes_of_a_named_client() {
+    let auth = Auth::at_revision(1, false);
+    let waits = |access, recency, need| {
+        matches!(
+            decide(&access, &TokenState::Absent, &users(&auth, recency), &need),
+            Decision::CatchUp(_)
+        )
+    };
+    assert!(waits(Access::Full, Recency::Restarted, Need::SomeWrite));
+    assert!(!waits(Access::Full, Recency::Restarted, Need::Client));
+    assert!(!waits(Access::Full, Recency::Running, Need::SomeWrite));
+    assert!(!waits(Access::Open(None), Recency::Restarted, Need::SomeWrite));
+}
