@@ -49,6 +49,11 @@ impl Backend {
         self.node().has_caught_up()
     }
 
+    /// See [`Node::has_kept_users`](crate::Node::has_kept_users).
+    pub fn has_kept_users(&self) -> bool {
+        self.node().has_kept_users()
+    }
+
     /// Checks the signature of a token.
     pub async fn verify(
         &self,

@@ -46,6 +46,10 @@ pub trait Node: Debug + Send + Sync + 'static {
     /// Whether the store has all writes that were committed at the node's start.
     fn has_caught_up(&self) -> bool;
 
+    /// Whether the node has started with the newest users that it had ever applied. Otherwise it must not decide by
+    /// its users until it has caught up.
+    fn has_kept_users(&self) -> bool;
+
     /// Keeps the history from this revision on, as far as the memory allows. After a call in an inspection,
     /// this holds for the next entry already.
     fn keep_history_from(&self, revision: i64);

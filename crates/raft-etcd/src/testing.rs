@@ -213,6 +213,10 @@ impl Node for MemoryNode {
         self.has_caught_up.load(Ordering::Relaxed)
     }
 
+    fn has_kept_users(&self) -> bool {
+        true
+    }
+
     fn keep_history_from(&self, revision: i64) {
         self.unread_from.store(revision, Ordering::Release);
     }

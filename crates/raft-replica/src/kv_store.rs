@@ -4,7 +4,7 @@ use std::io::{self, Read, Write};
 
 use bytes::Bytes;
 use raft_core::pack::SMALL_MAX;
-use raft_kv::auth::without_identity;
+use raft_kv::auth::{AuthChange, without_identity};
 use raft_kv::request::Outline;
 use raft_kv::{HistoryLimits, LongCommands, RULES_MAX, Store, StoreImage};
 
@@ -70,6 +70,10 @@ impl StateMachine for KvStore {
         } else {
             self.store.apply_bytes(command)
         }
+    }
+
+    fn changes_rights(command: &[u8]) -> bool {
+        AuthChange::has_tag(without_identity(command))
     }
 
     fn version(&self) -> u32 {

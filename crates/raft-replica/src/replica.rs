@@ -13,6 +13,7 @@ mod leading;
 mod memory;
 mod repetitions;
 mod results;
+mod rights;
 mod snapshots;
 mod space;
 
@@ -527,7 +528,9 @@ impl<S: StateMachine> Replica<S> {
                         return;
                     }
                     let envelope = Envelope::of(entry);
-                    if !self.prepare(envelope.as_ref()) {
+                    if self.awaits_disk(entry, envelope.as_ref())
+                        || !self.prepare(envelope.as_ref())
+                    {
                         self.postpone(&committed, at);
                         break;
                     }

@@ -152,6 +152,13 @@ pub trait StateMachine: Sized + Send + 'static {
         0
     }
 
+    /// Whether a command may change what clients are allowed to do. Internal.
+    #[doc(hidden)]
+    fn changes_rights(command: &[u8]) -> bool {
+        let _ = command;
+        false
+    }
+
     /// The number of items for the limits on memory, with those that [`StateMachine::len`] leaves out.
     /// Internal.
     #[doc(hidden)]

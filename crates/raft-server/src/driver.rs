@@ -220,7 +220,6 @@ impl<S: StateMachine> Driver<S> {
 
     /// Runs until a short time after `stop` is cancelled. By then, every request has an answer.
     pub(crate) async fn run(mut self, stop: CancellationToken) {
-        self.publish_applied();
         while !self.is_done() {
             self.next_event(&stop).await;
             let before = self.clock.now();

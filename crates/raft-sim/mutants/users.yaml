@@ -33,3 +33,19 @@
     - file: crates/raft-kv/src/store/image.rs
       find: write_varints(out, [auth.revision(), auth.is_enabled().into()])?;
       replace: write_varints(out, [auth.revision(), 0])?;
+
+- name: a restarted node trusts the rights in its snapshot
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/replica/rights.rs
+      find: self.applied().next().0..=self.node.last().index.0
+      replace: self.applied().next().0..=self.node.commit_index().0
+
+- name: a node applies a change of rights before its disk has it
+  found_by:
+    - simulation
+  places:
+    - file: crates/raft-replica/src/replica/rights.rs
+      find: self.node.durable_index() < entry.id.index
+      replace: self.node.commit_index() < entry.id.index

@@ -17,6 +17,7 @@ mod one_step;
 mod one_vote;
 mod own_term;
 mod read_floor;
+mod rights;
 mod state_machine_safety;
 mod vote_up_to_date;
 
@@ -138,6 +139,7 @@ impl Witness {
             Box::<durability::Durability>::default(),
             Box::<acknowledged::Acknowledged>::default(),
             Box::<read_floor::ReadFloor>::default(),
+            Box::<rights::Rights>::default(),
         ];
         // With forged votes, this invariant would fail at once. The test must show that other
         // invariants notice the consequences.

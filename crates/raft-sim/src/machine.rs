@@ -117,6 +117,10 @@ impl StateMachine for SimStore {
         }
     }
 
+    fn changes_rights(command: &[u8]) -> bool {
+        command.strip_prefix(&[GUARDED]).is_some_and(KvStore::changes_rights)
+    }
+
     fn validate(&self, command: &[u8]) -> Result<(), Invalid> {
         if command.first() == Some(&GUARDED) { Ok(()) } else { self.store.validate(command) }
     }

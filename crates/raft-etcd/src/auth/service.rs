@@ -75,13 +75,13 @@ impl AuthService {
         Ok((Some(self.0.header(revision)), auth))
     }
 
-    /// Returns whether the node has caught up. Otherwise it answers by the users that it knows. It waits instead if it may
-    /// not have applied the start of authentication again since its own start.
+    /// Returns whether the node has caught up. Otherwise it answers by the users that it knows. After its start, it waits
+    /// instead if these users may be older than before, or if it would tell a client to go on without its password.
     async fn catch_up(&self, until: Instant) -> Result<bool, NodeError> {
         if self.0.catch_up(until).await.is_ok() {
             return Ok(true);
         }
-        if self.0.has_caught_up() || self.0.auth().is_enabled() {
+        if self.0.has_caught_up() || self.0.has_kept_users() && self.0.auth().is_enabled() {
             return Ok(false);
         }
         self.0.await_users(until).await.map(|()| true)

@@ -29,7 +29,8 @@ impl<S: StateMachine> Replica<S> {
     /// Whether the last turn ended at its limit, so that the next turn has more results at once. Before that turn, the
     /// driver should send the results that it has.
     pub fn has_more_results(&self) -> bool {
-        self.loading.is_none() && !(self.due.is_empty() && self.backlog.is_empty())
+        let can_apply = !self.backlog.is_empty() && !self.backlog_awaits_disk();
+        self.loading.is_none() && (can_apply || !self.due.is_empty())
     }
 
     /// Sets the limit in bytes for the results of a turn. The default is 8 MiB.
@@ -61,10 +62,11 @@ impl<S: StateMachine> Replica<S> {
         (self.result_bytes, self.cost) = (0, self.cost.saturating_sub(TURN_COST_MAX));
     }
 
-    /// Applies committed entries until the turn is full or a snapshot must be loaded.
+    /// Applies committed entries until the turn is full, a snapshot must be loaded, or an entry waits for the disk.
     pub(super) fn apply_backlog(&mut self) {
         while self.loading.is_none()
             && self.may_apply()
+            && !self.backlog_awaits_disk()
             && let Some(apply) = self.backlog.pop_front()
         {
             self.apply(apply);

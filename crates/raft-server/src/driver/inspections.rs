@@ -35,6 +35,13 @@ impl<S: StateMachine> Driver<S> {
         self.replica.keep_history_from(self.inbox.ends.signals.unread_from.load(Ordering::Relaxed));
     }
 
+    /// Publishes the users at the start, and whether the node may decide by them. This must precede the first call.
+    pub(crate) fn publish_start(&self) {
+        self.publish_applied();
+        let has_kept_users = self.store().is_some() && !self.replica.has_unapplied_rights();
+        self.inbox.ends.signals.has_kept_users.store(has_kept_users, Ordering::Release);
+    }
+
     /// Publishes the users and the applied index. This must precede the answers of a turn.
     pub(super) fn publish_applied(&self) {
         let signals = &self.inbox.ends.signals;

@@ -29,6 +29,8 @@ pub(crate) struct StoreSignals {
     pub(crate) awaits_rules: AtomicBool,
     /// Whether a linearizable read has succeeded. Until then, the state may be that of an old snapshot.
     pub(crate) has_caught_up: AtomicBool,
+    /// Whether the node has started with the newest users that it had ever applied.
+    pub(crate) has_kept_users: AtomicBool,
     /// The first revision that the watchers have yet to read.
     pub(crate) unread_from: AtomicI64,
 }
@@ -54,9 +56,15 @@ impl StoreSignals {
     pub(super) fn new(view: NodeView) -> Self {
         let leader = view.leader.map(|id| id.0).ok_or_else(Instant::now);
         let view = watch::Sender::new(View { leader, term: view.term.0 });
-        let (auth, awaits_rules, has_caught_up) = Default::default();
-        let (applied, unread_from) = (watch::Sender::new(0), AtomicI64::new(i64::MAX));
-        Self { applied, view, auth, awaits_rules, has_caught_up, unread_from }
+        Self {
+            applied: watch::Sender::new(0),
+            view,
+            auth: watch::Sender::default(),
+            awaits_rules: AtomicBool::new(false),
+            has_caught_up: AtomicBool::new(false),
+            has_kept_users: AtomicBool::new(false),
+            unread_from: AtomicI64::new(i64::MAX),
+        }
     }
 
     /// Publishes the leader and the term. The time without a leader continues across terms.

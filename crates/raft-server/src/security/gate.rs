@@ -28,9 +28,11 @@ pub(crate) struct Users<'a> {
 }
 
 /// How recent a view of the users is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Recency {
-    /// The node has not caught up since its start.
+    /// The node has not caught up since its start, and may have applied newer users before.
+    Outdated,
+    /// The node has not caught up since its start, but has all users that it had applied before.
     Restarted,
     /// The node has caught up at some time, and may lag now.
     Running,
@@ -73,6 +75,9 @@ pub(crate) fn decide(
         return Decision::Refuse(Refusal::ByFile);
     }
     let identity = identify(access, token, users);
+    if users.recency == Recency::Outdated && depends_on_users(access, token, need) {
+        return Decision::CatchUp(Missing::Changes);
+    }
     if let Some(missing) = missing(&identity, token, users, need) {
         return Decision::CatchUp(missing);
     }
@@ -88,6 +93,15 @@ pub(crate) fn decide(
         // The service refuses each watcher, as in etcd.
         (Ok(()), _) | (_, Need::Nothing | Need::KeysOfWatchers) => Decision::Admit(identity),
         (Err(error), _) => Decision::Refuse(Refusal::ByUsers(error)),
+    }
+}
+
+/// Whether other users could lead to another decision.
+fn depends_on_users(access: &Access, token: &TokenState, need: &Need) -> bool {
+    match (access, need) {
+        (Access::Full | Access::Keys(_) | Access::Open(_), Need::Nothing) => false,
+        (Access::Full | Access::Keys(_), _) => *token != TokenState::Absent,
+        _ => true,
     }
 }
 
@@ -129,7 +143,7 @@ fn missing(
     } else {
         // The node may not know that there are users, and would then write a command without its identity.
         let writes_identity = *identity != Identity::Anonymous && need.may_write();
-        token.may_be_newer(auth) || users.recency == Recency::Restarted && writes_identity
+        token.may_be_newer(auth) || users.recency <= Recency::Restarted && writes_identity
     };
     if !is_in_doubt || users.recency == Recency::Current {
         return None;

@@ -98,7 +98,8 @@ impl Calls {
         let recency = match etcd {
             Some(_) if call.has_caught_up => Recency::Current,
             Some(etcd) if etcd.has_caught_up() => Recency::Running,
-            Some(_) => Recency::Restarted,
+            Some(etcd) if etcd.has_kept_users() => Recency::Restarted,
+            Some(_) => Recency::Outdated,
             None => Recency::Current,
         };
         let awaits_root = etcd.is_some_and(Backend::awaits_root);

@@ -64,7 +64,7 @@ pub(super) async fn catch_up(handle: Handle) {
     let (mut view, nothing) = (handle.watch(), || SharedInspection::new(Box::new(|_store| ())));
     while view.wait_for(|view| view.leader.is_some()).await.is_ok() {
         if handle.inspect(nothing(), Consistency::Linearizable, OperationKind::Own).await.is_ok() {
-            return handle.signals().has_caught_up.store(true, Ordering::Relaxed);
+            return handle.signals().has_caught_up.store(true, Ordering::Release);
         }
         sleep(PAUSE).await;
     }
@@ -167,7 +167,11 @@ impl Node for EtcdNode {
     }
 
     fn has_caught_up(&self) -> bool {
-        self.context.handle.signals().has_caught_up.load(Ordering::Relaxed)
+        self.context.handle.signals().has_caught_up.load(Ordering::Acquire)
+    }
+
+    fn has_kept_users(&self) -> bool {
+        self.context.handle.signals().has_kept_users.load(Ordering::Acquire)
     }
 
     fn keep_history_from(&self, revision: i64) {
@@ -293,7 +297,7 @@ impl EtcdNode {
                 if needs_leader { Consistency::Linearizable } else { Consistency::Stale };
             match handle.inspect(inspection.clone(), consistency, kind).await {
                 Ok(_) => {
-                    handle.signals().has_caught_up.fetch_or(needs_leader, Ordering::Relaxed);
+                    handle.signals().has_caught_up.fetch_or(needs_leader, Ordering::Release);
                     return Ok(());
                 }
                 Err(Rejection::Stopping) => return Err(NodeError::Stopped),

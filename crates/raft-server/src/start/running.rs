@@ -169,6 +169,7 @@ impl<S: StateMachine> Running<S> {
         pages: PageQueries,
         stop: CancellationToken,
     ) -> Result<(), ServerError> {
+        self.driver.publish_start();
         let node = self.context.node.id;
         let command_bytes_max = self.context.handle.command_bytes_max();
         let Network { inbound, dialing, copies } = self.network;

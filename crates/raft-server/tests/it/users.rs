@@ -3,6 +3,7 @@
 mod changes;
 mod clients;
 mod decisions;
+mod restarts;
 mod routes;
 
 use std::fs;

@@ -21,7 +21,8 @@ const METHODS: [&str; 8] = [
     "/etcdserverpb.KV/Compact",
 ];
 
-const RECENCIES: [Recency; 3] = [Recency::Restarted, Recency::Running, Recency::Current];
+const RECENCIES: [Recency; 4] =
+    [Recency::Outdated, Recency::Restarted, Recency::Running, Recency::Current];
 
 fn auth(is_enabled: bool) -> Auth {
     let mut auth = Auth::at_revision(REVISION, is_enabled);
@@ -112,6 +113,27 @@ fn a_node_tries_to_catch_up_before_the_users_refuse_a_call() {
         !matches!(decision, Decision::Refuse(Refusal::ByUsers(_)))
             || users.recency == Recency::Current
             || users.lacks_leader
+    });
+}
+
+/// The node may have applied any other users before its start. It must decide as it would with each of them.
+#[test]
+fn an_outdated_view_decides_nothing() {
+    let others = [auth(false), auth(true), Auth::at_revision(REVISION + 2, true)];
+    assert_always(|access, token, users, need, decision| {
+        let is_same = |auth| {
+            let other =
+                decide(access, token, &Users { auth, recency: Recency::Current, ..*users }, need);
+            // These methods do not use the identity.
+            let are_admitted = matches!(
+                (&decision, &other, need),
+                (Decision::Admit(_), Decision::Admit(_), Need::Nothing)
+            );
+            decision == other || are_admitted
+        };
+        users.recency != Recency::Outdated
+            || matches!(decision, Decision::CatchUp(_))
+            || others.iter().all(is_same)
     });
 }
 
