@@ -72,7 +72,8 @@ impl AdminService {
         request: &Request<T>,
         revision: i64,
     ) -> Result<HashKvResponse, Status> {
-        let Caller { identity, until, .. } = self.0.admit(request).await?;
+        let Caller { client, until, .. } = self.0.admit(request).await?;
+        let identity = client.identity;
         let hash = move |store: &Store, budget: ReadBudget| {
             check_admin(store, &identity)?;
             // The limit for the size of a response does not concern a hash.

@@ -82,7 +82,7 @@ impl Backend {
 
     /// Fails unless the client has all rights after all acknowledged changes.
     pub(crate) async fn confirm_admin(&self, caller: &Caller) -> Result<(), CallError> {
-        let identity = caller.identity.clone();
+        let identity = caller.client.identity.clone();
         if identity == Identity::Node {
             return Ok(());
         }

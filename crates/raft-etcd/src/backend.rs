@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use bytes::Bytes;
-use raft_kv::auth::Identity;
+use raft_kv::auth::{Identity, Rights};
 use raft_kv::messages::ResponseHeader;
 use raft_kv::request::{OPERATIONS_MAX, Request, Response, StoreError};
 use raft_kv::{ReadBudget, Store};
@@ -251,23 +251,31 @@ impl Backend {
         }
     }
 
-    /// Waits until a stream or a waiting call of this caller must end, and returns its error.
-    pub(crate) fn interrupted(&self, caller: &Caller) -> impl Future<Output = NodeError> + use<> {
-        self.interrupted_with(caller, StreamRights::new(self, &caller.identity))
+    /// Waits until a stream or a waiting call of this caller must end, and returns its error. `suffice` says whether
+    /// rights allow all that the call uses.
+    pub(crate) fn interrupted<F: Fn(&Rights) -> bool>(
+        &self,
+        caller: &Caller,
+        suffice: F,
+    ) -> impl Future<Output = NodeError> + use<F> {
+        self.interrupted_with(caller, StreamRights::new(self, &caller.client), suffice)
     }
 
     /// Like [`Backend::interrupted`], for a stream that also checks its requests against these rights.
-    pub(crate) fn interrupted_with(
+    pub(crate) fn interrupted_with<F: Fn(&Rights) -> bool>(
         &self,
         caller: &Caller,
         rights: StreamRights,
-    ) -> impl Future<Output = NodeError> + use<> {
-        let (backend, Caller { stop, requires_leader, .. }) = (self.clone(), caller.clone());
+        suffice: F,
+    ) -> impl Future<Output = NodeError> + use<F> {
+        let backend = self.clone();
+        let stop = caller.client.stop.clone();
+        let requires_leader = caller.requires_leader;
         async move {
             tokio::select! {
                 biased;
                 () = stop.cancelled() => NodeError::Stopped,
-                () = rights.loss() => NodeError::RightsLost,
+                () = rights.loss(suffice) => NodeError::RightsLost,
                 error = backend.leader_lost(), if requires_leader => error,
             }
         }

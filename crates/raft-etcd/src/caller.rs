@@ -24,6 +24,8 @@ const MARGIN_MAX: Duration = Duration::from_millis(100);
 pub struct Client {
     /// Who the client is.
     pub identity: Identity,
+    /// Who the client is while authentication is disabled.
+    pub identity_without_users: Identity,
     /// Ends streams and waiting calls when the node stops, and when certificates or the cluster file change.
     pub stop: CancellationToken,
 }
@@ -31,23 +33,29 @@ pub struct Client {
 /// The properties of a call.
 #[derive(Clone, Debug)]
 pub(crate) struct Caller {
-    pub(crate) identity: Identity,
-    /// See [`Client::stop`].
-    pub(crate) stop: CancellationToken,
+    pub(crate) client: Client,
     /// When the node gives up a unary call. The requests of a stream need deadlines of their own.
     pub(crate) until: Instant,
     /// Whether the call has the metadata `hasleader`.
     pub(crate) requires_leader: bool,
 }
 
+impl Client {
+    /// A client that is the same with and without authentication.
+    pub(crate) fn new(identity: Identity, stop: CancellationToken) -> Self {
+        Self { identity_without_users: identity.clone(), identity, stop }
+    }
+}
+
 impl Caller {
     /// The caller of a call that tonic serves. An unknown client has no rights.
     pub(crate) fn of<T>(request: &tonic::Request<T>) -> Self {
-        let Client { identity, stop } = request.extensions().get().cloned().unwrap_or_else(|| {
-            Client { identity: Identity::Invalid, stop: CancellationToken::new() }
-        });
-        let headers = request.metadata().as_ref();
-        Self { identity, stop, until: until_of(request), requires_leader: requires_leader(headers) }
+        let unknown = || Client::new(Identity::Invalid, CancellationToken::new());
+        Self {
+            client: request.extensions().get().cloned().unwrap_or_else(unknown),
+            until: until_of(request),
+            requires_leader: requires_leader(request.metadata().as_ref()),
+        }
     }
 }
 

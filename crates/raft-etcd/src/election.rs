@@ -49,7 +49,7 @@ impl Election for LockService {
         let (claim, lease) = claim_of(leader)?;
         // The comparison with revision 0 would hold for a missing key.
         let txn = Claim { revision: claim.revision.max(1), ..claim }.proclaim(lease, value);
-        let response = write_txn(&self.backend, &caller.identity, txn, caller.until).await?;
+        let response = write_txn(&self.backend, &caller.client.identity, txn, caller.until).await?;
         if !response.succeeded {
             return Err(Status::unknown("election: not leader"));
         }
@@ -77,9 +77,11 @@ impl Election for LockService {
         let holder = Holder::new(&caller, &request.get_ref().name)?;
         let (backend, watches) = (self.backend.clone(), self.watches.clone());
         let memory = backend.take_stream_memory(0)?;
+        let observed = holder.clone();
+        let suffice = move |rights: &Rights| observed.check(rights).is_ok();
         let produce =
             |responses| Observer { backend, watches, holder, responses, memory, last: None }.run();
-        Responses::spawn(&self.backend, &caller, 1, produce).map(Response::new)
+        Responses::spawn(&self.backend, &caller, suffice, 1, produce).map(Response::new)
     }
 
     async fn resign(
@@ -89,7 +91,8 @@ impl Election for LockService {
         let caller = self.backend.admit(&request).await?;
         let (claim, _lease) = claim_of(request.into_inner().leader)?;
         let response =
-            write_txn(&self.backend, &caller.identity, claim.release(), caller.until).await?;
+            write_txn(&self.backend, &caller.client.identity, claim.release(), caller.until)
+                .await?;
         Ok(Response::new(ResignResponse { header: response.header }))
     }
 }
@@ -185,9 +188,9 @@ impl Holder {
         if name.len() > KEY_BYTES_MAX {
             return Err(StoreError::KeyTooLong.into());
         }
-        let holder = Self { identity: caller.identity.clone(), range: locks::holder(name) };
+        let holder = Self { identity: caller.client.identity.clone(), range: locks::holder(name) };
         // These rights need no store, so the call itself fails instead of its stream.
-        if let Identity::Listed(rights) = &caller.identity {
+        if let Identity::Listed(rights) = &caller.client.identity {
             holder.check(rights)?;
         }
         Ok(holder)

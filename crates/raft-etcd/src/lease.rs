@@ -156,7 +156,8 @@ impl Lease for LeaseService {
     ) -> Result<Response<LeaseGrantResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
         let mut response =
-            grant(&self.backend, &caller.identity, request.into_inner(), caller.until).await?;
+            grant(&self.backend, &caller.client.identity, request.into_inner(), caller.until)
+                .await?;
         self.backend.fill(&mut response.header);
         Ok(Response::new(response))
     }
@@ -167,7 +168,7 @@ impl Lease for LeaseService {
     ) -> Result<Response<LeaseRevokeResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
         let revoke = request::Request::Revoke(Revoke::new(request.get_ref().id));
-        let written = self.backend.write(&caller.identity, &revoke, caller.until).await?;
+        let written = self.backend.write(&caller.client.identity, &revoke, caller.until).await?;
         let request::Response::Revoke(mut response) = written else {
             return Err(UNEXPECTED.into());
         };
@@ -180,9 +181,11 @@ impl Lease for LeaseService {
         request: Request<Streaming<LeaseKeepAliveRequest>>,
     ) -> Result<Response<Self::LeaseKeepAliveStream>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let (service, identity) = (self.clone(), caller.identity.clone());
+        let (service, identity) = (self.clone(), caller.client.identity.clone());
         let produce = |responses| service.keep_alive(identity, request.into_inner(), responses);
-        Responses::spawn(&self.backend, &caller, STREAM_RENEWALS_MAX, produce).map(Response::new)
+        // The store checks the rights for the keys of each renewed lease.
+        Responses::spawn(&self.backend, &caller, |_| true, STREAM_RENEWALS_MAX, produce)
+            .map(Response::new)
     }
 
     async fn lease_time_to_live(
@@ -191,7 +194,7 @@ impl Lease for LeaseService {
     ) -> Result<Response<LeaseTimeToLiveResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
         let (LeaseTimeToLiveRequest { id, keys }, identity) =
-            (request.into_inner(), caller.identity);
+            (request.into_inner(), caller.client.identity);
         let read = move |store: &Store, budget| {
             store.rights(&identity)?;
             let keys = if keys { readable_keys(store, id, &identity, budget)? } else { Vec::new() };
@@ -217,7 +220,7 @@ impl Lease for LeaseService {
     ) -> Result<Response<LeaseLeasesResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
         let read = move |store: &Store, mut budget| {
-            check_admin(store, &caller.identity)?;
+            check_admin(store, &caller.client.identity)?;
             spend(&mut budget, store.lease_count(), 0)?;
             let leases = store.leases_after(0).map(|lease| LeaseStatus { id: lease.id });
             Ok((store.revision(), leases.collect()))

@@ -12,7 +12,7 @@ use raft_api::etcd::{
     DeleteRangeRequest, LeaseGrantRequest, LockRequest, LockResponse, ResponseHeader, TxnRequest,
     TxnResponse, UnlockRequest, UnlockResponse,
 };
-use raft_kv::auth::Identity;
+use raft_kv::auth::{Identity, Rights};
 use raft_kv::locks::{self, Claim};
 use raft_kv::request::{self, StoreError};
 use raft_kv::{ReadBudget, Store};
@@ -80,11 +80,14 @@ impl LockService {
         request: LockRequest,
         value: Bytes,
     ) -> Result<Acquired, Status> {
+        let enqueuing =
+            request::Request::Txn(locks::enqueue(&request.name, request.lease.max(1), None));
+        let suffice = |rights: &Rights| rights.allows_request(&enqueuing);
         tokio::select! {
             biased;
             () = self.backend.locks_end().cancelled() => Err(NodeError::Stopped.into()),
-            error = self.backend.interrupted(&caller) => Err(error.into()),
-            acquired = self.contend(&caller.identity, request, value) => acquired,
+            error = self.backend.interrupted(&caller, suffice) => Err(error.into()),
+            acquired = self.contend(&caller.client.identity, request, value) => acquired,
         }
     }
 
@@ -190,7 +193,7 @@ impl Lock for LockService {
         let caller = self.backend.admit(&request).await?;
         let delete = DeleteRangeRequest { key: request.into_inner().key, ..Default::default() };
         let delete = request::Request::DeleteRange(delete);
-        let written = self.backend.write(&caller.identity, &delete, caller.until).await?;
+        let written = self.backend.write(&caller.client.identity, &delete, caller.until).await?;
         let request::Response::DeleteRange(mut response) = written else {
             return Err(UNEXPECTED.into());
         };

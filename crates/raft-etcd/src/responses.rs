@@ -7,6 +7,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use futures_util::Stream;
+use raft_kv::auth::Rights;
 use raft_rpc::server::with_batched_wakeups;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use tokio::task::JoinSet;
@@ -31,17 +32,18 @@ pub(crate) type ResponseSender<T> = mpsc::Sender<Result<T, Status>>;
 
 impl<T: Send + 'static> Responses<T> {
     /// Starts a task, which may have `capacity` unsent responses. The stream ends with the result of the
-    /// task, or when the caller is interrupted. Fails if there is no memory for the stream.
+    /// task, or when the caller is [interrupted](Backend::interrupted). Fails if there is no memory for the stream.
     pub(crate) fn spawn<F: Future<Output = Result<(), Status>> + Send + 'static>(
         backend: &Backend,
         caller: &Caller,
+        suffice: impl Fn(&Rights) -> bool + Send + Sync + 'static,
         capacity: usize,
         produce: impl FnOnce(ResponseSender<T>) -> F,
     ) -> Result<Self, Status> {
         let memory = backend.take_stream_memory(STREAM_BYTES)?;
         let ((sender, receiver), mut task) = (mpsc::channel(capacity), JoinSet::new());
         let producing = Box::pin(produce(sender.clone()));
-        let interrupted = backend.interrupted(caller);
+        let interrupted = backend.interrupted(caller, suffice);
         task.spawn(with_batched_wakeups(async move {
             let ended = tokio::select! {
                 biased;

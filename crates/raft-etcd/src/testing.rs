@@ -348,7 +348,7 @@ impl Fixture {
 
     pub(crate) fn request_of<T>(&self, identity: Identity, message: T) -> tonic::Request<T> {
         let mut request = tonic::Request::new(message);
-        request.extensions_mut().insert(Client { identity, stop: self.stop.clone() });
+        request.extensions_mut().insert(Client::new(identity, self.stop.clone()));
         request
     }
 }

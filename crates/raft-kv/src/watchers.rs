@@ -27,8 +27,9 @@ use self::index::WatcherIndex;
 use self::pass::{Batch, Pass};
 use self::requests::Job;
 pub use self::response::EncodedResponse;
-use crate::Store;
+use self::response::RESPONSE_BYTES;
 use crate::messages::WatchResponse;
+use crate::{KeyRange, Store};
 
 /// The work for a call of [`Watchers::advance`] that takes a fraction of a millisecond.
 pub const WORK: usize = 1_000;
@@ -134,6 +135,8 @@ struct Stream {
     next_id: i64,
     /// Responses that the driver has not taken. The flag allows fragments.
     responses: VecDeque<(EncodedResponse, bool)>,
+    /// The key and the end of each cancelled watcher whose last response is still among them.
+    cancelled: VecDeque<(Bytes, Bytes)>,
     /// The cost of unanswered requests, of batches, and of responses that have not been sent.
     unsent: usize,
     /// The part of `unsent` that the driver has taken.
@@ -394,6 +397,20 @@ impl Watchers {
         std::mem::take(&mut self.ready).into_iter().collect()
     }
 
+    /// The ranges from which a stream may still get events: those of its watchers, of its requests for watchers, and of
+    /// cancelled watchers with responses that the driver has not taken.
+    pub fn ranges(&self, id: StreamId) -> impl Iterator<Item = KeyRange<'_>> {
+        self.streams.get(&id).into_iter().flat_map(move |stream| {
+            // A request counts as unsent, so an idle stream need not search those of all streams.
+            let jobs = self.jobs.iter().take_while(|_| stream.unsent != 0);
+            let requested =
+                jobs.filter(move |(of, _)| *of == id).filter_map(|(_, job)| job.watcher());
+            let watchers = stream.watchers.values().chain(requested);
+            let cancelled = stream.cancelled.iter().map(|(key, end)| KeyRange::new(key, end));
+            watchers.map(|it| KeyRange::new(&it.key, &it.range_end)).chain(cancelled)
+        })
+    }
+
     /// Takes the next response of a stream. It counts as unsent until [`Watchers::sent`] reports it.
     pub fn pop(&mut self, id: StreamId) -> Option<EncodedResponse> {
         let stream = self.streams.get_mut(&id)?;
@@ -402,8 +419,13 @@ impl Watchers {
         let fragment = if *allows_fragments { first.split_fragment(bytes) } else { None };
         let response = fragment.or_else(|| stream.responses.pop_front().map(|(whole, _)| whole))?;
         stream.taken += response.cost();
+        // The refusal of a watcher has both flags.
+        if response.head.canceled && !response.head.created {
+            stream.cancelled.pop_front();
+        }
         if stream.responses.is_empty() {
             stream.responses.shrink_to(4);
+            stream.cancelled.shrink_to(0);
         }
         Some(response)
     }
@@ -427,8 +449,11 @@ impl Watchers {
 
     /// Adds a response without events to a stream.
     fn respond(&mut self, id: StreamId, response: WatchResponse) {
+        self.respond_with(id, EncodedResponse::without_events(response));
+    }
+
+    fn respond_with(&mut self, id: StreamId, response: EncodedResponse) {
         let Some(stream) = self.streams.get_mut(&id) else { return };
-        let response = EncodedResponse::without_events(response);
         stream.unsent += response.cost();
         self.memory.unsent += response.cost();
         stream.responses.push_back((response, false));
@@ -437,11 +462,14 @@ impl Watchers {
 
     /// Removes a watcher, and sends this last response for it. Does nothing for an unknown watcher.
     fn cancel(&mut self, (id, watch_id): WatcherId, response: WatchResponse) {
-        let stream = self.streams.get_mut(&id);
-        let Some(watcher) = stream.and_then(|it| it.watchers.remove(&watch_id)) else { return };
+        let Some(stream) = self.streams.get_mut(&id) else { return };
+        let Some(watcher) = stream.watchers.remove(&watch_id) else { return };
+        stream.cancelled.push_back((watcher.key.clone(), watcher.range_end.clone()));
         self.index.remove((id, watch_id), &watcher);
         self.memory.watchers -= watcher.bytes();
-        self.respond(id, WatchResponse { watch_id, canceled: true, ..response });
+        let head = WatchResponse { watch_id, canceled: true, ..response };
+        let cost = RESPONSE_BYTES + watcher.key.len() + watcher.range_end.len();
+        self.respond_with(id, EncodedResponse::new(head, VecDeque::new(), cost));
         self.spend(4);
     }
 

@@ -55,7 +55,7 @@ impl AuthService {
             }
             (false, _) => return Err(AuthError::NotUpgraded.into()),
         }
-        let revision = self.0.change_auth(&caller.identity, &change, caller.until).await?;
+        let revision = self.0.change_auth(&caller.client.identity, &change, caller.until).await?;
         Ok(Some(self.0.header(revision)))
     }
 
@@ -68,8 +68,9 @@ impl AuthService {
         let caller = self.0.admit(request).await?;
         let read = |store: &Store| (store.revision(), Arc::clone(store.auth()));
         let (revision, auth) = self.0.inspect(Freshness::Linearizable, caller.until, read).await?;
-        let rights = auth.rights(&caller.identity).map_err(status_of)?;
-        if !caller.identity.name().and_then(|name| auth.user(name)).is_some_and(is_concerned) {
+        let rights = auth.rights(&caller.client.identity).map_err(status_of)?;
+        if !caller.client.identity.name().and_then(|name| auth.user(name)).is_some_and(is_concerned)
+        {
             rights.check_all().map_err(status_of)?;
         }
         Ok((Some(self.0.header(revision)), auth))

@@ -1,7 +1,7 @@
-//! Follows the rights of a client while its stream is open.
+//! Follows the rights of a client while its stream is open, or its call waits.
 //!
-//! Another thread can change the rights at any time, and a stream may not see each change. So the rights that
-//! allow a request are also those with which later rights are compared.
+//! Another thread can change the rights at any time, and a stream may not see each change. So a stream that passes a
+//! check counts as allowed from then on, and every later change is compared with what the stream uses.
 
 #[cfg(test)]
 mod tests;
@@ -15,9 +15,9 @@ use raft_kv::auth::{Auth, Identity, Rights};
 use raft_kv::request::{KeyUse, StoreError};
 use tokio::sync::watch;
 
-use crate::Backend;
+use crate::{Backend, Client};
 
-/// The rights of a stream's client. Its clones share one state.
+/// The rights of a stream's client. Its clones share one state, and only the stream's own task uses them.
 #[derive(Clone, Debug)]
 pub(crate) struct StreamRights(Arc<Mutex<Seen>>);
 
@@ -25,39 +25,71 @@ pub(crate) struct StreamRights(Arc<Mutex<Seen>>);
 struct Seen {
     auth: watch::Receiver<Arc<Auth>>,
     identity: Identity,
+    /// See [`Client::identity_without_users`].
+    identity_without_users: Identity,
     rights: Result<Rights, StoreError>,
-    /// Whether `rights` has ever lacked one of the earlier rights.
-    has_lost_any: bool,
+    /// Whether `standing` takes the present `rights` into account.
+    is_checked: bool,
+    standing: Standing,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Standing {
+    /// The rights have never sufficed. The node may lag, so the store decides.
+    Undecided,
+    Allowed,
+    Lost,
 }
 
 impl Backend {
-    /// Waits until a client has lost any of the rights that it has now, or gets later.
-    pub fn rights_lost(&self, identity: &Identity) -> impl Future<Output = ()> + Send + use<> {
-        StreamRights::new(self, identity).loss()
+    /// Waits until the credentials of a client no longer count. The store checks the rights for each of its writes.
+    pub fn credentials_lost(&self, client: &Client) -> impl Future<Output = ()> + Send + use<> {
+        StreamRights::new(self, client).loss(|_| true)
     }
 }
 
 impl StreamRights {
-    pub(crate) fn new(backend: &Backend, identity: &Identity) -> Self {
-        let (mut auth, identity) = (backend.node().auth().clone(), identity.clone());
-        let rights = auth.borrow_and_update().rights(&identity);
-        Self(Arc::new(Mutex::new(Seen { auth, identity, rights, has_lost_any: false })))
+    pub(crate) fn new(backend: &Backend, client: &Client) -> Self {
+        let mut auth = backend.node().auth().clone();
+        auth.mark_changed();
+        Self(Arc::new(Mutex::new(Seen {
+            auth,
+            identity: client.identity.clone(),
+            identity_without_users: client.identity_without_users.clone(),
+            rights: Err(StoreError::NoCredentials),
+            is_checked: false,
+            standing: Standing::Undecided,
+        })))
     }
 
     /// Fails unless the client may read the whole range now. A later loss of this right is noticed.
     pub(crate) fn check_read(&self, range: KeyRange<'_>) -> Result<(), StoreError> {
-        self.updated().rights.as_ref().map_err(|error| *error)?.check(range, KeyUse::Read)
+        let mut seen = self.updated();
+        seen.rights.as_ref().map_err(|error| *error)?.check(range, KeyUse::Read)?;
+        if seen.standing == Standing::Undecided {
+            seen.standing = Standing::Allowed;
+        }
+        Ok(())
     }
 
-    /// Whether the client has lost a right. If not, it may get all data that the node has shown before this call.
-    pub(crate) fn has_lost_any(&self) -> bool {
-        self.updated().has_lost_any
+    /// Whether the client has lost a right that the stream uses. If not, the stream may send all its data that the node
+    /// has shown before this call. `suffice` runs only after a change of this client's rights.
+    pub(crate) fn has_lost(&self, suffice: impl FnOnce(&Rights) -> bool) -> bool {
+        let mut seen = self.updated();
+        if !std::mem::replace(&mut seen.is_checked, true) {
+            seen.standing = match (seen.standing, seen.rights.as_ref().is_ok_and(suffice)) {
+                (Standing::Undecided, false) => Standing::Undecided,
+                (Standing::Undecided | Standing::Allowed, true) => Standing::Allowed,
+                (Standing::Allowed, false) | (Standing::Lost, _) => Standing::Lost,
+            };
+        }
+        seen.standing == Standing::Lost
     }
 
-    /// Waits until the client has lost a right.
-    pub(crate) async fn loss(self) {
+    /// Waits until the rights no longer suffice.
+    pub(crate) async fn loss(self, suffice: impl Fn(&Rights) -> bool) {
         let mut auth = self.0.lock().auth.clone();
-        while !self.has_lost_any() {
+        while !self.has_lost(&suffice) {
             if auth.changed().await.is_err() {
                 pending::<()>().await;
             }
@@ -68,13 +100,22 @@ impl StreamRights {
         let mut seen = self.0.lock();
         if seen.auth.has_changed().unwrap_or(true) {
             let auth = Arc::clone(&seen.auth.borrow_and_update());
-            let now = auth.rights(&seen.identity);
-            // A user must connect again when authentication ends, because its certificate then decides.
-            let has_ended = matches!(seen.identity, Identity::User { .. }) && !auth.is_enabled();
-            let is_kept = |before| !has_ended && now.as_ref().is_ok_and(|now| now.includes(before));
-            seen.has_lost_any |= seen.rights.as_ref().is_ok_and(|before| !is_kept(before));
+            let now = seen.rights_in(&auth);
+            seen.is_checked &=
+                matches!((&seen.rights, &now), (Ok(old), Ok(new)) if old.is_identical(new));
             seen.rights = now;
         }
         seen
+    }
+}
+
+impl Seen {
+    /// When authentication ends, the cluster file decides. A user that it restricts must connect again, because the
+    /// commands of this stream name the user.
+    fn rights_in(&self, auth: &Auth) -> Result<Rights, StoreError> {
+        if auth.is_enabled() || !matches!(self.identity, Identity::User { .. }) {
+            return auth.rights(&self.identity);
+        }
+        auth.rights(&self.identity_without_users)?.check_all().map(|()| Rights::All)
     }
 }

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use raft_api::etcd::SnapshotResponse;
 use raft_kv::Store;
+use raft_kv::auth::Rights;
 use tokio::sync::{Semaphore, mpsc};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep, timeout};
@@ -78,9 +79,10 @@ impl SnapshotSender {
         let permit = Arc::clone(&self.running).acquire_owned().await;
         let permit = permit.expect("the semaphore is never closed");
         let store = Self::state(backend, caller.until).await?;
-        check_admin(&store, &caller.identity).map_err(status_of)?;
+        check_admin(&store, &caller.client.identity).map_err(status_of)?;
         let (shared, delay_max) = (backend.clone(), self.delay_max);
-        Responses::spawn(backend, &caller, 1, |responses| async move {
+        let suffice = |rights: &Rights| rights.check_all().is_ok();
+        Responses::spawn(backend, &caller, suffice, 1, |responses| async move {
             let (parts, received) = mpsc::channel(1);
             // The thread ends at its next part if the task has ended.
             let writing = spawn_blocking(move || {

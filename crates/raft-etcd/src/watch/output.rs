@@ -8,6 +8,8 @@ use std::task::{Context, Poll};
 use bytes::{BufMut as _, Bytes};
 use prost::Message as _;
 use raft_api::etcd::ResponseHeader;
+use raft_kv::auth::Rights;
+use raft_kv::request::KeyUse;
 use raft_kv::watchers::{EncodedResponse, StreamId};
 use tonic::Status;
 
@@ -36,7 +38,9 @@ impl OpenStream {
         let header = self.watches.0.backend.header(0);
         let mut state = self.watches.state();
         // The lock keeps later events out of the chunk.
-        if rights.has_lost_any() && !state.is_inside_response(self.id) {
+        if rights.has_lost(|rights| state.is_allowed(self.id, rights))
+            && !state.is_inside_response(self.id)
+        {
             return Poll::Ready(Err(NodeError::RightsLost.into()));
         }
         let (data, cost) = state.fill_chunk(self.id, header);
@@ -56,6 +60,11 @@ impl OpenStream {
 }
 
 impl WatchState {
+    /// Whether these rights allow all events that a stream may still get.
+    pub(super) fn is_allowed(&self, id: StreamId, rights: &Rights) -> bool {
+        self.watchers.ranges(id).all(|range| rights.allows(range, KeyUse::Read))
+    }
+
     fn is_inside_response(&self, id: StreamId) -> bool {
         self.readers.get(&id).is_some_and(|it| it.sending.is_some())
     }

@@ -16,6 +16,7 @@ use prost::Message as _;
 use raft_api::etcd::watch_request::RequestUnion;
 use raft_api::etcd::{WatchRequest, WatchResponse, watch_server};
 use raft_kv::KeyRange;
+use raft_kv::auth::Rights;
 use raft_kv::request::StoreError;
 use raft_rpc::ResponseBudget;
 use tokio::time::{Instant, sleep};
@@ -109,7 +110,7 @@ async fn begin(
     let buffer = BufferSettings::new(BUFFER_BYTES, BUFFER_BYTES);
     let decoder = ProstCodec::<WatchResponse, WatchRequest>::raw_decoder(buffer);
     let requests = Streaming::new_request(decoder, body, encoding, Some(REQUEST_BYTES_MAX));
-    let rights = StreamRights::new(&watches.0.backend, &caller.identity);
+    let rights = StreamRights::new(&watches.0.backend, &caller.client);
     let serving = Arc::clone(&stream).serve(caller, rights.clone(), requests);
     let state = BodyState::Open(Box::pin(serving));
     let mut response = Response::new(tonic::body::Body::new(WatchBody { stream, rights, state }));
@@ -134,9 +135,10 @@ impl OpenStream {
                 Err(status) => status,
             }
         };
+        let suffice = |rights: &Rights| self.watches.state().is_allowed(self.id, rights);
         tokio::select! {
             biased;
-            error = self.watches.0.backend.interrupted_with(&caller, rights.clone()) => error.into(),
+            error = self.watches.0.backend.interrupted_with(&caller, rights.clone(), suffice) => error.into(),
             status = reading => status,
         }
     }

@@ -157,16 +157,11 @@ impl Rights {
         }
     }
 
-    /// Whether these rights allow all that `other` allows.
-    pub fn includes(&self, other: &Self) -> bool {
-        let covers = |grants: &Arc<Grants>, key_use| {
-            let mut ranges = grants.ranges(key_use).iter();
-            ranges.all(|(first, end)| self.covers(first, end.as_bound(), key_use))
-        };
-        let is_kept = |it: &Arc<Grants>| {
-            self.roles().contains(it) || covers(it, KeyUse::Read) && covers(it, KeyUse::Write)
-        };
-        *self == Self::All || *other != Self::All && other.roles().iter().all(is_kept)
+    /// Whether both come from the same versions of the same roles. This takes no time for each permission.
+    pub fn is_identical(&self, other: &Self) -> bool {
+        let pointers =
+            |rights: &Self| rights.roles().iter().map(Arc::as_ptr).collect::<SmallVec<[_; 2]>>();
+        matches!(self, Self::All) == matches!(other, Self::All) && pointers(self) == pointers(other)
     }
 
     /// Whether the client may write any key at all.

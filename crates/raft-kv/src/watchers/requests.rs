@@ -33,6 +33,10 @@ pub(super) enum Job {
 }
 
 impl Job {
+    pub(super) fn watcher(&self) -> Option<&Watcher> {
+        if let Self::Create(_, watcher) = self { Some(watcher) } else { None }
+    }
+
     fn cost(&self) -> usize {
         match self {
             Self::Create(_, watcher) => watcher.bytes(),

@@ -489,3 +489,27 @@ fn client_that_reads_no_answers_cannot_send_requests_without_end() {
     member.receive();
     assert!(member.watchers.accepts_requests(member.stream));
 }
+
+/// The driver checks the rights for these ranges before it takes a response.
+#[test]
+fn range_counts_from_the_request_until_the_last_response_is_taken() {
+    let mut store = Store::new();
+    store.use_rules(2);
+    let mut watchers = Watchers::new(WatchLimits::default());
+    let id = watchers.open().unwrap();
+    let other = watchers.open().unwrap();
+    let request = |union| WatchRequest { request_union: Some(union) };
+    let create = WatchCreateRequest { key: "a".into(), watch_id: 7, ..Default::default() };
+    watchers.request(id, request(RequestUnion::CreateRequest(create)));
+    assert_eq!([id, other].map(|id| watchers.ranges(id).count()), [1, 0]);
+    watchers.refuse(id, "denied");
+    watchers.request(id, request(RequestUnion::CancelRequest(WatchCancelRequest { watch_id: 7 })));
+    while watchers.has_work() {
+        watchers.advance(&store, WORK);
+    }
+    for _created_refused_cancelled in 0..3 {
+        assert_eq!(watchers.ranges(id).map(|range| range.key).collect::<Vec<_>>(), [b"a"]);
+        watchers.receive(id).unwrap();
+    }
+    assert_eq!(watchers.ranges(id).count(), 0);
+}

@@ -296,11 +296,10 @@ proptest! {
         let (mut granted, mut rights) = (Vec::new(), store.rights(&user).unwrap());
         for (role, first, end) in grants {
             let range = KeyRange::new(&ends[first], &ends[end]);
-            let is_new = keys.iter().any(|key| range.contains(key) && !granted.iter().any(|it: &KeyRange<'_>| it.contains(key)));
             if grant(&mut store, &role.to_string(), Type::Read, [range.key, range.range_end]).is_ok() {
                 let before = std::mem::replace(&mut rights, store.rights(&user).unwrap());
-                prop_assert!(rights.includes(&before));
-                prop_assert!(!is_new || !before.includes(&rights));
+                prop_assert!(!rights.is_identical(&before));
+                prop_assert!(rights.is_identical(&store.rights(&user).unwrap()));
                 granted.push(range);
             }
         }

@@ -79,9 +79,11 @@ impl Handler for Calls {
     fn talker(&self, path: &str) -> Option<StreamHandler> {
         (path == "/raft.v1.ManagementRpc/ProposeStream").then(|| {
             let ClientConnection { context, stop, etcd, .. } = &*self.connection;
-            let (context, client, identity) =
-                (context.clone(), self.owner(), self.identity.clone());
-            let (stop, lost) = (stop.clone(), etcd.as_ref().map(|it| it.rights_lost(&identity)));
+            let context = context.clone();
+            let client = self.owner();
+            let identity = self.identity.clone();
+            let stop = stop.clone();
+            let lost = etcd.as_ref().map(|it| it.credentials_lost(&self.client()));
             let stop = async move {
                 tokio::select! {
                     () = stop.cancelled() => (),
@@ -148,7 +150,7 @@ impl Handler for Calls {
     fn describe(&self, call: &mut Extensions) {
         call.insert(self.owner());
         call.insert(Arc::clone(&self.connection.forwarder));
-        call.insert(Client { identity: self.identity.clone(), stop: self.connection.stop.clone() });
+        call.insert(self.client());
     }
 
     fn leaves_to_routes(&self, headers: &HeaderMap) -> bool {
@@ -197,11 +199,25 @@ impl Handler for Calls {
     }
 }
 
+impl ClientConnection {
+    /// Who the client is while authentication is disabled.
+    fn identity(&self) -> Identity {
+        self.access.identity(self.context.node.config.auth.trusts_certificates)
+    }
+}
+
 impl Calls {
     pub(crate) fn new(connection: ClientConnection) -> Self {
-        let identity =
-            connection.access.identity(connection.context.node.config.auth.trusts_certificates);
+        let identity = connection.identity();
         Self { connection: Arc::new(connection), identity }
+    }
+
+    fn client(&self) -> Client {
+        Client {
+            identity: self.identity.clone(),
+            identity_without_users: self.connection.identity(),
+            stop: self.connection.stop.clone(),
+        }
     }
 
     fn owner(&self) -> Owner {

@@ -5,14 +5,16 @@ mod clients;
 mod decisions;
 mod restarts;
 mod routes;
+mod streams;
 
 use std::fs;
 
-use futures_util::stream::{self, StreamExt as _};
+use futures_util::stream::{self, Stream, StreamExt as _};
 use prost::Message;
 use raft_api::etcd::permission::Type;
 use raft_api::etcd::watch_request::RequestUnion;
 use raft_api::etcd::{self, Permission, WatchResponse};
+use tokio::sync::mpsc;
 use tonic::client::Grpc;
 use tonic::transport::Channel;
 use tonic::{Code, Request, Status, Streaming};
@@ -90,7 +92,15 @@ impl Caller {
         stays_open: bool,
     ) -> Result<Streaming<A>, Status> {
         let rest = stream::pending().take(usize::from(stays_open));
-        let mut request = Request::new(stream::iter([message]).chain(rest));
+        self.send(method, stream::iter([message]).chain(rest)).await
+    }
+
+    async fn send<A: Message + Default + 'static>(
+        &self,
+        method: &str,
+        messages: impl Stream<Item: Message + 'static> + Send + 'static,
+    ) -> Result<Streaming<A>, Status> {
+        let mut request = Request::new(messages);
         if let Some(token) = &self.token {
             request.metadata_mut().insert("token", token.parse().unwrap());
         }
@@ -101,6 +111,18 @@ impl Caller {
             .streaming(request, path.try_into().unwrap(), ProstCodec::default())
             .await?
             .into_inner())
+    }
+
+    /// Opens a stream of etcd's package, or with a whole path. Returns the sender for its further requests, too.
+    async fn talk<Q: Message + 'static, A: Message + Default + 'static>(
+        &self,
+        method: &str,
+        first: Q,
+    ) -> (mpsc::Sender<Q>, Streaming<A>) {
+        let (sender, mut receiver) = mpsc::channel(1);
+        sender.try_send(first).unwrap();
+        let requests = stream::poll_fn(move |context| receiver.poll_recv(context));
+        (sender, self.send(method, requests).await.unwrap())
     }
 
     async fn ask<A: Message + Default + 'static>(

@@ -1,0 +1,82 @@
+//! Streams and waiting calls of a user whose rights change.
+
+use super::*;
+
+const LOCK: &str = "/v3lockpb.Lock/Lock";
+
+async fn grant(caller: &Caller) -> i64 {
+    let request = etcd::LeaseGrantRequest { ttl: 600, id: 0 };
+    caller.ask::<etcd::LeaseGrantResponse>("Lease/LeaseGrant", request).await.unwrap().id
+}
+
+async fn lock(caller: &Caller, lease: i64) -> Result<etcd::LockResponse, Status> {
+    caller.ask(LOCK, etcd::LockRequest { name: "web/lock".into(), lease }).await
+}
+
+async fn until_waiting(root: &Caller) {
+    let keys = etcd::RangeRequest {
+        key: "web/lock/".into(),
+        range_end: "web/lock0".into(),
+        ..Default::default()
+    };
+    let count =
+        async || root.ask::<etcd::RangeResponse>("KV/Range", keys.clone()).await.unwrap().count;
+    until("a waiting call", async || count().await == 2).await;
+}
+
+fn create(key: &'static str) -> etcd::WatchRequest {
+    let create = etcd::WatchCreateRequest { key: key.into(), ..Default::default() };
+    etcd::WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) }
+}
+
+#[tokio::test]
+async fn loss_of_an_unused_right_ends_nothing() {
+    let (_cluster, root) = started(1, "").await;
+    root.add_user("old").await;
+    root.call("Auth/UserGrantRole", role_of("web", "old")).await.unwrap();
+    let web = root.log_in("web", PASSWORD).await.unwrap();
+
+    // The stream has used the right, but only for a watcher that is cancelled.
+    let (requests, mut watch) = web.talk::<_, WatchResponse>("Watch/Watch", create("old/a")).await;
+    let cancel = RequestUnion::CancelRequest(etcd::WatchCancelRequest { watch_id: 0 });
+    for request in [etcd::WatchRequest { request_union: Some(cancel) }, create("web/a")] {
+        requests.send(request).await.unwrap();
+    }
+    for _ in 0..3 {
+        watch.message().await.unwrap();
+    }
+    let renewal = etcd::LeaseKeepAliveRequest { id: grant(&web).await };
+    let (renewals, mut renewed) = web.talk::<_, ()>("Lease/LeaseKeepAlive", renewal).await;
+    renewed.message().await.unwrap();
+    let held = lock(&web, renewal.id).await.unwrap();
+
+    let revocation = async {
+        until_waiting(&root).await;
+        root.call("Auth/UserRevokeRole", role_of("web", "old")).await.unwrap();
+        root.call("Auth/AuthDisable", ()).await.unwrap();
+        web.call("/v3lockpb.Lock/Unlock", held.key).await.unwrap();
+    };
+    tokio::join!(lock(&web, grant(&web).await), revocation).0.unwrap();
+    web.put("web/a").await.unwrap();
+    assert_eq!(watch.message().await.unwrap().unwrap().events.len(), 1);
+    renewals.send(renewal).await.unwrap();
+    renewed.message().await.unwrap().unwrap();
+}
+
+#[tokio::test]
+async fn lock_and_renewal_end_with_the_right_that_they_use() {
+    let (_cluster, root) = started(1, "").await;
+    let web = root.log_in("web", PASSWORD).await.unwrap();
+    let renewal = etcd::LeaseKeepAliveRequest { id: grant(&web).await };
+    let (renewals, mut renewed) = web.talk::<_, ()>("Lease/LeaseKeepAlive", renewal).await;
+    renewed.message().await.unwrap();
+    lock(&web, renewal.id).await.unwrap();
+    let revocation = async {
+        until_waiting(&root).await;
+        root.call("Auth/UserRevokeRole", role_of("web", "web")).await.unwrap();
+    };
+    let (waited, ()) = tokio::join!(lock(&web, grant(&web).await), revocation);
+    assert_eq!(waited.unwrap_err().code(), Code::Unavailable);
+    renewals.send(renewal).await.unwrap();
+    assert_eq!(renewed.message().await.unwrap_err().code(), Code::PermissionDenied);
+}
