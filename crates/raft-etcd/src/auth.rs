@@ -25,7 +25,7 @@ pub(crate) use self::passwords::Passwords;
 pub(crate) use self::published_key::KeyPublication;
 pub(crate) use self::service::AuthService;
 pub(crate) use self::stream_rights::StreamRights;
-pub use self::tokens::{TokenState, Tokens};
+pub use self::tokens::{TokenHash, TokenState, Tokens};
 use crate::caller::Caller;
 use crate::errors::CallError;
 use crate::kv::CALL_BYTES;

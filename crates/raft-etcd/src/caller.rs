@@ -8,6 +8,8 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tonic::codegen::http::HeaderMap;
 
+use crate::TokenHash;
+
 /// How long a node tries a request without a timeout. This outlasts a stall of the disks and the election after it. Without
 /// any limit, the client of a member that is cut off would never ask another. etcd waits 5 s and two election timeouts.
 pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(30);
@@ -26,6 +28,8 @@ pub struct Client {
     pub identity: Identity,
     /// Who the client is while authentication is disabled.
     pub identity_without_users: Identity,
+    /// The token that has identified the client.
+    pub token: Option<TokenHash>,
     /// Ends streams and waiting calls when the node stops, and when certificates or the cluster file change.
     pub stop: CancellationToken,
 }
@@ -41,9 +45,9 @@ pub(crate) struct Caller {
 }
 
 impl Client {
-    /// A client that is the same with and without authentication.
+    /// A client without a token, which is the same with and without authentication.
     pub(crate) fn new(identity: Identity, stop: CancellationToken) -> Self {
-        Self { identity_without_users: identity.clone(), identity, stop }
+        Self { identity_without_users: identity.clone(), identity, token: None, stop }
     }
 }
 

@@ -24,7 +24,7 @@ use tonic::{Request, Response, Status, Streaming};
 use crate::caller::TIME_LIMIT;
 use crate::errors::CallError;
 use crate::responses::{ResponseSender, Responses};
-use crate::{Backend, Freshness, LeaderQuery, NodeError, check_admin};
+use crate::{Backend, Client, Freshness, LeaderQuery, NodeError, check_admin};
 
 /// The maximum number of renewals of one stream that are in progress or have an unsent response.
 const STREAM_RENEWALS_MAX: usize = 128;
@@ -55,17 +55,19 @@ impl LeaseService {
     /// Answers the requests of a stream in their order, until the client has closed its half.
     async fn keep_alive(
         self,
-        identity: Identity,
+        client: Client,
         requests: Streaming<LeaseKeepAliveRequest>,
         responses: ResponseSender<LeaseKeepAliveResponse>,
     ) -> Result<(), Status> {
         // A renewal begins only if its response has a place, so it never waits for the client.
         let placed = requests.then(|request| {
+            self.backend.tokens().prolong(client.token.as_ref());
             let responses = responses.clone();
             async move { (request, responses.reserve_owned().await) }
         });
         let renewals = placed.map(|(request, place)| {
-            let (service, identity) = (&self, &identity);
+            let service = &self;
+            let identity = &client.identity;
             async move {
                 let place = place.or(Err(NodeError::Stopped))?;
                 Ok::<_, Status>((place, service.renew(identity, request?.id).await?))
@@ -181,8 +183,9 @@ impl Lease for LeaseService {
         request: Request<Streaming<LeaseKeepAliveRequest>>,
     ) -> Result<Response<Self::LeaseKeepAliveStream>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let (service, identity) = (self.clone(), caller.client.identity.clone());
-        let produce = |responses| service.keep_alive(identity, request.into_inner(), responses);
+        let service = self.clone();
+        let client = caller.client.clone();
+        let produce = |responses| service.keep_alive(client, request.into_inner(), responses);
         // The store checks the rights for the keys of each renewed lease.
         Responses::spawn(&self.backend, &caller, |_| true, STREAM_RENEWALS_MAX, produce)
             .map(Response::new)

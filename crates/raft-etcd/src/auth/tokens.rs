@@ -40,7 +40,7 @@ pub enum TokenState {
     /// No key that the node knows has made the signature.
     Unsigned { revision: u64 },
     /// The signature is correct.
-    Signed { user: Arc<str>, revision: u64 },
+    Signed { user: Arc<str>, revision: u64, hash: TokenHash },
 }
 
 /// Makes and checks tokens.
@@ -54,7 +54,8 @@ pub struct Tokens {
     verified: Mutex<BTreeMap<TokenHash, Verified>>,
 }
 
-type TokenHash = [u8; 32];
+/// Stands for a token.
+pub type TokenHash = [u8; 32];
 
 #[derive(Debug)]
 struct Verified {
@@ -93,7 +94,7 @@ struct Unverified {
 impl TokenState {
     /// The user of the token, unless the token is invalid for these users.
     pub fn identity(&self, auth: &Auth) -> Option<Identity> {
-        let Self::Signed { user, revision } = self else { return None };
+        let Self::Signed { user, revision, .. } = self else { return None };
         auth.identify(user, *revision)
     }
 
@@ -129,6 +130,13 @@ impl Tokens {
         })
     }
 
+    /// Counts a message on a stream as a use of the stream's token.
+    pub fn prolong(&self, hash: Option<&TokenHash>) {
+        if let Some(hash) = hash {
+            self.use_verified(hash);
+        }
+    }
+
     fn use_verified(&self, hash: &TokenHash) -> Option<TokenState> {
         let now = Instant::now();
         let mut verified = self.verified.lock();
@@ -136,7 +144,11 @@ impl Tokens {
         if self.key.is_drawn() {
             known.ends = now + self.ttl;
         }
-        Some(TokenState::Signed { user: Arc::clone(&known.user), revision: known.revision })
+        Some(TokenState::Signed {
+            user: Arc::clone(&known.user),
+            revision: known.revision,
+            hash: *hash,
+        })
     }
 
     /// Checks the signature of a token. `is_published` says whether a drawn key belongs to a member.

@@ -130,7 +130,7 @@ impl OpenStream {
         requests: Streaming<WatchRequest>,
     ) -> Status {
         let reading = async {
-            match self.read(&rights, requests.fuse()).await {
+            match self.read(&caller, &rights, requests.fuse()).await {
                 Ok(()) => pending().await,
                 Err(status) => status,
             }
@@ -145,10 +145,12 @@ impl OpenStream {
 
     async fn read(
         &self,
+        caller: &Caller,
         rights: &StreamRights,
         mut requests: Fuse<Streaming<WatchRequest>>,
     ) -> Result<(), Status> {
         while let Some(batch) = next_batch(&mut requests).await? {
+            self.watches.0.backend.tokens().prolong(caller.client.token.as_ref());
             // The box keeps the memory of an idle stream small.
             Box::pin(self.await_fresh_store()).await?;
             // This node may not know a new right yet.

@@ -39,7 +39,7 @@ impl Calls {
         };
         match self.decide(&call) {
             Decision::Admit(identity) if identity == self.identity => Admission::Usual,
-            Decision::Admit(identity) => Admission::With(self.with(identity)),
+            Decision::Admit(identity) => Admission::With(self.with(identity, &call)),
             Decision::Refuse(refusal) => Admission::Refused(self.status_of(refusal, &call)),
             Decision::CatchUp(_) => {
                 let etcd = etcd.expect("without users, the gate lacks nothing").clone();
@@ -66,7 +66,7 @@ impl Calls {
     ) -> Result<Self, Status> {
         loop {
             let missing = match self.decide(&call) {
-                Decision::Admit(identity) => return Ok(self.with(identity)),
+                Decision::Admit(identity) => return Ok(self.with(identity, &call)),
                 Decision::Refuse(refusal) => return Err(self.status_of(refusal, &call)),
                 Decision::CatchUp(missing) => missing,
             };
@@ -114,8 +114,10 @@ impl Calls {
         decide(&self.connection.access, &call.token, &users, &call.need)
     }
 
-    fn with(&self, identity: Identity) -> Self {
-        Self { connection: Arc::clone(&self.connection), identity }
+    fn with(&self, identity: Identity, call: &Call) -> Self {
+        let token =
+            if let TokenState::Signed { hash, .. } = call.token { Some(hash) } else { None };
+        Self { connection: Arc::clone(&self.connection), identity, token }
     }
 
     fn status_of(&self, refusal: Refusal, call: &Call) -> Status {

@@ -8,7 +8,7 @@ use bytes::{Bytes, BytesMut};
 use futures_util::future::{BoxFuture, OptionFuture};
 use prost::Message as _;
 use raft_api::pb;
-use raft_etcd::{Backend, Client};
+use raft_etcd::{Backend, Client, TokenHash};
 use raft_kv::auth::Identity;
 use raft_replica::{Owner, Refused, RequestKind};
 use raft_rpc::StreamHandler;
@@ -38,6 +38,7 @@ const SLOW_ANSWER: Duration = Duration::from_secs(1);
 pub(crate) struct Calls {
     pub(super) connection: Arc<ClientConnection>,
     pub(super) identity: Identity,
+    pub(super) token: Option<TokenHash>,
 }
 
 /// What all calls of a connection share.
@@ -84,6 +85,7 @@ impl Handler for Calls {
             let identity = self.identity.clone();
             let stop = stop.clone();
             let lost = etcd.as_ref().map(|it| it.credentials_lost(&self.client()));
+            let token = etcd.clone().zip(self.token);
             let stop = async move {
                 tokio::select! {
                     () = stop.cancelled() => (),
@@ -91,7 +93,7 @@ impl Handler for Calls {
                 }
             };
             StreamHandler::new(|it| {
-                Proposals::new(context, client, Some(identity), it, stop).serve()
+                Proposals::new(context, client, Some(identity), it, stop).with_token(token).serve()
             })
         })
     }
@@ -209,13 +211,14 @@ impl ClientConnection {
 impl Calls {
     pub(crate) fn new(connection: ClientConnection) -> Self {
         let identity = connection.identity();
-        Self { connection: Arc::new(connection), identity }
+        Self { connection: Arc::new(connection), identity, token: None }
     }
 
     fn client(&self) -> Client {
         Client {
             identity: self.identity.clone(),
             identity_without_users: self.connection.identity(),
+            token: self.token,
             stop: self.connection.stop.clone(),
         }
     }

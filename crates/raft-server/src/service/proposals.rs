@@ -14,6 +14,7 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use prost::Message as _;
 use raft_api::reason::{ProposeAnswer, Reason};
+use raft_etcd::{Backend, TokenHash};
 use raft_kv::auth::Identity;
 use raft_replica::{Outcome, Owner, Refused};
 use raft_rpc::{BidiStream, Disconnected};
@@ -50,6 +51,8 @@ pub(crate) struct Proposals {
     client: Owner,
     /// `None` for a node, whose commands contain the identities of its clients.
     identity: Option<Identity>,
+    /// The token of the client, which its requests prolong.
+    token: Option<(Backend, TokenHash)>,
     /// The number of the stream.
     id: u64,
     stream: BidiStream,
@@ -85,6 +88,7 @@ impl Proposals {
             context,
             client,
             identity,
+            token: None,
             id: STREAMS.fetch_add(1, Ordering::Relaxed),
             stream,
             read_all: false,
@@ -96,6 +100,10 @@ impl Proposals {
             broken: None,
             stop: Some(Box::pin(stop)),
         }
+    }
+
+    pub(super) fn with_token(self, token: Option<(Backend, TokenHash)>) -> Self {
+        Self { token, ..self }
     }
 
     /// Serves the stream until it ends.
@@ -196,6 +204,9 @@ impl Proposals {
             // The earlier writes of this stream free space when they complete, and wake this task.
             if self.in_flight != 0 && !self.context.handle.has_room_for(count, bytes) {
                 return;
+            }
+            if let Some((etcd, token)) = &self.token {
+                etcd.tokens().prolong(Some(token));
             }
             let writes = self.read.drain(..count).collect();
             let memory = self.context.handle.submit(writes, self.results.batch(count), self.id);

@@ -51,7 +51,7 @@ fn accesses() -> [Access; 8] {
 }
 
 fn signed(user: &str, revision: u64) -> TokenState {
-    TokenState::Signed { user: user.into(), revision }
+    TokenState::Signed { user: user.into(), revision, hash: [0; 32] }
 }
 
 fn tokens() -> Vec<TokenState> {

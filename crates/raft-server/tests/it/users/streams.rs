@@ -1,4 +1,9 @@
-//! Streams and waiting calls of a user whose rights change.
+//! Streams and waiting calls of a user whose rights change, or who makes no other calls.
+
+use std::time::Duration;
+
+use raft_api::pb;
+use tokio::time::{Instant, sleep};
 
 use super::*;
 
@@ -79,4 +84,44 @@ async fn lock_and_renewal_end_with_the_right_that_they_use() {
     assert_eq!(waited.unwrap_err().code(), Code::Unavailable);
     renewals.send(renewal).await.unwrap();
     assert_eq!(renewed.message().await.unwrap_err().code(), Code::PermissionDenied);
+}
+
+const TOKEN_TTL: Duration = Duration::from_secs(3);
+
+/// Sends only these messages for longer than a token lasts, and then writes with the token.
+async fn write_after<Q: Message + Clone + 'static>(caller: Caller, method: &str, message: Q) {
+    let began = Instant::now();
+    let (requests, mut answers) = caller.talk::<_, ()>(method, message.clone()).await;
+    // The time in the token is up to a second longer.
+    while began.elapsed() < TOKEN_TTL + Duration::from_millis(1500) {
+        answers.message().await.unwrap().unwrap();
+        sleep(TOKEN_TTL / 30).await;
+        requests.send(message.clone()).await.unwrap();
+    }
+    assert_eq!(caller.put("web/a").await, Ok(()), "{method}");
+}
+
+#[tokio::test]
+async fn message_on_a_stream_prolongs_its_token() {
+    let mut cluster =
+        Cluster::with(1, &AUTH.replace('}', &format!(", token_ttl: {TOKEN_TTL:?}}}")));
+    fs::write(cluster.dir.path().join("root.txt"), ROOT_PASSWORD).unwrap();
+    cluster.start(1);
+    let root = set_up(&cluster).await;
+    // Tokens of one user from the same second would be equal.
+    let user = async |name| {
+        root.add_user(name).await;
+        root.call("Auth/UserGrantRole", role_of(name, "web")).await.unwrap();
+        root.log_in(name, PASSWORD).await.unwrap()
+    };
+    let data = raft_kv::Command::Delete { key: "web/a".into() }.encode();
+    let write = pb::ProposeRequest { data, session: None };
+    let renewal = etcd::LeaseKeepAliveRequest { id: grant(&root).await };
+    let idle = user("idle").await;
+    tokio::join!(
+        write_after(user("a").await, "Lease/LeaseKeepAlive", renewal),
+        write_after(user("b").await, "Watch/Watch", create("web/b")),
+        write_after(user("c").await, "/raft.v1.ManagementRpc/ProposeStream", write),
+    );
+    assert_eq!(idle.put("web/a").await, Err(Code::Unauthenticated));
 }
