@@ -35,6 +35,10 @@ pub const USER_ROLES_MAX: usize = 128;
 /// Maximum number of permissions of a role.
 pub const PERMISSIONS_MAX: usize = 4096;
 
+/// The revisions at which the users of a restored cluster continue. JSON's numbers hold all of them exactly.
+const RESTORED_REVISION_MIN: u64 = 1 << 32;
+const RESTORED_REVISIONS: u64 = 1 << 48;
+
 /// The users and roles of a store. Cloning takes constant time.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Auth {
@@ -143,10 +147,25 @@ impl Auth {
         self.items
     }
 
-    /// The identity in a token from this revision, unless its user is gone or has a newer password.
+    /// The identity in a token from this revision, unless its user is gone or has a newer password. This table cannot
+    /// vouch for a token from a later revision.
     pub fn identify(&self, name: &Arc<str>, revision: u64) -> Option<Identity> {
-        let serial = self.user(name).map(|user| user.serial).filter(|&it| it <= revision)?;
-        Some(Identity::User { name: Arc::clone(name), serial: Some(serial) })
+        let serial = self.user(name).map(|user| user.serial)?;
+        let is_valid = (serial..=self.revision).contains(&revision);
+        is_valid.then(|| Identity::User { name: Arc::clone(name), serial: Some(serial) })
+    }
+
+    /// Makes the tokens of all other clusters invalid, also if they have the same key and came from the same backup. The
+    /// users continue at a random revision, so the revision in such a token lies before their passwords or in the future.
+    pub(crate) fn end_tokens(&mut self, random: u64) {
+        self.token_keys.clear();
+        if self.is_supported() {
+            let serial = RESTORED_REVISION_MIN + random % RESTORED_REVISIONS;
+            let renewed =
+                |user: &User| (user.name.clone(), Arc::new(User { serial, ..user.clone() }));
+            self.users = self.users().map(renewed).collect();
+            self.revision = serial;
+        }
     }
 
     /// The present rights of a client. All routes to the store take the rights from here.

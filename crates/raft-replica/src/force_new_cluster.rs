@@ -135,7 +135,7 @@ pub(crate) fn found_cluster<S: StateMachine>(
     // own.
     state.cluster_id = 0;
     state.set_level(LEVEL_MAX, mix(new.incarnation.0).max(1));
-    state.machine.on_new_cluster();
+    state.machine.on_new_cluster(state.cluster_id);
     let member = Member { contact: new.contact.clone(), ..Member::default() };
     // The entry binds the member to this data directory. Older directories with the same id do not
     // count.

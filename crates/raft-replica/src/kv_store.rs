@@ -143,9 +143,9 @@ impl StateMachine for KvStore {
         (self.history_saved, self.is_short_of_memory) = (limits.history_saved, limits.is_short);
     }
 
-    fn on_new_cluster(&mut self) {
+    fn on_new_cluster(&mut self, cluster_id: u64) {
         self.store.skip_revisions(SKIPPED_REVISIONS);
-        self.store.forget_token_keys();
+        self.store.end_tokens(cluster_id);
     }
 }
 

@@ -189,7 +189,9 @@ pub trait StateMachine: Sized + Send + 'static {
     /// Prepares a restored or recovered state for its new cluster. Only the first member calls this
     /// method, and the others receive the result in a snapshot. Internal.
     #[doc(hidden)]
-    fn on_new_cluster(&mut self) {}
+    fn on_new_cluster(&mut self, cluster_id: u64) {
+        let _ = cluster_id;
+    }
 }
 
 /// The limits for [`StateMachine::limit_memory`]. Internal.

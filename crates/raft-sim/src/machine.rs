@@ -190,8 +190,8 @@ impl StateMachine for SimStore {
         self.store.limit_memory(limits);
     }
 
-    fn on_new_cluster(&mut self) {
-        self.store.on_new_cluster();
+    fn on_new_cluster(&mut self, cluster_id: u64) {
+        self.store.on_new_cluster(cluster_id);
     }
 }
 

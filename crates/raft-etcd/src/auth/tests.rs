@@ -145,6 +145,36 @@ async fn queue_full_of_wrong_passwords_does_not_stop_the_right_one() {
     assert!(guesses.iter().all(Result::is_err) && guesses.contains(&Err(Code::ResourceExhausted)));
 }
 
+#[tokio::test]
+async fn token_from_a_configured_key_is_valid_between_its_times() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, "a secret of more than thirty-two bytes").unwrap();
+    let config = JwtConfig {
+        method: "HS256".into(),
+        private_key: Some(file.path().into()),
+        public_key: None,
+    };
+    let key = Arc::new(SigningKey::new(Some(&config)).unwrap());
+    let fixture = Fixture::with_root(|it| it.token_key = Arc::clone(&key)).await;
+    let revision = fixture.backend.auth().revision();
+    for (revision, times, is_valid) in [
+        (revision, "", true),
+        (revision, r#","exp":9999999999.5"#, true),
+        (revision, r#","exp":1e300,"nbf":-1.5"#, true),
+        (revision, r#","exp":1.5"#, false),
+        (revision, r#","exp":"9999999999""#, false),
+        (revision, r#","nbf":9999999999"#, false),
+        (revision, r#","nbf":9999999998,"exp":9999999999"#, false),
+        // This token comes from another cluster.
+        (revision + 1, "", false),
+    ] {
+        let claims = format!(r#"{{"username":"root","revision":{revision}{times}}}"#);
+        let signed = format!("{}.{}", BASE64.encode(r#"{"alg":"HS256"}"#), BASE64.encode(&claims));
+        let token = format!("{signed}.{}", BASE64.encode(key.sign(signed.as_bytes()).unwrap()));
+        assert_eq!(fixture.accepts(&token).await, is_valid, "{claims}");
+    }
+}
+
 /// Runs `openssl` in a directory.
 fn openssl(program: &std::path::Path, dir: &std::path::Path, arguments: &str) {
     let output =

@@ -14,6 +14,7 @@ use parking_lot::Mutex;
 use raft_kv::auth::{Auth, Identity};
 use ring::digest::{SHA256, digest};
 use serde::{Deserialize, Serialize};
+use serde_json::Number;
 use tokio::time::Instant;
 use tonic::codegen::http::HeaderValue;
 
@@ -33,7 +34,7 @@ const TOKEN_BYTES_MAX: usize = 4 << 10;
 pub enum TokenState {
     /// The call has no token.
     Absent,
-    /// The token is unreadable, or its time is over.
+    /// The token is unreadable, or not valid at this time.
     Invalid,
     /// The node has yet to check the signature.
     Unchecked { revision: u64 },
@@ -79,11 +80,26 @@ struct Claims {
     username: String,
     /// The revision of the users at the login.
     revision: u64,
-    /// The end, in seconds since 1970.
-    exp: u64,
+    /// The end, in seconds since 1970. Older programs accept only a whole number.
+    exp: Option<Number>,
+    /// The beginning. Only other issuers write it.
+    #[serde(skip_serializing)]
+    nbf: Option<Number>,
 }
 
-/// A token that has not expired. Its signature may be wrong.
+impl Claims {
+    /// How long the token lasts from now. `None` before its beginning, and from its end on (RFC 7519, 4.1.4 and 4.1.5).
+    fn time_left(&self) -> Option<Duration> {
+        let now = unix_time().as_secs_f64();
+        let begins = self.nbf.as_ref().map_or(Some(now), Number::as_f64)?;
+        let ends = self.exp.as_ref().map_or(Some(f64::INFINITY), Number::as_f64)?;
+        (begins..ends)
+            .contains(&now)
+            .then(|| Duration::try_from_secs_f64(ends - now).unwrap_or(Duration::MAX))
+    }
+}
+
+/// A token that is valid at this time. Its signature may be wrong.
 struct Unverified {
     header: Header,
     claims: Claims,
@@ -190,7 +206,8 @@ impl Tokens {
     ) -> Result<Option<String>, NodeError> {
         let kid = BASE64.encode(self.key.own_public_key().unwrap_or_default());
         let header = Header { alg: self.key.method().to_owned(), typ: "JWT".to_owned(), kid };
-        let claims = Claims { username, revision, exp: (unix_time() + self.ttl).as_secs() + 1 };
+        let exp = (unix_time() + self.ttl).as_secs() + 1;
+        let claims = Claims { username, revision, exp: Some(exp.into()), nbf: None };
         let signed = format!("{}.{}", part(&header), part(&claims));
         let key = Arc::clone(&self.key);
         let sign =
@@ -199,7 +216,7 @@ impl Tokens {
         Ok(token.inspect(|token| self.remember(hash_of(token.as_bytes()), claims)))
     }
 
-    fn remember(&self, token: TokenHash, Claims { username, revision, exp }: Claims) {
+    fn remember(&self, token: TokenHash, claims: Claims) {
         let now = Instant::now();
         let mut verified = self.verified.lock();
         if verified.len() >= REMEMBERED_MAX {
@@ -208,7 +225,8 @@ impl Tokens {
             verified.retain(|_, it| it.ends > dropped.max(now));
         }
         // After this time the node reads the claims again, so any time in them is harmless.
-        let left = Duration::from_secs(exp).saturating_sub(unix_time()).min(self.ttl);
+        let left = claims.time_left().unwrap_or_default().min(self.ttl);
+        let Claims { username, revision, .. } = claims;
         verified.insert(token, Verified { user: username.into(), revision, ends: now + left });
     }
 }
@@ -222,7 +240,7 @@ impl Unverified {
         let header = serde_json::from_slice(&BASE64.decode(header).ok()?).ok()?;
         let signed = signed.to_owned();
         let signature = BASE64.decode(signature).ok()?;
-        (unix_time().as_secs() < claims.exp).then_some(Self { header, claims, signed, signature })
+        claims.time_left().is_some().then_some(Self { header, claims, signed, signature })
     }
 }
 
@@ -266,7 +284,7 @@ mod tests {
         let (first, tokens) =
             (fixture.log_in("root", "pw").await.unwrap(), fixture.backend.tokens());
         for number in 0..REMEMBERED_MAX {
-            let claims = Claims { username: String::new(), revision: 1, exp: u64::MAX };
+            let claims = Claims { username: String::new(), revision: 1, exp: None, nbf: None };
             tokens.remember(hash_of(&number.to_le_bytes()), claims);
         }
         assert!(tokens.verified.lock().len() <= REMEMBERED_MAX);

@@ -28,9 +28,9 @@ impl Store {
         self.auth = Arc::new(auth);
     }
 
-    /// Makes the tokens of a former cluster invalid.
-    pub fn forget_token_keys(&mut self) {
-        Arc::make_mut(&mut self.auth).token_keys.clear();
+    /// Makes the tokens of a former cluster invalid. `random` differs for each new cluster.
+    pub fn end_tokens(&mut self, random: u64) {
+        Arc::make_mut(&mut self.auth).end_tokens(random);
     }
 }
 

@@ -168,7 +168,8 @@ fn add_users(node: &mut KvNode) {
             command: Identity::Node.change(&change),
         });
     }
-    let user = node.store().auth().identify(&"user".into(), u64::MAX).unwrap();
+    let revision = node.store().auth().revision();
+    let user = node.store().auth().identify(&"user".into(), revision).unwrap();
     for identity in [
         user,
         Identity::Certificate("user".into()),

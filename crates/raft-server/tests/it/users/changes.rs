@@ -19,6 +19,18 @@ async fn put_patiently(caller: &Caller, key: &str) -> Result<(), Code> {
     caller.put(key).await
 }
 
+/// Replaces the only node by that of a new cluster with this name and these settings.
+fn restore(cluster: &mut Cluster, backup: &[u8], name: &str, more: &str) {
+    cluster.kill(1);
+    fs::remove_dir_all(cluster.data_dir(1)).unwrap();
+    fs::write(cluster.config(), cluster.yaml(name, more)).unwrap();
+    fs::write(cluster.dir.path().join("file"), backup).unwrap();
+    let mut restore = std::process::Command::new(env!("CARGO_BIN_EXE_raft-server"));
+    restore.args(["restore", "file", "--id=1", "-f=cluster.yaml"]).current_dir(&cluster.dir);
+    assert!(restore.output().unwrap().status.success());
+    cluster.start(1);
+}
+
 /// The follower is paused during each change, so it has the old users when the call arrives.
 #[tokio::test]
 async fn node_that_lags_neither_uses_an_old_right_nor_misses_a_new_one() {
@@ -125,16 +137,7 @@ async fn restored_cluster_has_the_passwords_but_no_tokens_and_its_leases_expire(
         files.push(parts.map(|part| part.unwrap().blob.to_vec()).concat().await);
     }
     for (at, file) in files.into_iter().enumerate() {
-        cluster.kill(1);
-        fs::remove_dir_all(cluster.data_dir(1)).unwrap();
-        fs::write(cluster.config(), cluster.yaml(&format!("new{at}"), "")).unwrap();
-        fs::write(cluster.dir.path().join("file"), file).unwrap();
-        let mut restore = std::process::Command::new(env!("CARGO_BIN_EXE_raft-server"));
-        let restore = restore
-            .args(["restore", "file", "--id=1", "-f=cluster.yaml"])
-            .current_dir(&cluster.dir);
-        assert!(restore.output().unwrap().status.success());
-        cluster.start(1);
+        restore(&mut cluster, &file, &format!("new{at}"), "");
         let old = root.moved(&cluster, 1).await;
         assert_eq!(put_patiently(&old, "key").await, Err(Code::Unauthenticated));
         let web = old.log_in("web", PASSWORD).await.unwrap();
@@ -232,4 +235,27 @@ async fn flood_of_logins_gets_answers_while_writes_go_on() {
     }
     let status: pb::StatusResponse = cluster.status(1).await;
     assert_eq!(status.term, 1);
+}
+
+/// All three clusters have the same key, and the same users with the same passwords.
+#[tokio::test]
+async fn restore_ends_the_tokens_from_a_configured_key() {
+    let auth = AUTH.replace('}', ", jwt: {method: HS256, private_key: key.txt}}");
+    let mut cluster = Cluster::with(1, &auth);
+    fs::write(cluster.dir.path().join("root.txt"), ROOT_PASSWORD).unwrap();
+    fs::write(cluster.dir.path().join("key.txt"), "a secret of more than thirty-two bytes")
+        .unwrap();
+    cluster.start(1);
+    let mut earlier = vec![set_up(&cluster).await];
+    let parts = earlier[0].begin::<etcd::SnapshotResponse>("/raft.v1.ClusterRpc/Backup", (), false);
+    let backup = parts.await.unwrap().map(|part| part.unwrap().blob.to_vec()).concat().await;
+    for name in ["second", "third"] {
+        restore(&mut cluster, &backup, name, &auth);
+        let root = Caller::at(&cluster, 1).await.log_in("root", ROOT_PASSWORD).await.unwrap();
+        root.add_user("new").await;
+        for old in &earlier {
+            assert_eq!(old.moved(&cluster, 1).await.put("key").await, Err(Code::Unauthenticated));
+        }
+        earlier.push(root);
+    }
 }
