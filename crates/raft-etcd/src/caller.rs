@@ -1,5 +1,6 @@
 //! What the services know about a call besides its message.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use raft_kv::auth::Identity;
@@ -30,6 +31,8 @@ pub struct Client {
     pub identity_without_users: Identity,
     /// The token that has identified the client.
     pub token: Option<TokenHash>,
+    /// The other end of the connection, if it uses TCP.
+    pub address: Option<SocketAddr>,
     /// Ends streams and waiting calls when the node stops, and when certificates or the cluster file change.
     pub stop: CancellationToken,
 }
@@ -47,7 +50,13 @@ pub(crate) struct Caller {
 impl Client {
     /// A client without a token, which is the same with and without authentication.
     pub(crate) fn new(identity: Identity, stop: CancellationToken) -> Self {
-        Self { identity_without_users: identity.clone(), identity, token: None, stop }
+        Self {
+            identity_without_users: identity.clone(),
+            identity,
+            token: None,
+            address: None,
+            stop,
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! What the services need from the node that runs them.
 
 use std::fmt::Debug;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -71,6 +72,9 @@ pub trait Node: Debug + Send + Sync + 'static {
 
     /// The users and roles of the store. The node publishes a change before it shows any later state.
     fn auth(&self) -> &watch::Receiver<Arc<Auth>>;
+
+    /// Counts and logs a failed login. `user` is `None` for an unknown name, which may be a password.
+    fn report_failed_login(&self, user: Option<&str>, from: Option<SocketAddr>);
 
     /// Whether the node with this id is a member, as far as this node knows.
     fn is_member(&self, id: u64) -> bool;

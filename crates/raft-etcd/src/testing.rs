@@ -1,6 +1,7 @@
 //! A node in memory, for the tests of the services.
 
 use std::collections::VecDeque;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
@@ -244,6 +245,8 @@ impl Node for MemoryNode {
     fn auth(&self) -> &watch::Receiver<Arc<Auth>> {
         &self.auth.1
     }
+
+    fn report_failed_login(&self, _user: Option<&str>, _from: Option<SocketAddr>) {}
 
     fn is_member(&self, id: u64) -> bool {
         id == MEMBER_ID

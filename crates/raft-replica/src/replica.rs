@@ -34,6 +34,7 @@ pub use self::founding::Reachability;
 use self::leading::Ahead;
 use self::memory::Memory;
 pub use self::memory::{MemoryUse, Relief};
+use self::rights::RightsChanges;
 use self::snapshots::{FailedSnapshots, NextSnapshot};
 use self::space::Space;
 use crate::backup::BackupRequest;
@@ -132,6 +133,7 @@ pub struct Replica<S: StateMachine> {
     marked: Option<SnapshotMeta>,
     space: Space,
     failed_snapshots: FailedSnapshots,
+    rights_changes: RightsChanges,
     duplicates: u64,
     /// Memory for the commands that this replica proposes.
     packer: BytesArena,
@@ -183,6 +185,7 @@ impl<S: StateMachine> Replica<S> {
             marked,
             space: Space::default(),
             failed_snapshots: FailedSnapshots::default(),
+            rights_changes: RightsChanges::default(),
             duplicates: 0,
             packer: BytesArena::default(),
             turn: Turn::default(),
@@ -447,6 +450,7 @@ impl<S: StateMachine> Replica<S> {
         self.build_snapshot_if_due();
         let turn = std::mem::take(&mut self.turn);
         self.end_turn();
+        self.rights_changes.end_turn();
         // After a divergence, all messages and writes may come from a wrong state.
         if self.divergence().is_some() { Turn::default() } else { turn }
     }
@@ -536,6 +540,7 @@ impl<S: StateMachine> Replica<S> {
                     }
                     let outcome = self.state.apply_decoded(entry, envelope.as_ref());
                     self.note_copies(entry);
+                    self.rights_changes.note::<S>(envelope.as_ref(), &outcome);
                     if let Outcome::Applied { duplicate: true, .. } = &outcome {
                         self.duplicates += 1;
                     }

@@ -103,6 +103,8 @@ pub(crate) struct Driver<S: StateMachine> {
     time_offset_ms: u64,
     watchdog: Watchdog,
     snapshot_watchdog: Watchdog,
+    /// The end of the log at the start of the process.
+    last_at_start: Index,
     /// Information from leaders about the end of the log.
     leader_commit: LeaderCommit,
     /// The last request for a pre-vote, and when it arrived. See [`Driver::on_gone`].
@@ -185,6 +187,7 @@ impl<S: StateMachine> Driver<S> {
         let view = *inbox.ends.view.borrow();
         outputs.address_book.learn(replica.node().membership());
         Self {
+            last_at_start: replica.node().last().index,
             me,
             replica,
             inbox,
@@ -359,6 +362,7 @@ impl<S: StateMachine> Driver<S> {
         // Another thread can read an answer at once, and completes it with what the driver has published.
         self.publish(events);
         self.publish_applied();
+        self.log_user_changes();
         for answer in answers {
             self.inspect(&answer);
             self.requests.answer(answer, took, &self.outputs.stages);

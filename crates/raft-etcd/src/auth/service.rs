@@ -26,7 +26,7 @@ use tokio::time::Instant;
 use tonic::{Code, Request, Response, Status};
 
 use super::passwords::PASSWORD_BYTES_MAX;
-use crate::caller::TIME_LIMIT;
+use crate::caller::{Caller, TIME_LIMIT};
 use crate::errors::{CallError, known, status_of, wrong_password};
 use crate::{Backend, Freshness, NodeError};
 
@@ -137,7 +137,7 @@ impl auth_server::Auth for AuthService {
         &self,
         request: Request<AuthenticateRequest>,
     ) -> Reply<AuthenticateResponse> {
-        let until = self.0.admit(&request).await?.until;
+        let Caller { client, until, .. } = self.0.admit(&request).await?;
         let has_deadline = timeout_of(request.metadata().as_ref()).is_some();
         let AuthenticateRequest { name, password } = request.into_inner();
         // An old state does no harm, because the token for an old password is invalid in every newer state.
@@ -149,6 +149,8 @@ impl auth_server::Auth for AuthService {
         }
         let hash = auth.user(&name).and_then(|user| user.hash.clone());
         if !self.0.passwords().matches(&name, &password, hash).await? {
+            let user = auth.user(&name).map(|user| user.name.as_str());
+            self.0.node().report_failed_login(user, client.address);
             return Err(wrong_password());
         }
         // Without a deadline, the wait for the check may have taken any time.

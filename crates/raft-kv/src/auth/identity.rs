@@ -136,6 +136,14 @@ pub fn without_identity(command: &[u8]) -> &[u8] {
     split(command).map_or(command, |(_, rest)| rest)
 }
 
+/// The name of the user or of the certificate that has sent a command.
+pub fn sender_name(command: &[u8]) -> Option<&str> {
+    match split(command)?.0 {
+        Sender::Certificate(name) | Sender::User(name, _) => str::from_utf8(name).ok(),
+        Sender::Anonymous | Sender::All | Sender::Listed(_) => None,
+    }
+}
+
 impl Auth {
     /// The command that a node appends for a client. This table may be older than the table that decides. The node
     /// has checked the command of a listed client, except for the keys of its leases.

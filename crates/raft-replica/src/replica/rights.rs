@@ -4,20 +4,49 @@
 //! entries that only other nodes had on their disks. So it applies a change of rights, or a received snapshot, only when
 //! its own disk has it. After a start, the log then shows whether the rights may be older than before.
 
+use bytes::Bytes;
 use raft_core::{Apply, Entry, Index};
 
 use super::Replica;
 use crate::envelope::{Content, Envelope};
+use crate::request::Outcome;
 use crate::state_machine::StateMachine;
 
+/// The applied commands that may have changed rights, each with its index and its result.
+#[derive(Debug, Default)]
+pub(super) struct RightsChanges {
+    new: Vec<(Index, Bytes, Bytes)>,
+    of_last_turn: Vec<(Index, Bytes, Bytes)>,
+}
+
+impl RightsChanges {
+    pub(super) fn note<S: StateMachine>(&mut self, envelope: Option<&Envelope>, outcome: &Outcome) {
+        if let Some(command) = change_of_rights::<S>(envelope)
+            && let Outcome::Applied { id, result, duplicate: false } = outcome
+        {
+            self.new.push((id.index, command.clone(), result.clone()));
+        }
+    }
+
+    pub(super) fn end_turn(&mut self) {
+        self.of_last_turn = std::mem::take(&mut self.new);
+    }
+}
+
 impl<S: StateMachine> Replica<S> {
+    /// The index, the command and the result of each change of rights in the last turn. Internal.
+    #[doc(hidden)]
+    pub fn rights_changes(&self) -> &[(Index, Bytes, Bytes)] {
+        &self.rights_changes.of_last_turn
+    }
+
     /// Whether the log has a change of rights that the state lacks. If that holds at the start, the driver must not decide
     /// by the rights in the state before a linearizable read has succeeded. It reads the whole log. Internal.
     #[doc(hidden)]
     pub fn has_unapplied_rights(&self) -> bool {
         let unapplied = self.applied().next().0..=self.node.last().index.0;
         let mut entries = unapplied.filter_map(|index| self.node.entry(Index(index)));
-        entries.any(|entry| changes_rights::<S>(Envelope::of(entry).as_ref()))
+        entries.any(|entry| change_of_rights::<S>(Envelope::of(entry).as_ref()).is_some())
     }
 
     /// Whether the next item of the backlog must become durable first.
@@ -33,10 +62,12 @@ impl<S: StateMachine> Replica<S> {
     }
 
     pub(super) fn awaits_disk(&self, entry: &Entry, envelope: Option<&Envelope>) -> bool {
-        changes_rights::<S>(envelope) && self.node.durable_index() < entry.id.index
+        change_of_rights::<S>(envelope).is_some() && self.node.durable_index() < entry.id.index
     }
 }
 
-fn changes_rights<S: StateMachine>(envelope: Option<&Envelope>) -> bool {
-    matches!(envelope.map(|it| &it.content), Some(Content::Command { command, .. }) if S::changes_rights(command))
+/// The command of an entry, if it may change rights.
+fn change_of_rights<S: StateMachine>(envelope: Option<&Envelope>) -> Option<&Bytes> {
+    let Content::Command { command, .. } = &envelope?.content else { return None };
+    S::changes_rights(command).then_some(command)
 }

@@ -8,6 +8,7 @@ use raft_core::{DropReason, ElectionCause, Event, Incarnation, LogId, NodeId, Ro
 
 use crate::handle::NodeView;
 use crate::logging::throttle::LogThrottle;
+use crate::security::audit::FailedLogins;
 
 /// Counts events since the start of the process.
 #[derive(Debug, Default)]
@@ -22,6 +23,7 @@ pub(crate) struct Counters {
     /// Transfers to followers that this leader has begun.
     pub(crate) snapshots_sent: AtomicU64,
     pub(crate) snapshots_installed: AtomicU64,
+    pub(crate) failed_logins: FailedLogins,
 }
 
 /// Writes the log of a node. Each change that matters to an operator gets a line, and none is

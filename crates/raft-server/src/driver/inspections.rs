@@ -8,6 +8,7 @@ use raft_kv::Store;
 use raft_replica::{Answer, KvStore, Outcome, StateMachine};
 
 use super::Driver;
+use crate::security::audit;
 
 /// The numbers of the key-value store that monitoring shows. They are 0 for other state machines.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -52,6 +53,13 @@ impl<S: StateMachine> Driver<S> {
         }
         let is_awaited = signals.publish_applied(self.replica.applied().0);
         self.outputs.identity.note_watchers(is_awaited);
+    }
+
+    /// Logs the changes of users and roles in the last turn.
+    pub(super) fn log_user_changes(&self) {
+        for (index, command, result) in self.replica.rights_changes() {
+            audit::log_change(self.me, *index, command, result, *index <= self.last_at_start);
+        }
     }
 
     /// The present numbers of the store, or the last ones while a snapshot is loaded.

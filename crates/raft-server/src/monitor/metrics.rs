@@ -304,6 +304,11 @@ impl Instruments {
             "The requests from clients without the necessary right.",
             raft_etcd::denials(),
         );
+        text.counter(
+            "raft_logins_failed_total",
+            "The logins with a wrong password or an unknown user.",
+            self.context.node.counters.failed_logins.count(),
+        );
         let tls = self.context.node.security.tls();
         text.gauge(
             "raft_tls_files_unusable",

@@ -219,6 +219,7 @@ impl Calls {
             identity: self.identity.clone(),
             identity_without_users: self.connection.identity(),
             token: self.token,
+            address: self.connection.remote.address,
             stop: self.connection.stop.clone(),
         }
     }

@@ -1,6 +1,7 @@
 //! This node, as etcd's services in raft-etcd need it.
 
 use std::error::Error;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -202,6 +203,11 @@ impl Node for EtcdNode {
 
     fn auth(&self) -> &watch::Receiver<Arc<Auth>> {
         &self.auth
+    }
+
+    fn report_failed_login(&self, user: Option<&str>, from: Option<SocketAddr>) {
+        let node = &self.context.node;
+        node.counters.failed_logins.report(node.id, user, from);
     }
 
     fn is_member(&self, id: u64) -> bool {

@@ -1,5 +1,6 @@
 //! Users and passwords in a cluster: no route bypasses them, and all nodes follow their changes.
 
+mod audit;
 mod changes;
 mod clients;
 mod decisions;
