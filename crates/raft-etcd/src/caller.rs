@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use raft_kv::auth::Identity;
+use raft_kv::auth::{Auth, Identity};
 use raft_rpc::{Received, header, timeout_of};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -48,6 +48,11 @@ pub(crate) struct Caller {
 }
 
 impl Client {
+    /// Who the client of an open stream is with these users.
+    pub(crate) fn identity_in(&self, auth: &Auth) -> &Identity {
+        if auth.is_enabled() { &self.identity } else { &self.identity_without_users }
+    }
+
     /// A client without a token, which is the same with and without authentication.
     pub(crate) fn new(identity: Identity, stop: CancellationToken) -> Self {
         Self {

@@ -67,7 +67,7 @@ impl LeaseService {
         });
         let renewals = placed.map(|(request, place)| {
             let service = &self;
-            let identity = &client.identity;
+            let identity = client.identity_in(&self.backend.auth());
             async move {
                 let place = place.or(Err(NodeError::Stopped))?;
                 Ok::<_, Status>((place, service.renew(identity, request?.id).await?))

@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use parking_lot::{Mutex, MutexGuard};
 use raft_kv::KeyRange;
-use raft_kv::auth::{Auth, Identity, Rights};
+use raft_kv::auth::{Auth, Rights};
 use raft_kv::request::{KeyUse, StoreError};
 use tokio::sync::watch;
 
@@ -24,9 +24,7 @@ pub(crate) struct StreamRights(Arc<Mutex<Seen>>);
 #[derive(Debug)]
 struct Seen {
     auth: watch::Receiver<Arc<Auth>>,
-    identity: Identity,
-    /// See [`Client::identity_without_users`].
-    identity_without_users: Identity,
+    client: Client,
     rights: Result<Rights, StoreError>,
     /// Whether `standing` takes the present `rights` into account.
     is_checked: bool,
@@ -42,9 +40,17 @@ enum Standing {
 }
 
 impl Backend {
-    /// Waits until the credentials of a client no longer count. The store checks the rights for each of its writes.
-    pub fn credentials_lost(&self, client: &Client) -> impl Future<Output = ()> + Send + use<> {
-        StreamRights::new(self, client).loss(|_| true)
+    /// Waits until the identity of a client has become invalid, or counts no longer because authentication has ended.
+    pub fn identity_ends(&self, client: Client) -> impl Future<Output = ()> + Send + use<> {
+        let mut auth = self.node().auth().clone();
+        let has_ended = move |auth: &Arc<Auth>| {
+            *client.identity_in(auth) != client.identity || auth.rights(&client.identity).is_err()
+        };
+        async move {
+            if auth.wait_for(has_ended).await.is_err() {
+                pending::<()>().await;
+            }
+        }
     }
 }
 
@@ -54,8 +60,7 @@ impl StreamRights {
         auth.mark_changed();
         Self(Arc::new(Mutex::new(Seen {
             auth,
-            identity: client.identity.clone(),
-            identity_without_users: client.identity_without_users.clone(),
+            client: client.clone(),
             rights: Err(StoreError::NoCredentials),
             is_checked: false,
             standing: Standing::Undecided,
@@ -100,22 +105,11 @@ impl StreamRights {
         let mut seen = self.0.lock();
         if seen.auth.has_changed().unwrap_or(true) {
             let auth = Arc::clone(&seen.auth.borrow_and_update());
-            let now = seen.rights_in(&auth);
+            let now = auth.rights(seen.client.identity_in(&auth));
             seen.is_checked &=
                 matches!((&seen.rights, &now), (Ok(old), Ok(new)) if old.is_identical(new));
             seen.rights = now;
         }
         seen
-    }
-}
-
-impl Seen {
-    /// When authentication ends, the cluster file decides. A user that it restricts must connect again, because the
-    /// commands of this stream name the user.
-    fn rights_in(&self, auth: &Auth) -> Result<Rights, StoreError> {
-        if auth.is_enabled() || !matches!(self.identity, Identity::User { .. }) {
-            return auth.rights(&self.identity);
-        }
-        auth.rights(&self.identity_without_users)?.check_all().map(|()| Rights::All)
     }
 }

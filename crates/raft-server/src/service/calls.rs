@@ -84,7 +84,7 @@ impl Handler for Calls {
             let client = self.owner();
             let identity = self.identity.clone();
             let stop = stop.clone();
-            let lost = etcd.as_ref().map(|it| it.credentials_lost(&self.client()));
+            let lost = etcd.as_ref().map(|it| it.identity_ends(self.client()));
             let token = etcd.clone().zip(self.token);
             let stop = async move {
                 tokio::select! {

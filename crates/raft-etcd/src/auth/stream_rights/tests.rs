@@ -8,7 +8,7 @@ use raft_api::etcd::election_client::ElectionClient;
 use raft_api::etcd::watch_client::WatchClient;
 use raft_api::etcd::watch_request::RequestUnion;
 use raft_api::etcd::{LeaderRequest, PutRequest, WatchCreateRequest, WatchRequest, WatchResponse};
-use raft_kv::auth::{AuthChange, ChangeKind};
+use raft_kv::auth::{AuthChange, ChangeKind, Identity};
 use raft_kv::messages::Permission;
 use raft_kv::request::Request;
 use tokio::time::timeout;

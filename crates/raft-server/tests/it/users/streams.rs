@@ -8,6 +8,12 @@ use tokio::time::{Instant, sleep};
 use super::*;
 
 const LOCK: &str = "/v3lockpb.Lock/Lock";
+const PROPOSE_STREAM: &str = "/raft.v1.ManagementRpc/ProposeStream";
+
+fn deletion() -> pb::ProposeRequest {
+    let data = raft_kv::Command::Delete { key: "web/a".into() }.encode();
+    pb::ProposeRequest { data, session: None }
+}
 
 async fn grant(caller: &Caller) -> i64 {
     let request = etcd::LeaseGrantRequest { ttl: 600, id: 0 };
@@ -114,14 +120,32 @@ async fn message_on_a_stream_prolongs_its_token() {
         root.call("Auth/UserGrantRole", role_of(name, "web")).await.unwrap();
         root.log_in(name, PASSWORD).await.unwrap()
     };
-    let data = raft_kv::Command::Delete { key: "web/a".into() }.encode();
-    let write = pb::ProposeRequest { data, session: None };
     let renewal = etcd::LeaseKeepAliveRequest { id: grant(&root).await };
     let idle = user("idle").await;
     tokio::join!(
         write_after(user("a").await, "Lease/LeaseKeepAlive", renewal),
         write_after(user("b").await, "Watch/Watch", create("web/b")),
-        write_after(user("c").await, "/raft.v1.ManagementRpc/ProposeStream", write),
+        write_after(user("c").await, PROPOSE_STREAM, deletion()),
     );
     assert_eq!(idle.put("web/a").await, Err(Code::Unauthenticated));
+}
+
+/// The commands of these streams would otherwise still name the user.
+#[tokio::test]
+async fn end_of_authentication_lifts_the_limits_of_a_user_that_writes_on_a_stream() {
+    let (_cluster, root) = started(1, "").await;
+    let web = root.log_in("web", PASSWORD).await.unwrap();
+    let own = etcd::LeaseKeepAliveRequest { id: grant(&web).await };
+    let foreign = etcd::LeaseKeepAliveRequest { id: grant(&root).await };
+    root.call("KV/Put", etcd::PutRequest { lease: foreign.id, ..put("secret") }).await.unwrap();
+    let (renewals, mut renewed) = web.talk::<_, ()>("Lease/LeaseKeepAlive", own).await;
+    renewed.message().await.unwrap().unwrap();
+    let (_writes, mut written) = web.talk::<_, ()>(PROPOSE_STREAM, deletion()).await;
+    written.message().await.unwrap().unwrap();
+
+    root.call("Auth/AuthDisable", ()).await.unwrap();
+    renewals.send(foreign).await.unwrap();
+    renewed.message().await.unwrap().unwrap();
+    // The library then opens another stream.
+    assert_eq!(written.message().await.unwrap(), None);
 }
