@@ -63,8 +63,8 @@ impl Backend {
         self.tokens().verify(token, until, |key| self.is_published(key)).await
     }
 
-    /// Like [`Backend::await_users`], for a caller that can also decide with the users that the node knows. Gives up
-    /// without a leader, and leaves half of the time for the call itself.
+    /// Tries to learn all acknowledged changes of the users, for a caller that can also decide with those that the node
+    /// knows. Gives up without a leader, and leaves half of the time for the call itself.
     pub async fn catch_up(&self, until: Instant) -> Result<(), NodeError> {
         let half = until.saturating_duration_since(Instant::now()) / 2;
         tokio::select! {
@@ -74,8 +74,14 @@ impl Backend {
         }
     }
 
+    /// Like [`Backend::catch_up`], for a caller that cannot decide without it. etcd's clients take most errors as final,
+    /// so their calls wait for a leader. The project's own clients ask other nodes, and report why none has served.
+    pub async fn require_users(&self, until: Instant, is_ours: bool) -> Result<(), NodeError> {
+        if is_ours { self.catch_up(until).await } else { self.await_users(until).await }
+    }
+
     /// Waits until the node knows all acknowledged changes of the users.
-    pub async fn await_users(&self, until: Instant) -> Result<(), NodeError> {
+    async fn await_users(&self, until: Instant) -> Result<(), NodeError> {
         let _memory = self.take_memory(CALL_BYTES)?;
         self.run(Freshness::Linearizable, until, |_| ()).await
     }

@@ -21,8 +21,10 @@ use raft_api::etcd::{
 };
 use raft_kv::Store;
 use raft_kv::auth::{Auth, AuthChange, AuthError, ChangeKind, User};
+use raft_rpc::server::is_ours;
 use raft_rpc::timeout_of;
 use tokio::time::Instant;
+use tonic::metadata::MetadataMap;
 use tonic::{Code, Request, Response, Status};
 
 use super::passwords::PASSWORD_BYTES_MAX;
@@ -78,14 +80,14 @@ impl AuthService {
 
     /// Returns whether the node has caught up. Otherwise it answers by the users that it knows. After its start, it waits
     /// instead if these users may be older than before, or if it would tell a client to go on without its password.
-    async fn catch_up(&self, until: Instant) -> Result<bool, NodeError> {
+    async fn catch_up(&self, until: Instant, metadata: &MetadataMap) -> Result<bool, NodeError> {
         if self.0.catch_up(until).await.is_ok() {
             return Ok(true);
         }
         if self.0.has_caught_up() || self.0.has_kept_users() && self.0.auth().is_enabled() {
             return Ok(false);
         }
-        self.0.await_users(until).await.map(|()| true)
+        self.0.require_users(until, is_ours(metadata.as_ref())).await.map(|()| true)
     }
 
     /// The hash of a new password. The node computes it, so that no password reaches the log.
@@ -123,7 +125,7 @@ impl auth_server::Auth for AuthService {
     async fn auth_status(&self, request: Request<AuthStatusRequest>) -> Reply<AuthStatusResponse> {
         let caller = self.0.admit(&request).await?;
         let read = |store: &Store| (store.revision(), Arc::clone(store.auth()));
-        let (revision, auth) = if self.catch_up(caller.until).await? {
+        let (revision, auth) = if self.catch_up(caller.until, request.metadata()).await? {
             self.0.run(Freshness::Applied, caller.until, read).await?
         } else {
             (0, Arc::clone(&self.0.auth()))
@@ -139,9 +141,9 @@ impl auth_server::Auth for AuthService {
     ) -> Reply<AuthenticateResponse> {
         let Caller { client, until, .. } = self.0.admit(&request).await?;
         let has_deadline = timeout_of(request.metadata().as_ref()).is_some();
+        // A node that lags does no harm, because the token for an old password is invalid in every newer state.
+        self.catch_up(until, request.metadata()).await?;
         let AuthenticateRequest { name, password } = request.into_inner();
-        // An old state does no harm, because the token for an old password is invalid in every newer state.
-        self.catch_up(until).await?;
         let auth = Arc::clone(&self.0.auth());
         if !auth.is_enabled() {
             // After this error, etcd's clients continue without their password.

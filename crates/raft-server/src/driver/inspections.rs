@@ -40,6 +40,9 @@ impl<S: StateMachine> Driver<S> {
     pub(crate) fn publish_start(&self) {
         self.publish_applied();
         let has_kept_users = self.store().is_some() && !self.replica.has_unapplied_rights();
+        if self.store().is_some() && !has_kept_users {
+            tracing::info!(node = %self.me, "the users may have changed since the last snapshot: clients must wait until there is a leader");
+        }
         self.inbox.ends.signals.has_kept_users.store(has_kept_users, Ordering::Release);
     }
 

@@ -4,7 +4,7 @@ use std::sync::{Arc, LazyLock};
 
 use raft_etcd::{Backend, TokenState, time_limit, token_of};
 use raft_kv::auth::{Auth, Identity};
-use raft_rpc::server::Admission;
+use raft_rpc::server::{Admission, is_ours};
 use tokio::time::Instant;
 use tonic::Status;
 use tonic::codegen::http::{HeaderMap, HeaderValue};
@@ -45,7 +45,8 @@ impl Calls {
                 let etcd = etcd.expect("without users, the gate lacks nothing").clone();
                 let lacks_leader = etcd.lacks_leader(headers);
                 let until = Instant::now() + time_limit(headers);
-                let later = self.clone().admit_later(etcd, call, token.cloned(), until);
+                let later =
+                    self.clone().admit_later(etcd, call, token.cloned(), until, is_ours(headers));
                 Admission::Later(Box::pin(async move {
                     tokio::select! {
                         biased;
@@ -63,6 +64,7 @@ impl Calls {
         mut call: Call,
         token: Option<HeaderValue>,
         until: Instant,
+        is_ours: bool,
     ) -> Result<Self, Status> {
         loop {
             let missing = match self.decide(&call) {
@@ -82,7 +84,7 @@ impl Calls {
                     call.lacks_leader = !call.has_caught_up;
                 }
                 Missing::Changes => {
-                    etcd.await_users(until).await?;
+                    etcd.require_users(until, is_ours).await?;
                     call.has_caught_up = true;
                 }
             }

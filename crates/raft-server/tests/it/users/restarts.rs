@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use raft_api::pb;
+use raft_sdk::{Client, Options};
 use tokio::time::timeout;
 
 use super::*;
@@ -67,6 +68,18 @@ async fn node_does_not_forget_that_authentication_is_enabled() {
         ["Cluster/MemberList", "Maintenance/Defragment", "/raft.v1.ClusterRpc/SetStopNotice"];
     let others = join_all(others.map(|method| waits(anonymous.call(method, ()))));
     assert_eq!(tokio::join!(waits(read_stale(&anonymous)), others), (true, vec![true; 3]));
+    // The project's own client learns the reason.
+    let options = Options {
+        operation_timeout: WAITING,
+        attempt_timeout: WAITING,
+        ..Options::new([cluster.client_address(1)])
+    };
+    let library = Client::new(options).kv();
+    until("the reason", async || {
+        let error = library.get("web/secret").stale().await.unwrap_err();
+        format!("{error:?}").contains("no leader")
+    })
+    .await;
     // Monitoring needs no user.
     cluster.status(1).await;
     cluster.start(2);
