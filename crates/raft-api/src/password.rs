@@ -10,6 +10,10 @@ const FILE_BYTES_MAX: u64 = 1 << 10;
 /// Returns the only line of a file, without its line end. The error names the file, and nothing of its content.
 pub fn read(path: &Path) -> Result<String, String> {
     let error = |why: &dyn std::fmt::Display| format!("the password file {} {why}", path.display());
+    // A missing file in the working directory may be the password itself.
+    if path.components().count() == 1 && !path.exists() {
+        return Err("the working directory has no password file of this name".to_owned());
+    }
     let mut bytes = Vec::new();
     File::open(path)
         .and_then(|file| file.take(FILE_BYTES_MAX).read_to_end(&mut bytes))

@@ -56,8 +56,31 @@ pub fn matches(
         ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
             with_groups(program(), headings).try_get_matches_from(words)
         }
-        _ => Err(with_next_step(error)),
+        _ => Err(with_next_step(without_password(error, words))),
     })
+}
+
+/// Hides an unexpected word that follows `--user NAME`, because it is probably the password.
+fn without_password(mut error: clap::Error, words: &[OsString]) -> clap::Error {
+    let words: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();
+    let parts: Vec<&str> = words
+        .iter()
+        .flat_map(|word| {
+            word.strip_prefix("--user=").map_or(vec![&**word], |name| vec!["--user", name])
+        })
+        .collect();
+    let user = parts.windows(3).find(|it| it[0] == "--user" && !it[1].contains(':'));
+    let Some(word) = user.map(|it| it[2]).filter(|word| !word.starts_with("--")) else {
+        return error;
+    };
+    for kind in [ContextKind::InvalidArg, ContextKind::InvalidSubcommand] {
+        if error.get(kind).is_some_and(|it| it.to_string() == word) {
+            let tip = "write a password as --user NAME:PASSWORD, or use --password-file";
+            error.insert(kind, ContextValue::String("***".to_owned()));
+            error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
+        }
+    }
+    error
 }
 
 /// Words that new users guess, and what they look for.

@@ -97,7 +97,8 @@ impl Login {
             (_, Some(password), ..) => Self::new(name, password),
             (.., Some(password), _) => Self::new(name, password),
             (.., Some(file)) => Self::from_file(name, file)?,
-            _ => return Err(error(&format!("the user {name} has no password"))),
+            // The name may be the password.
+            _ => return Err(error("the user has no password")),
         }))
     }
 }

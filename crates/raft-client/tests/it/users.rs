@@ -29,8 +29,11 @@ fn password_comes_from_an_option_a_variable_or_a_file_and_is_never_shown() {
         ("raft-client get a", 4, "--user"),
         ("raft-client backup other", 4, "--user"),
         ("raft-client --user root:s3:cret2 get a", 4, "invalid user ID or password"),
-        ("raft-client --user root get a", 2, "the user root has no password"),
-        ("raft-client --user root --password-file missing get a", 2, "missing"),
+        ("raft-client --user root get a", 2, "the user has no password"),
+        ("raft-client --user root --password-file /missing get a", 2, "/missing"),
+        ("raft-client --user root --password-file s3:cret get a", 2, "no password file"),
+        ("raft-client --user root s3:cret get a", 2, "NAME:PASSWORD"),
+        ("raft-client get a --user=root s3:cret", 2, "NAME:PASSWORD"),
         ("RAFT_USER=root:s3:cret RAFT_PASSWORD=s3:cret raft-client get --help", 0, "RAFT_USER"),
     ] {
         let output = real.bash(script).env("RAFT_CONFIG", "cluster.yaml").output().unwrap();

@@ -56,7 +56,8 @@ impl Flags {
                 );
                 return Ok(keys);
             }
-            other => return Err(invalid(TOKEN, other, "simple or jwt")),
+            // These errors do not repeat the text, because it may be a secret.
+            _ => return Err(Failure::usage(format!("--{TOKEN}: the kind is simple or jwt"))),
         }
         let mut jwt = Mapping::new();
         for option in options {
@@ -75,11 +76,8 @@ impl Flags {
                     keys.insert("token_ttl".into(), HumanDuration(ttl).to_string().into())
                 }
                 _ => {
-                    return Err(invalid(
-                        TOKEN,
-                        option,
-                        "sign-method=, priv-key=, pub-key= or ttl=",
-                    ));
+                    let options = "sign-method=, priv-key=FILE, pub-key=FILE and ttl=";
+                    return Err(Failure::usage(format!("--{TOKEN}: the options are {options}")));
                 }
             };
         }

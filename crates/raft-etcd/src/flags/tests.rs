@@ -205,10 +205,11 @@ fn flags_for_passwords_and_tokens_take_effect() {
     let jwt = signed.jwt.unwrap();
     assert_eq!((signed.token_ttl.as_secs(), &*jwt.method), (600, "RS256"));
     assert_eq!((jwt.private_key, jwt.public_key), (Some("/k".into()), None));
-    for wrong in ["jwt", "other", "jwt,sign-method=RS256,ttl=soon", "jwt,sign-method=RS256,key=/k"]
+    for wrong in
+        ["jwt", "s3cret", "jwt,sign-method=RS256,ttl=soon", "jwt,sign-method=RS256,key=s3cret"]
     {
         let error = auth(&format!("--auth-token {wrong}")).unwrap_err().error;
-        assert!(error.contains("--auth-token"), "{error}");
+        assert!(error.contains("--auth-token") && !error.contains("s3cret"), "{error}");
     }
 }
 
