@@ -162,6 +162,7 @@ async fn token_from_a_configured_key_is_valid_between_its_times() {
         (revision, r#","exp":9999999999.5"#, true),
         (revision, r#","exp":1e300,"nbf":-1.5"#, true),
         (revision, r#","exp":1.5"#, false),
+        (revision, r#","exp":null"#, false),
         (revision, r#","exp":"9999999999""#, false),
         (revision, r#","nbf":9999999999"#, false),
         (revision, r#","nbf":9999999998,"exp":9999999999"#, false),

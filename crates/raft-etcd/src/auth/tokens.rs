@@ -13,7 +13,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 use parking_lot::Mutex;
 use raft_kv::auth::{Auth, Identity};
 use ring::digest::{SHA256, digest};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Number;
 use tokio::time::Instant;
 use tonic::codegen::http::HeaderValue;
@@ -81,9 +81,10 @@ struct Claims {
     /// The revision of the users at the login.
     revision: u64,
     /// The end, in seconds since 1970. Older programs accept only a whole number.
+    #[serde(default, deserialize_with = "number")]
     exp: Option<Number>,
     /// The beginning. Only other issuers write it.
-    #[serde(skip_serializing)]
+    #[serde(default, deserialize_with = "number", skip_serializing)]
     nbf: Option<Number>,
 }
 
@@ -242,6 +243,11 @@ impl Unverified {
         let signature = BASE64.decode(signature).ok()?;
         claims.time_left().is_some().then_some(Self { header, claims, signed, signature })
     }
+}
+
+/// Reads a claim that may be missing, but not `null`.
+fn number<'de, D: Deserializer<'de>>(claim: D) -> Result<Option<Number>, D::Error> {
+    Number::deserialize(claim).map(Some)
 }
 
 fn bare(token: &HeaderValue) -> &[u8] {
