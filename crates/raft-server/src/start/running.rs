@@ -47,8 +47,9 @@ const GONE_MAX: usize = 64;
 const CLOSE_MAX: Duration = Duration::from_millis(500);
 pub(super) const FLUSH_MAX: Duration = Duration::from_secs(2);
 
-/// The time for deleting the keys of the calls that wait for locks, unless the election timeout is longer.
-const WITHDRAWAL_MAX: Duration = Duration::from_secs(1);
+/// The time for deleting the keys of the calls that wait for locks, in election timeouts. It covers the replacement of a
+/// leader that hangs.
+const WITHDRAWAL_TIMEOUTS: u32 = 4;
 
 /// The ports with their maximum numbers of connections.
 pub(super) struct BoundPorts {
@@ -178,7 +179,7 @@ impl<S: StateMachine> Running<S> {
         let security = self.context.node.security.clone();
         let (budget, threads) =
             (Arc::clone(&self.context.node.budget), Arc::clone(&ports.clients.threads));
-        let withdrawal_max = WITHDRAWAL_MAX.max(self.context.election_timeout());
+        let withdrawal_max = WITHDRAWAL_TIMEOUTS * self.context.election_timeout();
         let withdrawn = withdraw_after(stop, self.services.etcd.clone(), withdrawal_max);
         let services = (self.context, self.services.etcd.clone());
         clients.spawn(routes::serve_clients(self.services, ports.clients, pages));
@@ -225,8 +226,12 @@ impl<S: StateMachine> Running<S> {
 /// Waits for the stop. Then deletes the keys of the calls that wait for locks, because such a key would block its lock.
 async fn withdraw_after(stop: CancellationToken, etcd: Option<Backend>, time_max: Duration) {
     stop.cancelled().await;
-    if let Some(etcd) = etcd {
-        drop(timeout(time_max, etcd.withdraw_from_locks()).await);
+    if let Some(etcd) = etcd
+        && timeout(time_max, etcd.withdraw_from_locks()).await.is_err()
+    {
+        tracing::warn!(
+            "could not delete the keys of calls that waited for locks: they stay until their leases end"
+        );
     }
 }
 
