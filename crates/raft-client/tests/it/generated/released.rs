@@ -2743,3 +2743,87 @@ use raft_bench::text as _;
 const _: () = { fn check(a0: &raft_bench::Summary) { let _: std::string::String = raft_bench::text(a0); } };
 use raft_bench::write_whole as _;
 const _: () = { fn check(a0: &std::path::Path, a1: &[u8]) { let _: std::io::Result<()> = raft_bench::write_whole(a0, a1); } };
+
+// raft_sdk of release 31fa00e
+const _: () = { fn check(a0: raft_sdk::Client, a1: impl std::convert::Into<std::option::Option<raft_sdk::Login>>) { let _: raft_sdk::Client = <raft_sdk::Client>::with_login(a0, a1); } };
+const _: () = { fn check(it: &raft_sdk::FaultCause) { use raft_sdk::FaultCause::{OverQuota as _, Denied as _, PeerPort as _, Certificate as _, UntrustedNode as _, OtherName as _, FailedLeader as _, OtherStateMachine as _, Credentials as _}; match it {
+    raft_sdk::FaultCause::OverQuota => { }
+    raft_sdk::FaultCause::Denied => { }
+    raft_sdk::FaultCause::PeerPort => { }
+    raft_sdk::FaultCause::Certificate => { }
+    raft_sdk::FaultCause::UntrustedNode => { }
+    raft_sdk::FaultCause::OtherName => { }
+    raft_sdk::FaultCause::FailedLeader => { }
+    raft_sdk::FaultCause::OtherStateMachine => { }
+    raft_sdk::FaultCause::Credentials => { }
+    _ => {}
+} } };
+const _: () = { fn check(a0: &raft_sdk::Kv, a1: impl std::convert::Into<raft_sdk::Read>) { let _: raft_sdk::Pages = <raft_sdk::Kv>::read_pages(a0, a1); } };
+const _: () = { fn check(a0: &raft_sdk::Kv, a1: raft_sdk::Keys) { let _: raft_sdk::Call<'static, u64> = <raft_sdk::Kv>::count(a0, a1); } };
+const _: () = { fn check(a0: &raft_sdk::Kv, a1: raft_sdk::Keys) { let _: raft_sdk::Call<'static, u64> = <raft_sdk::Kv>::delete_keys(a0, a1); } };
+const _: () = { fn check(a0: &raft_sdk::Kv, a1: impl std::convert::AsRef<[u8]>, a2: impl std::convert::AsRef<[u8]>) { let _: raft_sdk::Call<'static, u64> = <raft_sdk::Kv>::append(a0, a1, a2); } };
+const _: () = { fn check(a0: &raft_sdk::Kv, a1: std::time::Duration) { let _: raft_sdk::Call<'static, raft_sdk::Lease> = <raft_sdk::Kv>::grant(a0, a1); } };
+const _: () = { fn check(a0: &raft_sdk::Kv, a1: raft_sdk::LeaseId) { let _: raft_sdk::Call<'static, raft_sdk::Lease> = <raft_sdk::Kv>::renew(a0, a1); } };
+const _: () = { fn check(a0: &raft_sdk::Kv, a1: raft_sdk::LeaseId) { let _: raft_sdk::Call<'static, raft_sdk::KeepAlive> = <raft_sdk::Kv>::keep_alive(a0, a1); } };
+const _: () = { fn check(a0: &raft_sdk::Kv, a1: raft_sdk::LeaseId) { let _: raft_sdk::Call<'static, raft_sdk::LeaseStatus> = <raft_sdk::Kv>::lease_status(a0, a1); } };
+const _: () = { fn check(a0: &raft_sdk::Kv) { let _: raft_sdk::Call<'static, std::vec::Vec<raft_sdk::LeaseId>> = <raft_sdk::Kv>::leases(a0); } };
+use raft_sdk::Login as _;
+const _: () = { fn check(it: &raft_sdk::Login) { let raft_sdk::Login { .. } = it; } };
+const _: () = { fn check(a0: impl std::convert::Into<std::string::String>, a1: impl std::convert::Into<std::string::String>) { let _: raft_sdk::Login = <raft_sdk::Login>::new(a0, a1); } };
+const _: () = { fn check(a0: impl std::convert::Into<std::string::String>, a1: impl std::convert::AsRef<std::path::Path>) { let _: std::result::Result<raft_sdk::Login, raft_sdk::LoginError> = <raft_sdk::Login>::from_file(a0, a1); } };
+const _: () = { fn check() { let _: std::result::Result<std::option::Option<raft_sdk::Login>, raft_sdk::LoginError> = <raft_sdk::Login>::from_env(); } };
+const _: () = { fn check(it: raft_sdk::Login) -> impl std::clone::Clone + std::fmt::Debug + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+use raft_sdk::LoginError as _;
+const _: () = { fn check(it: &raft_sdk::LoginError) { let raft_sdk::LoginError { .. } = it; } };
+const _: () = { fn check(it: raft_sdk::LoginError) -> impl std::clone::Clone + std::cmp::Eq + std::cmp::PartialEq + std::error::Error + std::fmt::Debug + std::fmt::Display + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+const _: () = { async fn check(a0: &mut raft_sdk::Scan) { let _: std::result::Result<i64, raft_sdk::StoreError> = <raft_sdk::Scan>::revision(a0).await; } };
+use raft_sdk::pb::GetTraceRequest as _;
+const _: () = { fn check(it: &raft_sdk::pb::GetTraceRequest) { let raft_sdk::pb::GetTraceRequest {  } = it; } };
+const _: () = { fn check(it: raft_sdk::pb::GetTraceRequest) { let _: raft_api::pb::GetTraceRequest = it; } };
+use raft_sdk::pb::GetTraceResponse as _;
+const _: () = { fn check(it: &raft_sdk::pb::GetTraceResponse) { let raft_sdk::pb::GetTraceResponse { steps: f0, entries: f1, commit_index: f2, election_in_ms: f3 } = it; let _: *const std::vec::Vec<raft_sdk::pb::TraceStep> = &raw const *f0; let _: *const std::vec::Vec<raft_sdk::pb::TraceEntry> = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const std::option::Option<u64> = &raw const *f3; } };
+const _: () = { fn check(it: raft_sdk::pb::GetTraceResponse) { let _: raft_api::pb::GetTraceResponse = it; } };
+use raft_sdk::pb::TraceEntry as _;
+const _: () = { fn check(it: &raft_sdk::pb::TraceEntry) { let raft_sdk::pb::TraceEntry { index: f0, term: f1, is_command: f2 } = it; let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const bool = &raw const *f2; } };
+const _: () = { fn check(it: raft_sdk::pb::TraceEntry) { let _: raft_api::pb::TraceEntry = it; } };
+use raft_sdk::pb::TraceStep as _;
+const _: () = { fn check(it: &raft_sdk::pb::TraceStep) { let raft_sdk::pb::TraceStep { mono_us: f0, kind: f1, term: f2, peer: f3, index: f4 } = it; let _: *const u64 = &raw const *f0; let _: *const std::string::String = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const u64 = &raw const *f3; let _: *const u64 = &raw const *f4; } };
+const _: () = { fn check(it: raft_sdk::pb::TraceStep) { let _: raft_api::pb::TraceStep = it; } };
+
+// raft_typed of release 31fa00e
+const _: () = { fn check<This: raft_typed::Typed>(a0: &mut This, a1: std::time::SystemTime, a2: u32) { let _: () = <This as raft_typed::Typed>::set_time(a0, a1, a2); } };
+
+// raft_client of release 31fa00e
+const _: () = { fn check(it: &raft_client::FaultCause) { use raft_client::FaultCause::{OverQuota as _, Denied as _, PeerPort as _, Certificate as _, UntrustedNode as _, OtherName as _, FailedLeader as _, OtherStateMachine as _, Credentials as _}; match it {
+    raft_client::FaultCause::OverQuota => { }
+    raft_client::FaultCause::Denied => { }
+    raft_client::FaultCause::PeerPort => { }
+    raft_client::FaultCause::Certificate => { }
+    raft_client::FaultCause::UntrustedNode => { }
+    raft_client::FaultCause::OtherName => { }
+    raft_client::FaultCause::FailedLeader => { }
+    raft_client::FaultCause::OtherStateMachine => { }
+    raft_client::FaultCause::Credentials => { }
+    _ => {}
+} } };
+use raft_client::Login as _;
+const _: () = { fn check(it: &raft_client::Login) { let raft_client::Login { .. } = it; } };
+const _: () = { fn check(it: raft_client::Login) { let _: raft_sdk::Login = it; } };
+use raft_client::LoginError as _;
+const _: () = { fn check(it: &raft_client::LoginError) { let raft_client::LoginError { .. } = it; } };
+const _: () = { fn check(it: raft_client::LoginError) { let _: raft_sdk::LoginError = it; } };
+use raft_client::pb::GetTraceRequest as _;
+const _: () = { fn check(it: &raft_client::pb::GetTraceRequest) { let raft_client::pb::GetTraceRequest {  } = it; } };
+const _: () = { fn check(it: raft_client::pb::GetTraceRequest) { let _: raft_api::pb::GetTraceRequest = it; } };
+use raft_client::pb::GetTraceResponse as _;
+const _: () = { fn check(it: &raft_client::pb::GetTraceResponse) { let raft_client::pb::GetTraceResponse { steps: f0, entries: f1, commit_index: f2, election_in_ms: f3 } = it; let _: *const std::vec::Vec<raft_client::pb::TraceStep> = &raw const *f0; let _: *const std::vec::Vec<raft_client::pb::TraceEntry> = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const std::option::Option<u64> = &raw const *f3; } };
+const _: () = { fn check(it: raft_client::pb::GetTraceResponse) { let _: raft_api::pb::GetTraceResponse = it; } };
+use raft_client::pb::TraceEntry as _;
+const _: () = { fn check(it: &raft_client::pb::TraceEntry) { let raft_client::pb::TraceEntry { index: f0, term: f1, is_command: f2 } = it; let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const bool = &raw const *f2; } };
+const _: () = { fn check(it: raft_client::pb::TraceEntry) { let _: raft_api::pb::TraceEntry = it; } };
+use raft_client::pb::TraceStep as _;
+const _: () = { fn check(it: &raft_client::pb::TraceStep) { let raft_client::pb::TraceStep { mono_us: f0, kind: f1, term: f2, peer: f3, index: f4 } = it; let _: *const u64 = &raw const *f0; let _: *const std::string::String = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const u64 = &raw const *f3; let _: *const u64 = &raw const *f4; } };
+const _: () = { fn check(it: raft_client::pb::TraceStep) { let _: raft_api::pb::TraceStep = it; } };
+
+// raft_bench of release 31fa00e
+const _: () = { fn check(a0: raft_bench::Bench) { let _: _ = <raft_bench::Bench>::run(a0); } };

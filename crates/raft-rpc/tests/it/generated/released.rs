@@ -219,3 +219,13 @@ const _: () = { fn check(it: &raft_rpc::tls::TlsError) { use raft_rpc::tls::TlsE
     raft_rpc::tls::TlsError::Handshake(f0) => { let _: *const std::string::String = &raw const *f0; }
     _ => {}
 } } };
+
+// raft_rpc of release 31fa00e
+const _: () = { fn check(it: &raft_rpc::Reservation) { let raft_rpc::Reservation { .. } = it; } };
+const _: () = { fn check(a0: &raft_rpc::Reservation, a1: usize) { let _: bool = <raft_rpc::Reservation>::fits(a0, a1); } };
+const _: () = { fn check(it: raft_rpc::Reservation) -> impl std::clone::Clone + std::fmt::Debug + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+const _: () = { fn check(it: &raft_rpc::ResponseBudget) { let raft_rpc::ResponseBudget { .. } = it; } };
+const _: () = { fn check(a0: &raft_rpc::ResponseBudget, a1: usize) { let _: std::option::Option<raft_rpc::Reservation> = <raft_rpc::ResponseBudget>::try_take(a0, a1); } };
+const _: () = { async fn check(a0: &raft_rpc::ResponseBudget, a1: usize) { let _: raft_rpc::Reservation = <raft_rpc::ResponseBudget>::take(a0, a1).await; } };
+const _: () = { fn check(it: raft_rpc::ResponseBudget) -> impl std::clone::Clone + std::fmt::Debug + std::marker::Send + std::marker::Sync + std::marker::Unpin { it } };
+const _: () = { async fn check(a0: &raft_rpc::client::Channel, a1: http::uri::PathAndQuery, a2: usize) { let _: std::result::Result<raft_rpc::BidiStream, tonic::Status> = <raft_rpc::client::Channel>::open_stream(a0, a1, a2).await; } };

@@ -1220,3 +1220,37 @@ use raft_server::testing::assert_deterministic as _;
 const _: () = { fn check<T: raft_server::Typed>(a0: impl std::iter::IntoIterator<Item = T::Command>, a1: impl std::iter::IntoIterator<Item = T::Query>) { let _: () = raft_server::testing::assert_deterministic::<T>(a0, a1); } };
 use raft_server::testing::assert_deterministic_raw as _;
 const _: () = { fn check<S: raft_server::StateMachine + std::default::Default>(a0: impl std::iter::IntoIterator<Item = impl std::convert::AsRef<[u8]>>, a1: impl std::iter::IntoIterator<Item = impl std::convert::AsRef<[u8]>>) { let _: () = raft_server::testing::assert_deterministic_raw::<S>(a0, a1); } };
+
+// raft_server of release 31fa00e
+const _: () = { fn check(it: &raft_server::client::FaultCause) { use raft_server::client::FaultCause::{OverQuota as _, Denied as _, PeerPort as _, Certificate as _, UntrustedNode as _, OtherName as _, FailedLeader as _, OtherStateMachine as _, Credentials as _}; match it {
+    raft_server::client::FaultCause::OverQuota => { }
+    raft_server::client::FaultCause::Denied => { }
+    raft_server::client::FaultCause::PeerPort => { }
+    raft_server::client::FaultCause::Certificate => { }
+    raft_server::client::FaultCause::UntrustedNode => { }
+    raft_server::client::FaultCause::OtherName => { }
+    raft_server::client::FaultCause::FailedLeader => { }
+    raft_server::client::FaultCause::OtherStateMachine => { }
+    raft_server::client::FaultCause::Credentials => { }
+    _ => {}
+} } };
+use raft_server::client::Login as _;
+const _: () = { fn check(it: &raft_server::client::Login) { let raft_server::client::Login { .. } = it; } };
+const _: () = { fn check(it: raft_server::client::Login) { let _: raft_sdk::Login = it; } };
+use raft_server::client::LoginError as _;
+const _: () = { fn check(it: &raft_server::client::LoginError) { let raft_server::client::LoginError { .. } = it; } };
+const _: () = { fn check(it: raft_server::client::LoginError) { let _: raft_sdk::LoginError = it; } };
+use raft_server::client::pb::GetTraceRequest as _;
+const _: () = { fn check(it: &raft_server::client::pb::GetTraceRequest) { let raft_server::client::pb::GetTraceRequest {  } = it; } };
+const _: () = { fn check(it: raft_server::client::pb::GetTraceRequest) { let _: raft_api::pb::GetTraceRequest = it; } };
+use raft_server::client::pb::GetTraceResponse as _;
+const _: () = { fn check(it: &raft_server::client::pb::GetTraceResponse) { let raft_server::client::pb::GetTraceResponse { steps: f0, entries: f1, commit_index: f2, election_in_ms: f3 } = it; let _: *const std::vec::Vec<raft_server::client::pb::TraceStep> = &raw const *f0; let _: *const std::vec::Vec<raft_server::client::pb::TraceEntry> = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const std::option::Option<u64> = &raw const *f3; } };
+const _: () = { fn check(it: raft_server::client::pb::GetTraceResponse) { let _: raft_api::pb::GetTraceResponse = it; } };
+use raft_server::client::pb::TraceEntry as _;
+const _: () = { fn check(it: &raft_server::client::pb::TraceEntry) { let raft_server::client::pb::TraceEntry { index: f0, term: f1, is_command: f2 } = it; let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const bool = &raw const *f2; } };
+const _: () = { fn check(it: raft_server::client::pb::TraceEntry) { let _: raft_api::pb::TraceEntry = it; } };
+use raft_server::client::pb::TraceStep as _;
+const _: () = { fn check(it: &raft_server::client::pb::TraceStep) { let raft_server::client::pb::TraceStep { mono_us: f0, kind: f1, term: f2, peer: f3, index: f4 } = it; let _: *const u64 = &raw const *f0; let _: *const std::string::String = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const u64 = &raw const *f3; let _: *const u64 = &raw const *f4; } };
+const _: () = { fn check(it: raft_server::client::pb::TraceStep) { let _: raft_api::pb::TraceStep = it; } };
+const _: () = { fn check(it: &raft_server::config::TlsFiles) { let raft_server::config::TlsFiles { dir: f0, name: f1, optional: f2, overlap: f3, hosts: f4, .. } = it; let _: *const std::path::PathBuf = &raw const *f0; let _: *const std::string::String = &raw const *f1; let _: *const bool = &raw const *f2; let _: *const std::time::Duration = &raw const *f3; let _: *const std::vec::Vec<std::string::String> = &raw const *f4; } };
+const _: () = { async fn check<S: raft_server::StateMachine + std::default::Default>(a0: &raft_server::testing::Cluster<S>, a1: std::time::Duration) { let _: () = <raft_server::testing::Cluster<S>>::advance_time(a0, a1).await; } };
