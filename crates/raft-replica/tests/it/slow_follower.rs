@@ -75,6 +75,23 @@ fn a_backup_finishes_on_a_follower_with_a_slow_disk() {
     assert!(acknowledged <= snapshot_of(&cluster, 3));
 }
 
+/// After a power loss, the node would otherwise begin with older rights, and its log would not show that.
+#[test]
+fn a_follower_loads_a_snapshot_only_when_its_log_names_it() {
+    let mut cluster = with_transfer();
+    process(&mut cluster, 3).syncs_behind = usize::MAX;
+    process(&mut cluster, 3).holds_jobs = false;
+    while snapshot_of(&cluster, 3) == Index(0) {
+        cluster.pass(Duration::from_millis(10));
+    }
+    cluster.pass(Duration::from_millis(100));
+    assert!(cluster.replica(3).applied() < snapshot_of(&cluster, 3));
+    assert!(!cluster.replica(3).has_more_results(), "the driver would never rest");
+    process(&mut cluster, 3).syncs_behind = 0;
+    cluster.pass(Duration::from_millis(100));
+    assert!(snapshot_of(&cluster, 3) <= cluster.replica(3).applied());
+}
+
 /// A peer that never finishes its snapshot neither stops the writes nor enlarges the leader's log.
 #[test]
 fn the_entries_for_a_peer_stay_within_the_budget() {
