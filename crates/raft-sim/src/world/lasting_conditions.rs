@@ -73,6 +73,10 @@ impl World {
         if !self.env.scenario.conditions.exist() {
             return Ok(());
         }
+        // A late request of the operator would change the members during the checks.
+        self.run_until(self.env.now_us + self.duration_us(ELECTION), |world| {
+            !world.has_open_wish()
+        })?;
         let chunk_bytes = self.begin_conditions()?;
         let mut members = self.env.witness.ledger.membership().members();
         let leader = self.demand_election(&members)?;

@@ -78,6 +78,12 @@ impl World {
         })
     }
 
+    /// Whether a request is on its way to its node, or waits for its outcome.
+    pub(super) fn has_open_wish(&self) -> bool {
+        let pending = &self.env.witness.pending;
+        self.operator.wishes.iter().any(|(&token, wish)| wish.travels || pending.contains(token))
+    }
+
     /// The requested memberships that may still become active.
     pub(super) fn wished(&self) -> impl Iterator<Item = &Membership> {
         self.operator.wishes.values().map(|wish| &wish.target)
