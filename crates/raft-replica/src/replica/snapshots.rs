@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft_core::{Index, Instant, Membership, Persist, SnapshotMeta};
+use raft_core::{Apply, Index, Instant, Membership, Persist, SnapshotMeta};
 
 use super::Replica;
 use crate::jobs::{Job, Retained, SnapshotJob};
@@ -83,11 +83,15 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// The snapshots that must stay beside `newest`, whose marker is durable: those that are being
-    /// sent or copied. Otherwise a peer that needs more time than there is between two snapshots would
-    /// never receive a whole snapshot.
+    /// sent or copied, or wait to be loaded. Otherwise a peer that needs more time than there is between
+    /// two snapshots would never receive a whole snapshot.
     pub(super) fn retained(&mut self, newest: SnapshotMeta) -> Retained {
-        let needed = self.node.snapshots_being_sent().chain(self.backups.snapshots()).collect();
-        Retained { newest, needed }
+        let to_load = self.backlog.iter().filter_map(|apply| match apply {
+            Apply::Install(meta) => Some(meta.last),
+            Apply::Entries(_) => None,
+        });
+        let read = self.node.snapshots_being_sent().chain(self.backups.snapshots());
+        Retained { newest, needed: read.chain(to_load).collect() }
     }
 
     /// Removes all snapshots that are not needed, because the disk had no space for a new one. The
