@@ -15,7 +15,7 @@ use raft_api::etcd::{
 use raft_kv::auth::{Identity, Rights};
 use raft_kv::locks::{self, Claim};
 use raft_kv::request::{self, StoreError};
-use raft_kv::{ReadBudget, Store};
+use raft_kv::{KEY_BYTES_MAX, ReadBudget, Store};
 use raft_rpc::LimitedSemaphore;
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
@@ -80,8 +80,9 @@ impl LockService {
         request: LockRequest,
         value: Bytes,
     ) -> Result<Acquired, Status> {
-        let enqueuing =
-            request::Request::Txn(locks::enqueue(&request.name, request.lease.max(1), None));
+        // The store refuses a longer name, and no budget would count its copies.
+        let name = &request.name[..request.name.len().min(KEY_BYTES_MAX)];
+        let enqueuing = request::Request::Txn(locks::enqueue(name, request.lease.max(1), None));
         let suffice = |rights: &Rights| rights.allows_request(&enqueuing);
         tokio::select! {
             biased;
