@@ -147,8 +147,7 @@ def rates(options: Options, programs: Programs, place: Path) -> str:
 def fill(cluster: DistantCluster, total_bytes: int) -> int:
     """Writes the data, and returns the number of keys."""
     keys = max(1, total_bytes // JOIN_VALUE_BYTES)
-    # Each client has its own share of the keys. It must not come to their end, even if it sends all puts.
-    values = ["--keys", FILL_CLIENTS * keys, "--key-dist", "seq", "--value-size", JOIN_VALUE_BYTES]
+    values = ["--keys", keys, "--key-dist", "seq", "--value-size", JOIN_VALUE_BYTES]
     # The client does not repeat a put that times out.
     cluster.bench("--put", "-c", FILL_CLIENTS, "-n", keys, *values, "--attempt-timeout", f"{common.READY_S}s")
     cluster.settle()

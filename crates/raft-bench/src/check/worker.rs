@@ -135,7 +135,7 @@ impl Worker {
         let chosen = match &latest {
             Some((key, _)) => *key,
             None if workload.writes_once() => number,
-            None => workload.choose(worker, turn),
+            None => workload.choose(worker, turn, kind),
         };
         let key = workload.key(worker, chosen);
         let value = || workload.payload(worker, number);

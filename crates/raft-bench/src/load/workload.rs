@@ -24,6 +24,8 @@
 //! repeated frame is a write that was applied twice. Each list belongs to a single worker, and the
 //! random number of the run separates the keys of different runs.
 
+use std::sync::atomic::{AtomicU64, Ordering};
+
 use bytes::{BufMut as _, Bytes, BytesMut};
 
 use super::keys::{KeyChoice, KeySpace, Sizes};
@@ -47,10 +49,13 @@ pub struct Shape {
 }
 
 /// Generates the operations of a run.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(crate) struct Workload {
     pub(crate) shape: Shape,
     space: KeySpace,
+    /// For each kind, the number of shared keys that all workers together have chosen. So sequential keys leave
+    /// out no key, however the speeds of the workers differ.
+    chosen: [AtomicU64; Kind::ALL.len()],
     /// Number of workers.
     workers: usize,
     /// The workers that use the same keys.
@@ -95,7 +100,8 @@ impl Workload {
             Sharing::Runs | Sharing::Workers | Sharing::Once => shape.keys,
         };
         let space = KeySpace::new(keys, shape.choice);
-        Self { shape, space, workers, sharing, run, first_reader: workers, is_text: false }
+        let chosen = Default::default();
+        Self { shape, space, chosen, workers, sharing, run, first_reader: workers, is_text: false }
     }
 
     /// Whether each write has its own key.
@@ -122,10 +128,12 @@ impl Workload {
     }
 
     /// Number of the key for this operation.
-    pub(crate) fn choose(&self, worker: usize, turn: u64) -> u64 {
+    pub(crate) fn choose(&self, worker: usize, turn: u64, kind: Kind) -> u64 {
         let word = avalanche(mixed(self.shape.seed, worker, turn).wrapping_add(GOLDEN));
-        let turn = if self.is_owned() { turn } else { turn * self.workers as u64 + worker as u64 };
-        self.space.choose(word, turn)
+        if self.is_owned() {
+            return self.space.choose(word, turn);
+        }
+        self.space.choose(word, self.chosen[kind as usize].fetch_add(1, Ordering::Relaxed))
     }
 
     /// The key with this number.
@@ -351,9 +359,25 @@ mod tests {
         assert_eq!(owned.key(3, 1), "bench/000000ab/0003/1");
         assert_eq!(owned.number_of_key(3, &owned.key(3, 1)), Some(1));
         assert_eq!(owned.number_of_key(2, &owned.key(3, 1)), None);
-        assert!((0..100).all(|turn| owned.choose(3, turn) < 2), "ten keys for five workers");
+        assert!(
+            (0..100).all(|turn| owned.choose(3, turn, Kind::Put) < 2),
+            "ten keys for five workers"
+        );
         let shared = Workload::new(owned.shape, 5, Sharing::Runs, 0xab);
         assert_eq!(shared.key(3, 7), "bench/0000000007");
+    }
+
+    /// One worker is nine times as fast as the other, and reads in between.
+    #[test]
+    fn sequential_writes_reach_every_key() {
+        let shape = Shape { choice: KeyChoice::Sequential, ..workload(0).shape };
+        let workload = Workload::new(shape, 2, Sharing::Runs, 0xab);
+        let mut keys = vec![workload.choose(1, 0, Kind::Put)];
+        for write in 0..9 {
+            workload.choose(0, 2 * write, Kind::Get);
+            keys.push(workload.choose(0, 2 * write + 1, Kind::Put));
+        }
+        assert_eq!(keys, (0..10).collect::<Vec<_>>());
     }
 
     #[test]
