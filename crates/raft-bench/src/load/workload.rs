@@ -16,7 +16,7 @@
 //! ```
 //!
 //! For client programs, keys have `-` instead of `/`, and a payload is the text
-//! `{run}-{worker}-{number}`, with zeros before the number up to the payload's size.
+//! `{run}-{worker}-{number}-`, followed by pseudo-random letters and digits up to the payload's size.
 //!
 //! **Verification uses appends by default.** A put that was applied twice usually leaves no trace,
 //! and the next put to the same key hides a lost put. A list shows both errors: each write leaves a
@@ -86,6 +86,9 @@ const FRAME_HEAD: usize = 12;
 
 /// Size of the worker, the number and the check in a payload.
 const IDENTITY: usize = 16;
+
+/// The characters that fill a payload of text.
+const SYMBOLS: &[u8] = b"0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 /// Maximum number of frames in a list, and maximum size of a list in bytes. The store copies the
 /// whole list for each append. A larger frame gets a list of its own.
@@ -218,20 +221,13 @@ impl Workload {
     pub(crate) fn payload(&self, worker: usize, number: u64) -> Bytes {
         let word = mixed(self.shape.seed, worker, number);
         let size = self.shape.sizes.choose(avalanche(!word));
+        let mut payload = random_bytes(word, size);
         if self.is_text {
-            let (writer, number) = (format!("{:08x}-{worker}-", self.run), number.to_string());
-            let zeros = "0".repeat(size.saturating_sub(writer.len() + number.len()));
-            return [writer, zeros, number].concat().into();
+            let mut text = format!("{:08x}-{worker}-{number}-", self.run).into_bytes();
+            let symbol = |byte: &u8| SYMBOLS[usize::from(*byte) % SYMBOLS.len()];
+            text.extend(payload.iter().skip(text.len()).map(symbol));
+            return text.into();
         }
-        let mut payload = BytesMut::zeroed(size);
-        let mut state = word;
-        let mut next = || {
-            state = state.wrapping_add(GOLDEN);
-            avalanche(state).to_le_bytes()
-        };
-        let (words, rest) = payload.as_chunks_mut();
-        words.fill_with(&mut next);
-        rest.copy_from_slice(&next()[..rest.len()]);
         if let Some(mut identity) = payload.get_mut(..IDENTITY) {
             identity.put_u32_le(u32::try_from(worker).expect("workers are counted in 16 bits"));
             identity.put_u64_le(number);
@@ -255,6 +251,19 @@ impl Workload {
         let word = mixed(self.shape.seed, worker, number);
         (u32::from_le_bytes(*check) == check_of(word)).then_some((worker, number))
     }
+}
+
+fn random_bytes(seed: u64, size: usize) -> BytesMut {
+    let mut state = seed;
+    let mut next = || {
+        state = state.wrapping_add(GOLDEN);
+        avalanche(state).to_le_bytes()
+    };
+    let mut bytes = BytesMut::zeroed(size);
+    let (words, rest) = bytes.as_chunks_mut();
+    words.fill_with(&mut next);
+    rest.copy_from_slice(&next()[..rest.len()]);
+    bytes
 }
 
 #[expect(clippy::cast_possible_truncation, reason = "half a random word is one, too")]
@@ -345,12 +354,23 @@ mod tests {
 
     #[test]
     fn text_names_its_writer_and_has_no_slash() {
-        for (size, value) in [(0, "000000ab-4-99"), (16, "000000ab-4-00099")] {
+        for (size, length) in [(0, 14), (16, 16)] {
             let workload = Workload { is_text: true, ..workload(size) };
-            assert_eq!(workload.payload(4, 99), value);
-            assert_eq!(workload.author(value.as_bytes()), Some((4, 99)));
+            let value = workload.payload(4, 99);
+            assert!(value.starts_with(b"000000ab-4-99-") && value.len() == length, "{value:?}");
+            assert_eq!(workload.author(&value), Some((4, 99)));
             assert_eq!(workload.key(3, 1), "bench-000000ab-0003-1");
         }
+    }
+
+    /// A system that compresses its data would otherwise store and send far fewer bytes than the options say.
+    #[test]
+    fn text_repeats_nothing() {
+        let workload = Workload { is_text: true, ..workload(1000) };
+        let values = [0, 1].map(|number| workload.payload(4, number).slice(16..)).concat();
+        assert!(values.iter().all(u8::is_ascii_alphanumeric));
+        let pieces: std::collections::BTreeSet<&[u8]> = values.windows(6).collect();
+        assert_eq!(pieces.len(), values.windows(6).count());
     }
 
     #[test]
