@@ -13,7 +13,7 @@ use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use chaos_files::load_report::Cluster;
 use futures_util::FutureExt as _;
@@ -77,6 +77,8 @@ pub(crate) struct RunState {
     pub(crate) started: Instant,
     /// The same moment on the monotonic clock of the machine.
     pub(crate) started_mono_us: u64,
+    /// The same moment as a date.
+    started_at: SystemTime,
     /// Cancelled when no new operation may start.
     pub(crate) stop: CancellationToken,
     /// Cancelled when the operations in flight must end, too.

@@ -118,6 +118,7 @@ pub(in super::super) fn summary() -> Summary {
         retries: 61,
         duplicates: 3,
         started_mono_us: 0,
+        started_at: std::time::UNIX_EPOCH,
         elapsed: MS(12_010),
         ops_per_s: 969.5,
         latency_us: latency(11_644, 361_000),

@@ -63,7 +63,6 @@ impl Summary {
         write_whole(&dir.join(REPORT), &json)?;
         write_whole(&dir.join("intervals.csv"), self.csv().as_bytes())?;
         write_whole(&dir.join("events.jsonl"), self.events_jsonl().as_bytes())?;
-        let began = SystemTime::now().checked_sub(self.elapsed).unwrap_or(SystemTime::UNIX_EPOCH);
         for (place, kind) in self.slices.kinds.iter().enumerate() {
             let slices: Vec<(&Interval, Histogram<u64>)> = self
                 .slices
@@ -72,7 +71,7 @@ impl Summary {
                 .map(|slice| (slice, slice.rows[place].histogram()))
                 .collect();
             let name = kind.name();
-            write_whole(&dir.join(format!("{name}.hlog")), &hlog(&slices, began)?)?;
+            write_whole(&dir.join(format!("{name}.hlog")), &hlog(&slices, self.started_at)?)?;
             let mut whole = histogram();
             for (_, latencies) in &slices {
                 whole.add(latencies).expect("all have the same bounds");
@@ -225,7 +224,21 @@ fn as_float(nanos: u64) -> f64 {
 
 #[cfg(test)]
 mod tests {
+    use super::super::example;
+    use super::super::summary::Slices;
     use super::*;
+
+    /// The files may be written long after the load, when its writes have been read back.
+    #[test]
+    fn histogram_log_begins_with_the_load() {
+        let started_at = SystemTime::UNIX_EPOCH + Duration::from_secs(1_700_000_001);
+        let slices = Slices { kinds: vec![Kind::Put], ..Slices::default() }.into();
+        let run = Summary { started_at, slices, ..example::summary() };
+        let dir = tempfile::tempdir().unwrap();
+        run.write_files(dir.path()).unwrap();
+        let log = fs::read_to_string(dir.path().join("put.hlog")).unwrap();
+        assert!(log.contains("#[StartTime: 1700000001.000 "), "{log}");
+    }
 
     #[test]
     fn percentiles_are_written_as_the_reference_tools_read_them() {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use chaos_files::load_report::{
     Cluster, GapSummary, Latency, Micros, Service, Stall, Verification,
@@ -115,6 +115,9 @@ pub struct Summary {
     /// Start of the run on the monotonic clock of the machine. Other processes on the machine can
     /// read the same clock.
     pub started_mono_us: u64,
+    /// Start of the run as a date.
+    #[serde(skip)]
+    pub(crate) started_at: SystemTime,
     /// Time from the start to the end of the last operation, or to the end of the planned duration
     /// if the load has a rate.
     #[serde(rename = "elapsed_us", with = "Micros")]

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use chaos_files::clock::monotonic_us;
 use chaos_files::load_report::Cluster;
@@ -142,6 +142,7 @@ impl Setup {
             recorder,
             started: frame.started,
             started_mono_us: 0,
+            started_at: SystemTime::now(),
             stop: CancellationToken::new(),
             abort: CancellationToken::new(),
             reading_back: Arc::default(),
@@ -165,8 +166,10 @@ impl Setup {
         }
         let counters_before = shared.target.counters();
         let meter = shared.target.meter().await;
-        (frame.started, shared.started_mono_us) = (Instant::now(), monotonic_us());
+        frame.started = Instant::now();
         shared.started = frame.started;
+        shared.started_mono_us = monotonic_us();
+        shared.started_at = SystemTime::now();
         *shared.recorder() = Recorder::new(frame);
         Bench { shared: Arc::new(shared), cluster, counters_before, meter, workers, overrun }
     }

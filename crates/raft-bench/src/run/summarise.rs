@@ -50,6 +50,7 @@ impl Bench {
             retries: retries - before.retries,
             duplicates: duplicates - before.duplicates,
             started_mono_us: shared.started_mono_us,
+            started_at: shared.started_at,
             elapsed,
             ops_per_s: if elapsed.is_zero() { 0.0 } else { per_second(ok, elapsed) },
             latency_us: percentiles(&all),
