@@ -27,3 +27,13 @@ pub fn read(path: &Path) -> Result<String, String> {
         line => Ok(line.to_owned()),
     }
 }
+
+/// The warning if the password from this file begins or ends with a space. `echo secret > file` of Windows adds one.
+pub fn warning(path: &Path, password: &str) -> Option<String> {
+    (password.trim() != password).then(|| {
+        format!(
+            "the password in {} begins or ends with a space, which is part of the password",
+            path.display()
+        )
+    })
+}

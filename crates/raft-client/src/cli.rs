@@ -54,7 +54,7 @@ use raft_console::command_line::{self, Heading};
 use raft_console::exit::{self, ProgramExit};
 use raft_console::pages;
 use raft_console::units::{HumanDuration, UnitError};
-use raft_sdk::Client;
+use raft_sdk::{Client, Login};
 use tracing_subscriber::EnvFilter;
 
 use bytes::{bytes_of, printable, quoted, shortened, value_alone, value_of};
@@ -391,6 +391,9 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
     };
     if let Some(note) = target.source.as_ref().and(ClusterSpec::substitution(config.as_deref())) {
         say(format, "note", &format!("note: {note}"));
+    }
+    if let Some(warning) = target.login.as_ref().and_then(Login::warning) {
+        say(format, "warning", &format!("warning: {warning}"));
     }
     let client = target.client(timeout.unwrap_or(TIMEOUT));
     let context = Context { target, client, timeout, format, is_shell: false };

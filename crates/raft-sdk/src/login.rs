@@ -35,6 +35,8 @@ const MESSAGE_BYTES_MAX: usize = 16 << 10;
 pub struct Login {
     user: String,
     password: Password,
+    /// A probable mistake in the password's file.
+    warning: Option<String>,
 }
 
 #[derive(Clone)]
@@ -51,16 +53,23 @@ pub struct LoginError(String);
 impl Login {
     /// A user with this password.
     pub fn new(user: impl Into<String>, password: impl Into<String>) -> Self {
-        Self { user: user.into(), password: Password::Text(password.into()) }
+        Self { user: user.into(), password: Password::Text(password.into()), warning: None }
     }
 
     /// A user whose password is the only line of a file. The client reads the file again for each login, unless it is a pipe.
     pub fn from_file(user: impl Into<String>, path: impl AsRef<Path>) -> Result<Self, LoginError> {
         let path = path.as_ref();
         let text = raft_api::password::read(path).map_err(LoginError)?;
+        let warning = raft_api::password::warning(path, &text);
         let password =
             if path.is_file() { Password::File(path.to_owned()) } else { Password::Text(text) };
-        Ok(Self { user: user.into(), password })
+        Ok(Self { user: user.into(), password, warning })
+    }
+
+    /// A probable mistake in the password's file. Internal.
+    #[doc(hidden)]
+    pub fn warning(&self) -> Option<&str> {
+        self.warning.as_deref()
     }
 
     /// The user in the variable `RAFT_USER`, or `None` without it. Its password follows a colon there, or is in

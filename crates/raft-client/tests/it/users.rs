@@ -5,16 +5,31 @@ use std::fs;
 use crate::server_cluster::ServerCluster;
 use crate::tls::text;
 
-#[test]
-fn password_comes_from_an_option_a_variable_or_a_file_and_is_never_shown() {
+/// Starts a cluster whose file for the password of root has this content.
+pub(crate) fn with_root(content: &str) -> ServerCluster {
     let mut real = ServerCluster::prepared();
     let file = real.dir.path().join("cluster.yaml");
     let auth = "auth: {root_password_file: root.txt, bcrypt_cost: 4}\n";
     fs::write(&file, fs::read_to_string(&file).unwrap() + auth).unwrap();
-    fs::write(real.dir.path().join("root.txt"), "s3:cret\r\n").unwrap();
+    fs::write(real.dir.path().join("root.txt"), content).unwrap();
     (1..=3).for_each(|id| real.start_node(id));
     real.until(&["put", "a", "1"], |output| text(output).contains("--user"));
+    real
+}
 
+#[test]
+fn a_space_around_the_password_gets_a_warning() {
+    let real = with_root("secret \r\n");
+    let warning = "root.txt begins or ends with a space";
+    let output = real.run(&["--user", "root", "--password-file", "root.txt", "put", "a", "2"]);
+    assert!(output.status.success() && text(&output).contains(warning), "{}", text(&output));
+    let log = || fs::read_to_string(real.dir.path().join("n1.log")).unwrap();
+    real.until(&["status"], |_| log().contains(warning));
+}
+
+#[test]
+fn password_comes_from_an_option_a_variable_or_a_file_and_is_never_shown() {
+    let real = with_root("s3:cret\r\n");
     for (script, code, expected) in [
         ("raft-client --user root:s3:cret put a 2", 0, "index"),
         ("raft-client --user root --password-file root.txt get a", 0, "2"),

@@ -40,6 +40,9 @@ pub(crate) async fn run(backend: Backend, file: PathBuf) {
             Ok(password) if password == applied => None,
             Ok(password) => match set_up(&backend, &password).await {
                 Ok(()) => {
+                    if let Some(warning) = raft_api::password::warning(&file, &password) {
+                        tracing::warn!("{warning}");
+                    }
                     applied = password;
                     backend.awaited_root().send_replace(false);
                     None
