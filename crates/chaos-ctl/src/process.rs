@@ -2,7 +2,6 @@
 //! the run directory of a cluster.
 
 pub(crate) mod bench;
-pub(crate) mod cpu_time;
 pub(crate) mod exit_report;
 pub(crate) mod live_gaps;
 mod log_pipe;

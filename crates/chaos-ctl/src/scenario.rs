@@ -16,6 +16,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use anyhow::Context as _;
+use chaos_files::cpu_time::CpuTime;
 use chaos_files::results::Results;
 use raft_api::cluster::ClusterSpec;
 
@@ -29,7 +30,6 @@ use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
 use crate::output::TextWidth;
 use crate::plan::{Plan, Scenario};
-use crate::process::cpu_time::CpuTime;
 use crate::process::run_dir::Lock;
 use crate::process::scratch_cluster::check_dir;
 use crate::process::signals::Signals;

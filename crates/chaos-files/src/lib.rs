@@ -7,6 +7,7 @@
 
 pub mod check;
 pub mod clock;
+pub mod cpu_time;
 pub mod disk;
 pub mod events;
 pub mod fault;

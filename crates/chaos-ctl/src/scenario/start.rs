@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Context as _;
+use chaos_files::cpu_time::CpuTime;
 use raft_api::cluster::ClusterSpec;
 use raft_console::units::HumanDuration;
 
@@ -13,7 +14,6 @@ use crate::exit::Failure;
 use crate::faults::FaultInjector;
 use crate::faults::capabilities::Capabilities;
 use crate::plan::{Fault, MembershipChange, Scenario};
-use crate::process::cpu_time::CpuTime;
 use crate::process::new_files::{NewFiles, is_unused};
 use crate::process::run_dir::{Lock, RunDir};
 use crate::process::scratch_cluster::{IDS_MAX, ScratchCluster};

@@ -7,7 +7,7 @@ use nix::sys::resource::{UsageWho, getrusage};
 
 /// The processor time that was used until a moment.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct CpuTime {
+pub struct CpuTime {
     at: Instant,
     machine: MachineTime,
     /// The time that this program and its ended children have used.
@@ -28,15 +28,21 @@ struct MachineTime {
 
 impl CpuTime {
     /// Reads the current times. `None` if the system does not report them.
-    pub(crate) fn now() -> Option<Self> {
+    pub fn now() -> Option<Self> {
         let machine = MachineTime::of(&fs::read_to_string("/proc/stat").ok()?)?;
         let own = used_by(UsageWho::RUSAGE_SELF)? + used_by(UsageWho::RUSAGE_CHILDREN)?;
         Some(Self { at: Instant::now(), machine, own })
     }
 
+    /// Counts the time of further processes as the time of this program.
+    #[must_use]
+    pub fn including(self, time: Duration) -> Self {
+        Self { own: self.own + time, ..self }
+    }
+
     /// The share of the processor time that other programs have used since an earlier moment, in
-    /// percent. All children of this program must have ended.
-    pub(crate) fn others_since(&self, before: &Self) -> u32 {
+    /// percent. Children that still run count as other programs.
+    pub fn others_since(&self, before: &Self) -> u32 {
         let (now, then) = (self.machine, before.machine);
         let total = u128::from(now.total.saturating_sub(then.total)).max(1);
         let used = u128::from(now.used.saturating_sub(then.used)) * 100 / total;
