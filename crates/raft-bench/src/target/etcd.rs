@@ -10,6 +10,9 @@
 //! The log index of an operation in the history is a revision of etcd's store: the revision that a
 //! write has created, or that a read has seen.
 
+mod errors;
+mod requests;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -22,8 +25,9 @@ use raft_rpc::KeepAlive;
 use raft_rpc::client::Channel;
 use tokio::time::{Instant, sleep, timeout_at};
 use tonic::codegen::http::uri::PathAndQuery;
-use tonic::{Code, Status};
 
+use self::errors::{EtcdError, error, is_about_the_request};
+use self::requests::ask;
 use crate::load::operation::{OpError, OpResult, Operation};
 use crate::measure::outages::LeaderTerm;
 use crate::target::{Answered, Reads};
@@ -36,9 +40,7 @@ use raft_sdk::internal::{Greeting, MESSAGE_BYTES_MAX, channel};
 use raft_sdk::{
     ClientError, Consistency, Failed, FailedKind, Fault, FaultKind, Options, ReadFrom, Reasons,
 };
-use wire::compare::{CompareResult, CompareTarget, TargetUnion};
 use wire::maintenance_client::MaintenanceClient;
-use wire::{request_op::Request, response_op::Response};
 
 /// Pause between a failed attempt and the next attempt.
 const PAUSE: Duration = Duration::from_millis(10);
@@ -80,13 +82,6 @@ struct EtcdConnection {
     channel: Channel,
     /// Time of the last answer over this connection.
     heard: Instant,
-}
-
-/// A failed attempt.
-struct EtcdError {
-    fault: Fault,
-    /// Whether the request may have taken effect.
-    doubt: bool,
 }
 
 impl Etcd {
@@ -377,131 +372,6 @@ impl Etcd {
 /// The number of a node. Nodes are numbered from 1, in the order of the endpoints.
 fn number(position: usize) -> u64 {
     position as u64 + 1
-}
-
-/// Interprets the status of a failed attempt.
-fn error(status: &Status) -> EtcdError {
-    let said = status.message();
-    let certain = |kind| EtcdError { fault: Fault::new(kind, said), doubt: false };
-    // etcd returns these errors before it proposes the write. So another node may accept it, or the
-    // same node later.
-    match said {
-        "etcdserver: no leader" | "etcdserver: too many requests" => {
-            return certain(FaultKind::Overloaded);
-        }
-        "etcdserver: rpc not supported for learner" => return certain(FaultKind::NotLeader),
-        _ => (),
-    }
-    if let Some(kind) = refusal(status) {
-        return certain(kind);
-    }
-    if said.starts_with("etcdserver: ") {
-        return EtcdError { fault: Fault::new(FaultKind::OutcomeUnknown, said), doubt: true };
-    }
-    let fault = fault_of(status);
-    let doubt = fault.kind != FaultKind::ConnectionClosed;
-    EtcdError { fault, doubt }
-}
-
-/// The kind of the refusal, if the status guarantees that the request had no effect. The codes
-/// cancelled, unknown, deadline exceeded, internal, unavailable and data loss do not guarantee
-/// this.
-fn refusal(status: &Status) -> Option<FaultKind> {
-    match status.code() {
-        // The server executed the request, but its answer is too large to be sent.
-        Code::ResourceExhausted if status.message().contains("trying to send message") => None,
-        Code::ResourceExhausted if status.message().contains("larger than max") => {
-            Some(FaultKind::TooLarge)
-        }
-        Code::OutOfRange => Some(FaultKind::TooLarge),
-        Code::Unimplemented => Some(FaultKind::OtherService),
-        Code::InvalidArgument
-        | Code::NotFound
-        | Code::AlreadyExists
-        | Code::PermissionDenied
-        | Code::Unauthenticated
-        | Code::FailedPrecondition
-        | Code::ResourceExhausted
-        | Code::Aborted => Some(FaultKind::Rejected),
-        Code::Ok
-        | Code::Cancelled
-        | Code::Unknown
-        | Code::DeadlineExceeded
-        | Code::Internal
-        | Code::Unavailable
-        | Code::DataLoss => None,
-    }
-}
-
-/// Whether every other node would refuse the request, too.
-fn is_about_the_request(kind: FaultKind) -> bool {
-    matches!(kind, FaultKind::Rejected | FaultKind::TooLarge | FaultKind::OtherService)
-}
-
-async fn ask(
-    channel: &Channel,
-    operation: Operation,
-    serializable: bool,
-) -> Result<(OpResult, Option<wire::ResponseHeader>), Status> {
-    match operation {
-        Operation::Get { key } => {
-            const PATH: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.KV/Range");
-            let request = wire::RangeRequest { key, serializable, ..Default::default() };
-            let found: wire::RangeResponse =
-                channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?;
-            Ok((OpResult::Value(first(found.kvs)), found.header))
-        }
-        Operation::Put { key, value } => {
-            const PATH: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.KV/Put");
-            let request = wire::PutRequest { key, value, ..Default::default() };
-            let done: wire::PutResponse = channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?;
-            Ok((OpResult::Written, done.header))
-        }
-        Operation::Cas { key, expected, value } => {
-            const PATH: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.KV/Txn");
-            let request = swap(key, expected, value);
-            let done: wire::TxnResponse = channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?;
-            if done.succeeded {
-                return Ok((OpResult::Swapped, done.header));
-            }
-            let held = done.responses.into_iter().find_map(|it| match it.response {
-                Some(Response::ResponseRange(found)) => first(found.kvs),
-                Some(_) | None => None,
-            });
-            Ok((OpResult::Mismatch(held), done.header))
-        }
-        Operation::Append { .. } | Operation::Propose { .. } => {
-            Err(Status::invalid_argument("etcd has no such operation"))
-        }
-    }
-}
-
-fn first(pairs: Vec<wire::KeyValue>) -> Option<Bytes> {
-    pairs.into_iter().next().map(|pair| pair.value)
-}
-
-/// Expresses a compare-and-swap as a transaction of etcd.
-fn swap(key: Bytes, expected: Option<Bytes>, value: Bytes) -> wire::TxnRequest {
-    let (target, union) = match expected {
-        Some(value) => (CompareTarget::Value, TargetUnion::Value(value)),
-        // A missing key has version 0.
-        None => (CompareTarget::Version, TargetUnion::Version(0)),
-    };
-    let compare = wire::Compare {
-        result: CompareResult::Equal.into(),
-        target: target.into(),
-        key: key.clone(),
-        target_union: Some(union),
-        range_end: Bytes::new(),
-    };
-    let put =
-        Request::RequestPut(wire::PutRequest { key: key.clone(), value, ..Default::default() });
-    let get = Request::RequestRange(wire::RangeRequest { key, ..Default::default() });
-    wire::TxnRequest {
-        compare: vec![compare],
-        success: vec![wire::RequestOp { request: Some(put) }],
-        failure: vec![wire::RequestOp { request: Some(get) }],
-    }
 }
 
 impl Node {
