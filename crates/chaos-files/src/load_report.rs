@@ -38,6 +38,8 @@ pub struct LoadReport {
     #[serde(skip_serializing)]
     pub load: Map<String, Value>,
     #[serde(skip_serializing)]
+    pub connections_used: Option<usize>,
+    #[serde(skip_serializing)]
     pub cluster: Cluster,
     pub client_debug_build: bool,
     pub interrupted: bool,

@@ -38,6 +38,8 @@ pub use target::clean::WrittenKeys;
 pub use target::cpu::{Cpu, NodeCpu};
 #[doc(hidden)]
 pub use target::extras::Extras;
+#[doc(hidden)]
+pub use target::plan::SMALL_VALUE_BYTES_MAX;
 pub use target::plan::{GRACE, InvalidPlan, Plan, System};
 
 /// The former name of [`ArrivalRate`].

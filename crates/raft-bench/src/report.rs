@@ -56,7 +56,7 @@ pub fn detailed(summary: &Summary, remarks: &str) -> String {
 }
 
 fn write_report(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Result {
-    folded(out, 12, |out| heading(out, summary).and_then(|()| load(out, &summary.load)))?;
+    folded(out, 12, |out| heading(out, summary).and_then(|()| load(out, summary)))?;
     counts(out, summary)?;
     folded(out, 4, |out| problems(out, summary))?;
     answers_without_effect(out, summary)?;
@@ -136,8 +136,9 @@ fn heading(out: &mut String, summary: &Summary) -> fmt::Result {
 }
 
 /// The settings of the load that the heading leaves out.
-fn load(out: &mut String, load: &Load) -> fmt::Result {
-    let Load { key_bytes, value_bytes_min, value_bytes_max, key_choice, connections, .. } = load;
+fn load(out: &mut String, summary: &Summary) -> fmt::Result {
+    let load = &summary.load;
+    let Load { key_bytes, value_bytes_min, value_bytes_max, key_choice, .. } = load;
     let sizes = if value_bytes_min == value_bytes_max {
         format!("{value_bytes_min}")
     } else {
@@ -152,7 +153,7 @@ fn load(out: &mut String, load: &Load) -> fmt::Result {
         let keys = if load.mix == "append" { "one list" } else { &keys };
         return writeln!(out, "load        {keys}  values {sizes} B");
     }
-    let connections = counted(*connections, "connection");
+    let connections = counted(summary.connections_used.unwrap_or(0), "connection");
     writeln!(out, "load        {keys}  values {sizes} B  {connections}")?;
     if load.consistency != "linearizable" || load.read_from != "leader" {
         writeln!(out, "reads       {}, from {}", load.consistency, load.read_from)?;

@@ -40,7 +40,7 @@ use crate::target::cpu::Meter;
 use crate::target::extras::Extras;
 use crate::target::plan::{GRACE, Plan};
 use crate::target::scripts::PAUSE;
-use crate::target::{Answered, Raft, Target};
+use crate::target::{Answered, Target};
 use raft_sdk::{Client, Consistency, Counters, ReadFrom};
 
 /// Time for which a run continues after the last expected fault.
@@ -125,17 +125,17 @@ impl Bench {
     /// all reads go to the leader.
     pub fn strange_endpoints(&self) -> Vec<String> {
         match &self.shared.target {
-            Target::Raft(Raft { client, reads }) if reads.from != ReadFrom::Leader => {
-                client.strange_endpoints()
+            Target::Raft(raft) if raft.reads.from != ReadFrom::Leader => {
+                raft.client().strange_endpoints()
             }
             Target::Raft(_) | Target::Etcd(_) | Target::Scripts(_) => Vec::new(),
         }
     }
 
-    /// The client that sends the load. `None` if another system is under load.
+    /// The client that sends the load over the first connection. `None` if another system is under load.
     pub fn client(&self) -> Option<&Client> {
         match &self.shared.target {
-            Target::Raft(Raft { client, .. }) => Some(client),
+            Target::Raft(raft) => Some(raft.client()),
             Target::Etcd(_) | Target::Scripts(_) => None,
         }
     }
@@ -220,7 +220,7 @@ impl Bench {
             let mut events = FaultLog::new(path.clone(), self.shared.started_mono_us);
             events.read().iter().filter(|event| event.at <= elapsed).cloned().collect()
         });
-        let mut summary = self.summarise(events.unwrap_or_default(), cpu);
+        let mut summary = self.summarise(&workers, events.unwrap_or_default(), cpu);
         self.shared.read_back(workers, &mut summary).await;
         summary
     }
@@ -232,6 +232,11 @@ impl Plan {
     pub(crate) fn workers(&self) -> usize {
         let needed = usize::try_from(self.requests.unwrap_or(u64::MAX)).unwrap_or(usize::MAX);
         self.concurrency.saturating_mul(self.pipeline.max(1)).min(needed)
+    }
+
+    /// The client to which a worker belongs. The workers of a pipeline are one client.
+    fn client_of(&self, worker: usize) -> usize {
+        worker / self.pipeline.max(1)
     }
 }
 
@@ -281,7 +286,8 @@ impl RunState {
         };
         let within = self.time_for_one(phase, sent);
         self.extras.written.iter().for_each(|keys| keys.begin(&task.operation));
-        let ended = self.target.execute(worker.id, &task.operation, within, &self.abort).await;
+        let client = self.plan.client_of(worker.id);
+        let ended = self.target.execute(client, &task.operation, within, &self.abort).await;
         self.extras.written.iter().for_each(|keys| keys.end(&task.operation, &ended));
         let now = Instant::now();
         let node = self.target.scripts().map(|scripts| scripts.node_of(worker.id));

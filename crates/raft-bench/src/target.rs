@@ -8,11 +8,13 @@ pub(crate) mod extras;
 pub(crate) mod plan;
 pub(crate) mod scripts;
 
+use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::Arc;
 use std::time::Duration;
 
 use chaos_files::load_report::Cluster;
+use futures_util::future::try_join_all;
 use raft_api::pb;
 use raft_kv::{Answer, Command, Query, Reply};
 use tokio_util::sync::CancellationToken;
@@ -60,9 +62,13 @@ pub(crate) enum Target {
 /// A cluster of this project.
 #[derive(Debug)]
 pub(crate) struct Raft {
-    pub(crate) client: Client,
+    /// One for each connection. Each has its own session, and finds the leader by itself.
+    clients: Vec<Client>,
     pub(crate) reads: Reads,
 }
+
+/// Number of connections that are opened at the same time before a run.
+const CONNECTS_MAX: usize = 32;
 
 impl Target {
     /// The client programs, unless the run uses a built-in client.
@@ -73,29 +79,30 @@ impl Target {
     /// Creates a target for the same cluster with other settings for gets.
     pub(crate) fn reading(&self, reads: Reads) -> Self {
         match self {
-            Self::Raft(raft) => Self::Raft(Raft { client: raft.client.clone(), reads }),
+            Self::Raft(raft) => Self::Raft(Raft { clients: raft.clients.clone(), reads }),
             Self::Etcd(etcd) => Self::Etcd(Box::new(etcd.reading(reads))),
             Self::Scripts(scripts) => Self::Scripts(Arc::clone(scripts)),
         }
     }
 
     /// Runs an operation until it has a result, its time is over, or `abandoned` is cancelled.
-    /// `worker` selects the process of a client program.
+    /// The number `client` selects the connection, or the process of a client program.
     pub(crate) async fn execute(
         &self,
-        worker: usize,
+        client: usize,
         operation: &Operation,
         within: Duration,
         abandoned: &CancellationToken,
     ) -> Result<Answered, OpError> {
         // The boxes keep the state of a worker small, so that the workers fit into the processor's cache.
         let done = match self {
-            Self::Raft(raft) => return raft.execute(operation, within, abandoned).await,
+            Self::Raft(raft) => return raft.execute(client, operation, within, abandoned).await,
             Self::Etcd(etcd) => {
-                Box::pin(abandoned.run_until_cancelled(etcd.execute(operation, within))).await
+                let executing = etcd.execute(client, operation, within);
+                Box::pin(abandoned.run_until_cancelled(executing)).await
             }
             Self::Scripts(scripts) => {
-                let executing = scripts.execute(worker, operation, within);
+                let executing = scripts.execute(client, operation, within);
                 Box::pin(abandoned.run_until_cancelled(executing)).await
             }
         };
@@ -119,7 +126,7 @@ impl Target {
     /// Numbers of retries and failed attempts so far.
     pub(crate) fn counters(&self) -> Counters {
         match self {
-            Self::Raft(raft) => raft.client.counters(),
+            Self::Raft(raft) => raft.counters(),
             Self::Etcd(etcd) => etcd.counters(),
             Self::Scripts(_) => Counters::default(),
         }
@@ -128,7 +135,7 @@ impl Target {
     /// Number of connections to each node.
     pub(crate) fn connections(&self) -> usize {
         match self {
-            Self::Raft(raft) => raft.client.options().connections,
+            Self::Raft(raft) => raft.clients.len(),
             Self::Etcd(etcd) => etcd.connections(),
             Self::Scripts(_) => 0,
         }
@@ -136,27 +143,57 @@ impl Target {
 }
 
 impl Raft {
-    /// Finds the cluster and its leader within this time, and opens the connections.
+    /// `first` must have a single connection to each node.
+    pub(crate) fn new(first: Client, connections: usize, reads: Reads) -> Self {
+        first.set_needs_store(true);
+        let others: Vec<Client> = (1..connections).map(|_| first.separate()).collect();
+        Self { clients: [vec![first], others].concat(), reads }
+    }
+
+    /// The client for all requests besides the load.
+    pub(crate) fn client(&self) -> &Client {
+        &self.clients[0]
+    }
+
+    /// Finds the cluster and its leader, and opens the connections. Each client may need this time.
     pub(crate) async fn ready(&self, within: Duration) -> Result<Cluster, ClientError> {
-        self.client.set_needs_store(true);
-        let leader = self.client.ready(within).await?;
-        Ok(describe_cluster(&self.client, &leader).await)
+        let leader = self.client().ready(within).await?;
+        for batch in self.clients[1..].chunks(CONNECTS_MAX) {
+            try_join_all(batch.iter().map(|client| client.ready(within))).await?;
+        }
+        Ok(describe_cluster(self.client(), &leader).await)
+    }
+
+    /// The sum of the counters of all clients.
+    fn counters(&self) -> Counters {
+        let mut sum = Counters::default();
+        let mut faults = BTreeMap::new();
+        for counters in self.clients.iter().map(Client::counters) {
+            sum.retries += counters.retries;
+            sum.duplicates += counters.duplicates;
+            for (kind, count) in counters.faults {
+                *faults.entry(kind).or_default() += count;
+            }
+        }
+        Counters { faults: faults.into_iter().collect(), ..sum }
     }
 
     async fn round_trip(&self) -> Result<(), String> {
-        let answer = self.client.ping_leader().await.ok_or("no leader is known")?;
+        let answer = self.client().ping_leader().await.ok_or("no leader is known")?;
         answer.map_err(|fault| fault.to_string())
     }
 
     async fn execute(
         &self,
+        client: usize,
         operation: &Operation,
         within: Duration,
         abandoned: &CancellationToken,
     ) -> Result<Answered, OpError> {
+        let client = &self.clients[client % self.clients.len()];
         let command = match operation.clone() {
             Operation::Get { key } => {
-                return Box::pin(self.get(Query::Get { key }, within, abandoned)).await;
+                return Box::pin(self.get(client, Query::Get { key }, within, abandoned)).await;
             }
             Operation::Put { key, value } => Command::Put { key, value },
             Operation::Cas { key, expected, value } => {
@@ -165,7 +202,6 @@ impl Raft {
             Operation::Append { key, data } => Command::Append { key, data },
             Operation::Propose { data } => Command::Propose { data },
         };
-        let client = &self.client;
         let done = client.propose_until(command.encode(), within, abandoned.cancelled()).await;
         let Applied { result, receipt } = done.map_err(|error| op_error(&error))?;
         let outcome = match Reply::decode(&result) {
@@ -182,12 +218,13 @@ impl Raft {
 
     async fn get(
         &self,
+        client: &Client,
         query: Query,
         within: Duration,
         abandoned: &CancellationToken,
     ) -> Result<Answered, OpError> {
         let Reads { consistency, from } = self.reads;
-        let asking = self.client.query_from(query.encode(), consistency, from, within);
+        let asking = client.query_from(query.encode(), consistency, from, within);
         let found = tokio::select! {
             biased;
             found = asking => found,

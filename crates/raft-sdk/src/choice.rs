@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 /// a single system call at each end, and the node writes them to its log together. Large requests
 /// use the other connections in turn, so that no small request waits behind them.
 #[derive(Debug, Default)]
-pub struct ConnectionChoice {
+pub(crate) struct ConnectionChoice {
     /// The number of large requests so far.
     large: AtomicUsize,
     /// The size of the last result of a read.
@@ -20,7 +20,7 @@ const SMALL_MAX: usize = 16 << 10;
 
 impl ConnectionChoice {
     /// Selects one of `count` connections for a request of this size.
-    pub fn choose(&self, bytes: usize, count: usize) -> usize {
+    pub(crate) fn choose(&self, bytes: usize, count: usize) -> usize {
         let others = count.saturating_sub(1);
         if bytes <= SMALL_MAX || others == 0 {
             return 0;
@@ -29,12 +29,12 @@ impl ConnectionChoice {
     }
 
     /// The expected size of the next read's result: that of the last one.
-    pub fn expected_read_bytes(&self) -> usize {
+    pub(crate) fn expected_read_bytes(&self) -> usize {
         self.read_bytes.load(Ordering::Relaxed)
     }
 
     /// Notes the size of a read's result.
-    pub fn note_read(&self, bytes: usize) {
+    pub(crate) fn note_read(&self, bytes: usize) {
         self.read_bytes.store(bytes, Ordering::Relaxed);
     }
 }

@@ -376,6 +376,14 @@ impl Client {
         Self::with(self.0.directory.sibling(options.clone()), options)
     }
 
+    /// Creates a client with the same options and login, but with its own connections and session. Internal.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn separate(&self) -> Self {
+        let options = self.0.options.clone();
+        Self::with(self.0.directory.sibling(options.clone()), options)
+    }
+
     /// Releases a dropped lock in the background. Without a runtime, its lease must expire.
     pub(crate) fn release_later(&self, release: impl Future<Output = ()> + Send + 'static) {
         let mut releases = self.0.releases.lock().unwrap_or_else(PoisonError::into_inner);

@@ -109,7 +109,6 @@ pub mod internal {
 
     pub use crate::attempt::fault_of;
     pub use crate::cause::NodeFault;
-    pub use crate::choice::ConnectionChoice;
     pub use crate::connect::{Greeting, MESSAGE_BYTES_MAX, channel};
     pub use crate::counters::Tally;
     pub use crate::session::{Session, Ticket};

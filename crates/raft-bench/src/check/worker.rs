@@ -95,6 +95,11 @@ impl Worker {
         }
     }
 
+    /// Whether the worker has started an operation.
+    pub(crate) fn has_sent(&self) -> bool {
+        self.turns > 0
+    }
+
     /// Records the end of the warm-up.
     pub(crate) fn end_warmup(&mut self) {
         self.warmup = (self.record.made, self.writes);

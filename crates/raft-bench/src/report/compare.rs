@@ -15,7 +15,7 @@ use self::row::{ComparisonRow, Unit};
 use super::summary::Load;
 use super::verdict::show_lost_entries;
 use crate::target::extras::Extras;
-use crate::target::plan::Plan;
+use crate::target::plan::{Plan, SMALL_VALUE_BYTES_MAX};
 
 /// The report of a run, for a comparison.
 #[derive(Clone, Debug, Deserialize)]
@@ -72,7 +72,7 @@ impl Run {
         connections: usize,
     ) -> Result<(), CompareError> {
         let load = Load::of(plan, extras, connections).json();
-        let own = &self.report.load;
+        let own = &real_load(&self.report);
         let mut unlike = load_differences(own, load.as_object().unwrap_or(own));
         if self.report.client_debug_build != cfg!(debug_assertions) {
             unlike.push("the builds of the client".to_owned());
@@ -331,6 +331,18 @@ fn latencies([before, after]: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow
     rows
 }
 
+/// The load that a run has sent. A version without `connections_used` sent all small values over one connection,
+/// however many it had opened.
+fn real_load(run: &LoadReport) -> serde_json::Map<String, Value> {
+    let number = |name: &str| run.load.get(name).and_then(Value::as_u64).unwrap_or(0);
+    let is_small = number("value_bytes_max") <= SMALL_VALUE_BYTES_MAX as u64;
+    let mut load = run.load.clone();
+    if run.connections_used.is_none() && is_small && number("connections") > 1 {
+        load.insert("connections".to_owned(), 1.into());
+    }
+    load
+}
+
 /// Lists the differences between two loads.
 fn load_differences(
     before: &serde_json::Map<String, Value>,
@@ -349,7 +361,7 @@ fn load_differences(
 
 /// Lists the differences that make two runs incomparable.
 fn differences(before: &LoadReport, after: &LoadReport) -> Vec<String> {
-    let mut unlike = load_differences(&before.load, &after.load);
+    let mut unlike = load_differences(&real_load(before), &real_load(after));
     let mut differ = |name: &str, old: String, new: String| {
         if old != new {
             unlike.push(format!("{name} {old} and {new}"));
@@ -518,6 +530,15 @@ mod tests {
                 assert!(comparison.text().ends_with(&last), "{}", comparison.text());
             }
         }
+    }
+
+    #[test]
+    fn a_run_of_an_older_version_used_one_of_its_four_connections() {
+        let older = run(|json| json["connections_used"] = Value::Null);
+        let new = |connections: u64| run(|json| json["load"]["connections"] = connections.into());
+        Comparison::of(&older, &new(1), NOISE).unwrap();
+        let error = Comparison::of(&older, &new(4), NOISE).unwrap_err().to_string();
+        assert!(error.ends_with("connections 1 and 4"), "{error}");
     }
 
     #[test]

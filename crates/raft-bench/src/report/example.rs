@@ -107,6 +107,7 @@ pub(in super::super) fn summary() -> Summary {
     Summary {
         schema: "raft-bench/1",
         load: load(),
+        connections_used: Some(4),
         cluster,
         client_debug_build: false,
         interrupted: true,

@@ -48,7 +48,7 @@ pub struct Load {
     /// Number of operations that each worker has in flight. Runs of versions without this setting
     /// have 1.
     pub pipeline: usize,
-    /// Number of connections to each node. 0 with `--client`.
+    /// Number of connections to each node, over which the workers are spread. 0 with `--client`.
     pub connections: usize,
     /// Size of the smallest value in bytes.
     pub value_bytes_min: usize,
@@ -92,6 +92,9 @@ pub struct Summary {
     #[serde(serialize_with = "Load::write")]
     #[cfg_attr(test, schemars(with = "Load"))]
     pub load: Load,
+    /// Number of connections to a node that carried requests. Missing with `--client`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) connections_used: Option<usize>,
     /// The cluster before the run.
     pub cluster: Cluster,
     /// Whether this program is a debug build.

@@ -41,7 +41,8 @@ struct Setup {
 
 impl Bench {
     /// Prepares a run: finds the cluster within `wait`, opens the session and the connections, and
-    /// runs the warm-up. The measurement starts when this function returns.
+    /// runs the warm-up. The measurement starts when this function returns. The workers are spread
+    /// evenly over the connections of `options`.
     pub async fn prepare(
         options: Options,
         plan: Plan,
@@ -86,9 +87,11 @@ impl Bench {
         });
         let (cluster, target) = match setup.plan.system {
             System::Raft => {
-                let options = Options { observer: Some(observer), ..options };
+                let connections = options.connections;
+                let options = Options { observer: Some(observer), connections: 1, ..options };
                 let client = Client::with_certificate(options, certificate);
-                let raft = Raft { client: client.with_login(setup.extras.login.clone()), reads };
+                let client = client.with_login(setup.extras.login.clone());
+                let raft = Raft::new(client, connections, reads);
                 (raft.ready(setup.wait).await?, Target::Raft(raft))
             }
             System::Etcd => {

@@ -14,7 +14,7 @@ use crate::check::worker::{Task, Worker};
 use crate::check::write_once::KeyCheck;
 use crate::check::{Losses, lists, verify};
 use crate::report::summary::Summary;
-use crate::target::{Raft, Reads, Target};
+use crate::target::{Reads, Target};
 
 /// Number of final reads in parallel.
 const FINAL_READERS: usize = 8;
@@ -67,10 +67,10 @@ impl RunState {
         }
         let verification = match (&self.target, self.plan.verify, &self.plan.history) {
             (Target::Scripts(_), _, Some(history)) => return lists::verify(history),
-            (Target::Raft(Raft { client, .. }), Some(wait), _) => {
+            (Target::Raft(raft), Some(wait), _) => {
                 // The timeouts of the writes do not apply to these reads, because they may be very
                 // short on purpose.
-                match verify::verify(&client.with_timeout(wait), workload, workers).await {
+                match verify::verify(&raft.client().with_timeout(wait), workload, workers).await {
                     Ok(result) => Verification::Done(result),
                     Err(error) => Verification::Undone(error.to_string()),
                 }

@@ -1,6 +1,6 @@
 //! Turns the measurements of a run into its summary.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -10,6 +10,7 @@ use hdrhistogram::Histogram;
 use raft_sdk::{Counters, FaultKind};
 
 use super::Bench;
+use crate::check::worker::Worker;
 use crate::measure::failover::{FaultEvent, failovers};
 use crate::measure::intervals::{Interval, Intervals, histogram};
 use crate::measure::latency::{bins, percentiles};
@@ -20,7 +21,12 @@ use crate::report::verdict::SESSION_GONE;
 use crate::target::cpu::Cpu;
 
 impl Bench {
-    pub(super) fn summarise(&self, events: Vec<FaultEvent>, cpu: Cpu) -> Summary {
+    pub(super) fn summarise(
+        &self,
+        workers: &[Worker],
+        events: Vec<FaultEvent>,
+        cpu: Cpu,
+    ) -> Summary {
         let shared = &*self.shared;
         let Counters { retries, duplicates, faults } = shared.target.counters();
         let before = &self.counters_before;
@@ -39,6 +45,7 @@ impl Bench {
         let mut summary = Summary {
             schema: SCHEMA,
             load: self.load(),
+            connections_used: self.connections_used(workers),
             cluster: self.cluster.clone(),
             client_debug_build: cfg!(debug_assertions),
             interrupted: ended_early && !wanted,
@@ -92,6 +99,13 @@ impl Bench {
         let read_slots = std::mem::take(&mut recorder.read_slots);
         summary.slices = Arc::new(Slices { kinds, intervals, slots, read_slots, ends_in_gap });
         summary
+    }
+
+    fn connections_used(&self, workers: &[Worker]) -> Option<usize> {
+        let connections = self.shared.target.connections();
+        let senders = workers.iter().filter(|worker| worker.has_sent());
+        let clients = senders.map(|worker| self.shared.plan.client_of(worker.id));
+        (connections > 0).then(|| clients.map(|it| it % connections).collect::<BTreeSet<_>>().len())
     }
 
     fn load(&self) -> Load {

@@ -9,7 +9,7 @@ use nix::sys::resource::{UsageWho, getrusage};
 use serde::Serialize;
 
 use crate::measure::outages::LeaderTerm;
-use crate::target::{Raft, Target};
+use crate::target::Target;
 
 /// Processor time that was used during a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -68,8 +68,8 @@ impl Target {
     /// Starts the measurement.
     pub(crate) async fn meter(&self) -> Meter {
         let mut nodes = Vec::new();
-        if let Self::Raft(Raft { client, .. }) = self {
-            for status in client.status_all().await {
+        if let Self::Raft(raft) = self {
+            for status in raft.client().status_all().await {
                 let Ok(report) = status.status else { continue };
                 let process = Process::of(report.pid).filter(|process| {
                     is_here(&status.addr)

@@ -33,7 +33,6 @@ use crate::measure::outages::LeaderTerm;
 use crate::target::{Answered, Reads};
 use chaos_files::load_report::Cluster;
 use raft_sdk::Counters;
-use raft_sdk::internal::ConnectionChoice;
 use raft_sdk::internal::Tally;
 use raft_sdk::internal::fault_of;
 use raft_sdk::internal::{Greeting, MESSAGE_BYTES_MAX, channel};
@@ -74,7 +73,6 @@ struct Node {
     /// The protocol of the last server at this address.
     greeting: Arc<Greeting>,
     slots: Vec<Mutex<Option<EtcdConnection>>>,
-    choice: ConnectionChoice,
 }
 
 #[derive(Clone, Debug)]
@@ -90,7 +88,6 @@ impl Etcd {
             addr: addr.clone(),
             greeting: Arc::default(),
             slots: (0..options.connections.max(1)).map(|_| Mutex::new(None)).collect(),
-            choice: ConnectionChoice::default(),
         };
         Self {
             nodes: options.endpoints.iter().map(node).collect(),
@@ -220,6 +217,7 @@ impl Etcd {
     /// Runs an operation, with several attempts if necessary, until `within` is over.
     pub(crate) async fn execute(
         &self,
+        client: usize,
         operation: &Operation,
         within: Duration,
     ) -> Result<Answered, OpError> {
@@ -235,16 +233,16 @@ impl Etcd {
                 self.tally.retry();
             }
             let attempt_ends = ends.min(Instant::now() + self.options.attempt_timeout);
-            let EtcdError { fault, doubt } = match self.attempt(node, operation, attempt_ends).await
-            {
-                Ok((outcome, header)) => {
-                    let index = header.as_ref().and_then(|it| it.revision.try_into().ok());
-                    let leader_term = self.follow(header).await;
-                    let node = Some(number(position));
-                    return Ok(Answered { outcome, leader_term, attempts, index, node });
-                }
-                Err(error) => error,
-            };
+            let EtcdError { fault, doubt } =
+                match self.attempt(node, client, operation, attempt_ends).await {
+                    Ok((outcome, header)) => {
+                        let index = header.as_ref().and_then(|it| it.revision.try_into().ok());
+                        let leader_term = self.follow(header).await;
+                        let node = Some(number(position));
+                        return Ok(Answered { outcome, leader_term, attempts, index, node });
+                    }
+                    Err(error) => error,
+                };
             self.tally.fault(fault.kind);
             let said = format!("{}: {fault}", node.addr);
             if is_about_the_request(fault.kind) {
@@ -314,16 +312,12 @@ impl Etcd {
     async fn attempt(
         &self,
         node: &Node,
+        client: usize,
         operation: &Operation,
         ends: Instant,
     ) -> Result<(OpResult, Option<wire::ResponseHeader>), EtcdError> {
         let silent = |doubt| EtcdError { fault: Fault::new(FaultKind::TimedOut, ""), doubt };
-        let bytes = match operation {
-            Operation::Get { .. } => node.choice.expected_read_bytes(),
-            Operation::Put { value, .. } | Operation::Cas { value, .. } => value.len(),
-            Operation::Append { data, .. } | Operation::Propose { data } => data.len(),
-        };
-        let connecting = node.connection(bytes, self.options.connect_timeout);
+        let connecting = node.connection(client, self.options.connect_timeout);
         let connected = timeout_at(ends, connecting).await;
         let connected = connected.map_err(|_elapsed| silent(false))?;
         let (slot, channel) = connected.map_err(|fault| EtcdError { fault, doubt: false })?;
@@ -332,9 +326,6 @@ impl Etcd {
         match timeout_at(ends, ask(&channel, operation.clone(), serializable)).await {
             Ok(Ok(answer)) => {
                 node.heard(slot);
-                if let (OpResult::Value(value), _) = &answer {
-                    node.choice.note_read(value.as_ref().map_or(0, Bytes::len));
-                }
                 Ok(answer)
             }
             Ok(Err(status)) => {
@@ -375,10 +366,9 @@ fn number(position: usize) -> u64 {
 }
 
 impl Node {
-    /// A connection for a request of this size. The rule is that of the client for this project's
-    /// clusters, so that the comparison is fair.
-    async fn connection(&self, bytes: usize, within: Duration) -> Result<(usize, Channel), Fault> {
-        let slot = self.choice.choose(bytes, self.slots.len());
+    /// The connection of this client.
+    async fn connection(&self, client: usize, within: Duration) -> Result<(usize, Channel), Fault> {
+        let slot = client % self.slots.len();
         Ok((slot, self.connection_at(slot, within).await?))
     }
 

@@ -14,6 +14,9 @@ use crate::load::workload::Shape;
 /// timeout.
 pub const GRACE: Duration = Duration::from_secs(2);
 
+/// Internal to the program `raft-client`. Requests with larger values are faster over several connections.
+pub const SMALL_VALUE_BYTES_MAX: usize = 16 << 10;
+
 /// The system under load.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "clap", derive(clap::ValueEnum))]

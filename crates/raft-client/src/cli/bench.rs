@@ -14,6 +14,7 @@ use std::io::IsTerminal as _;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use raft_bench::{Bench, Comparison, Ending, Extras, Plan, StopHandle, Summary, System};
 use raft_console::exit::ProgramExit;
 use raft_console::signals::{StopRequests, ignores_hangup};
@@ -157,6 +158,7 @@ impl BenchArguments {
             let error = "the load through etcd's API has no user".to_owned();
             return Err(Failure::usage(error, Some("unset --user and RAFT_USER")));
         }
+        allow_many_connections();
         let extras = Extras { login: target.login.clone(), ..extras };
         let bench = Bench::prepare_with_extras(options, certificate, plan, extras, wait).await;
         bench.map_err(|error| self.blame(error))
@@ -360,6 +362,13 @@ async fn handle_signals(
     }
     stop_handle.leave();
     std::future::pending().await
+}
+
+/// Raises the limit for open files as far as possible. If it is still too low, the error of a connection says so.
+fn allow_many_connections() {
+    if let Ok((_, hard)) = getrlimit(Resource::RLIMIT_NOFILE) {
+        setrlimit(Resource::RLIMIT_NOFILE, hard, hard).ok();
+    }
 }
 
 fn warn_of_strange_endpoints(bench: &Bench, format: Format) {

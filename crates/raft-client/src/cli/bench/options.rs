@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use clap::ValueEnum;
 use raft_bench::{
-    ArrivalRate, Arrivals, Expectation, Extras, KeyChoice, Kind, Mix, Plan, Reads, Shape, Sizes,
-    System, WrittenKeys,
+    ArrivalRate, Arrivals, Expectation, Extras, KeyChoice, Kind, Mix, Plan, Reads,
+    SMALL_VALUE_BYTES_MAX, Shape, Sizes, System, WrittenKeys,
 };
 use raft_console::units::{Count, HumanDuration};
 use raft_sdk::{ClientError, Consistency, Options, ReadFrom};
@@ -15,8 +15,8 @@ use super::super::{Failure, time_to_wait};
 use super::baselines::Baselines;
 use super::explain::Topic;
 
-/// Default for the connections to each node. More connections do not increase the throughput.
-const CONNECTIONS: usize = 4;
+/// Default for the connections to each node if the values are large. More do not increase the throughput.
+const LARGE_VALUE_CONNECTIONS: usize = 4;
 
 /// The largest payload. The store accepts 8 MiB, including the encoding of the command.
 const VALUE_BYTES_MAX: usize = (8 << 20) - 64;
@@ -135,7 +135,8 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = LOAD, hide_short_help = true)]
     pipeline: u16,
 
-    /// Connections to each node [default: one for each worker, at most 4].
+    /// Spread the clients evenly over this many connections to each node. With as many as -c, each
+    /// client has its own [default: 1, or 4 for values above 16 KiB].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1000))]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     connections: Option<u16>,
@@ -421,7 +422,9 @@ impl BenchArguments {
 
     /// The options of the client for this load.
     pub(super) fn options(&self, target: &ClusterTarget, plan: &Plan) -> Options {
-        let connections = self.connections.map_or(CONNECTIONS, usize::from);
+        let is_small = plan.shape.sizes.max <= SMALL_VALUE_BYTES_MAX;
+        let usual = if is_small { 1 } else { LARGE_VALUE_CONNECTIONS };
+        let connections = self.connections.map_or(usual, usize::from);
         Options {
             endpoints: self.endpoints(target),
             connections: connections.min(plan.concurrency),
