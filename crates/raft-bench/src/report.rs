@@ -184,7 +184,9 @@ fn problems(out: &mut String, summary: &Summary) -> fmt::Result {
     if summary.interrupted {
         writeln!(out, "  the run was interrupted")?;
     }
-    if summary.gave_up {
+    if summary.lacks_rights {
+        writeln!(out, "  the user needs the rights for the keys that begin with bench/")?;
+    } else if summary.gave_up {
         writeln!(out, "  the run ended early: the cluster acknowledged nothing any more")?;
     }
     stalls(out, summary)?;

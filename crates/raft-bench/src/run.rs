@@ -49,6 +49,9 @@ const AFTERMATH: Duration = Duration::from_secs(1);
 /// Interval at which a run checks whether it has seen all expected faults.
 const LOOK: Duration = Duration::from_millis(100);
 
+/// Interval at which a run checks whether the cluster denies all operations of a kind.
+const RIGHTS_CHECK: Duration = Duration::from_secs(1);
+
 /// A run of the benchmark, from its preparation to its summary.
 #[derive(Debug)]
 pub struct Bench {
@@ -198,6 +201,7 @@ impl Bench {
         let workers = tokio::select! {
             workers = Self::work(&self.shared, &phase, workers) => workers,
             never = self.shared.give_up() => match never {},
+            never = self.shared.stop_without_rights() => match never {},
             never = self.shared.count_faults() => match never {},
             never = phase.watch_stop() => match never {},
             never = self.shared.watch_itself() => match never {},
@@ -321,7 +325,7 @@ impl RunState {
                 let unknown = matches!(error, OpError::Unknown(_));
                 let doubt = if unknown { Doubt::Unknown } else { Doubt::Failed };
                 worker.doubt(&self.workload, &task, doubt);
-                self.recorder().missed(now, kind, sent, error);
+                self.recorder().missed(now, kind, sent, &error);
                 self.on_client_error().await;
             }
         }
@@ -371,6 +375,18 @@ impl RunState {
                 return std::future::pending().await;
             }
             sleep(left).await;
+        }
+    }
+
+    /// Ends the run if the user lacks the rights for its keys.
+    async fn stop_without_rights(&self) -> Infallible {
+        loop {
+            sleep(RIGHTS_CHECK).await;
+            let mut recorder = self.recorder();
+            if recorder.lacks_rights() {
+                recorder.gave_up = true;
+                self.stop.cancel();
+            }
         }
     }
 

@@ -24,7 +24,8 @@ use self::scripts::Scripts;
 use crate::load::operation::{OpError, OpResult, Operation};
 use crate::measure::outages::LeaderTerm;
 use raft_sdk::{
-    Applied, Client, ClientError, Consistency, Counters, Found, LeaderInfo, ReadFrom, Receipt,
+    Applied, Client, ClientError, Consistency, Counters, FaultCause, Found, LeaderInfo, ReadFrom,
+    Receipt,
 };
 
 /// Settings for gets.
@@ -250,6 +251,11 @@ fn answered(outcome: OpResult, receipt: &Receipt) -> Answered {
 
 fn op_error(error: &ClientError) -> OpError {
     match error {
+        ClientError::Failed(failed)
+            if failed.kind.is_refusal() && failed.reasons.have_cause(FaultCause::Denied) =>
+        {
+            OpError::Denied(error.to_string())
+        }
         ClientError::Failed(failed) if failed.kind.is_refusal() => {
             OpError::Refused(error.to_string())
         }

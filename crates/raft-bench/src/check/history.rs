@@ -82,7 +82,7 @@ impl Journal {
         let Some((key, input)) = asked(workload, &task.operation) else { return };
         let outcome = match ended {
             Ok(answered) => Ending::Ok(answer(workload, &answered.outcome)),
-            Err(OpError::Refused(_) | OpError::Failed(_)) => Ending::Fail,
+            Err(OpError::Refused(_) | OpError::Denied(_) | OpError::Failed(_)) => Ending::Fail,
             Err(OpError::Unknown(_)) => Ending::Unknown,
         };
         let answered = ended.as_ref().ok();
@@ -148,7 +148,7 @@ fn list_line(
     let error = ended.as_ref().err().map(short_text);
     let outcome = match ended {
         Ok(output) => ListOutcome::Ok(output),
-        Err(OpError::Refused(_) | OpError::Failed(_)) => ListOutcome::Fail,
+        Err(OpError::Refused(_) | OpError::Denied(_) | OpError::Failed(_)) => ListOutcome::Fail,
         Err(OpError::Unknown(_)) => ListOutcome::Unknown,
     };
     let (process, CallSpan { called, returned }) = (Process(process as u64), span);

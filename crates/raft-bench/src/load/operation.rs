@@ -176,6 +176,8 @@ impl FromStr for Mix {
 pub(crate) enum OpError {
     /// The cluster examined the operation and refused it.
     Refused(String),
+    /// The cluster refused the operation, because the user lacks the right.
+    Denied(String),
     /// The operation did not take effect.
     Failed(String),
     /// The operation may have taken effect.
@@ -184,7 +186,8 @@ pub(crate) enum OpError {
 
 impl OpError {
     pub(crate) fn text(&self) -> &str {
-        let (Self::Refused(text) | Self::Failed(text) | Self::Unknown(text)) = self;
+        let (Self::Refused(text) | Self::Denied(text) | Self::Failed(text) | Self::Unknown(text)) =
+            self;
         text
     }
 }

@@ -231,13 +231,13 @@ impl OutageTracker {
     ) {
         let Some(since) = self.since else { return };
         let length = now.saturating_duration_since(since);
+        self.longest = self.longest.max(length);
         let between_two = self.ok > 0 && done;
         if between_two {
             self.between.saturating_record(u64::try_from(length.as_nanos()).unwrap_or(u64::MAX));
         } else if self.since_ok == SinceOk::OnlyRefusals {
             return; // The cluster was available all the time.
         }
-        self.longest = self.longest.max(length);
         let offset = |at: Instant| at.saturating_duration_since(self.started);
         let gap = Gap {
             at: offset(since),
@@ -358,7 +358,7 @@ mod tests {
             tracker.finish(start + ms(400));
             (tracker.gaps.len(), tracker.longest)
         };
-        assert_eq!(gaps(&[true, true]), (0, Duration::ZERO));
+        assert_eq!(gaps(&[true, true]), (0, ms(400)), "but no operation succeeded");
         assert_eq!(gaps(&[true, false]), (1, ms(400)));
         assert_eq!(gaps(&[false, true]), (1, ms(400)));
 

@@ -43,6 +43,8 @@ pub(crate) struct KindTally {
     pub(crate) ok: u64,
     pub(crate) failed: u64,
     pub(crate) unknown: u64,
+    /// Number of the failed operations for which the user lacked the right.
+    denied: u64,
     pub(crate) misses: u64,
     /// Times from the first attempt to the answer, in nanoseconds. Only open loops have them,
     /// because their latencies begin at the due time.
@@ -112,6 +114,7 @@ impl Recorder {
             ok: 0,
             failed: 0,
             unknown: 0,
+            denied: 0,
             misses: 0,
             service: open_loop.then(histogram),
             unanswered: (!open_loop).then(histogram),
@@ -222,13 +225,14 @@ impl Recorder {
 
     /// Records the end of an operation that did not succeed. `sent` is the time of its first
     /// attempt.
-    pub(crate) fn missed(&mut self, now: Instant, kind: Kind, sent: Instant, error: OpError) {
+    pub(crate) fn missed(&mut self, now: Instant, kind: Kind, sent: Instant, error: &OpError) {
         self.ends(now);
         let waited = nanos(self.stall_detector.awake(sent, now));
-        let class = self.class(kind);
-        match &error {
-            OpError::Refused(_) => class.refused(),
-            OpError::Failed(_) | OpError::Unknown(_) => class.missed(),
+        let is_refusal = matches!(error, OpError::Refused(_) | OpError::Denied(_));
+        if is_refusal {
+            self.class(kind).refused();
+        } else {
+            self.class(kind).missed();
         }
         let unknown = u64::from(matches!(error, OpError::Unknown(_)));
         if let Some(recent) = &mut self.recent {
@@ -237,18 +241,22 @@ impl Recorder {
         let tally = self.tally(kind);
         tally.unknown += unknown;
         tally.failed += 1 - unknown;
-        let times = tally.unanswered.as_mut().filter(|_| !matches!(error, OpError::Refused(_)));
-        if let Some(times) = times {
+        tally.denied += u64::from(matches!(error, OpError::Denied(_)));
+        if let Some(times) = tally.unanswered.as_mut().filter(|_| !is_refusal) {
             times.saturating_record(waited);
         }
         let row = self.intervals.row(kind);
         row.unknown += unknown;
         row.failed += 1 - unknown;
-        let (OpError::Refused(message) | OpError::Failed(message) | OpError::Unknown(message)) =
-            error;
-        if self.messages.len() < MESSAGES_MAX && !self.messages.contains(&message) {
-            self.messages.push(message);
+        let message = error.text();
+        if self.messages.len() < MESSAGES_MAX && !self.messages.iter().any(|it| it == message) {
+            self.messages.push(message.to_owned());
         }
+    }
+
+    /// Whether the user lacks the right for a kind of operation, so that none of this kind has succeeded.
+    pub(crate) fn lacks_rights(&self) -> bool {
+        self.tallies.iter().any(|tally| tally.denied > 0 && tally.ok == 0)
     }
 
     /// Completes the records at the end of the run.
@@ -433,7 +441,7 @@ mod tests {
         recorder.done(sent + ms(2), Kind::Put, &success);
         recorder.begin(Kind::Get, due, sent);
         (1..30).for_each(|tick| recorder.beat(sent + ms(50 * tick)));
-        recorder.missed(sent + ms(1500), Kind::Get, sent, OpError::Failed("no leader".into()));
+        recorder.missed(sent + ms(1500), Kind::Get, sent, &OpError::Failed("no leader".into()));
         let later = sent + ms(9000);
         assert!(ms(9000) <= recorder.elapsed_until(later));
         recorder.finish();

@@ -32,6 +32,9 @@ pub(super) fn write(out: &mut String, summary: &Summary) -> fmt::Result {
     };
     row("average latency", mean)?;
     row("p99 latency", p99)?;
+    if let Some(class) = summary.class_without_success() {
+        return row("outages", format!("the whole run: no {class} succeeded"));
+    }
     if let Some(writes) = writes {
         row("outages", outages(writes, "write"))?;
     }

@@ -112,6 +112,7 @@ pub(in super::super) fn summary() -> Summary {
         client_debug_build: false,
         interrupted: true,
         gave_up: false,
+        lacks_rights: false,
         ok: 11_644,
         failed: 0,
         unknown: 1,

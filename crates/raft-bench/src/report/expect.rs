@@ -109,6 +109,13 @@ impl Expectation {
 
     /// Checks the expectation for a run.
     pub fn judge(&self, summary: &Summary) -> Kept {
+        match (self.judge_figure(summary), summary.class_without_success()) {
+            (Kept::Yes(_), Some(class)) => Kept::Untold(format!("no {class} succeeded")),
+            (kept, _) => kept,
+        }
+    }
+
+    fn judge_figure(&self, summary: &Summary) -> Kept {
         let time = |micros: u64| (as_float(micros), span(Duration::from_micros(micros)));
         let number = |count: u64| (as_float(count), grouped(count));
         let (value, shown) = match self.metric {
@@ -388,6 +395,17 @@ mod tests {
         summary.verify = Some(Verification::Done(VerifyResult::default()));
         let nothing = "no write was acknowledged".to_owned();
         assert_eq!(judged("lost=0", &summary), Kept::Untold(nothing));
+    }
+
+    /// The cluster refuses each write at once, so it has no outage, and the reads are fast.
+    #[test]
+    fn no_limit_is_met_without_a_successful_write() {
+        let mut summary = example::summary();
+        summary.ops[0].failed = std::mem::take(&mut summary.ops[0].ok);
+        for limit in ["unavail<2s", "outages<5", "longest<1s", "get.p99<1s", "dropped=0", "ops>1"] {
+            let untold = Kept::Untold("no write succeeded".to_owned());
+            assert_eq!(judged(limit, &summary), untold, "{limit}");
+        }
     }
 
     /// The writes meet the expectation, but the reads do not.

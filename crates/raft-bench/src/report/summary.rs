@@ -84,6 +84,7 @@ pub struct Load {
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[cfg_attr(test, schemars(title = "bench.json of raft-client bench, raft-bench/1"))]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts about a run")]
 pub struct Summary {
     /// Name of this format.
     #[cfg_attr(test, schemars(extend("const" = "raft-bench/1")))]
@@ -103,6 +104,9 @@ pub struct Summary {
     pub interrupted: bool,
     /// Whether the run ended because no operation had succeeded for too long.
     pub gave_up: bool,
+    /// Whether the cluster denied all operations of a kind to the user.
+    #[serde(skip)]
+    pub(crate) lacks_rights: bool,
     /// Number of successful operations.
     pub ok: u64,
     /// Number of failed operations.
@@ -242,6 +246,16 @@ impl Summary {
     #[doc(hidden)]
     pub fn wrong_client(&self) -> Option<Failure> {
         self.wrong_client.as_ref().map(scripts::usage)
+    }
+
+    /// `write` or `read`, if the run has sent such operations and none of them has succeeded.
+    pub(crate) fn class_without_success(&self) -> Option<&'static str> {
+        let has_only_failed = |is_read: bool| {
+            let mut ops = self.ops.iter().filter(|op| (op.op == Kind::Get.name()) == is_read);
+            ops.clone().all(|op| op.ok == 0) && ops.any(|op| op.failed + op.unknown > 0)
+        };
+        let classes = [("write", false), ("read", true)];
+        classes.into_iter().find(|(_, is_read)| has_only_failed(*is_read)).map(|(name, _)| name)
     }
 
     /// Number of unsuccessful operations of this kind. Dropped operations have no kind yet, so each

@@ -50,6 +50,7 @@ impl Bench {
             client_debug_build: cfg!(debug_assertions),
             interrupted: ended_early && !wanted,
             gave_up: recorder.gave_up,
+            lacks_rights: recorder.lacks_rights(),
             ok,
             failed: recorder.sum(|tally| tally.failed),
             unknown: recorder.sum(|tally| tally.unknown),
@@ -212,7 +213,7 @@ mod tests {
             }
             recorder.begin(Kind::Put, at(100), at(100));
             (1..100).for_each(|tick| recorder.beat(at(100 + 50 * tick)));
-            recorder.missed(at(5100), Kind::Put, at(100), error);
+            recorder.missed(at(5100), Kind::Put, at(100), &error);
             recorder.finish();
             let put = op(&recorder.tallies[0], &recorder, &[]);
             (put.latency_us.max, put.corrected_us.unwrap())

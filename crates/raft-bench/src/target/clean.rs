@@ -36,7 +36,7 @@ impl WrittenKeys {
         let had_no_effect = matches!(
             ended,
             Ok(Answered { outcome: OpResult::Mismatch(_), .. })
-                | Err(OpError::Refused(_) | OpError::Failed(_))
+                | Err(OpError::Refused(_) | OpError::Denied(_) | OpError::Failed(_))
         );
         if let Some(key) = written_key(operation).filter(|_| had_no_effect) {
             self.0.lock().entry(key.clone()).and_modify(|writes| *writes -= 1);
