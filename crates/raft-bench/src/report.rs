@@ -129,10 +129,13 @@ fn heading(out: &mut String, summary: &Summary) -> fmt::Result {
     if load.has_clients() {
         return writeln!(out, "clients     at the start: {up} of {nodes} commands answered `ok`");
     }
-    writeln!(
-        out,
-        "cluster     {name}  at the start: {up}/{nodes} up, leader n{leader}, term {term}"
-    )
+    let leader = node_name(*leader);
+    writeln!(out, "cluster     {name}  at the start: {up}/{nodes} up, leader {leader}, term {term}")
+}
+
+/// The name of a node. The number 0 stands for an unknown node.
+fn node_name(node: u64) -> String {
+    if node == 0 { "?".to_owned() } else { format!("n{node}") }
 }
 
 /// The settings of the load that the heading leaves out.
@@ -200,7 +203,7 @@ fn problems(out: &mut String, summary: &Summary) -> fmt::Result {
         writeln!(out, "  {dropped} dropped: no worker was free in time to send them")?;
     }
     let is_open = |last: &GapSummary| {
-        if summary.load.has_clients() { summary.slices.ends_in_gap } else { last.leader_after == 0 }
+        if summary.load.has_clients() { summary.slices.ends_in_gap } else { last.term_after == 0 }
     };
     if summary.ok == 0 {
         writeln!(out, "  the cluster acknowledged nothing")?;
@@ -302,7 +305,7 @@ fn failovers(out: &mut String, summary: &Summary) -> fmt::Result {
     writeln!(out, "                                             ms     ms       ms      ms")?;
     for (number, failover) in summary.failovers.iter().take(LINES_MAX).enumerate() {
         let Failover { leader_before, leader_after, term_before, term_after, .. } = *failover;
-        let leaders = format!("n{leader_before}>n{leader_after}");
+        let leaders = format!("{}>{}", node_name(leader_before), node_name(leader_after));
         let terms = format!("{term_before}>{term_after}");
         let fault = failover.fault.as_deref().unwrap_or("?").replace('_', " ");
         let part = |us: u64| three_digits(us);
@@ -397,8 +400,7 @@ fn latency_row(out: &mut String, name: &str, latency: &Latency, undone: u64) -> 
 /// The gaps that no failover explains: outages, and gaps that lasted until the end of the run.
 fn unexplained(gaps: &[GapSummary], service: Option<Service>) -> Vec<&GapSummary> {
     let min = service.map_or(Duration::ZERO, |service| service.outage_min);
-    let wanted =
-        |gap: &&GapSummary| gap.leader_after == 0 || !gap.is_failover() && min <= gap.length;
+    let wanted = |gap: &&GapSummary| gap.term_after == 0 || !gap.is_failover() && min <= gap.length;
     gaps.iter().filter(wanted).collect()
 }
 
@@ -421,11 +423,12 @@ fn gaps(
         gaps.sort_by_key(|gap| gap.at);
     }
     for gap in &gaps {
-        let GapSummary { leader_before, leader_after, term_before, .. } = **gap;
-        let (leaders, terms) = if leader_after == 0 {
-            (format!("n{leader_before} > none"), format!("{term_before}, not ended"))
+        let GapSummary { leader_before, term_before, term_after, .. } = **gap;
+        let leader = node_name(leader_before);
+        let (leaders, terms) = if term_after == 0 {
+            (format!("{leader} > none"), format!("{term_before}, not ended"))
         } else {
-            (format!("n{leader_before}"), term_before.to_string())
+            (leader, term_before.to_string())
         };
         let (at, length) = (seconds(gap.at), milliseconds(gap.length));
         writeln!(out, "  {at:>12}{length:>13}     {leaders:<12}  {terms}")?;

@@ -55,7 +55,7 @@ pub(crate) enum Target {
     /// A cluster of this project.
     Raft(Raft),
     /// An etcd cluster, for comparison.
-    Etcd(Box<Etcd>),
+    Etcd(Etcd),
     /// Any system, through client programs.
     Scripts(Arc<Scripts>),
 }
@@ -81,7 +81,7 @@ impl Target {
     pub(crate) fn reading(&self, reads: Reads) -> Self {
         match self {
             Self::Raft(raft) => Self::Raft(Raft { clients: raft.clients.clone(), reads }),
-            Self::Etcd(etcd) => Self::Etcd(Box::new(etcd.reading(reads))),
+            Self::Etcd(etcd) => Self::Etcd(etcd.reading(reads)),
             Self::Scripts(scripts) => Self::Scripts(Arc::clone(scripts)),
         }
     }

@@ -362,7 +362,8 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
     if let Command::Bench(bench) = &command
         && bench.has_clients()
     {
-        if config.is_some() || !endpoints.is_empty() || cert.is_some() || user.is_some() {
+        let has_credentials = cert.is_some() || user.is_some() || password_file.is_some();
+        if config.is_some() || !endpoints.is_empty() || has_credentials {
             let error =
                 "--client cannot be used with --config, --endpoints, --cert or --user".to_owned();
             return Err(Failure::usage(error, Some("put the node's address into the command")));
@@ -375,7 +376,12 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
     };
     let connect = || {
         let mut target = ClusterTarget::find(config.as_deref(), &endpoints)?;
-        target.certificate = target.find_certificate(cert.as_deref())?;
+        target.certificate = match &command {
+            Command::Bench(bench) if bench.is_for_etcd() => {
+                ClusterTarget::default().find_certificate(cert.as_deref())?
+            }
+            _ => target.find_certificate(cert.as_deref())?,
+        };
         target.login = target::find_login(user.as_deref(), password_file.as_deref())?;
         target.tracer = trace.then(|| trace::tracer(format));
         Ok(target)

@@ -37,11 +37,13 @@ pub enum FaultCause {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeFault {
     pub(crate) fault: Fault,
-    pub(crate) cause: Option<FaultCause>,
+    /// The cause, if the kind does not say everything.
+    pub cause: Option<FaultCause>,
 }
 
 impl NodeFault {
-    pub(crate) fn new(kind: FaultKind, cause: FaultCause, detail: impl Into<String>) -> Self {
+    /// A fault with a known cause.
+    pub fn new(kind: FaultKind, cause: FaultCause, detail: impl Into<String>) -> Self {
         Self { fault: Fault::new(kind, detail), cause: Some(cause) }
     }
 

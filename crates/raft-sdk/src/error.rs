@@ -197,8 +197,9 @@ impl Reasons {
     }
 
     /// Whether no node that was asked will ever serve this client: each of them is another service, or
-    /// refuses the client, for example because of its certificate.
-    pub(crate) fn are_final(&self) -> bool {
+    /// refuses the client, for example because of its certificate. Internal.
+    #[doc(hidden)]
+    pub fn are_final(&self) -> bool {
         let is_final =
             |fault: &NodeFault| matches!(fault.kind, FaultKind::OtherService | FaultKind::Rejected);
         !self.by_addr.is_empty() && self.by_addr.values().all(is_final)
@@ -237,8 +238,9 @@ impl Reasons {
     }
 
     /// Replaces the reasons by newer reasons. A node that had no time to answer keeps its older
-    /// reason.
-    pub(crate) fn renew(&mut self, newer: Self) {
+    /// reason. Internal.
+    #[doc(hidden)]
+    pub fn renew(&mut self, newer: Self) {
         self.conflict = newer.conflict;
         for (addr, fault) in newer.by_addr {
             if fault.kind != FaultKind::TimedOut || !self.knows(&addr) {

@@ -118,11 +118,12 @@ impl fmt::Debug for Login {
     }
 }
 
-/// Gets the token that all connections of a client share.
+/// Gets the token that all connections of a client share. Internal.
 #[derive(Debug)]
-pub(crate) struct Authenticator {
+pub struct Authenticator {
     login: Login,
-    pub(crate) token: SharedToken,
+    /// The token of the last login.
+    pub token: SharedToken,
     /// The number of logins so far. A cluster without authentication counts, too.
     logins: AtomicU64,
     /// Held by the task that logs in.
@@ -130,17 +131,19 @@ pub(crate) struct Authenticator {
 }
 
 impl Authenticator {
-    pub(crate) fn new(login: Login) -> Self {
+    /// Sends nothing yet.
+    pub fn new(login: Login) -> Self {
         let logging_in = tokio::sync::Mutex::new(());
         Self { login, token: Arc::default(), logins: AtomicU64::new(0), logging_in }
     }
 
-    pub(crate) fn logins(&self) -> u64 {
+    /// The number of logins so far.
+    pub fn logins(&self) -> u64 {
         self.logins.load(Ordering::Acquire)
     }
 
     /// Logs in, unless another task has done so since the caller has seen this number of logins.
-    pub(crate) async fn log_in(&self, channel: &Channel, seen: u64) -> Result<(), NodeFault> {
+    pub async fn log_in(&self, channel: &Channel, seen: u64) -> Result<(), NodeFault> {
         let _alone = self.logging_in.lock().await;
         if self.logins() != seen {
             return Ok(());

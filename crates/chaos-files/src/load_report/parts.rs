@@ -20,7 +20,7 @@ pub struct Cluster {
     pub nodes: usize,
     /// Number of nodes that answered.
     pub up: usize,
-    /// The leader's id.
+    /// The leader's id, or 0 if it is unknown.
     pub leader: u64,
     /// The leader's term.
     pub term: u64,
@@ -117,9 +117,9 @@ pub struct GapSummary {
     pub leader_before: u64,
     /// Term of this leader.
     pub term_before: u64,
-    /// The leader that served the operation at the end of the gap, or 0 if the run ended first.
+    /// The leader that served the operation at the end of the gap, or 0 if it is unknown or the run ended first.
     pub leader_after: u64,
-    /// Term of this leader.
+    /// Term of this leader, or 0 if the run ended first.
     pub term_after: u64,
 }
 
@@ -127,7 +127,7 @@ impl GapSummary {
     /// Internal. Whether the gap ended with another leader or term.
     #[doc(hidden)]
     pub fn is_failover(&self) -> bool {
-        self.leader_after != 0
+        self.term_after != 0
             && (self.leader_after, self.term_after) != (self.leader_before, self.term_before)
     }
 }

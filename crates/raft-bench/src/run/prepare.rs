@@ -95,7 +95,7 @@ impl Bench {
                 (raft.ready(setup.wait).await?, Target::Raft(raft))
             }
             System::Etcd => {
-                let etcd = Box::new(Etcd::new(options, reads));
+                let etcd = Etcd::new(options, certificate, setup.extras.login.clone(), reads);
                 (etcd.ready(setup.wait).await?, Target::Etcd(etcd))
             }
         };
@@ -135,7 +135,7 @@ impl Setup {
     async fn start(self, target: Target, cluster: Cluster) -> Bench {
         let Self { plan, extras, wait, mut frame, recorder } = self;
         let (leader, term) = (cluster.leader, cluster.term);
-        frame.leader_term = (leader != 0).then_some(LeaderTerm { leader, term });
+        frame.leader_term = (term != 0).then_some(LeaderTerm { leader, term });
         let round_trips = calibrate(&target, plan.workers(), plan.calibration).await;
         let mut shared = RunState {
             workload: workload(&plan, &extras),

@@ -64,7 +64,7 @@ impl WrittenKeys {
                 keys.try_for_each_concurrent(DELETERS, delete).await?;
             }
             System::Etcd => {
-                let etcd = Etcd::new(options, Reads::default());
+                let etcd = Etcd::new(options, certificate, login, Reads::default());
                 keys.try_for_each_concurrent(DELETERS, |key| etcd.delete(key)).await?;
             }
         }

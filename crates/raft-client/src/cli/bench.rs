@@ -15,7 +15,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
-use raft_bench::{Bench, Comparison, Ending, Extras, Plan, StopHandle, Summary, System};
+use raft_bench::{Bench, Comparison, Ending, Extras, Plan, StopHandle, Summary};
 use raft_console::exit::ProgramExit;
 use raft_console::signals::{StopRequests, ignores_hangup};
 use raft_sdk::Options;
@@ -153,10 +153,6 @@ impl BenchArguments {
         let (certificate, wait) = (target.certificate.clone(), self.wait());
         if self.has_clients() {
             return Ok(Bench::prepare_clients(plan, extras, wait).await?);
-        }
-        if plan.system == System::Etcd && target.login.is_some() {
-            let error = "the load through etcd's API has no user".to_owned();
-            return Err(Failure::usage(error, Some("unset --user and RAFT_USER")));
         }
         allow_many_connections();
         let extras = Extras { login: target.login.clone(), ..extras };

@@ -1,38 +1,74 @@
 //! What the errors of etcd say about the outcome of a request.
 
-use raft_sdk::internal::fault_of;
-use raft_sdk::{Fault, FaultKind};
+use raft_sdk::internal::{NodeFault, fault_of};
+use raft_sdk::{Fault, FaultCause, FaultKind};
+use tokio::time::error::Elapsed;
 use tonic::{Code, Status};
 
 /// A failed attempt.
 pub(super) struct EtcdError {
-    pub(super) fault: Fault,
+    pub(super) fault: NodeFault,
     /// Whether the request may have taken effect.
     pub(super) doubt: bool,
 }
 
-/// Interprets the status of a failed attempt.
-pub(super) fn error(status: &Status) -> EtcdError {
-    let said = status.message();
-    let certain = |kind| EtcdError { fault: Fault::new(kind, said), doubt: false };
-    // etcd returns these errors before it proposes the write. So another node may accept it, or the
-    // same node later.
-    match said {
-        "etcdserver: no leader" | "etcdserver: too many requests" => {
-            return certain(FaultKind::Overloaded);
+impl EtcdError {
+    /// The request was sent, and no answer came in time.
+    pub(super) fn timed_out() -> Self {
+        Self { fault: Fault::new(FaultKind::TimedOut, "").into(), doubt: true }
+    }
+
+    /// Converts the result of a step that comes before the request is sent.
+    pub(super) fn before_request<T>(
+        result: Result<Result<T, NodeFault>, Elapsed>,
+    ) -> Result<T, Self> {
+        let result = result.unwrap_or_else(|_elapsed| Err(Self::timed_out().fault));
+        result.map_err(|fault| Self { fault, doubt: false })
+    }
+
+    /// Interprets the status of a failed attempt.
+    pub(super) fn of(status: &Status) -> Self {
+        let said = status.message();
+        if let Some(cause) = missing_right(status) {
+            return Self { fault: NodeFault::new(FaultKind::Rejected, cause, said), doubt: false };
         }
-        "etcdserver: rpc not supported for learner" => return certain(FaultKind::NotLeader),
-        _ => (),
+        let certain = |kind| Self { fault: Fault::new(kind, said).into(), doubt: false };
+        // etcd returns these errors before it proposes the write. So another node may accept it, or the
+        // same node later.
+        match said {
+            "etcdserver: no leader" | "etcdserver: too many requests" => {
+                return certain(FaultKind::Overloaded);
+            }
+            "etcdserver: rpc not supported for learner" => return certain(FaultKind::NotLeader),
+            _ => (),
+        }
+        if let Some(kind) = refusal(status) {
+            return certain(kind);
+        }
+        if said.starts_with("etcdserver: ") {
+            return Self { fault: Fault::new(FaultKind::OutcomeUnknown, said).into(), doubt: true };
+        }
+        let fault = fault_of(status);
+        let doubt = fault.kind != FaultKind::ConnectionClosed;
+        Self { fault: fault.into(), doubt }
     }
-    if let Some(kind) = refusal(status) {
-        return certain(kind);
+}
+
+/// The cause, if etcd has refused a request because of its user. A new login cures the cause `Credentials`.
+fn missing_right(status: &Status) -> Option<FaultCause> {
+    match (status.code(), status.message()) {
+        (Code::PermissionDenied, _) | (_, "etcdserver: permission denied") => {
+            Some(FaultCause::Denied)
+        }
+        (Code::Unauthenticated, _)
+        | (
+            _,
+            "etcdserver: user name is empty"
+            | "etcdserver: invalid auth token"
+            | "etcdserver: revision of auth store is old",
+        ) => Some(FaultCause::Credentials),
+        _ => None,
     }
-    if said.starts_with("etcdserver: ") {
-        return EtcdError { fault: Fault::new(FaultKind::OutcomeUnknown, said), doubt: true };
-    }
-    let fault = fault_of(status);
-    let doubt = fault.kind != FaultKind::ConnectionClosed;
-    EtcdError { fault, doubt }
 }
 
 /// The kind of the refusal, if the status guarantees that the request had no effect. The codes

@@ -2,50 +2,76 @@
 
 use bytes::Bytes;
 use raft_api::etcd as wire;
-use raft_rpc::client::Channel;
-use raft_sdk::internal::MESSAGE_BYTES_MAX;
+use tokio::time::Instant;
 use tonic::Status;
 use tonic::codegen::http::uri::PathAndQuery;
 use wire::compare::{CompareResult, CompareTarget, TargetUnion};
 use wire::{request_op::Request, response_op::Response};
 
+use super::endpoint::Endpoint;
+use super::errors::EtcdError;
 use crate::load::operation::{OpResult, Operation};
 
-pub(super) async fn ask(
-    channel: &Channel,
-    operation: Operation,
-    serializable: bool,
-) -> Result<(OpResult, Option<wire::ResponseHeader>), Status> {
-    match operation {
-        Operation::Get { key } => {
-            const PATH: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.KV/Range");
-            let request = wire::RangeRequest { key, serializable, ..Default::default() };
-            let found: wire::RangeResponse =
-                channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?;
-            Ok((OpResult::Value(first(found.kvs)), found.header))
-        }
-        Operation::Put { key, value } => {
-            const PATH: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.KV/Put");
-            let request = wire::PutRequest { key, value, ..Default::default() };
-            let done: wire::PutResponse = channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?;
-            Ok((OpResult::Written, done.header))
-        }
-        Operation::Cas { key, expected, value } => {
-            const PATH: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.KV/Txn");
-            let request = swap(key, expected, value);
-            let done: wire::TxnResponse = channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?;
-            if done.succeeded {
-                return Ok((OpResult::Swapped, done.header));
+static RANGE: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.KV/Range");
+static PUT: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.KV/Put");
+static TXN: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.KV/Txn");
+static DELETE: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.KV/DeleteRange");
+static STATUS: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.Maintenance/Status");
+static MEMBERS: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.Cluster/MemberList");
+
+impl Endpoint {
+    pub(super) async fn execute(
+        &self,
+        client: usize,
+        operation: Operation,
+        serializable: bool,
+        ends: Instant,
+    ) -> Result<(OpResult, Option<wire::ResponseHeader>), EtcdError> {
+        match operation {
+            Operation::Get { key } => {
+                let request = wire::RangeRequest { key, serializable, ..Default::default() };
+                let found: wire::RangeResponse = self.call(client, &RANGE, &request, ends).await?;
+                Ok((OpResult::Value(first(found.kvs)), found.header))
             }
-            let held = done.responses.into_iter().find_map(|it| match it.response {
-                Some(Response::ResponseRange(found)) => first(found.kvs),
-                Some(_) | None => None,
-            });
-            Ok((OpResult::Mismatch(held), done.header))
+            Operation::Put { key, value } => {
+                let request = wire::PutRequest { key, value, ..Default::default() };
+                let done: wire::PutResponse = self.call(client, &PUT, &request, ends).await?;
+                Ok((OpResult::Written, done.header))
+            }
+            Operation::Cas { key, expected, value } => {
+                let request = swap(key, expected, value);
+                let done: wire::TxnResponse = self.call(client, &TXN, &request, ends).await?;
+                if done.succeeded {
+                    return Ok((OpResult::Swapped, done.header));
+                }
+                let held = done.responses.into_iter().find_map(|it| match it.response {
+                    Some(Response::ResponseRange(found)) => first(found.kvs),
+                    Some(_) | None => None,
+                });
+                Ok((OpResult::Mismatch(held), done.header))
+            }
+            Operation::Append { .. } | Operation::Propose { .. } => {
+                Err(EtcdError::of(&Status::invalid_argument("etcd has no such operation")))
+            }
         }
-        Operation::Append { .. } | Operation::Propose { .. } => {
-            Err(Status::invalid_argument("etcd has no such operation"))
-        }
+    }
+
+    pub(super) async fn delete(&self, key: Bytes, ends: Instant) -> Result<(), EtcdError> {
+        let request = wire::DeleteRangeRequest { key, ..Default::default() };
+        self.call::<wire::DeleteRangeResponse>(0, &DELETE, &request, ends).await.map(drop)
+    }
+
+    /// With authentication, only root may ask for the status.
+    pub(super) async fn status(&self, ends: Instant) -> Result<wire::StatusResponse, EtcdError> {
+        self.call(0, &STATUS, &wire::StatusRequest {}, ends).await
+    }
+
+    /// The members that this node knows. Every user may ask for them.
+    pub(super) async fn members(
+        &self,
+        ends: Instant,
+    ) -> Result<wire::MemberListResponse, EtcdError> {
+        self.call(0, &MEMBERS, &wire::MemberListRequest { linearizable: false }, ends).await
     }
 }
 

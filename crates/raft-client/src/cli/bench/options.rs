@@ -3,12 +3,13 @@
 use std::path::PathBuf;
 
 use clap::ValueEnum;
+use raft_api::discovery;
 use raft_bench::{
     ArrivalRate, Arrivals, Expectation, Extras, KeyChoice, Kind, Mix, Plan, Reads,
     SMALL_VALUE_BYTES_MAX, Shape, Sizes, System, WrittenKeys,
 };
 use raft_console::units::{Count, HumanDuration};
-use raft_sdk::{ClientError, Consistency, Options, ReadFrom};
+use raft_sdk::{ClientError, Consistency, Failed, FaultCause, FaultKind, Options, ReadFrom};
 
 use super::super::target::ClusterTarget;
 use super::super::{Failure, time_to_wait};
@@ -105,7 +106,8 @@ pub(crate) struct BenchArguments {
     #[arg(long)]
     details: bool,
 
-    /// The system to load. For etcd, --endpoints has the addresses [default: 127.0.0.1:2379].
+    /// The system to load. For etcd, --endpoints has the addresses [default: 127.0.0.1:2379], and
+    /// --cert and --user give access.
     #[arg(long, alias = "target", default_value = "raft", value_name = "SYSTEM")]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     system: System,
@@ -370,6 +372,20 @@ enum Readers {
     Any,
 }
 
+fn etcd_hint(failed: &Failed) -> &'static str {
+    let has = |cause| failed.reasons.have_cause(cause);
+    let is_refused = failed.reasons.iter().any(|(_, fault)| fault.kind == FaultKind::Rejected);
+    if has(FaultCause::Certificate) || has(FaultCause::UntrustedNode) {
+        "--cert switches TLS on. Its file needs the content of etcdctl's --cert, --key and --cacert, in this order. \
+         If etcd asks clients for no certificate, the last is enough"
+    } else if is_refused {
+        "give the right user with --user, and its password with --password-file or RAFT_PASSWORD"
+    } else {
+        "check that --endpoints has the addresses of etcd [default: 127.0.0.1:2379], and that etcd has a \
+         leader: `etcdctl --endpoints HOST:PORT,... endpoint status`"
+    }
+}
+
 fn first_number(word: &str) -> Result<u16, &'static str> {
     word.parse().or(Err("it is neither a command of `bench` nor a number up to 65535"))
 }
@@ -377,7 +393,8 @@ fn first_number(word: &str) -> Result<u16, &'static str> {
 impl BenchArguments {
     /// The places for the files of this run and for the baselines.
     pub(super) fn baselines(&self, target: &ClusterTarget) -> Baselines<'_> {
-        let home = self.events(target).and_then(|events| Some(events.parent()?.to_owned()));
+        let of_run = self.events(target).and_then(|events| Some(events.parent()?.to_owned()));
+        let home = of_run.or_else(|| target.spec.as_ref().map(discovery::home));
         Baselines {
             home,
             out: self.out.as_deref(),
@@ -392,14 +409,18 @@ impl BenchArguments {
 
     /// Converts an error. If the target is etcd, the hint is about etcd.
     pub(super) fn blame(&self, error: ClientError) -> Failure {
-        let failure = Failure::from(error);
-        match self.system {
-            System::Raft => failure,
-            System::Etcd => failure.with_final_hint(
-                "check that --endpoints has the addresses of etcd [default: 127.0.0.1:2379], and that etcd has a \
-                 leader: `etcdctl --endpoints HOST:PORT,... endpoint status`",
-            ),
+        match &error {
+            ClientError::Failed(failed) if self.is_for_etcd() => {
+                let hint = etcd_hint(failed);
+                Failure::from(error).with_final_hint(hint)
+            }
+            _ => error.into(),
         }
+    }
+
+    /// Whether the load goes to etcd, for which the certificates of a cluster file do not count.
+    pub(crate) fn is_for_etcd(&self) -> bool {
+        self.system == System::Etcd
     }
 
     /// Whether client programs send the load, so that the bench needs no cluster.

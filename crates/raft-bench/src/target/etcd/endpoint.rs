@@ -1,0 +1,204 @@
+//! An address of etcd, and the connections to it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use prost::Message;
+use raft_rpc::KeepAlive;
+use raft_rpc::client::Channel;
+use raft_sdk::internal::{Authenticator, Greeting, MESSAGE_BYTES_MAX, NodeFault, channel};
+use raft_sdk::{ClientCertificate, FaultCause, FaultKind, Options};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+use tokio::time::{Instant, timeout, timeout_at};
+use tonic::codegen::http::uri::PathAndQuery;
+
+use super::errors::EtcdError;
+
+/// The client sends no pings. etcd follows gRPC's keepalive rules: it closes a connection after a
+/// few pings that come more often than every five seconds, or that come while no request is in
+/// flight. So the client notices a lost node only when the node does not answer a request.
+const NO_PINGS: KeepAlive = KeepAlive { interval: Duration::MAX, patience: Duration::MAX };
+
+/// A TLS record with an empty `ClientHello`, and the first bytes of the alert with which a TLS server answers it.
+const EMPTY_HELLO: [u8; 9] = [0x16, 3, 1, 0, 4, 1, 0, 0, 0];
+const TLS_ALERT: [u8; 2] = [0x15, 3];
+
+/// The credentials that all endpoints share.
+#[derive(Debug)]
+pub(super) struct Access {
+    pub(super) certificate: Option<ClientCertificate>,
+    pub(super) authenticator: Option<Authenticator>,
+}
+
+#[derive(Debug)]
+pub(super) struct Endpoint {
+    pub(super) addr: Arc<str>,
+    access: Arc<Access>,
+    connect_timeout: Duration,
+    /// The protocol of the last server at this address.
+    greeting: Arc<Greeting>,
+    slots: Vec<Slot>,
+}
+
+#[derive(Debug, Default)]
+struct Slot {
+    current: Mutex<Option<Connection>>,
+    /// Held by the task that opens the connection.
+    connecting: tokio::sync::Mutex<()>,
+}
+
+#[derive(Debug)]
+struct Connection {
+    channel: Channel,
+    /// Time of the last answer over this connection.
+    heard: Instant,
+}
+
+impl Endpoint {
+    pub(super) fn new(addr: &str, options: &Options, access: Arc<Access>) -> Self {
+        Self {
+            addr: addr.into(),
+            access,
+            connect_timeout: options.connect_timeout,
+            greeting: Arc::default(),
+            slots: (0..options.connections.max(1)).map(|_| Slot::default()).collect(),
+        }
+    }
+
+    /// Makes a call over the connection of this client. Logs in before the first call, and again when the token has ended.
+    pub(super) async fn call<A: Message + Default>(
+        &self,
+        client: usize,
+        path: &PathAndQuery,
+        request: &impl Message,
+        ends: Instant,
+    ) -> Result<A, EtcdError> {
+        let slot = &self.slots[client % self.slots.len()];
+        let channel = &EtcdError::before_request(timeout_at(ends, self.connect(client)).await)?;
+        let Some(authenticator) = &self.access.authenticator else {
+            return self.send(slot, channel, path, request, ends).await;
+        };
+        if authenticator.logins() == 0 {
+            slot.log_in(authenticator, channel, 0, ends).await?;
+        }
+        let logins = authenticator.logins();
+        match self.send(slot, channel, path, request, ends).await {
+            Err(error) if error.fault.cause == Some(FaultCause::Credentials) => {
+                slot.log_in(authenticator, channel, logins, ends).await?;
+                self.send(slot, channel, path, request, ends).await
+            }
+            answer => answer,
+        }
+    }
+
+    async fn send<A: Message + Default>(
+        &self,
+        slot: &Slot,
+        channel: &Channel,
+        path: &PathAndQuery,
+        request: &impl Message,
+        ends: Instant,
+    ) -> Result<A, EtcdError> {
+        let asked = Instant::now();
+        let call = channel.unary(path.clone(), request, MESSAGE_BYTES_MAX);
+        let Ok(answer) = timeout_at(ends, call).await else {
+            slot.discard_if_silent(asked);
+            return Err(EtcdError::timed_out());
+        };
+        match answer.map_err(|status| EtcdError::of(&status)) {
+            Err(error) if !error.fault.kind.is_answer() => {
+                slot.discard();
+                Err(EtcdError { fault: self.greeting.fault().unwrap_or(error.fault), ..error })
+            }
+            answer => {
+                slot.note_answer();
+                answer
+            }
+        }
+    }
+
+    /// The connection of this client. Opens it if there is none.
+    pub(super) async fn connect(&self, client: usize) -> Result<Channel, NodeFault> {
+        let slot = &self.slots[client % self.slots.len()];
+        if let Some(channel) = slot.channel() {
+            return Ok(channel);
+        }
+        let _alone = slot.connecting.lock().await;
+        if let Some(channel) = slot.channel() {
+            return Ok(channel);
+        }
+        let certificate = self.access.certificate.as_ref();
+        let opening =
+            channel(&self.addr, self.connect_timeout, &self.greeting, certificate, NO_PINGS);
+        let channel = Box::pin(opening).await?;
+        if let Some(authenticator) = &self.access.authenticator {
+            channel.use_token(&authenticator.token);
+        }
+        *slot.current.lock() = Some(Connection { channel: channel.clone(), heard: Instant::now() });
+        Ok(channel)
+    }
+
+    /// Finds the cause of a closed connection. If etcd expects TLS, it closes other connections without an answer.
+    pub(super) async fn explain(&self, fault: NodeFault) -> NodeFault {
+        let is_closed =
+            matches!(fault.kind, FaultKind::ConnectionClosed | FaultKind::ConnectionLost);
+        if !is_closed || self.access.certificate.is_some() {
+            return fault;
+        }
+        match timeout(self.connect_timeout * 2, self.answer_to_tls()).await {
+            Ok(Ok(TLS_ALERT)) => {
+                NodeFault::new(FaultKind::Rejected, FaultCause::Certificate, "it requires TLS")
+            }
+            _ => fault,
+        }
+    }
+
+    async fn answer_to_tls(&self) -> std::io::Result<[u8; 2]> {
+        let mut stream = TcpStream::connect(&*self.addr).await?;
+        stream.write_all(&EMPTY_HELLO).await?;
+        let mut answer = [0; 2];
+        stream.read_exact(&mut answer).await?;
+        Ok(answer)
+    }
+}
+
+impl Slot {
+    fn channel(&self) -> Option<Channel> {
+        self.current.lock().as_ref().map(|connection| connection.channel.clone())
+    }
+
+    /// Logs in, unless another task has done so since the caller has seen this number of logins.
+    async fn log_in(
+        &self,
+        authenticator: &Authenticator,
+        channel: &Channel,
+        seen: u64,
+        ends: Instant,
+    ) -> Result<(), EtcdError> {
+        let login = timeout_at(ends, Box::pin(authenticator.log_in(channel, seen))).await;
+        EtcdError::before_request(login).inspect_err(|error| {
+            if !error.fault.kind.is_answer() {
+                self.discard();
+            }
+        })
+    }
+
+    fn note_answer(&self) {
+        if let Some(connection) = &mut *self.current.lock() {
+            connection.heard = Instant::now();
+        }
+    }
+
+    fn discard(&self) {
+        *self.current.lock() = None;
+    }
+
+    /// Handles a request that was sent at `asked` and got no answer. If no other answer has come
+    /// over the connection since then, the node may be gone, and the next request opens a new
+    /// connection. Requests in flight keep the old connection.
+    fn discard_if_silent(&self, asked: Instant) {
+        self.current.lock().take_if(|connection| connection.heard <= asked);
+    }
+}

@@ -1,0 +1,253 @@
+//! Finds an etcd cluster and its leader.
+
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use chaos_files::load_report::Cluster;
+use futures_util::future::join_all;
+use raft_api::etcd as wire;
+use raft_sdk::internal::NodeFault;
+use raft_sdk::{ClientError, Failed, FailedKind, Fault, FaultCause, FaultKind, ReadFrom, Reasons};
+use tokio::time::{Instant, sleep};
+
+use super::Etcd;
+use super::endpoint::Endpoint;
+use crate::measure::outages::LeaderTerm;
+use crate::target::CONNECTS_MAX;
+
+/// Interval between two searches for a cluster that is not available yet.
+const SEARCH_PAUSE: Duration = Duration::from_millis(100);
+
+/// Time limit for the first search. It doubles with each search, for distant nodes and slow logins.
+const FIRST_SEARCH: Duration = Duration::from_secs(1);
+
+/// The latest known term, its leader, and the numbers of the members.
+#[derive(Debug)]
+pub(super) struct KnownLeader {
+    /// The leader is 0 if its member is unknown.
+    latest: LeaderTerm,
+    /// etcd's id for each number, counted from 1. The endpoints come first, and have the id 0 until they answer.
+    /// Other members follow in the order in which they were leaders.
+    ids: Vec<u64>,
+    endpoints: usize,
+}
+
+impl KnownLeader {
+    pub(super) fn new(endpoints: usize) -> Self {
+        Self { latest: LeaderTerm { leader: 0, term: 0 }, ids: vec![0; endpoints], endpoints }
+    }
+
+    /// The position of the leader among the endpoints, if it is there.
+    pub(super) fn position(&self) -> Option<usize> {
+        let position = usize::try_from(self.latest.leader).ok()?.checked_sub(1)?;
+        (position < self.endpoints).then_some(position)
+    }
+
+    /// The number of the member with this id. The id 0 stands for an unknown member, and has the number 0.
+    fn number(&mut self, id: u64) -> u64 {
+        if id == 0 {
+            return 0;
+        }
+        let position = self.ids.iter().position(|known| *known == id).unwrap_or_else(|| {
+            self.ids.push(id);
+            self.ids.len() - 1
+        });
+        position as u64 + 1
+    }
+}
+
+/// What a member says about itself and its cluster.
+struct MemberView {
+    id: u64,
+    /// The leader's id. 0 if the user may not ask for it.
+    leader: u64,
+    /// The leader's term. 0 if the member knows that it has no leader.
+    term: u64,
+    version: String,
+}
+
+impl Endpoint {
+    async fn view(&self, ends: Instant) -> Result<MemberView, NodeFault> {
+        match self.status(ends).await {
+            Ok(status) => Ok(MemberView {
+                id: status.header.unwrap_or_default().member_id,
+                leader: status.leader,
+                term: if status.leader == 0 { 0 } else { status.raft_term },
+                version: status.version,
+            }),
+            Err(error) if error.fault.cause == Some(FaultCause::Denied) => {
+                let members = self.members(ends).await.map_err(|error| error.fault)?;
+                let wire::ResponseHeader { member_id, raft_term, .. } =
+                    members.header.unwrap_or_default();
+                Ok(MemberView { id: member_id, leader: 0, term: raft_term, version: String::new() })
+            }
+            Err(error) => Err(error.fault),
+        }
+    }
+}
+
+impl Etcd {
+    /// Finds the leader, and opens all connections that the load needs.
+    pub(crate) async fn ready(&self, within: Duration) -> Result<Cluster, ClientError> {
+        let mut cluster = self.find(within).await?;
+        let endpoint = &self.shared.endpoints[self.current()];
+        if let Ok(list) = endpoint.members(Instant::now() + within).await {
+            cluster.nodes = list.members.len();
+        }
+        self.check_readers()?;
+        self.connect_all()
+            .await
+            .map_err(|reasons| failed(FailedKind::NoCluster, within, reasons))?;
+        Ok(cluster)
+    }
+
+    /// Whether the leader is known, and is among the endpoints.
+    pub(crate) fn reaches_leader(&self) -> bool {
+        self.shared.known.lock().position().is_some()
+    }
+
+    async fn find(&self, within: Duration) -> Result<Cluster, ClientError> {
+        let ends = Instant::now() + within;
+        let mut reasons = Reasons::default();
+        let mut limit = FIRST_SEARCH;
+        loop {
+            let faults = match self.search(ends.min(Instant::now() + limit)).await {
+                Ok(cluster) => return Ok(cluster),
+                Err(faults) => faults,
+            };
+            let mut newer = Reasons::default();
+            for (endpoint, fault) in self.shared.endpoints.iter().zip(faults) {
+                newer.add(&endpoint.addr, endpoint.explain(fault).await);
+            }
+            reasons.renew(newer);
+            if reasons.are_final() {
+                return Err(failed(FailedKind::Rejected, within, reasons));
+            }
+            if ends <= Instant::now() {
+                let answered = reasons.iter().any(|(_, fault)| fault.kind.is_answer());
+                let kind = if answered { FailedKind::NoLeader } else { FailedKind::NoCluster };
+                return Err(failed(kind, within, reasons));
+            }
+            limit = within.min(limit * 2);
+            sleep(SEARCH_PAUSE).await;
+        }
+    }
+
+    /// Asks every endpoint for the leader. If none knows a leader, returns the fault of each.
+    async fn search(&self, ends: Instant) -> Result<Cluster, Vec<NodeFault>> {
+        // The endpoints are asked in parallel, so that a silent node does not use up the time of the others.
+        let endpoints = &self.shared.endpoints;
+        let views = join_all(endpoints.iter().map(|endpoint| endpoint.view(ends))).await;
+        let answers =
+            || views.iter().enumerate().filter_map(|(at, it)| Some((at, it.as_ref().ok()?)));
+        let newest = answers().filter(|(_, view)| view.term > 0).max_by_key(|(_, view)| view.term);
+        let Some((informant, newest)) = newest else {
+            let no_leader = || Fault::new(FaultKind::NotLeader, "it knows no leader").into();
+            return Err(views.into_iter().map(|it| it.err().unwrap_or_else(no_leader)).collect());
+        };
+
+        let mut known = self.shared.known.lock();
+        for (position, view) in answers() {
+            known.ids[position] = view.id;
+        }
+        let leader = known.number(newest.leader);
+        known.latest = LeaderTerm { leader, term: newest.term };
+        let answering_leader = known.position().filter(|position| views[*position].is_ok());
+        drop(known);
+        self.shared.current.store(answering_leader.unwrap_or(informant), Ordering::Relaxed);
+        Ok(Cluster {
+            name: format!("etcd {}", newest.version).trim_end().to_owned(),
+            nodes: endpoints.len(),
+            up: answers().count(),
+            leader,
+            term: newest.term,
+            debug_build: false,
+        })
+    }
+
+    /// Refuses reads from followers if the client has no follower to send them to.
+    fn check_readers(&self) -> Result<(), ClientError> {
+        if self.reads.from != ReadFrom::Followers {
+            return Ok(());
+        }
+        let why = if self.shared.known.lock().latest.leader == 0 {
+            "--read-from follower needs the user root, because etcd tells no other user which member leads"
+        } else if self.reaches_leader() && self.shared.endpoints.len() == 1 {
+            "--read-from follower needs the address of a follower, but the only endpoint is the leader"
+        } else {
+            return Ok(());
+        };
+        let mut reasons = Reasons::default();
+        reasons.add(&"this client".into(), Fault::new(FaultKind::Invalid, why));
+        Err(failed(FailedKind::OutOfBounds, Duration::ZERO, reasons))
+    }
+
+    /// Opens the connections that the load needs. Only the current endpoint must accept them.
+    async fn connect_all(&self) -> Result<(), Reasons> {
+        let clients: Vec<usize> = (0..self.connections()).collect();
+        for (position, endpoint) in self.shared.endpoints.iter().enumerate() {
+            let is_current = position == self.current();
+            if !is_current && self.reads.from == ReadFrom::Leader {
+                continue;
+            }
+            for batch in clients.chunks(CONNECTS_MAX) {
+                let opened = join_all(batch.iter().map(|client| endpoint.connect(*client))).await;
+                let Some(fault) = opened.into_iter().find_map(Result::err) else { continue };
+                if !is_current {
+                    break;
+                }
+                let mut reasons = Reasons::default();
+                reasons.add(&endpoint.addr, fault);
+                return Err(reasons);
+            }
+        }
+        Ok(())
+    }
+
+    /// Sends a request that the node answers without asking other nodes. This measures the
+    /// round-trip time.
+    pub(crate) async fn round_trip(&self) -> Result<(), String> {
+        let ends = Instant::now() + self.shared.options.attempt_timeout;
+        match self.shared.endpoints[self.current()].status(ends).await {
+            Err(error) if !error.fault.kind.is_answer() => Err(error.fault.to_string()),
+            _ => Ok(()),
+        }
+    }
+
+    /// The leader for the term of an answer. Searches for it if the term is new.
+    pub(super) async fn follow(&self, header: Option<wire::ResponseHeader>) -> Option<LeaderTerm> {
+        let term = header?.raft_term;
+        {
+            let mut known = self.shared.known.lock();
+            if term <= known.latest.term {
+                // Another worker may still be searching for the leader of this term.
+                return Some(LeaderTerm { term, ..known.latest });
+            }
+            known.latest = LeaderTerm { leader: 0, term };
+        }
+        let ends = Instant::now() + self.shared.options.attempt_timeout;
+        let Cluster { leader, term, .. } = Box::pin(self.search(ends)).await.ok()?;
+        Some(LeaderTerm { leader, term })
+    }
+}
+
+fn failed(kind: FailedKind, after: Duration, reasons: Reasons) -> ClientError {
+    ClientError::Failed(Failed { kind, after, reasons })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_leader_outside_the_endpoints_gets_its_own_number() {
+        let mut known = KnownLeader::new(2);
+        known.ids[1] = 77;
+        assert_eq!([77, 99, 55, 99, 0].map(|id| known.number(id)), [2, 3, 4, 3, 0]);
+        let positions = [0, 2, 3].map(|leader| {
+            known.latest.leader = leader;
+            known.position()
+        });
+        assert_eq!(positions, [None, Some(1), None]);
+    }
+}
