@@ -195,8 +195,7 @@ impl Bench {
     }
 
     async fn measure(mut self) -> Summary {
-        let RunState { plan, started, .. } = &*self.shared;
-        let phase = Arc::new(Phase::new(&self.shared, *started, plan.requests, plan.duration));
+        let phase = Arc::new(Phase::measurement(&self.shared));
         let workers = std::mem::take(&mut self.workers);
         let workers = tokio::select! {
             workers = Self::work(&self.shared, &phase, workers) => workers,
@@ -348,10 +347,11 @@ impl RunState {
     /// Otherwise all operations would time out at once as soon as all workers were late.
     fn time_for_one(&self, phase: &Phase, now: Instant) -> Duration {
         let all = self.plan.operation_timeout;
-        phase.duration.map_or(all, |duration| {
-            let end = phase.started + duration + GRACE.min(all);
-            all.min(end.saturating_duration_since(now))
-        })
+        let Some(duration) = phase.duration else { return all };
+        let until_end = (phase.started + duration).saturating_duration_since(now);
+        // A system that is known to be slow gets more time.
+        let grace = GRACE.max(2 * self.recorder().slowest);
+        all.min(until_end + grace)
     }
 
     /// Records regularly that this program is running.

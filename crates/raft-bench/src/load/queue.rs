@@ -23,6 +23,9 @@ pub(crate) struct Due {
     pub(crate) requests: Option<u64>,
     /// All operations are due before this time, counted from the start. `None`: no limit.
     pub(crate) duration: Option<Duration>,
+    /// The workers still get overdue operations for this time after the end. So a pause of the cluster at the end
+    /// of a run has the same effect as in its middle.
+    pub(crate) grace: Duration,
     /// The queue drops an operation if no worker has taken it for this time after its due time.
     pub(crate) time_limit: Duration,
 }
@@ -34,8 +37,8 @@ pub(crate) struct Queue {
     due: Due,
     /// Cancelled when no more operations may be sent.
     stop: CancellationToken,
-    /// Time at which the queue noticed the stop. Operations with a later due time do not count as
-    /// dropped.
+    /// Time at which the queue noticed the stop. Only operations that were overdue by more than the
+    /// grace then count as dropped.
     stopped: OnceLock<Instant>,
     /// The worker that waits for the next operation holds this lock. The other workers wait for the
     /// lock, which they get in the order of their requests.
@@ -76,10 +79,7 @@ impl Queue {
             self.note_stop();
             return Ok(None);
         }
-        // A worker that was free before the end may take an operation that was due before the end,
-        // even if the scheduler wakes the worker late. Otherwise a run could lose its last
-        // operation to the scheduler.
-        if self.due.duration.is_some_and(|duration| self.started + duration <= asked) {
+        if self.due.duration.is_some_and(|it| self.started + it + self.due.grace <= asked) {
             return Ok(None);
         }
         let elapsed = Instant::now().saturating_duration_since(self.started);
@@ -124,9 +124,11 @@ impl Queue {
     /// reported.
     pub(crate) async fn finish(&self) -> u64 {
         let mut next = self.next.lock().await;
-        let end = *self.stopped.get_or_init(Instant::now);
-        let end = end.saturating_duration_since(self.started);
-        self.drop_until(&mut next, self.due.duration.map_or(end, |duration| duration.min(end)));
+        let end = match self.stopped.get() {
+            Some(stopped) => (*stopped - self.started).saturating_sub(self.due.grace),
+            None => self.started.elapsed(),
+        };
+        self.drop_until(&mut next, end);
         std::mem::take(&mut next.dropped)
     }
 
@@ -157,8 +159,9 @@ mod tests {
     /// A run that started ten seconds ago, with a million operations per second.
     fn late(due: impl FnOnce(Due) -> Due) -> Queue {
         let pace = ArrivalRate { rate: 1e6, arrivals: Arrivals::Constant };
+        let time_limit = 30 * SECOND;
         let due =
-            due(Due { pace, seed: 1, requests: None, duration: None, time_limit: 30 * SECOND });
+            due(Due { pace, seed: 1, requests: None, duration: None, grace: SECOND, time_limit });
         Queue::new(Instant::now() - 10 * SECOND, due, CancellationToken::new()).unwrap()
     }
 
@@ -186,12 +189,31 @@ mod tests {
         assert_eq!(u128::from(dropped), at.as_micros());
     }
 
-    /// Ten million operations were due before the end, and no worker has taken any of them.
+    /// Nine million operations were due before the end, and no worker has taken any of them.
     #[tokio::test]
     async fn queue_yields_nothing_after_its_end() {
-        let queue = late(|due| Due { duration: Some(10 * SECOND), ..due });
+        let queue = late(|due| Due { duration: Some(9 * SECOND), ..due });
         assert_eq!(take(&queue).await, None);
-        assert_eq!(queue.finish().await, 10_000_000);
+        assert_eq!(queue.finish().await, 9_000_000);
+    }
+
+    /// The cluster has paused until after the end of the run.
+    #[tokio::test]
+    async fn overdue_operations_are_sent_within_the_grace() {
+        let pace = ArrivalRate { rate: 0.2, arrivals: Arrivals::Constant };
+        let queue = late(|due| Due { pace, duration: Some(9 * SECOND), grace: 60 * SECOND, ..due });
+        assert_eq!(take(&queue).await, Some((Duration::ZERO, 0)));
+        assert_eq!(take(&queue).await, Some((5 * SECOND, 0)));
+        assert_eq!(take(&queue).await, None);
+        assert_eq!(queue.finish().await, 0);
+    }
+
+    #[tokio::test]
+    async fn a_stop_drops_no_operation_that_has_just_become_due() {
+        let queue = late(|due| Due { grace: 60 * SECOND, ..due });
+        queue.stop.cancel();
+        assert_eq!(take(&queue).await, None);
+        assert_eq!(queue.finish().await, 0);
     }
 
     /// A run is stopped while a worker waits for the next operation. Operations with a later due

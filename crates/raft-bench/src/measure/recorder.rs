@@ -73,6 +73,8 @@ pub(crate) struct Recorder {
     pub(crate) lag: Option<Histogram<u64>>,
     /// Number of repeated attempts of successful operations.
     pub(crate) retries: u64,
+    /// The longest time from the first attempt of an operation to its success.
+    pub(crate) slowest: Duration,
     /// The highest log index in a linearizable answer.
     pub(crate) highest: u64,
     /// Descriptions of answers that prove a loss of data.
@@ -132,6 +134,7 @@ impl Recorder {
             dropped: 0,
             lag: open_loop.then(histogram),
             retries: 0,
+            slowest: Duration::ZERO,
             highest: 0,
             forgotten: Vec::new(),
             last_end: started,
@@ -199,6 +202,7 @@ impl Recorder {
         let took = |from: Instant| nanos(self.stall_detector.awake(from, now));
         let (since_wanted, since_sent) = (took(wanted), took(sent));
         self.intervals.record(kind, since_wanted);
+        self.slowest = self.slowest.max(Duration::from_nanos(since_sent));
         let again = u64::from(attempts.saturating_sub(1));
         self.intervals.row(kind).retries += again;
         self.retries += again;

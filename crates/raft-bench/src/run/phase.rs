@@ -11,6 +11,7 @@ use tokio::time::Instant;
 use super::RunState;
 use crate::load::arrivals::ArrivalRate;
 use crate::load::queue::{Due, Queue};
+use crate::target::plan::GRACE;
 
 /// With clients or readers, an operation is dropped if it has been due for this long. Such a load
 /// tests a system, and a long burst after an outage would starve the readers and the final reads.
@@ -28,11 +29,21 @@ pub(super) struct Phase {
 }
 
 impl Phase {
-    pub(super) fn new(
+    /// The warm-up, from now on. It sends no overdue operations after its end.
+    pub(super) fn warmup(run: &RunState) -> Self {
+        Self::new(run, Instant::now(), None, Some(run.plan.warmup), Duration::ZERO)
+    }
+
+    pub(super) fn measurement(run: &RunState) -> Self {
+        Self::new(run, run.started, run.plan.requests, run.plan.duration, GRACE)
+    }
+
+    fn new(
         run: &RunState,
         started: Instant,
         requests: Option<u64>,
         duration: Option<Duration>,
+        grace: Duration,
     ) -> Self {
         let RunState { plan, extras, .. } = run;
         let all = plan.workers() as u64;
@@ -51,6 +62,7 @@ impl Phase {
                 seed: plan.shape.seed.wrapping_add(queues.len() as u64),
                 requests,
                 duration,
+                grace,
                 time_limit: plan.operation_timeout.min(backlog),
             };
             let queue = Queue::new(started, due, run.stop.clone());

@@ -158,11 +158,11 @@ impl Setup {
         let mut workers: Vec<Worker> = (0..shared.plan.workers()).map(Worker::new).collect();
         let (warmup, mut overrun) = (shared.plan.warmup, None);
         if !warmup.is_zero() {
-            let (arc, began) = (Arc::new(shared), Instant::now());
-            let phase = Arc::new(Phase::new(&arc, began, None, Some(warmup)));
+            let arc = Arc::new(shared);
+            let phase = Arc::new(Phase::warmup(&arc));
             workers = Bench::work(&arc, &phase, workers).await;
             workers.iter_mut().for_each(Worker::end_warmup);
-            let took = began.elapsed();
+            let took = phase.started.elapsed();
             overrun = (warmup + OVERRUN < took).then_some((warmup, took));
             shared = Arc::into_inner(arc).expect("the workers have ended");
             frame.leader_term = shared.recorder().leader_term().or(frame.leader_term);

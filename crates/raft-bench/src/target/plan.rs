@@ -10,8 +10,8 @@ use crate::load::arrivals::ArrivalRate;
 use crate::load::operation::Kind;
 use crate::load::workload::Shape;
 
-/// Operations in flight at the end of a run get this much time, but never more than their own
-/// timeout.
+/// Operations in flight at the end of a run get this much time, or twice the longest latency so far, but never
+/// more than their own timeout. With a rate, the run also sends its overdue operations for this time.
 pub const GRACE: Duration = Duration::from_secs(2);
 
 /// Internal to the program `raft-client`. Requests with larger values are faster over several connections.
@@ -43,7 +43,7 @@ pub struct Plan {
     pub pipeline: usize,
     /// Total number of operations. `None`: as many as fit into the duration.
     pub requests: Option<u64>,
-    /// Time after which no new operation starts. Operations in flight then get [`GRACE`]. `None`:
+    /// Time after which no new operation becomes due. Operations in flight then get [`GRACE`]. `None`:
     /// the run ends after `requests` operations.
     pub duration: Option<Duration>,
     /// The kinds, keys and values of the operations.

@@ -75,7 +75,7 @@ pub(crate) struct BenchArguments {
 
     /// Run for this time, such as 30s or 2m
     ///
-    /// The bench then waits up to 2 s for open requests. With --requests, the run ends at the limit
+    /// Open and overdue requests then get 2 s, or more on a slow cluster. With --requests, the run ends at the limit
     /// that it reaches first.
     #[arg(short = 'z', long, value_name = "TIME", value_parser = time_to_wait)]
     duration: Option<HumanDuration>,
