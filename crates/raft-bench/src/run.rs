@@ -246,6 +246,12 @@ impl Plan {
 impl RunState {
     /// Runs the operations of a worker, each after the end of the previous operation.
     async fn work(&self, phase: &Phase, worker: &mut Worker) {
+        if let Some(scripts) = self.target.scripts().filter(|it| it.running() <= worker.id) {
+            let starting = Box::pin(scripts.start_when_needed(worker.id));
+            if phase.ending.run_until_cancelled(starting).await.is_none() {
+                return;
+            }
+        }
         match phase.queues.get(usize::from(self.workload.is_reader(worker.id))) {
             None => {
                 while let Some(now) = self.claim(phase) {
@@ -260,6 +266,7 @@ impl RunState {
                 }
             }
         }
+        phase.ending.cancel();
     }
 
     /// The times of a request and its answer, for the history.

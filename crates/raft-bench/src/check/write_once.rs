@@ -17,6 +17,7 @@ use super::final_reads::{ATTEMPTS_MIN, FinalReads};
 use super::worker::Worker;
 use crate::load::operation::{OpResult, Operation};
 use crate::load::workload::Workload;
+use crate::target::scripts::Scripts;
 use crate::target::{Answered, Target};
 
 /// Number of reads that must miss a lost key, and the pause between them.
@@ -74,7 +75,7 @@ impl KeyCheck<'_> {
                 missed_by: Vec::new(),
             })
         });
-        let parallel = if self.target.scripts().is_some() { workers.len() } else { PARALLEL_READS };
+        let parallel = self.target.scripts().map_or(PARALLEL_READS, Scripts::running);
         let mut found = Found::default();
         let mut missing = self.round(wanted, parallel, &mut found).await;
         for _ in 1..ROUNDS {

@@ -350,7 +350,14 @@ fn load_differences(
 ) -> Vec<String> {
     let mut unlike = Vec::new();
     let keys: std::collections::BTreeSet<&String> = before.keys().chain(after.keys()).collect();
-    for key in keys.into_iter().filter(|key| !["seed", "warmup_us"].contains(&key.as_str())) {
+    let has_rate = before.get("rate_per_s").is_some_and(Value::is_number);
+    let matters = |key: &&String| match key.as_str() {
+        "seed" | "warmup_us" => false,
+        // With a rate, the number of workers is only an upper limit.
+        "concurrency" => !has_rate,
+        _ => true,
+    };
+    for key in keys.into_iter().filter(matters) {
         let [old, new] = [before, after].map(|load| load.get(key).cloned().unwrap_or_default());
         if old != new {
             unlike.push(format!("{key} {old} and {new}"));
@@ -539,6 +546,17 @@ mod tests {
         Comparison::of(&older, &new(1), NOISE).unwrap();
         let error = Comparison::of(&older, &new(4), NOISE).unwrap_err().to_string();
         assert!(error.ends_with("connections 1 and 4"), "{error}");
+    }
+
+    #[test]
+    fn runs_with_a_rate_may_have_different_numbers_of_workers() {
+        let with = |workers: u64| {
+            run(|json| {
+                json["load"]["rate_per_s"] = 200.0.into();
+                json["load"]["concurrency"] = workers.into();
+            })
+        };
+        Comparison::of(&with(10), &with(1000), NOISE).unwrap();
     }
 
     #[test]

@@ -43,7 +43,7 @@ pub struct Load {
     /// Kinds of operations with their weights, as on the command line. `+3 readers` follows if
     /// workers only read.
     pub mix: String,
-    /// Number of workers.
+    /// Number of workers. With a rate, only as many of them are busy as the rate needs.
     pub concurrency: usize,
     /// Number of operations that each worker has in flight. Runs of versions without this setting
     /// have 1.

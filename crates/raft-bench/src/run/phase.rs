@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use raft_console::numbers::as_float;
 use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
 
 use super::RunState;
 use crate::load::arrivals::ArrivalRate;
@@ -26,6 +27,8 @@ pub(super) struct Phase {
     /// The due operations of an open loop. The workers that only read have the second queue, so
     /// that they keep their share of the rate whatever happens to the writes.
     pub(super) queues: Vec<Queue>,
+    /// Cancelled when the first worker has found no more operations.
+    pub(super) ending: CancellationToken,
 }
 
 impl Phase {
@@ -68,7 +71,14 @@ impl Phase {
             let queue = Queue::new(started, due, run.stop.clone());
             queues.push(queue.expect("a timer costs one file descriptor"));
         }
-        Self { started, duration, requests, begun: AtomicU64::new(0), queues }
+        Self {
+            started,
+            duration,
+            requests,
+            begun: AtomicU64::new(0),
+            queues,
+            ending: CancellationToken::new(),
+        }
     }
 
     /// Lets the queues record the time at which the run is stopped.

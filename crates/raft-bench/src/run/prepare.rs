@@ -109,9 +109,8 @@ impl Bench {
         extras: Extras,
         wait: Duration,
     ) -> Result<Self, Failure> {
-        let mut scripts =
-            Scripts::new(&extras.clients, extras.client_log.as_deref(), plan.workers());
-        let cluster = scripts.ready(plan.shape.mix.has(Kind::Append), wait).await?;
+        let mut scripts = Scripts::new(&plan, &extras);
+        let cluster = scripts.ready(wait).await?;
         let target = Target::Scripts(Arc::new(scripts));
         Ok(Setup::new(plan, extras, wait).start(target, cluster).await)
     }
@@ -136,7 +135,7 @@ impl Setup {
         let Self { plan, extras, wait, mut frame, recorder } = self;
         let (leader, term) = (cluster.leader, cluster.term);
         frame.leader_term = (term != 0).then_some(LeaderTerm { leader, term });
-        let round_trips = calibrate(&target, plan.workers(), plan.calibration).await;
+        let round_trips = calibrate(&target, extras.initial_workers(&plan), plan.calibration).await;
         let mut shared = RunState {
             workload: workload(&plan, &extras),
             target,

@@ -14,6 +14,9 @@ pub struct Extras {
     pub clients: Vec<String>,
     /// The file for the standard error of these clients.
     pub client_log: Option<PathBuf>,
+    /// If the rate decides how many of the workers are needed: the number that is needed in any case. Further client
+    /// programs start on demand.
+    pub workers_min: Option<usize>,
     /// Number of workers that only read. They are the last workers.
     pub readers: usize,
     /// Whether each put has its own key, which is read back after the run.
@@ -67,6 +70,11 @@ impl Extras {
     /// Whether the run compares the lists of its clients with its history.
     pub fn checks_lists(&self, plan: &Plan) -> bool {
         !self.clients.is_empty() && plan.shape.mix.has(Kind::Append) && plan.history.is_some()
+    }
+
+    /// The number of workers that work from the start.
+    pub(crate) fn initial_workers(&self, plan: &Plan) -> usize {
+        self.workers_min.unwrap_or(usize::MAX).min(plan.workers())
     }
 
     /// The number of the first worker that only reads.

@@ -4,7 +4,6 @@
 //! No request is repeated. The answers contain no leader, term or log index.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 use std::sync::OnceLock;
 use std::time::Duration;
 
@@ -15,11 +14,13 @@ use futures_util::stream::{self, StreamExt as _};
 use lin_check::list::PROBE_PREFIX;
 use raft_console::exit::{Failure, ProgramExit};
 use raft_console::units::HumanDuration;
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::Answered;
-use crate::load::operation::{OpError, OpResult, Operation};
+use super::extras::Extras;
+use super::plan::Plan;
+use crate::load::operation::{Kind, OpError, OpResult, Operation};
 
 /// Pause after a request that did not succeed. Without it, an outage would fill the history with
 /// more unknown writes than a checker can decide.
@@ -29,11 +30,20 @@ pub(crate) const PAUSE: Duration = Duration::from_millis(100);
 /// limit for its first answer.
 const STARTS_MAX: usize = 6;
 
+/// Time limit for the start of a spare.
+const START_MAX: Duration = Duration::from_mins(1);
+
 /// The client programs of a run.
 #[derive(Debug)]
 pub(crate) struct Scripts {
     /// Client `i` runs command `i % nodes`.
     clients: Vec<Mutex<Client>>,
+    /// Number of clients that have started. The others are spares, which start one after the other.
+    running: watch::Sender<usize>,
+    /// Notified when each running client has a request.
+    all_busy: Notify,
+    /// The first request to each client.
+    probe: Request,
     /// Number of commands.
     pub(crate) nodes: usize,
     /// The values that the lists contained before the run, except the probes of a supervisor.
@@ -43,27 +53,32 @@ pub(crate) struct Scripts {
 }
 
 impl Scripts {
-    pub(crate) fn new(commands: &[String], log: Option<&Path>, workers: usize) -> Self {
-        let each = commands.iter().cycle().take(workers.max(commands.len()));
+    pub(crate) fn new(plan: &Plan, extras: &Extras) -> Self {
+        let commands = &extras.clients;
+        let log = extras.client_log.as_deref();
+        let each = commands.iter().cycle().take(plan.workers().max(commands.len()));
+        let probe = if plan.shape.mix.has(Kind::Append) {
+            Request::List
+        } else {
+            Request::Get { key: "bench-ready".to_owned() }
+        };
         Self {
             clients: each.map(|command| Mutex::new(Client::new(command, log))).collect(),
+            running: watch::Sender::new(extras.initial_workers(plan).max(commands.len())),
+            all_busy: Notify::new(),
+            probe,
             nodes: commands.len(),
             earlier: BTreeSet::new(),
             wrong: OnceLock::new(),
         }
     }
 
-    /// Starts all clients, and waits until each has answered and any has answered `ok`.
-    pub(crate) async fn ready(
-        &mut self,
-        has_list: bool,
-        within: Duration,
-    ) -> Result<Cluster, Failure> {
-        let request =
-            &if has_list { Request::List } else { Request::Get { key: "bench-ready".to_owned() } };
+    /// Starts all clients but the spares, and waits until each has answered and any has answered `ok`.
+    pub(crate) async fn ready(&mut self, within: Duration) -> Result<Cluster, Failure> {
+        let request = &self.probe;
         let (mut up, mut why, mut ends) = (BTreeSet::new(), String::new(), None);
         loop {
-            let asked = if ends.is_none() { self.clients.len() } else { self.nodes };
+            let asked = if ends.is_none() { self.running() } else { self.nodes };
             let mut answers = stream::iter(self.clients.iter_mut().take(asked).enumerate())
                 .map(async |(place, client)| (place, first_answer(client.get_mut(), request).await))
                 .buffer_unordered(STARTS_MAX);
@@ -90,6 +105,22 @@ impl Scripts {
         }
     }
 
+    /// Number of clients that have started.
+    pub(crate) fn running(&self) -> usize {
+        *self.running.borrow()
+    }
+
+    /// Returns when this client runs. A spare starts when all clients before it are busy. It gets no operation
+    /// before it has answered the probe, so its start is no part of a latency.
+    pub(crate) async fn start_when_needed(&self, client: usize) {
+        self.running.subscribe().wait_for(|running| client <= *running).await.ok();
+        if client == self.running() {
+            self.all_busy.notified().await;
+            self.ask(client, &self.probe, START_MAX).await.ok();
+            self.running.send_replace(client + 1);
+        }
+    }
+
     /// Whether a client has broken the protocol.
     pub(crate) fn has_wrong_client(&self) -> bool {
         self.wrong.get().is_some()
@@ -107,7 +138,7 @@ impl Scripts {
 
     /// A client of the command at this position that has no request.
     pub(crate) fn idle_client(&self, position: usize) -> Option<usize> {
-        let mut all = (position..self.clients.len()).step_by(self.nodes);
+        let mut all = (position..self.running()).step_by(self.nodes);
         all.find(|client| self.clients[*client].try_lock().is_ok())
     }
 
@@ -151,6 +182,11 @@ impl Scripts {
         operation: &Operation,
         within: Duration,
     ) -> Result<Answered, OpError> {
+        let idle = self.clients[..self.running()].iter().filter(|it| it.try_lock().is_ok());
+        // This operation takes the last idle client.
+        if idle.count() <= 1 {
+            self.all_busy.notify_one();
+        }
         let outcome = match self.ask(client, &request(operation), within).await? {
             Reply::Value(value) => OpResult::Value(value.map(Bytes::from)),
             Reply::Swapped(true) => OpResult::Swapped,

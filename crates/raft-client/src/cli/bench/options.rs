@@ -31,6 +31,15 @@ const ETCD: &str = "127.0.0.1:2379";
 /// The most writes that a session can have under way.
 const IN_FLIGHT_MAX: usize = 4096;
 
+/// Clients of a run without `--concurrency`.
+const CLIENTS: usize = 10;
+
+/// The limits for the clients that a rate may need: their open operations, the size of their values, and their
+/// number if each is a process.
+const RATE_OPERATIONS_MAX: usize = 1000;
+const RATE_BYTES_MAX: usize = 256 << 20;
+const RATE_PROCESSES_MAX: usize = 100;
+
 /// Operations of a run without `--requests` and `--duration`.
 const REQUESTS: u64 = 10_000;
 
@@ -61,11 +70,12 @@ pub(crate) struct BenchArguments {
     #[arg(conflicts_with = "requests", hide = true, value_name = "REQUESTS")]
     second_number: Option<Count>,
 
-    /// Number of concurrent requests
+    /// Number of concurrent clients [default: 10]
     ///
-    /// The bench runs this many workers, and each has one open request.
-    #[arg(short, long, default_value_t = 10, value_name = "N")]
-    concurrency: u16,
+    /// Each client has one open request. With --rate, the default is as many clients as the rate
+    /// needs: up to 1000, whose values may fill 256 MiB, or up to 100 processes of --client.
+    #[arg(short, long, value_name = "N")]
+    concurrency: Option<u16>,
 
     /// Number of requests, such as 10k [default: 10000]
     ///
@@ -83,8 +93,8 @@ pub(crate) struct BenchArguments {
     /// Requests per second [default: as many as possible]
     ///
     /// The bench keeps this rate however slow the cluster is: an open loop. Latencies then begin
-    /// when a request is due. If the workers cannot keep up, the bench drops requests, and counts
-    /// them. Without --rate, each worker waits for an answer before it sends the next request.
+    /// when a request is due. If the clients cannot keep up, the bench drops requests, and counts
+    /// them. Without --rate, each client waits for an answer before it sends the next request.
     #[arg(short, long, value_name = "N")]
     rate: Option<Count>,
 
@@ -97,7 +107,7 @@ pub(crate) struct BenchArguments {
     /// Read all writes back, and report lost writes
     ///
     /// The bench also reports repeated writes, and checks each get when its answer arrives. Each
-    /// worker then uses its own keys. Without --mix, the requests are appends, which reveal the
+    /// client then uses its own keys. Without --mix, the requests are appends, which reveal the
     /// most errors.
     #[arg(long)]
     verify: bool,
@@ -113,7 +123,7 @@ pub(crate) struct BenchArguments {
     system: System,
 
     /// Load any system through this shell command, which answers requests in lines of JSON. Repeat
-    /// it for each node. Each worker runs its own process, with the commands in turn.
+    /// it for each node. Each client runs its own process, with the commands in turn.
     #[arg(long, value_name = "COMMAND", conflicts_with_all = ["system", "pipeline", "connections",
         "until_faults", "propose", "clean", "consistency", "read_from", "attempt_timeout",
         "calibrate", "save"])]
@@ -125,12 +135,13 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = LOAD, hide_short_help = true)]
     client_log: Option<PathBuf>,
 
-    /// Number of workers that only read. They keep their share of --rate while writes hang.
+    /// Number of clients that only read, out of -c or else 10. They keep their share of --rate while
+    /// writes hang.
     #[arg(long, default_value_t = 0, value_name = "N", conflicts_with = "verify")]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     readers: u16,
 
-    /// Open operations of each worker. With more than one, writes of more than 4 KiB share
+    /// Open operations of each client. With more than one, writes of more than 4 KiB share
     /// streams, as smaller writes always do.
     #[arg(long, default_value_t = 1, value_name = "N",
         value_parser = clap::value_parser!(u16).range(1..=4096))]
@@ -221,7 +232,7 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     attempt_timeout: HumanDuration,
 
-    /// Time limit of an operation, with all its attempts. With --rate, an operation that no worker
+    /// Time limit of an operation, with all its attempts. With --rate, an operation that no client
     /// could send within this time after it was due is dropped, and counted.
     #[arg(long, default_value = "30s", value_name = "TIME", value_parser = time_to_wait)]
     #[arg(help_heading = LIMITS, hide_short_help = true)]
@@ -266,7 +277,7 @@ pub(crate) struct BenchArguments {
     write_once: bool,
 
     /// Record every operation in this file, as JSON lines for lin-check. Supports put, get and cas,
-    /// and append with --client. With --verify, each worker still uses its own keys.
+    /// and append with --client. With --verify, each client still uses its own keys.
     #[arg(long, group = "read_back", value_name = "FILE")]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     history: Option<PathBuf>,
@@ -477,7 +488,7 @@ impl BenchArguments {
 
     pub(super) fn plan(&self, target: &ClusterTarget) -> Result<(Plan, Extras), Failure> {
         let usage = |message: &str| Err(Failure::usage(message.to_owned(), None));
-        let concurrency = usize::from(self.first_number.unwrap_or(self.concurrency));
+        let concurrency = self.concurrency();
         let requests = self.second_number.or(self.requests);
         if concurrency == 0 {
             return usage("--concurrency must be at least 1");
@@ -528,12 +539,29 @@ impl BenchArguments {
         self.extras(&plan).map(|extras| (plan, extras))
     }
 
+    /// Whether the rate decides the number of clients. The share of `--readers` needs a fixed number.
+    fn has_clients_as_needed(&self) -> bool {
+        self.rate.is_some() && self.first_number.or(self.concurrency).is_none() && self.readers == 0
+    }
+
+    fn concurrency(&self) -> usize {
+        if !self.has_clients_as_needed() {
+            return self.first_number.or(self.concurrency).map_or(CLIENTS, usize::from);
+        }
+        if self.has_clients() {
+            return RATE_PROCESSES_MAX;
+        }
+        let operations = RATE_OPERATIONS_MAX.min(RATE_BYTES_MAX / self.value_size.max.max(1));
+        CLIENTS.max(operations / usize::from(self.pipeline))
+    }
+
     /// The further settings, if they fit the plan.
     fn extras(&self, plan: &Plan) -> Result<Extras, Failure> {
         let extras = Extras {
             clients: self.client.clone(),
             client_log: self.client_log.clone(),
             login: None,
+            workers_min: self.has_clients_as_needed().then_some(CLIENTS),
             readers: usize::from(self.readers),
             write_once: self.write_once,
             written: self.clean.then(WrittenKeys::default),
