@@ -53,7 +53,7 @@ impl FromStr for KeyChoice {
 /// The keys of a load with their distribution.
 #[derive(Clone, Debug)]
 pub(crate) struct KeySpace {
-    keys: u64,
+    pub(crate) keys: u64,
     choice: KeyChoice,
     zipf: Option<Zipf<f64>>,
 }

@@ -112,6 +112,11 @@ impl Workload {
         self.sharing == Sharing::Once
     }
 
+    /// Number of the keys that a worker uses.
+    pub(crate) fn keys(&self) -> u64 {
+        self.space.keys
+    }
+
     /// Whether this worker only reads.
     pub(crate) fn is_reader(&self, worker: usize) -> bool {
         (self.first_reader..self.workers).contains(&worker)

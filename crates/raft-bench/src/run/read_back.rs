@@ -84,7 +84,7 @@ impl RunState {
     /// linearizable, whatever the plan says about reads. They belong to new processes in the
     /// history, because the last operation of a worker may have an unknown outcome.
     async fn read_all(&self, workers: usize) {
-        let keys = self.workload.shape.keys;
+        let keys = self.workload.keys();
         let owners = if self.workload.is_owned() { workers } else { 1 };
         let numbers = (0..owners).flat_map(|owner| (0..keys).map(move |key| (owner, key)));
         let tasks = numbers.map(|(owner, key)| Task::read(&self.workload, owner, key));
