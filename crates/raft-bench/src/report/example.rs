@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use super::summary::Slices;
 use super::*;
+use crate::load::operation::Kind;
 use crate::measure::failover::FaultEvent;
+use crate::measure::intervals::Intervals;
 use crate::measure::latency::Bin;
 use crate::target::cpu::{Cpu, NodeCpu};
 use crate::target::plan::System;
@@ -61,6 +63,23 @@ fn bins() -> Vec<Bin> {
     let counts = [1_000, 2_000, 8_000, 640, 4];
     let bins = bounds.windows(2).zip(counts);
     bins.map(|(pair, count)| Bin { from_us: pair[0], to_us: pair[1], count }).collect()
+}
+
+/// The latencies of the puts and the gets, with the percentiles of [`latency`] up to p99.
+fn slices(slots: Vec<u32>) -> Slices {
+    let mut intervals = Intervals::new(MS(20_000), vec![Kind::Put, Kind::Get]);
+    for (kind, count) in [(Kind::Put, 9_644), (Kind::Get, 2_000)] {
+        for number in 0..count {
+            let nanos = match number * 100 / count {
+                0..60 => 8_465_000,
+                60..98 => 15_700_000,
+                _ => 34_380_000,
+            };
+            intervals.record(kind, nanos);
+        }
+    }
+    intervals.finish(MS(12_010), None);
+    Slices { kinds: intervals.kinds, intervals: intervals.done, slots, ..Slices::default() }
 }
 
 fn failover() -> Failover {
@@ -158,7 +177,7 @@ pub(in super::super) fn summary() -> Summary {
         warmup_writes: 1_200,
         history_error: None,
         expectations: Vec::new(),
-        slices: Arc::new(Slices { slots, ..Slices::default() }),
+        slices: Arc::new(slices(slots)),
         wrong_client: None,
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use raft_console::units::HumanDuration;
 use serde::Serialize;
 
-use chaos_files::load_report::{Latency, Service, Verification};
+use chaos_files::load_report::{Service, Verification};
 
 use super::summary::Summary;
 use crate::load::operation::Kind;
@@ -47,8 +47,8 @@ enum Metric {
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Point {
-    /// The position in [`Latency::quantiles`].
-    Quantile(usize),
+    /// A percentile, between 0 and 100.
+    Percentile(f64),
     Max,
     Mean,
 }
@@ -223,17 +223,18 @@ fn latency(summary: &Summary, kind: Option<Kind>, point: Point) -> Result<u64, K
         Point::Max | Point::Mean if undone > 0 => Err(never()),
         Point::Max => Ok(latency.max),
         Point::Mean => Ok(latency.mean),
-        Point::Quantile(place) => {
-            let (name, value, above) = latency.quantiles()[place];
+        Point::Percentile(percent) => {
+            // Without the rounding, 10 000 values would have slightly less than ten above p99.9.
+            let above = ((100.0 - percent) * 1e9).round() / 1e11;
             if !carries(latency.count, undone, above) {
                 return Err(never());
             }
             if as_float(latency.count) * above < VALUES_ABOVE_MIN {
                 let count = grouped(latency.count);
-                let why = format!("{count} operations are too few for a {name}");
+                let why = format!("{count} operations are too few for a p{percent}");
                 return Err(Kept::Untold(why));
             }
-            Ok(if undone == 0 { value } else { shifted(summary, kind, undone, above, value) })
+            Ok(percentile(summary, kind, undone, above))
         }
     }
 }
@@ -245,12 +246,8 @@ pub(crate) fn carries(done: u64, undone: u64, above: f64) -> bool {
 }
 
 /// The percentile of all wanted operations. Operations that were never done count as the slowest.
-/// `value` is the percentile of the successful operations alone.
-fn shifted(summary: &Summary, kind: Option<Kind>, undone: u64, above: f64, value: u64) -> u64 {
+fn percentile(summary: &Summary, kind: Option<Kind>, undone: u64, above: f64) -> u64 {
     let done = summary.slices.latencies(kind);
-    if done.is_empty() {
-        return value;
-    }
     let all = as_float(done.len() + undone);
     done.value_at_quantile((1.0 - above) * all / as_float(done.len())) / 1000
 }
@@ -274,8 +271,8 @@ impl fmt::Display for Expectation {
 }
 
 /// The supported metrics, for error messages.
-const METRICS: &str = "p50, p90, p99, p99.9, p99.99, max, mean, unavail, longest and outages (for \
-                       one kind of operation: put.p99), lost, failed, unknown, dropped, errors, ops";
+const METRICS: &str = "a percentile below 100 such as p95, max, mean, unavail, longest and outages \
+                       (for one kind of operation: put.p99), lost, failed, unknown, dropped, errors, ops";
 
 impl FromStr for Expectation {
     type Err = String;
@@ -325,10 +322,11 @@ fn metric(name: &str) -> Option<Metric> {
     let kind = of_kind.map(|(kind, _)| kind);
     let point = match of_kind.map_or(name, |(_, rest)| rest) {
         "max" => Some(Point::Max),
-        "mean" => Some(Point::Mean),
-        quantile => {
-            let names = Latency::default().quantiles();
-            names.iter().position(|(name, ..)| *name == quantile).map(Point::Quantile)
+        "mean" | "average" => Some(Point::Mean),
+        "median" => Some(Point::Percentile(50.0)),
+        other => {
+            let percent = other.strip_prefix('p').and_then(|number| number.parse().ok());
+            percent.filter(|percent| 0.0 < *percent && *percent < 100.0).map(Point::Percentile)
         }
     };
     if let Some(point) = point {
@@ -370,8 +368,11 @@ mod tests {
         let no = |shown: &str| Kept::No(shown.to_owned());
         let table = [
             ("p99<50ms", yes("34.4 ms")),
-            ("put.p99 < 34.4ms", no("34.4 ms")),
-            ("get.p99<=34.4ms", yes("34.4 ms")),
+            ("put.p99 < 34ms", no("34.4 ms")),
+            ("get.p99<=35ms", yes("34.4 ms")),
+            ("p95<16ms", yes("15.7 ms")),
+            ("p98.5<16ms", no("34.4 ms")),
+            ("median<9ms", yes("8.47 ms")),
             ("unavail<2s", yes("511 ms")),
             ("longest<=361ms", yes("361 ms")),
             ("outages=2", yes("2")),
@@ -471,7 +472,8 @@ mod tests {
     fn invalid_expectation_is_refused() {
         let table = [
             ("p99", "write a metric, a comparison (< <= > >= =) and a limit, for example p99<50ms"),
-            ("p98<1ms", "unknown metric `p98`: use p50, "),
+            ("p100<1ms", "unknown metric `p100`: use a percentile below 100"),
+            ("pNaN<1ms", "unknown metric"),
             ("errors<1", "write a percentage, for example errors<0.1%"),
             ("lost=none", "invalid number `none`"),
         ];

@@ -225,15 +225,13 @@ fn as_float(nanos: u64) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::super::example;
-    use super::super::summary::Slices;
     use super::*;
 
     /// The files may be written long after the load, when its writes have been read back.
     #[test]
     fn histogram_log_begins_with_the_load() {
         let started_at = SystemTime::UNIX_EPOCH + Duration::from_secs(1_700_000_001);
-        let slices = Slices { kinds: vec![Kind::Put], ..Slices::default() }.into();
-        let run = Summary { started_at, slices, ..example::summary() };
+        let run = Summary { started_at, ..example::summary() };
         let dir = tempfile::tempdir().unwrap();
         run.write_files(dir.path()).unwrap();
         let log = fs::read_to_string(dir.path().join("put.hlog")).unwrap();

@@ -248,7 +248,7 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     wait: HumanDuration,
 
-    /// Exit with 6 if the run misses this expectation, for example p99<50ms, get.p99.9<=5ms,
+    /// Exit with 6 if the run misses this expectation, for example p95<50ms, get.p99.9<=5ms,
     /// unavail<2s, errors<0.1%, lost=0 or ops>5000. Can be repeated.
     #[arg(long = "expect", value_name = "WHAT")]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
