@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 
 use chaos_files::load_report::{LoadReport, Verification};
 use chaos_files::statistics::{Estimate, RATE, Trend};
+use raft_console::fold::fold;
 use raft_console::numbers::{as_float, grouped, micros, rounded, three_digits};
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Value, json};
@@ -16,6 +17,7 @@ use serde_json::{Value, json};
 use self::row::{ComparisonRow, Unit};
 use super::summary::Load;
 use super::verdict::show_lost_entries;
+use super::{COLUMNS, VALUES_ABOVE_MIN};
 use crate::target::extras::Extras;
 use crate::target::plan::{Plan, SMALL_VALUE_BYTES_MAX};
 
@@ -39,6 +41,11 @@ pub enum CompareError {
 
 /// Maximum size of a report.
 const REPORT_BYTES_MAX: u64 = 256 << 20;
+
+/// If p50, p90, p99 or p99.9 looks worse by at least this factor, the comparison is no pass, even if chance may
+/// explain the difference. The higher a percentile, the more it differs between equal runs. For p99.99, no factor
+/// would be large enough.
+const DOUBT_FACTORS: [f64; 4] = [1.0, 3.0, 5.0, 20.0];
 
 /// The doubt about a run that ended because of `--give-up`.
 const ENDED_EARLY: &str = "ended early, because the cluster acknowledged nothing any more";
@@ -200,9 +207,10 @@ impl Comparison {
             writeln!(out, "INCONCLUSIVE: {doubt}").expect("a string takes all");
         }
         if self.ending() == Ending::Inconclusive && self.doubts.is_empty() {
-            out.push_str(
-                "INCONCLUSIVE: the second run may be worse; compare longer runs (-z 30s)\n",
-            );
+            let rows = self.rows.iter().filter(|row| row.may_be_worse);
+            let labels = rows.map(|row| row.label.as_str()).collect::<Vec<_>>().join(", ");
+            let line = format!("INCONCLUSIVE: {labels} may be worse; compare longer runs (-z 30s)");
+            writeln!(out, "{}", fold(&line, COLUMNS, 4)).expect("a string takes all");
         }
         out
     }
@@ -309,26 +317,34 @@ fn counts(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     rows
 }
 
-/// Compares the percentiles of each kind of operation.
-fn latencies([before, after]: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
+/// Compares the latencies of each kind of operation.
+fn latencies(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     let mut rows = Vec::new();
-    for op in &before.ops {
-        let Some(other) = after.ops.iter().find(|it| it.op == op.op) else { continue };
-        let fewer = op.latency_us.count.min(other.latency_us.count);
-        let pairs = op.latency_us.quantiles().into_iter().zip(other.latency_us.quantiles());
-        // The last percentile, p99.99, differs strongly even between equal runs.
-        for ((name, old, above), (_, new, _)) in pairs.take(4) {
-            if as_float(fewer) * above < 10.0 {
-                continue;
-            }
-            let name = format!("{} {name}", op.op);
-            let both = [(before, old), (after, new)]
-                .map(|(run, us)| Estimate::latency(us, fewer, above, run.variation.get(&name)));
-            let mut row = ComparisonRow::new(&name, Unit::Micros, both, noise);
-            // A percentile above the median often looks worse in one of two equal runs.
-            row.may_be_worse &= above >= 0.5;
-            rows.push(row);
+    for op in &both[0].ops {
+        let Some(other) = both[1].ops.iter().find(|it| it.op == op.op) else { continue };
+        let [old, new] = [op.latency_us, other.latency_us];
+        let fewer = old.count.min(new.count);
+        if fewer == 0 {
+            continue;
         }
+        let row = |figure: &str, values: [u64; 2], above: f64| {
+            let name = format!("{} {figure}", op.op);
+            let estimates = [0, 1].map(|run| {
+                Estimate::latency(values[run], fewer, above, both[run].variation.get(&name))
+            });
+            ComparisonRow::new(&name, Unit::Micros, estimates, noise)
+        };
+        let percentiles = old.quantiles().into_iter().zip(new.quantiles()).zip(DOUBT_FACTORS);
+        for (((name, old, above), (_, new, _)), factor) in percentiles {
+            let mut row = row(name, [old, new], above);
+            row.may_be_worse &= as_float(new) >= as_float(old) * factor;
+            // With few operations, p99 is the maximum, and stands for the whole tail.
+            if as_float(fewer) * above >= VALUES_ABOVE_MIN || name == "p99" {
+                rows.push(row);
+            }
+        }
+        let label = format!("{} average", op.op);
+        rows.push(ComparisonRow { label, ..row("mean", [old.mean, new.mean], 0.5) });
     }
     rows
 }

@@ -83,6 +83,25 @@ fn equal_runs_pass_and_half_the_rate_is_worse() {
     }
 }
 
+/// In the second run, 4 % of the requests take 1.5 s. The median and the rate stay the same.
+#[test]
+fn a_much_worse_tail_or_average_is_no_pass() {
+    for count in [20, 2_000, 50_000] {
+        let with = |figure: &str, us: u64| {
+            whole(|json| {
+                json["ops"][0]["latency_us"]["count"] = count.into();
+                json["ops"][0]["latency_us"][figure] = us.into();
+            })
+        };
+        for (figure, values) in [("p99", [77_000, 1_503_000]), ("mean", [63_000, 114_000])] {
+            let [before, after] = values.map(|us| with(figure, us));
+            let worse = Comparison::of(&before, &after, NOISE).unwrap();
+            assert_ne!(worse.ending(), Ending::NoWorse, "{count}: {}", worse.text());
+            assert_eq!(Comparison::of(&after, &before, NOISE).unwrap().ending(), Ending::NoWorse);
+        }
+    }
+}
+
 /// The second run is as fast as the first, but it has outages or operations that were never
 /// done.
 #[test]
