@@ -93,6 +93,8 @@ impl Run {
 /// The differences between two runs.
 #[derive(Clone, Debug)]
 pub struct Comparison {
+    /// The systems of the two runs.
+    systems: [String; 2],
     rows: Vec<ComparisonRow>,
     /// A value counts as changed only if the higher one exceeds the lower one by this fraction.
     noise: f64,
@@ -142,7 +144,7 @@ impl Comparison {
         let is_unsafe = damage(after).unwrap_or(0) > 0 || show_lost_entries(&after.forgotten);
         let doubts = named.into_iter().filter_map(doubt).collect();
         let notes = named.into_iter().filter_map(note).collect();
-        Ok(Self { rows, noise, notes, doubts, is_unsafe })
+        Ok(Self { systems: both.map(system), rows, noise, notes, doubts, is_unsafe })
     }
 
     /// The result of the comparison.
@@ -175,7 +177,11 @@ impl Comparison {
 
     /// Formats the comparison as a table.
     pub fn text(&self) -> String {
-        let mut out = format!("{:<24}{:>12}{:>12}{:>10}\n", "", "before", "after", "change");
+        let [first, second] = match &self.systems {
+            [first, second] if first != second => [first.as_str(), second.as_str()],
+            _ => ["before", "after"],
+        };
+        let mut out = format!("{:<24}{first:>12}{second:>12}{:>10}\n", "", "change");
         for row in &self.rows {
             let shown = |value: f64| match row.unit {
                 Unit::Rate | Unit::Count => grouped(rounded(value)),
@@ -239,6 +245,7 @@ impl Serialize for Comparison {
         };
         let whole = json!({
             "schema": "raft-bench-compare/1",
+            "systems": self.systems,
             "is_worse": self.is_worse(),
             "noise": self.noise,
             "rows": self.rows.iter().map(row).collect::<Vec<_>>(),
@@ -262,6 +269,10 @@ fn doubt(run: &LoadReport) -> Option<String> {
         Some(Verification::Undone(why)) => format!("could not be verified: {why}"),
         _ => return None,
     })
+}
+
+fn system(run: &LoadReport) -> String {
+    run.load.get("system").and_then(Value::as_str).unwrap_or_default().to_owned()
 }
 
 /// Number of measured latencies.
@@ -370,7 +381,7 @@ fn load_differences(
     let keys: std::collections::BTreeSet<&String> = before.keys().chain(after.keys()).collect();
     let has_rate = before.get("rate_per_s").is_some_and(Value::is_number);
     let matters = |key: &&String| match key.as_str() {
-        "seed" | "warmup_us" => false,
+        "seed" | "warmup_us" | "system" => false,
         // With a rate, the number of workers is only an upper limit.
         "concurrency" => !has_rate,
         _ => true,
@@ -395,6 +406,8 @@ fn differences(before: &LoadReport, after: &LoadReport) -> Vec<String> {
     differ("nodes", before.cluster.nodes.to_string(), after.cluster.nodes.to_string());
     let build = |debug: bool| if debug { "debug" } else { "release" }.to_owned();
     differ("client build", build(before.client_debug_build), build(after.client_debug_build));
-    differ("server build", build(before.cluster.debug_build), build(after.cluster.debug_build));
+    if system(before) == system(after) {
+        differ("server build", build(before.cluster.debug_build), build(after.cluster.debug_build));
+    }
     unlike
 }

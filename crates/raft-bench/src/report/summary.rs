@@ -31,8 +31,8 @@ const CLIENTS: &str = "clients";
 /// The `key_choice` of a load that writes each key once.
 const ONCE: &str = "once";
 
-/// The load of a run. Two runs are comparable if all values except the seed and the warm-up are
-/// equal.
+/// The load of a run. Two runs are comparable if all values are equal, except the system, the seed, the warm-up,
+/// and with a rate the number of workers.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Load {

@@ -196,6 +196,13 @@ fn runs_with_a_rate_may_have_different_numbers_of_workers() {
 }
 
 #[test]
+fn etcd_stands_beside_this_store() {
+    let etcd = whole(|json| json["load"]["system"] = "etcd".into());
+    let text = Comparison::of(&etcd, &whole(|_| ()), NOISE).unwrap().text();
+    assert!(text.trim_start().starts_with("etcd        raft    change\n"), "{text}");
+}
+
+#[test]
 fn unlike_runs_are_not_compared() {
     let other = run(|json| {
         json["load"]["concurrency"] = 100.into();
