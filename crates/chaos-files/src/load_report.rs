@@ -55,6 +55,8 @@ pub struct LoadReport {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub schedule_lag_us: Option<Latency>,
     #[serde(skip_serializing)]
+    pub busy_percent: Option<u32>,
+    #[serde(skip_serializing)]
     pub ops: Vec<OpReport>,
     #[serde(skip_serializing_if = "Variation::is_empty")]
     pub variation: Variation,

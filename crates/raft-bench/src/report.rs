@@ -13,6 +13,7 @@ pub(crate) mod summary;
 #[cfg(test)]
 mod tests;
 pub(crate) mod verdict;
+pub(crate) mod warnings;
 
 use std::fmt::{self, Write as _};
 use std::time::Duration;
@@ -107,6 +108,9 @@ fn ending(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Result {
         Ok(())
     })?;
     checks.push_str(remarks);
+    for warning in &summary.warnings {
+        writeln!(checks, "{}", fold(&format!("warning: {warning}"), COLUMNS, 4))?;
+    }
     if !checks.is_empty() {
         write!(out, "\n{checks}")?;
     }

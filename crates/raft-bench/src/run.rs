@@ -60,6 +60,8 @@ pub struct Bench {
     pub(crate) counters_before: Counters,
     /// Processor time that was used before the run.
     pub(crate) meter: Meter,
+    /// Whether the requests went to the leader itself at the start.
+    reaches_leader: bool,
     workers: Vec<Worker>,
     /// Planned and actual duration of the warm-up, if it took much longer than planned.
     overrun: Option<(Duration, Duration)>,

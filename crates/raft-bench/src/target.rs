@@ -5,7 +5,9 @@ pub(crate) mod clean;
 pub(crate) mod cpu;
 pub(crate) mod etcd;
 pub(crate) mod extras;
+mod other_programs;
 pub(crate) mod plan;
+mod process;
 pub(crate) mod scripts;
 
 use std::collections::BTreeMap;
@@ -130,6 +132,14 @@ impl Target {
             Self::Raft(raft) => raft.counters(),
             Self::Etcd(etcd) => etcd.counters(),
             Self::Scripts(_) => Counters::default(),
+        }
+    }
+
+    /// Whether the requests go to the leader itself, as far as the client knows.
+    pub(crate) fn reaches_leader(&self) -> bool {
+        match self {
+            Self::Etcd(etcd) => etcd.reaches_leader(),
+            Self::Raft(_) | Self::Scripts(_) => true,
         }
     }
 

@@ -7,6 +7,7 @@ mod tests;
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
+use chaos_files::check::BusyMachine;
 use chaos_files::load_report::{LoadReport, Verification};
 use chaos_files::statistics::{Estimate, RATE, Trend};
 use raft_console::fold::fold;
@@ -142,8 +143,15 @@ impl Comparison {
             (undone > 0).then(|| format!("in the {name} run, {count} operations did not succeed"))
         };
         let is_unsafe = damage(after).unwrap_or(0) > 0 || show_lost_entries(&after.forgotten);
-        let doubts = named.into_iter().filter_map(doubt).collect();
-        let notes = named.into_iter().filter_map(note).collect();
+        let mut doubts: Vec<String> = named.into_iter().filter_map(doubt).collect();
+        let mut notes: Vec<String> = named.into_iter().filter_map(note).collect();
+        let busy = |name: &str, run: &LoadReport| {
+            Some(format!("in the {name} run, {}", BusyMachine { percent: run.busy_percent? }))
+        };
+        notes.extend(busy("first", before));
+        // A busy machine can explain why the second run is worse.
+        let is_worse = rows.iter().any(|row| row.trend == Trend::Worse);
+        doubts.extend(busy("second", after).filter(|_| is_worse));
         Ok(Self { systems: both.map(system), rows, noise, notes, doubts, is_unsafe })
     }
 

@@ -148,6 +148,7 @@ pub(in super::super) fn summary() -> Summary {
         histogram: bins(),
         empty_trip_us: Some(latency(5_000, 361_000)),
         cpu: Cpu { client: MS(400), nodes: vec![NodeCpu { node: 3, leads: true, cpu: MS(800) }] },
+        busy_percent: None,
         schedule_lag_us: None,
         writes: Some(service()),
         reads: Some(Service {
@@ -177,6 +178,7 @@ pub(in super::super) fn summary() -> Summary {
         warmup_writes: 1_200,
         history_error: None,
         expectations: Vec::new(),
+        warnings: Vec::new(),
         slices: Arc::new(slices(slots)),
         wrong_client: None,
     }

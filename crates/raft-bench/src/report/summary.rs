@@ -151,6 +151,9 @@ pub struct Summary {
     pub empty_trip_us: Option<Latency>,
     /// Processor time that was used during the run.
     pub cpu: Cpu,
+    /// The share of this machine's processor time that other programs used, if they left too little for the run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) busy_percent: Option<u32>,
     /// Delays between the due time and the first attempt, in an open loop.
     pub schedule_lag_us: Option<Latency>,
     /// Availability for writes, if the run had any.
@@ -202,6 +205,9 @@ pub struct Summary {
     pub history_error: Option<String>,
     /// The expectations of the user, with their results.
     pub expectations: Vec<Judged>,
+    /// Sentences for people that say why a figure of this run is misleading, and what to change.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) warnings: Vec<String>,
     /// The results in intervals of time.
     #[serde(skip)]
     pub(crate) slices: Arc<Slices>,

@@ -167,13 +167,22 @@ impl Setup {
             frame.leader_term = shared.recorder().leader_term().or(frame.leader_term);
         }
         let counters_before = shared.target.counters();
+        let reaches_leader = shared.target.reaches_leader();
         let meter = shared.target.meter().await;
         frame.started = Instant::now();
         shared.started = frame.started;
         shared.started_mono_us = monotonic_us();
         shared.started_at = SystemTime::now();
         *shared.recorder() = Recorder::new(frame);
-        Bench { shared: Arc::new(shared), cluster, counters_before, meter, workers, overrun }
+        Bench {
+            shared: Arc::new(shared),
+            cluster,
+            counters_before,
+            meter,
+            reaches_leader,
+            workers,
+            overrun,
+        }
     }
 }
 

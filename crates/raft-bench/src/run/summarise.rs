@@ -12,12 +12,13 @@ use raft_sdk::{Counters, FaultKind};
 use super::Bench;
 use crate::check::worker::Worker;
 use crate::measure::failover::{FaultEvent, failovers};
-use crate::measure::intervals::{Interval, Intervals, histogram};
+use crate::measure::intervals::{Interval, histogram};
 use crate::measure::latency::{bins, percentiles};
 use crate::measure::recorder::{KindTally, Recorder};
 use crate::measure::variation::variation;
 use crate::report::summary::{Load, OpSummary, Slices, Summary};
 use crate::report::verdict::SESSION_GONE;
+use crate::report::warnings::warnings;
 use crate::target::cpu::Cpu;
 
 impl Bench {
@@ -28,12 +29,11 @@ impl Bench {
         cpu: Cpu,
     ) -> Summary {
         let shared = &*self.shared;
+        let busy = self.meter.other_programs.read();
         let Counters { retries, duplicates, faults } = shared.target.counters();
         let before = &self.counters_before;
         let mut recorder = shared.recorder();
-        let earlier = |kind| before.faults.iter().find(|(k, _)| *k == kind).map_or(0, |(_, n)| *n);
-        let errors = faults.into_iter().map(|(kind, count)| (kind.name(), count - earlier(kind)));
-        let errors: BTreeMap<_, _> = errors.filter(|(_, count)| *count > 0).collect();
+        let errors = errors_since(before, faults);
         let elapsed = recorder.elapsed();
         let primary = recorder.primary();
         let unsteady = unsteady(&recorder, &events);
@@ -66,6 +66,7 @@ impl Bench {
             variation: variation(&recorder.intervals),
             histogram: bins(&all),
             empty_trip_us: shared.round_trips.as_ref().map(percentiles),
+            busy_percent: busy.map(|busy| busy.percent),
             cpu: cpu.with_leader(recorder.leader_term()),
             schedule_lag_us: recorder.lag.as_ref().map(percentiles),
             writes: has(false).then(|| recorder.writes.service(recorder.awake())),
@@ -89,16 +90,12 @@ impl Bench {
             warmup_writes: 0,
             history_error: None,
             expectations: Vec::new(),
+            warnings: Vec::new(),
             slices: Arc::default(),
             wrong_client: None,
         };
-        let ends_in_gap = primary.ends_in_gap;
-        let Intervals { kinds, done, .. } = &mut recorder.intervals;
-        let (kinds, intervals) = (kinds.clone(), std::mem::take(done));
-        // The live views still show the operations while the run reads its writes back.
-        let slots = recorder.slots.clone();
-        let read_slots = std::mem::take(&mut recorder.read_slots);
-        summary.slices = Arc::new(Slices { kinds, intervals, slots, read_slots, ends_in_gap });
+        summary.slices = Arc::new(take_slices(&mut recorder));
+        summary.warnings = warnings(&summary, self.reaches_leader);
         summary
     }
 
@@ -111,6 +108,24 @@ impl Bench {
 
     fn load(&self) -> Load {
         Load::of(&self.shared.plan, &self.shared.extras, self.shared.target.connections())
+    }
+}
+
+/// The failed attempts by kind, without those before the run.
+fn errors_since(before: &Counters, faults: Vec<(FaultKind, u64)>) -> BTreeMap<&'static str, u64> {
+    let earlier = |kind| before.faults.iter().find(|(k, _)| *k == kind).map_or(0, |(_, n)| *n);
+    let errors = faults.into_iter().map(|(kind, count)| (kind.name(), count - earlier(kind)));
+    errors.filter(|(_, count)| *count > 0).collect()
+}
+
+fn take_slices(recorder: &mut Recorder) -> Slices {
+    Slices {
+        kinds: recorder.intervals.kinds.clone(),
+        intervals: std::mem::take(&mut recorder.intervals.done),
+        // The live views still show the operations while the run reads its writes back.
+        slots: recorder.slots.clone(),
+        read_slots: std::mem::take(&mut recorder.read_slots),
+        ends_in_gap: recorder.primary().ends_in_gap,
     }
 }
 

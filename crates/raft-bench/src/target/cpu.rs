@@ -1,6 +1,5 @@
 //! The processor time of a run: of this process, and of the servers on this machine.
 
-use std::fs;
 use std::net::IpAddr;
 use std::time::Duration;
 
@@ -8,6 +7,8 @@ use chaos_files::load_report::Micros;
 use nix::sys::resource::{UsageWho, getrusage};
 use serde::Serialize;
 
+use super::other_programs::OtherPrograms;
+use super::process::Process;
 use crate::measure::outages::LeaderTerm;
 use crate::target::Target;
 
@@ -49,20 +50,8 @@ impl Cpu {
 pub(crate) struct Meter {
     client: Duration,
     nodes: Vec<(u64, Process)>,
+    pub(crate) other_programs: OtherPrograms,
 }
-
-/// A process on this machine, with the processor time that it had used.
-#[derive(Debug)]
-struct Process {
-    pid: u64,
-    /// Start of the process in ticks since the start of the machine. A later process with the same
-    /// pid has another start.
-    born: u64,
-    used: Duration,
-}
-
-/// Maximum difference between the age that a server reports and its age according to the system.
-const AGE_SLACK: Duration = Duration::from_secs(3);
 
 impl Target {
     /// Starts the measurement.
@@ -78,7 +67,13 @@ impl Target {
                 nodes.extend(process.map(|process| (report.node_id, process)));
             }
         }
-        Meter { client: own_time(), nodes }
+        let other_programs = match self {
+            Self::Scripts(_) => OtherPrograms::before_load().await,
+            Self::Raft(_) | Self::Etcd(_) => {
+                OtherPrograms::during_load(nodes.iter().map(|(_, process)| process.pid).collect())
+            }
+        };
+        Meter { client: own_time(), nodes, other_programs }
     }
 }
 
@@ -86,40 +81,12 @@ impl Meter {
     /// The processor time that was used since the start of the measurement.
     pub(crate) fn read(&self) -> Cpu {
         let nodes = self.nodes.iter().filter_map(|(node, before)| {
-            let now = Process::of(before.pid).filter(|now| now.born == before.born)?;
+            let now = Process::of(before.pid).filter(|now| now.is(before))?;
             let cpu = now.used.saturating_sub(before.used);
             Some(NodeCpu { node: *node, leads: false, cpu })
         });
         Cpu { client: own_time().saturating_sub(self.client), nodes: nodes.collect() }
     }
-}
-
-impl Process {
-    /// Reads the data of a process from `/proc`. Returns `None` if the process or `/proc` does not
-    /// exist.
-    fn of(pid: u64) -> Option<Self> {
-        let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-        // The name of the process stands in parentheses and may contain any character.
-        let (_, rest) = text.rsplit_once(')')?;
-        let fields: Vec<&str> = rest.split_whitespace().collect();
-        let number = |place: usize| fields.get(place)?.parse::<u64>().ok();
-        // proc(5) counts the fields from 1. The pid and the name are the first two fields.
-        let (user, system, born) = (number(14 - 3)?, number(15 - 3)?, number(22 - 3)?);
-        Some(Self { pid, born, used: ticks(user + system) })
-    }
-
-    /// Whether the process has about this age.
-    fn has_age(&self, age: Duration) -> bool {
-        let uptime = fs::read_to_string("/proc/uptime").unwrap_or_default();
-        let uptime = uptime.split_whitespace().next().and_then(|it| it.parse().ok());
-        let uptime = uptime.and_then(|it| Duration::try_from_secs_f64(it).ok()).unwrap_or_default();
-        uptime.saturating_sub(ticks(self.born)).abs_diff(age) < AGE_SLACK
-    }
-}
-
-fn ticks(count: u64) -> Duration {
-    let per_second = rustix::param::clock_ticks_per_second().max(1);
-    Duration::from_millis(count.saturating_mul(1000) / per_second)
 }
 
 /// Whether the address belongs to this machine, as far as its text shows.
@@ -139,15 +106,6 @@ fn own_time() -> Duration {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn processor_time_of_this_process_is_read() {
-        let me = Process::of(u64::from(std::process::id())).expect("it runs");
-        assert!(me.born > 0);
-        let again = Process::of(me.pid).expect("it still runs");
-        assert!(again.born == me.born && me.used <= again.used);
-        assert!(Process::of(u64::MAX).is_none());
-    }
 
     #[test]
     fn local_addresses_are_recognised() {

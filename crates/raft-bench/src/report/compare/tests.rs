@@ -196,6 +196,18 @@ fn runs_with_a_rate_may_have_different_numbers_of_workers() {
 }
 
 #[test]
+fn a_busy_machine_is_not_blamed_on_the_cluster() {
+    let on_busy_machine = |rate: f64| {
+        let after = whole(|json| {
+            json["busy_percent"] = 60.into();
+            json["ops_per_s"] = rate.into();
+        });
+        Comparison::of(&whole(|_| ()), &after, NOISE).unwrap().ending()
+    };
+    assert_eq!([970.0, 300.0].map(on_busy_machine), [Ending::NoWorse, Ending::Inconclusive]);
+}
+
+#[test]
 fn etcd_stands_beside_this_store() {
     let etcd = whole(|json| json["load"]["system"] = "etcd".into());
     let text = Comparison::of(&etcd, &whole(|_| ()), NOISE).unwrap().text();

@@ -1,0 +1,170 @@
+//! The sentences that say why a figure of a run is misleading, and what to change.
+
+use std::time::Duration;
+
+use chaos_files::check::BusyMachine;
+use raft_console::numbers::{as_float, grouped, rounded};
+
+use super::summary::{OpSummary, Summary};
+use crate::load::operation::Kind;
+
+/// The bench has one thread. If it is busy for this part of the run, requests and answers wait for it.
+const THREAD_BUSY_MIN: f64 = 0.9;
+
+/// In a shorter run, the processor time of the bench says nothing about its limit.
+const THREAD_RUN_MIN: Duration = Duration::from_millis(250);
+
+/// A run has missed its rate if it has ended less than this part of it.
+const RATE_REACHED_MIN: f64 = 0.9;
+
+/// `reaches_leader` says whether the requests went to the leader itself.
+pub(crate) fn warnings(summary: &Summary, reaches_leader: bool) -> Vec<String> {
+    let limit = busy_thread(summary).or_else(|| missed_rate(summary));
+    let without_effect = summary.ops.iter().filter_map(|op| without_effect(summary, op));
+    let forwarded = (!reaches_leader && summary.cluster.nodes > 1).then(|| forwarded(summary));
+    limit.into_iter().chain(busy_machine(summary)).chain(without_effect).chain(forwarded).collect()
+}
+
+fn busy_thread(summary: &Summary) -> Option<String> {
+    let busy = summary.cpu.client.as_secs_f64() / summary.elapsed.as_secs_f64();
+    (THREAD_RUN_MIN <= summary.elapsed && THREAD_BUSY_MIN <= busy).then(|| {
+        format!(
+            "the bench itself was the limit, because its one thread was busy for {} % of the run; \
+             share the load among several benches",
+            rounded(busy * 100.0).min(100)
+        )
+    })
+}
+
+/// An outage delays requests too, but by no more than its own length. Such delays are a true result.
+fn missed_rate(summary: &Summary) -> Option<String> {
+    let rate = summary.load.rate_per_s?;
+    let missed =
+        format!("the rate of {} requests per second was not reached", grouped(rounded(rate)));
+
+    let wait = Duration::from_micros(summary.schedule_lag_us?.p50);
+    let service = summary.ops.iter().filter_map(|op| op.service_us).map(|it| it.p50).max()?;
+    let waits_for_clients = wait > summary.longest_gap.max(Duration::from_micros(service));
+    let has_outage = [summary.writes, summary.reads].iter().flatten().any(|it| it.outages > 0);
+    if waits_for_clients || summary.dropped > 0 && !has_outage {
+        let clients = match summary.load.concurrency {
+            1 => "the only client was".to_owned(),
+            clients => format!("all {} clients were", grouped(clients as u64)),
+        };
+        return Some(format!(
+            "{missed}, because {clients} busy, and the latencies include the wait for a free client; \
+             raise -c, or lower --rate"
+        ));
+    }
+
+    let ended = as_float(summary.ok + summary.failed + summary.unknown);
+    let is_behind = ended < RATE_REACHED_MIN * rate * summary.elapsed.as_secs_f64();
+    let has_backlog = Duration::from_micros(summary.latency_us.p50) > 2 * summary.longest_gap;
+    (is_behind && has_backlog).then(|| {
+        format!(
+            "{missed}, because the cluster is slower, so the latencies grow with the length of the run; \
+             lower --rate"
+        )
+    })
+}
+
+fn busy_machine(summary: &Summary) -> Option<String> {
+    let busy = BusyMachine { percent: summary.busy_percent? };
+    Some(format!("the machine was busy, because {busy}; repeat the run without them"))
+}
+
+fn without_effect(summary: &Summary, op: &OpSummary) -> Option<String> {
+    if op.in_vain <= op.ok / 2 {
+        return None;
+    }
+    let most = format!("{} of {}", grouped(op.in_vain), grouped(op.ok));
+    Some(if op.op != Kind::Get.name() {
+        format!(
+            "{most} swaps found another value and wrote nothing, because a client knows only the values that it has \
+             seen; use -c 1 and fewer --keys"
+        )
+    } else if summary.writes.is_some() {
+        format!("{most} gets found no key, so they read no value; use fewer --keys, or run longer")
+    } else {
+        format!(
+            "{most} gets found no key, so they read no value; first write the keys with \
+             `bench --key-dist seq --keys {keys} -n {keys}`",
+            keys = summary.load.keys
+        )
+    })
+}
+
+fn forwarded(summary: &Summary) -> String {
+    let text = if summary.cluster.leader == 0 {
+        "a follower may have forwarded each request, because etcd tells only root which member leads; \
+         name only the leader in --endpoints, or use the user root"
+    } else {
+        "a follower forwarded each request, which takes longer; name all members in --endpoints"
+    };
+    text.to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use chaos_files::load_report::Latency;
+
+    use super::super::example::{self, MS};
+    use super::*;
+
+    /// The run of the example has kept a rate of 970 requests per second, in spite of its outages.
+    fn with_rate(change: fn(&mut Summary)) -> Vec<String> {
+        let mut run = example::summary();
+        run.load.rate_per_s = Some(970.0);
+        run.schedule_lag_us = Some(Latency::default());
+        run.ops[0].service_us = Some(run.latency_us);
+        change(&mut run);
+        warnings(&run, true)
+    }
+
+    fn wait_for_clients(run: &mut Summary, p50: u64) {
+        run.schedule_lag_us = Some(Latency { p50, ..Latency::default() });
+    }
+
+    #[test]
+    fn each_cause_has_one_sentence() {
+        type Change = fn(&mut Summary);
+        let table: [(Change, &str); 7] = [
+            (|run| wait_for_clients(run, 3_700_000), "because all 10 clients were busy"),
+            (
+                |run| (run.elapsed, run.latency_us.p50) = (MS(15_000), 1_500_000),
+                "because the cluster is slower",
+            ),
+            (
+                |run| {
+                    wait_for_clients(run, 3_700_000);
+                    run.cpu.client = MS(11_700);
+                },
+                "its one thread was busy for 97 % of the run",
+            ),
+            (|run| run.busy_percent = Some(40), "other programs used 40 % of the processor time"),
+            (|run| run.ops[1].in_vain = 1_001, "1 001 of 2 000 gets found no key"),
+            (|run| (run.ops[1].in_vain, run.writes) = (2_000, None), "seq --keys 10000 -n 10000"),
+            (|run| (run.ops[0].op, run.ops[0].in_vain) = ("cas", 9_000), "9 000 of 9 644 swaps"),
+        ];
+        for (change, part) in table {
+            let warnings = with_rate(change);
+            assert!(warnings.len() == 1 && warnings[0].contains(part), "{part}: {warnings:?}");
+        }
+    }
+
+    #[test]
+    fn true_figures_get_no_warning() {
+        let changes: [fn(&mut Summary); 5] = [
+            |_| (),
+            // Requests waited for an outage to end, or were dropped in it.
+            |run| wait_for_clients(run, 300_000),
+            |run| run.dropped = 50,
+            // The run ended with a long outage.
+            |run| (run.elapsed, run.longest_gap) = (MS(15_000), MS(3_000)),
+            |run| run.ops[1].in_vain = 1_000,
+        ];
+        for change in changes {
+            assert_eq!(with_rate(change), [""; 0]);
+        }
+    }
+}

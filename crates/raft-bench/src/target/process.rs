@@ -1,0 +1,78 @@
+//! The processes of this machine, as `/proc` shows them.
+
+use std::fs;
+use std::time::Duration;
+
+/// Maximum difference between the age that a server reports and its age according to the system.
+const AGE_SLACK: Duration = Duration::from_secs(3);
+
+/// A process on this machine, with the processor time that it had used.
+#[derive(Debug)]
+pub(super) struct Process {
+    pub(super) pid: u64,
+    pub(super) name: String,
+    pub(super) parent: u64,
+    /// Start of the process in ticks since the start of the machine. A later process with the same
+    /// pid has another start.
+    born: u64,
+    pub(super) used: Duration,
+    /// The processor time of its children that have ended.
+    pub(super) used_by_children: Duration,
+}
+
+impl Process {
+    /// Reads the data of a process. Returns `None` if the process or `/proc` does not exist.
+    pub(super) fn of(pid: u64) -> Option<Self> {
+        let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
+        // The name of the process stands in parentheses and may contain any character.
+        let (name, rest) = text.split_once('(')?.1.rsplit_once(')')?;
+        let fields: Vec<&str> = rest.split_whitespace().collect();
+        // proc(5) counts the fields from 1. The pid and the name are the first two fields.
+        let field = |number: usize| fields.get(number - 3)?.parse::<u64>().ok();
+        Some(Self {
+            pid,
+            name: name.to_owned(),
+            parent: field(4)?,
+            born: field(22)?,
+            used: ticks(field(14)? + field(15)?),
+            used_by_children: ticks(field(16)? + field(17)?),
+        })
+    }
+
+    pub(super) fn all() -> impl Iterator<Item = Self> {
+        let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
+        entries.filter_map(|entry| Self::of(entry.file_name().to_str()?.parse().ok()?))
+    }
+
+    /// Whether both describe the same process.
+    pub(super) fn is(&self, other: &Self) -> bool {
+        self.pid == other.pid && self.born == other.born
+    }
+
+    /// Whether the process has about this age.
+    pub(super) fn has_age(&self, age: Duration) -> bool {
+        let uptime = fs::read_to_string("/proc/uptime").unwrap_or_default();
+        let uptime = uptime.split_whitespace().next().and_then(|it| it.parse().ok());
+        let uptime = uptime.and_then(|it| Duration::try_from_secs_f64(it).ok()).unwrap_or_default();
+        uptime.saturating_sub(ticks(self.born)).abs_diff(age) < AGE_SLACK
+    }
+}
+
+fn ticks(count: u64) -> Duration {
+    let per_second = rustix::param::clock_ticks_per_second().max(1);
+    Duration::from_millis(count.saturating_mul(1000) / per_second)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn this_process_is_among_all() {
+        let me = Process::of(u64::from(std::process::id())).expect("it runs");
+        assert_eq!(me.parent, u64::from(std::os::unix::process::parent_id()));
+        let again = Process::all().find(|process| process.is(&me)).expect("it still runs");
+        assert!(me.born > 0 && me.used <= again.used && me.name == again.name);
+        assert!(Process::of(u64::MAX).is_none());
+    }
+}
