@@ -8,6 +8,7 @@ pub(crate) mod compare;
 pub(crate) mod example;
 pub(crate) mod expect;
 pub(crate) mod files;
+mod heading;
 mod json;
 pub(crate) mod summary;
 #[cfg(test)]
@@ -18,16 +19,16 @@ pub(crate) mod warnings;
 use std::fmt::{self, Write as _};
 use std::time::Duration;
 
-use chaos_files::load_report::{Cluster, GapSummary, Latency, Service, Verification, VerifyResult};
+use chaos_files::load_report::{GapSummary, Latency, Service, Verification, VerifyResult};
 use raft_console::fold::fold;
 
 use self::expect::carries;
-use self::summary::{Load, OpSummary, Summary};
+use self::summary::{OpSummary, Summary};
 use self::verdict::show_lost_entries;
 use crate::measure::failover::Failover;
 use crate::target::cpu::NodeCpu;
 use raft_console::numbers::{
-    as_float, counted, grouped, micros, milliseconds, rounded, seconds, span, three_digits,
+    as_float, grouped, micros, milliseconds, rounded, seconds, span, three_digits,
 };
 
 pub use brief::brief;
@@ -57,7 +58,8 @@ pub fn detailed(summary: &Summary, remarks: &str) -> String {
 }
 
 fn write_report(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Result {
-    folded(out, 12, |out| heading(out, summary).and_then(|()| load(out, summary)))?;
+    folded(out, 4, |out| heading::write(out, summary))?;
+    folded(out, 4, |out| heading::write_details(out, &summary.load))?;
     counts(out, summary)?;
     folded(out, 4, |out| problems(out, summary))?;
     answers_without_effect(out, summary)?;
@@ -114,27 +116,7 @@ fn ending(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Result {
     if !checks.is_empty() {
         write!(out, "\n{checks}")?;
     }
-    answer::write(out, summary)
-}
-
-fn heading(out: &mut String, summary: &Summary) -> fmt::Result {
-    let Summary { load, cluster, .. } = summary;
-    let Load { mix, concurrency, seed, pipeline, .. } = load;
-    let workers = match pipeline {
-        0 | 1 => format!("c={concurrency}"),
-        _ => format!("c={concurrency} x {pipeline} on streams"),
-    };
-    let how = match (load.rate_per_s, &load.arrivals) {
-        (Some(rate), Some(arrivals)) => format!("open loop, {rate}/s {arrivals}"),
-        _ => "closed loop".to_owned(),
-    };
-    writeln!(out, "raft-bench  {mix}  {workers}  {how}  seed {seed}")?;
-    let Cluster { name, nodes, up, leader, term, .. } = cluster;
-    if load.has_clients() {
-        return writeln!(out, "clients     at the start: {up} of {nodes} commands answered `ok`");
-    }
-    let leader = node_name(*leader);
-    writeln!(out, "cluster     {name}  at the start: {up}/{nodes} up, leader {leader}, term {term}")
+    folded(out, answer::NAME_COLUMNS, |out| answer::write(out, summary))
 }
 
 /// The name of a node. The number 0 stands for an unknown node.
@@ -142,33 +124,6 @@ fn node_name(node: u64) -> String {
     if node == 0 { "?".to_owned() } else { format!("n{node}") }
 }
 
-/// The settings of the load that the heading leaves out.
-fn load(out: &mut String, summary: &Summary) -> fmt::Result {
-    let load = &summary.load;
-    let Load { key_bytes, value_bytes_min, value_bytes_max, key_choice, .. } = load;
-    let sizes = if value_bytes_min == value_bytes_max {
-        format!("{value_bytes_min}")
-    } else {
-        format!("{value_bytes_min}-{value_bytes_max}")
-    };
-    let keys = if load.writes_once() {
-        "a new key for each write".to_owned()
-    } else {
-        format!("{} of {key_bytes} B, {key_choice}", counted(load.keys, "key"))
-    };
-    if load.has_clients() {
-        let keys = if load.mix == "append" { "one list" } else { &keys };
-        return writeln!(out, "load        {keys}  values {sizes} B");
-    }
-    let connections = counted(summary.connections_used.unwrap_or(0), "connection");
-    writeln!(out, "load        {keys}  values {sizes} B  {connections}")?;
-    if load.consistency != "linearizable" || load.read_from != "leader" {
-        writeln!(out, "reads       {}, from {}", load.consistency, load.read_from)?;
-    }
-    Ok(())
-}
-
-/// Programs read the line that begins with `ok`, so its format must not change.
 fn counts(out: &mut String, summary: &Summary) -> fmt::Result {
     let Summary { ok, failed, unknown, retries, elapsed, ops_per_s, .. } = summary;
     let counts = format!(
@@ -202,16 +157,10 @@ fn problems(out: &mut String, summary: &Summary) -> fmt::Result {
         let what = if has_lost_entries { "DATA LOSS" } else { "SESSION LOST" };
         writeln!(out, "  {what}: {sign}")?;
     }
-    if summary.dropped > 0 {
-        let dropped = grouped(summary.dropped);
-        writeln!(out, "  {dropped} dropped: no worker was free in time to send them")?;
-    }
     let is_open = |last: &GapSummary| {
         if summary.load.has_clients() { summary.slices.ends_in_gap } else { last.term_after == 0 }
     };
-    if summary.ok == 0 {
-        writeln!(out, "  the cluster acknowledged nothing")?;
-    } else if let Some(last) = summary.gaps.last().filter(|gap| is_open(gap)) {
+    if let Some(last) = summary.gaps.last().filter(|gap| summary.ok > 0 && is_open(gap)) {
         let what = if summary.writes.is_some() { "write" } else { "read" };
         writeln!(out, "  no {what} was completed in the last {} of the run", span(last.length))?;
     }
@@ -357,7 +306,7 @@ fn latencies(out: &mut String, summary: &Summary) -> fmt::Result {
         }
     }
     if let Some(lag) = summary.schedule_lag_us {
-        writeln!(out, "  waited for a free worker, before the first attempt")?;
+        writeln!(out, "  waited for a free client, before the first attempt")?;
         latency_row(out, "", &lag, 0)?;
     }
     if let Some(trip) = summary.empty_trip_us.filter(|trip| trip.count > 0) {

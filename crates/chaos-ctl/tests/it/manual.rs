@@ -239,7 +239,7 @@ fn the_commands_of_the_guide_to_users_work() {
 
 #[test]
 fn the_commands_of_the_guide_to_measuring_work() {
-    let out = beside_a_cluster(&TestDir::new(), "docs/guides/measure.md", &[("-z 10s", "-z 1s")]);
+    let out = beside_a_cluster(&TestDir::new(), "docs/guides/measure.md", &[("-z 3s", "-z 1s")]);
     assert!(out.contains("\nrequests per second "), "{out}");
 }
 

@@ -1,57 +1,102 @@
-//! The last lines of every report: the five figures that most users ask for.
+//! The last lines of every report: the figures that most users ask for.
 
 use std::fmt::{self, Write as _};
 
-use chaos_files::load_report::Service;
+use chaos_files::load_report::{Latency, Service};
 
 use super::expect::carries;
 use super::summary::Summary;
 use super::{VALUES_ABOVE_MIN, outages_in_words};
-use raft_console::numbers::{as_float, grouped, milliseconds, rounded, three_digits};
+use raft_console::numbers::{as_float, counted, grouped, rounded, span, three_digits};
 
 /// The part of the values that is above p99.
 const ABOVE_P99: f64 = 0.01;
 
+/// The width of the names.
+pub(super) const NAME_COLUMNS: usize = 21;
+
 pub(super) fn write(out: &mut String, summary: &Summary) -> fmt::Result {
-    let Summary { ok, latency_us, writes, reads, .. } = summary;
-    let undone = summary.failed + summary.unknown + summary.dropped;
     writeln!(out)?;
-    let mut row = |name: &str, value: String| writeln!(out, "{name:<21}{value}");
-    row("successful requests", format!("{} of {}", grouped(*ok), grouped(ok + undone)))?;
-    row("requests per second", grouped(rounded(summary.ops_per_s)))?;
-    let [mean, p99] = [latency_us.mean, latency_us.p99].map(three_digits);
-    let (mean, p99) = if latency_us.count == 0 {
-        ("-".to_owned(), "-".to_owned())
-    } else if !carries(latency_us.count, undone, ABOVE_P99) {
-        let p99 = "unknown: more than 1 % of the requests did not succeed".to_owned();
-        (format!("{mean} ms for the successful requests"), p99)
-    } else if as_float(latency_us.count) * ABOVE_P99 < VALUES_ABOVE_MIN {
-        (format!("{mean} ms"), format!("{p99} ms (uncertain with so few requests)"))
+    let mut row = |name: &str, value: String| writeln!(out, "{name:<NAME_COLUMNS$}{value}");
+    row("successful requests", successes(summary))?;
+    let rate = grouped(rounded(summary.ops_per_s));
+    row("requests per second", format!("{rate} (the run took {})", span(summary.elapsed)))?;
+    row("average latency", average(summary))?;
+    row("p99 latency", p99(summary))?;
+    match (summary.class_without_success(), &summary.writes, &summary.reads) {
+        (Some(class), ..) => row("outages", format!("the whole run: no {class} succeeded"))?,
+        (None, Some(writes), reads) => {
+            row("outages", outages(writes, "writes"))?;
+            if let Some(reads) = reads.filter(|reads| reads.outages > 0) {
+                row("outages of reads", outages(&reads, "reads"))?;
+            }
+        }
+        (None, None, Some(reads)) => row("outages", outages(reads, "reads"))?,
+        (None, None, None) => (),
+    }
+    // A failover is often too short to count as an outage.
+    if let Some(longest) = summary.failovers.iter().map(|it| it.outage).max() {
+        let changes = counted(summary.failovers.len(), "change");
+        row("failovers", format!("{changes} of the leader; the longest took {}", span(longest)))?;
+    }
+    if summary.retries > 0 {
+        row("retries", format!("{} (requests that were sent again)", grouped(summary.retries)))?;
+    }
+    Ok(())
+}
+
+fn undone(summary: &Summary) -> u64 {
+    summary.failed + summary.unknown + summary.dropped
+}
+
+fn successes(summary: &Summary) -> String {
+    let all = format!("{} of {}", grouped(summary.ok), grouped(summary.ok + undone(summary)));
+    let others = [
+        (summary.failed, "failed"),
+        (summary.unknown, "with unknown outcome"),
+        (summary.dropped, "never sent"),
+    ];
+    let others = others.iter().filter(|(count, _)| *count > 0);
+    let others: Vec<String> =
+        others.map(|(count, what)| format!("{} {what}", grouped(*count))).collect();
+    if others.is_empty() { all } else { format!("{all} ({})", others.join(", ")) }
+}
+
+/// Whether a successful request gives p99, if the others count as the slowest.
+fn has_p99(summary: &Summary) -> bool {
+    carries(summary.latency_us.count, undone(summary), ABOVE_P99)
+}
+
+fn average(summary: &Summary) -> String {
+    let Latency { count, mean, p50, max, .. } = summary.latency_us;
+    if count == 0 {
+        return "-".to_owned();
+    }
+    let [mean, median, max] = [mean, p50, max].map(three_digits);
+    let of = if has_p99(summary) { "" } else { " for the successful requests" };
+    format!("{mean} ms{of} (median {median} ms, maximum {max} ms)")
+}
+
+fn p99(summary: &Summary) -> String {
+    let Latency { count, p99, .. } = summary.latency_us;
+    let p99 = three_digits(p99);
+    if count == 0 {
+        "-".to_owned()
+    } else if !has_p99(summary) {
+        "unknown: more than 1 % of the requests did not succeed".to_owned()
+    } else if as_float(count) * ABOVE_P99 < VALUES_ABOVE_MIN {
+        format!("{p99} ms (uncertain with so few requests)")
     } else {
-        (format!("{mean} ms"), format!("{p99} ms"))
-    };
-    row("average latency", mean)?;
-    row("p99 latency", p99)?;
-    if let Some(class) = summary.class_without_success() {
-        return row("outages", format!("the whole run: no {class} succeeded"));
-    }
-    if let Some(writes) = writes {
-        row("outages", outages(writes, "write"))?;
-    }
-    match reads {
-        Some(reads) if writes.is_none() => row("outages", outages(reads, "read")),
-        Some(reads) if reads.outages > 0 => row("outages of reads", outages(reads, "read")),
-        _ => Ok(()),
+        format!("{p99} ms (99 % of the answers came within this time)")
     }
 }
 
-/// `request` is `write` or `read`. A failover can be too short for an outage, so a run without
-/// outages shows its longest time without an answer.
-fn outages(service: &Service, request: &str) -> String {
+/// `requests` is `writes` or `reads`.
+fn outages(service: &Service, requests: &str) -> String {
     match (service.available, service.outages) {
-        (None, _) => format!("unknown: no {request}s were sent"),
+        (None, _) => format!("unknown: no {requests} were sent"),
         (_, 0) => {
-            format!("none; longest time without a {request} {}", milliseconds(service.longest_gap))
+            format!("none ({requests} never stopped for more than {})", span(service.longest_gap))
         }
         _ => outages_in_words(service),
     }
@@ -66,12 +111,19 @@ mod tests {
     #[test]
     fn a_figure_says_when_it_is_in_doubt() {
         type SummaryChange = fn(&mut Summary);
-        let table: [(SummaryChange, &str); 7] = [
-            (|run| run.dropped = 200, "successful requests  11 644 of 11 845\n"),
+        let table: [(SummaryChange, &str); 8] = [
+            (
+                |run| (run.ops[0].ok, run.ops[0].failed) = (0, 9),
+                "the whole run: no write succeeded",
+            ),
+            (
+                |run| run.dropped = 200,
+                "11 644 of 11 845 (1 with unknown outcome, 200 never sent)\n",
+            ),
             (|run| run.dropped = 200, "p99 latency          unknown: more than 1 % of"),
             (|run| run.latency_us.count = 999, "34.4 ms (uncertain with so few requests)\n"),
             (|run| run.latency_us.count = 0, "average latency      -\np99 latency          -\n"),
-            (|run| run.writes = None, "  none; longest time without a read 20.0 ms\n"),
+            (|run| run.writes = None, "  none (reads never stopped for more than 20.0 ms)\n"),
             (|run| run.reads = run.writes, "\noutages of reads     2 outages, longest 361 ms"),
             (|run| run.writes.as_mut().unwrap().available = None, "  unknown: no writes were sent"),
         ];

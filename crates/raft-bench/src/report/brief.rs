@@ -1,10 +1,9 @@
-//! The report that fits a screen: the counts, every sign of a problem, and the answer.
+//! The report that fits a screen: the load, every sign of a problem, and the answer.
 
-use std::fmt::{self, Write as _};
+use std::fmt;
 
 use super::summary::Summary;
-use super::{COLUMNS, chart, counts, ending, folded, heading, problems};
-use raft_console::numbers::milliseconds;
+use super::{COLUMNS, chart, ending, folded, heading, problems};
 
 /// A terminal has 24 rows. The command, two rows of warnings and the next prompt take the others.
 const ROWS_MAX: usize = 20;
@@ -19,13 +18,7 @@ pub fn brief(summary: &Summary, remarks: &str) -> String {
 /// Problems are never left out. The map of the availability gets the rows that they leave.
 fn report(summary: &Summary, remarks: &str) -> Result<String, fmt::Error> {
     let (mut top, mut end) = (String::new(), String::new());
-    folded(&mut top, 12, |out| heading(out, summary))?;
-    counts(&mut top, summary)?;
-    // A failover is often too short to count as an outage.
-    if let Some(longest) = summary.failovers.iter().map(|it| it.outage).max() {
-        let (count, longest) = (summary.failovers.len(), milliseconds(longest));
-        writeln!(top, "  failovers {count}   the longest took {longest}")?;
-    }
+    folded(&mut top, 4, |out| heading::write(out, summary))?;
     folded(&mut top, 4, |out| problems(out, summary))?;
     ending(&mut end, summary, remarks)?;
     for faults_max in (0..=chart::FAULTS_MAX).rev() {
@@ -75,13 +68,11 @@ mod tests {
     #[test]
     fn a_verified_run_with_many_kills_fits() {
         let expected = "\
-raft-bench  put=80,get=20  c=10  closed loop  seed 7
-cluster     demo  at the start: 3/3 up, leader n2, term 1
-----------------------------------------------------------------------------
-  ok 11 644   failed 0   unknown 0   retried 61            12.0 s   970 op/s
-  failovers 1   the longest took 361 ms
+10 clients send requests (put=80,get=20), each as fast as it can, over
+    4 connections
+cluster `demo` has 3 nodes; at the start, node n2 was the leader
 
-availability  1 cell = 500 ms   # ok  + below half  . part outage  X none
+writes over time, 500 ms per character: # normal, . partly stopped, - none sent
      0s ######.#######.#########-                 < 0.02 s KILL n2 leader
                                                     and 11 more
 
@@ -91,10 +82,12 @@ verify 2 000 reads: 0 stale or wrong
 saved run
 
 successful requests  11 644 of 11 644
-requests per second  970
-average latency      10.3 ms
-p99 latency          34.4 ms
+requests per second  970 (the run took 12.0 s)
+average latency      10.3 ms (median 8.47 ms, maximum 1 362 ms)
+p99 latency          34.4 ms (99 % of the answers came within this time)
 outages              2 outages, longest 361 ms, together 511 ms
+failovers            1 change of the leader; the longest took 361 ms
+retries              61 (requests that were sent again)
 ";
         let shown = fitting(&chaos(), "saved run\n");
         assert_eq!(shown, expected, "{shown}");
@@ -103,7 +96,7 @@ outages              2 outages, longest 361 ms, together 511 ms
     #[test]
     fn a_run_of_days_has_one_line_in_its_map() {
         let run = Summary { elapsed: Duration::from_hours(100), ..chaos() };
-        assert!(fitting(&run, "").contains("\navailability  1 cell = 9000 s "));
+        assert!(fitting(&run, "").contains("\nwrites over time, 9000 s per character"));
     }
 
     /// A terminal would break a longer line inside a word.
@@ -111,7 +104,7 @@ outages              2 outages, longest 361 ms, together 511 ms
     fn a_long_heading_is_folded_between_words() {
         let mut run = chaos();
         (run.load.rate_per_s, run.load.arrivals) = (Some(300.0), Some("constant".into()));
-        assert!(fitting(&run, "").contains("  open loop, 300/s constant  seed 7\n"));
+        assert!(fitting(&run, "").starts_with("300 requests (put=80,get=20) per second from"));
         (run.load.pipeline, run.cluster.name) = (100, "a-long-name".repeat(4));
         fitting(&run, "");
     }
@@ -127,7 +120,7 @@ outages              2 outages, longest 361 ms, together 511 ms
             "the run was interrupted",
             "THE BENCH WAS PAUSED",
             "DATA LOSS: at 3.0 s",
-            "5 dropped",
+            "5 never sent",
             "no write was completed in the last 110 ms of the run",
             "the write may or may not be done",
             "9 644 keys: 1 lost",
@@ -137,6 +130,6 @@ outages              2 outages, longest 361 ms, together 511 ms
         ] {
             assert!(shown.contains(part), "{part}: {shown}");
         }
-        assert!(!shown.contains("availability"), "{shown}");
+        assert!(!shown.contains("over time"), "{shown}");
     }
 }

@@ -5,10 +5,12 @@ use std::time::Duration;
 
 use chaos_files::load_report::{GapSummary, Latency, Service};
 
+use super::COLUMNS;
 use super::summary::{Slices, Summary};
 use crate::measure::failover::FaultEvent;
 use crate::measure::latency::Bin;
 use crate::measure::recorder::SLOT;
+use raft_console::fold::fold;
 use raft_console::numbers::{as_float, grouped, rounded, seconds};
 
 /// Length of the longest bar in columns.
@@ -133,6 +135,16 @@ pub(super) const FAULTS_MAX: usize = 4;
 /// Number of columns beside a line of the map.
 const BESIDE: usize = 30;
 
+/// The characters of a map, and their meanings.
+const LEGEND: [(char, &str); 6] = [
+    ('#', "normal"),
+    ('+', "below half the usual rate"),
+    ('.', "partly stopped"),
+    ('X', "stopped"),
+    ('-', "none sent"),
+    ('z', "bench paused"),
+];
+
 /// The limits of a map.
 #[derive(Clone, Copy)]
 struct MapSize {
@@ -152,7 +164,7 @@ pub(super) fn availability(out: &mut String, summary: &Summary) -> fmt::Result {
         return Ok(());
     }
     let slots = &summary.slices.read_slots;
-    map(out, summary, &MappedOperations { title: "reads        ", slots, outages: &reads }, size)
+    map(out, summary, &MappedOperations { title: "reads", slots, outages: &reads }, size)
 }
 
 /// Draws the first map of [`availability`] in a single line.
@@ -177,12 +189,8 @@ fn first_map(out: &mut String, summary: &Summary, size: MapSize) -> fmt::Result 
             *all = all.saturating_sub(*reads);
         }
     }
-    map(
-        out,
-        summary,
-        &MappedOperations { title: "availability ", slots: &slots, outages: &all },
-        size,
-    )
+    let title = if summary.writes.is_some() { "writes" } else { "reads" };
+    map(out, summary, &MappedOperations { title, slots: &slots, outages: &all }, size)
 }
 
 /// The operations that one map shows.
@@ -201,47 +209,57 @@ fn map(
     of: &MappedOperations<'_>,
     size: MapSize,
 ) -> fmt::Result {
-    let MappedOperations { title, slots, outages } = *of;
     let width = cell_slots(summary.elapsed, LINE * size.lines_max);
     let cell = SLOT * u32::try_from(width).unwrap_or(u32::MAX);
-    let mut counts = cells(slots, width);
-    // Adds the cells after the last successful operation.
-    let cells = usize::try_from(summary.elapsed.as_millis().div_ceil(cell.as_millis()));
-    counts.resize(cells.unwrap_or(counts.len()).max(counts.len()), 0);
-    let mut sorted = counts.clone();
-    sorted.sort_unstable();
-    let usual = sorted.get(sorted.len() / 2).copied().unwrap_or(0);
+    let marks = marks(summary, of, width);
+    let used = LEGEND.iter().filter(|(mark, _)| marks.contains(mark));
+    let legend: Vec<String> = used.map(|(mark, meaning)| format!("{mark} {meaning}")).collect();
     let each = seconds_short(cell);
-    writeln!(out, "\n{title} 1 cell = {each}   # ok  + below half  . part outage  X none")?;
-    for (row, line) in counts.chunks(LINE).enumerate() {
+    let title = format!("{} over time, {each} per character: {}", of.title, legend.join(", "));
+    writeln!(out, "\n{}", fold(&title, COLUMNS, 4))?;
+
+    for (row, line) in marks.chunks(LINE).enumerate() {
         let start = cell * u32::try_from(row * LINE).unwrap_or(u32::MAX);
-        let mut marks = String::new();
-        for (place, count) in line.iter().enumerate() {
-            let from = start + cell * u32::try_from(place).unwrap_or(u32::MAX);
-            let hit = outages.iter().any(|(at, length)| *at < from + cell && from < *at + *length);
-            let still = summary.stalls.iter().filter(|it| !it.asleep);
-            let mut still = still.map(|it| (it.at, it.at + it.length));
-            marks.push(match (count, hit) {
-                (0, _) if still.any(|(at, end)| at < from + cell && from < end) => 'z',
-                (0, true) => 'X',
-                (0, false) => '-',
-                (_, true) => '.',
-                // The last cell can be shorter than the others.
-                (count, false) if count * 2 < usual && from + cell <= summary.elapsed => '+',
-                _ => '#',
-            });
-        }
         let end = start + cell * u32::try_from(LINE).unwrap_or(u32::MAX);
         let events = summary.events.iter().filter(|it| start <= it.at && it.at < end);
         let mut aside = aside(events, size.faults_max).into_iter();
         let first = aside.next().unwrap_or_default();
-        let line = format!("  {:>4.0}s {marks:<40}  {first}", start.as_secs_f64());
+        let line: String = line.iter().collect();
+        let line = format!("  {:>4.0}s {line:<40}  {first}", start.as_secs_f64());
         writeln!(out, "{}", line.trim_end())?;
         for more in aside {
             writeln!(out, "{:50}{more}", "")?;
         }
     }
     Ok(())
+}
+
+/// The character for each cell of `width` slots.
+fn marks(summary: &Summary, of: &MappedOperations<'_>, width: usize) -> Vec<char> {
+    let cell = SLOT * u32::try_from(width).unwrap_or(u32::MAX);
+    let mut counts = cells(of.slots, width);
+    // Adds the cells after the last successful operation.
+    let cells = usize::try_from(summary.elapsed.as_millis().div_ceil(cell.as_millis()));
+    counts.resize(cells.unwrap_or(counts.len()).max(counts.len()), 0);
+    let mut sorted = counts.clone();
+    sorted.sort_unstable();
+    let usual = sorted.get(sorted.len() / 2).copied().unwrap_or(0);
+    let mark = |(place, count): (u32, u64)| {
+        let from = cell * place;
+        let overlaps = |at: Duration, length: Duration| at < from + cell && from < at + length;
+        let has_outage = of.outages.iter().any(|(at, length)| overlaps(*at, *length));
+        let is_paused = summary.stalls.iter().any(|it| !it.asleep && overlaps(it.at, it.length));
+        match (count, has_outage) {
+            (0, _) if is_paused => 'z',
+            (0, true) => 'X',
+            (0, false) => '-',
+            (_, true) => '.',
+            // The last cell can be shorter than the others.
+            (count, false) if count * 2 < usual && from + cell <= summary.elapsed => '+',
+            _ => '#',
+        }
+    };
+    (0..).zip(counts).map(mark).collect()
 }
 
 /// The lines beside a line of the map. They name its faults.

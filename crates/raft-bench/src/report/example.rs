@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use super::summary::Slices;
+use chaos_files::load_report::Cluster;
+
+use super::summary::{Load, Slices};
 use super::*;
 use crate::load::operation::Kind;
 use crate::measure::failover::FaultEvent;

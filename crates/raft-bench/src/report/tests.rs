@@ -8,9 +8,10 @@ use super::*;
 #[test]
 fn a_run_with_an_outage() {
     let expected = "\
-raft-bench  put=80,get=20  c=10  closed loop  seed 7
-cluster     demo  at the start: 3/3 up, leader n2, term 1
-load        10 000 keys of 16 B, zipf:0.99  values 128 B  4 connections
+10 clients send requests (put=80,get=20), each as fast as it can, over
+    4 connections
+cluster `demo` has 3 nodes; at the start, node n2 was the leader
+10 000 keys of 16 B, zipf:0.99; values of 128 B; seed 7
 ----------------------------------------------------------------------------
   ok 11 644   failed 0   unknown 1   retried 61            12.0 s   970 op/s
   the run was interrupted
@@ -20,7 +21,7 @@ load        10 000 keys of 16 B, zipf:0.99  values 128 B  4 connections
   reads  available 100.00%   no outage
   longest time without a write 361 ms   leader changes 1
 
-availability  1 cell = 100 ms   # ok  + below half  . part outage  X none
+writes over time, 100 ms per character: # normal, . partly stopped, X stopped
      0s ##############################.XXX######  < 3.02 s KILL n2 leader
      4s ##############################...#######
      8s #######################################.
@@ -63,11 +64,13 @@ verify 2 000 reads: 0 stale or wrong
   applied writes with an unknown outcome: 1
   worker 3: acknowledged write 17 is lost
 
-successful requests  11 644 of 11 645
-requests per second  970
-average latency      10.3 ms
-p99 latency          34.4 ms
+successful requests  11 644 of 11 645 (1 with unknown outcome)
+requests per second  970 (the run took 12.0 s)
+average latency      10.3 ms (median 8.47 ms, maximum 1 362 ms)
+p99 latency          34.4 ms (99 % of the answers came within this time)
 outages              2 outages, longest 361 ms, together 511 ms
+failovers            1 change of the leader; the longest took 361 ms
+retries              61 (requests that were sent again)
 ";
     let shown = text(&summary());
     assert_eq!(shown, expected, "{shown}");
@@ -117,9 +120,9 @@ fn an_open_loop() {
     summary.ops[0].service_us = Some(latency(9_644, 300_000));
     let text = text(&summary);
     for part in [
-        "open loop, 5000/s poisson",
-        "1 200 dropped: no worker was free in time to send them",
-        "\n  waited for a free worker, before the first attempt\n                0.04",
+        "5 000 requests (put=80,get=20) per second from up to 10 clients",
+        "1 200 never sent",
+        "\n  waited for a free client, before the first attempt\n                0.04",
         "\n   service      8.47",
     ] {
         assert!(text.contains(part), "{part}: {text}");

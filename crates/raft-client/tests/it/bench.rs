@@ -205,7 +205,7 @@ fn a_reader_that_stands_still_does_not_hold_up_the_load() {
     let output = real.client(&load).stderr(writer).output().unwrap();
     let printed = String::from_utf8(output.stdout).unwrap();
     assert_eq!(output.status.code(), Some(0), "{printed}");
-    assert!(printed.contains("ok 50 "), "{printed}");
+    assert!(printed.contains("  50 of 50\n"), "{printed}");
 
     let (_reader, writer) = full_pipe();
     let load = ["bench", "--wait", "1m", "-n", "50", "--out", "files"];
@@ -311,7 +311,7 @@ fn dropped_operations_fail_the_run() {
     let load = ["-c", "1", "-z", "1s", "-r", "200k", "--op-deadline", "20ms", "--no-files"];
     let expecting = [&load[..], &["--expect", "errors<0.1%"]].concat();
     let (code, stdout_text, printed) = report(&real, &expecting);
-    assert!(stdout_text.contains(" dropped: "), "{stdout_text}{printed}");
+    assert!(stdout_text.contains(" never sent)"), "{stdout_text}{printed}");
     assert_eq!(code, Some(6), "{stdout_text}{printed}");
     assert_eq!(report(&real, &load).0, Some(4));
 }
@@ -336,7 +336,7 @@ fn a_rate_out_of_reach_shows_what_the_cluster_can_do() {
         let mut command = real.client(&[&load[..], &["-z", "1h"]].concat());
         let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
         let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
-        assert!(progress.any(|line| line.starts_with("t=")), "it makes progress");
+        assert!(progress.any(|line| line.starts_with("after ")), "it makes progress");
         signal(&child, name);
         progress.for_each(drop);
         assert_eq!(child.wait().unwrap().code(), Some(130), "SIG{name}");
@@ -502,7 +502,7 @@ fn an_interrupted_run_is_not_saved() {
     let mut command = real.client(&load);
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
-    assert!(progress.any(|line| line.starts_with("t=")), "it makes progress");
+    assert!(progress.any(|line| line.starts_with("after ")), "it makes progress");
     signal(&child, "INT");
     progress.for_each(drop);
     let output = child.wait_with_output().unwrap();
@@ -537,7 +537,7 @@ fn a_run_whose_files_cannot_be_written_at_its_end_has_sent_its_load() {
     let mut command = real.client(&load);
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
-    assert!(progress.any(|line| line.starts_with("t=")), "it makes progress");
+    assert!(progress.any(|line| line.starts_with("after ")), "it makes progress");
     std::fs::write(real.dir.path().join("run"), "a file is in the way").unwrap();
     progress.for_each(drop);
     let output = child.wait_with_output().unwrap();

@@ -51,10 +51,10 @@ fn two_numbers_are_the_concurrency_and_the_requests() {
     let fakes = Fakes::start(1);
     let output = run(&["--endpoints", &fakes.addr(1), "bench", "3", "200"]);
     let report = stdout(&output);
-    assert!(report.contains("  c=3  ") && report.contains("\n  ok 200   failed 0"), "{report}");
+    assert!(report.starts_with("3 clients send") && report.contains("  200 of 200\n"), "{report}");
 }
 
-/// Both reports end with the answer, and have the line that programs read.
+/// Both reports end with the answer.
 #[test]
 fn details_come_on_request() {
     let fakes = Fakes::start(1);
@@ -64,7 +64,8 @@ fn details_come_on_request() {
         let output = run(&[&bench[..], more.as_slice()].concat());
         let report = stdout(&output);
         assert_eq!(report.contains("\nlatency ms "), more.is_some(), "{report}");
-        assert!(report.contains("\n  ok 200   failed 0   unknown 0   retried "), "{report}");
+        let has_counts = report.contains("\n  ok 200   failed 0   unknown 0   retried ");
+        assert_eq!(has_counts, more.is_some(), "{report}");
         let answer = report.rsplit("\n\n").next().unwrap();
         let names: Vec<_> = answer.lines().filter_map(|line| line.split("  ").next()).collect();
         let expected = [
@@ -74,7 +75,7 @@ fn details_come_on_request() {
             "p99 latency",
             "outages",
         ];
-        assert_eq!(names, expected, "{report}");
+        assert!(names.starts_with(&expected), "{report}");
     }
 }
 
@@ -229,7 +230,7 @@ fn a_bench_with_failures_exits_4() {
     fakes.script(1, [Act::Refuse(Refusal::TooLarge)]);
     let output = run(&["--endpoints", &addr, "bench", "-c", "1", "-n", "5", "--propose"]);
     assert_eq!(output.status.code(), Some(4), "{}", stderr(&output));
-    assert!(stdout(&output).contains("ok 4   failed 1   unknown 0"), "{}", stdout(&output));
+    assert!(stdout(&output).contains("4 of 5 (1 failed)"), "{}", stdout(&output));
     assert!(stdout(&output).contains("the command is too large"), "{}", stdout(&output));
 }
 
@@ -243,7 +244,7 @@ fn a_bench_ends_on_time_though_nobody_answers() {
     let bench = ["--endpoints", &*addr, "bench", "-c", "3", "-z", "100ms"];
     let output = run(&[&bench[..], &patient].concat());
     assert_eq!(output.status.code(), Some(4), "{}", stderr(&output));
-    assert!(stdout(&output).contains("ok 0   failed 0   unknown 3"), "{}", stdout(&output));
+    assert!(stdout(&output).contains("0 of 3 (3 with unknown outcome)"), "{}", stdout(&output));
     assert!(!stdout(&output).contains("ended early"), "{}", stdout(&output));
 }
 
@@ -268,8 +269,9 @@ fn a_bench_asks_why_nothing_is_acknowledged() {
         .spawn()
         .unwrap();
     let progress = BufReader::new(bench.stderr.take().unwrap());
-    let mut progress = progress.lines().map(Result::unwrap).filter(|line| line.starts_with("t="));
-    assert!(progress.any(|line| line.ends_with(" leader=n1 term=1")), "it makes progress");
+    let mut progress =
+        progress.lines().map(Result::unwrap).filter(|line| line.starts_with("after "));
+    assert!(progress.any(|line| line.contains("median latency")), "it makes progress");
     fakes.kill(1);
     fakes.kill(2);
     let reason = " from n1, leader of term 1: 1 of 3 nodes up";
@@ -277,7 +279,10 @@ fn a_bench_asks_why_nothing_is_acknowledged() {
     bench.kill().unwrap();
     bench.wait().unwrap();
     let during = during.expect("the bench names the reason before it gives up");
-    assert!(during.contains("  no answer for ") && !during.contains("leader=n1"), "{during}");
+    assert!(
+        during.contains("; no answer for ") && !during.contains("n1 is the leader"),
+        "{during}"
+    );
 }
 
 /// A cluster that refuses writes is available.
@@ -291,7 +296,7 @@ fn refusals_are_no_outage() {
     assert_eq!(output.status.code(), Some(4), "{}", stderr(&output));
     let report = stdout(&output);
     assert!(report.contains("ok 0   failed 1 000   unknown 0"), "{report}");
-    assert!(report.contains("\n  the cluster acknowledged nothing\n"), "{report}");
+    assert!(report.contains("the whole run: no write succeeded\n"), "{report}");
     assert!(!report.contains("without a failover"), "{report}");
 }
 
@@ -306,7 +311,7 @@ fn tiny_deadlines_are_for_writes_only() {
     let report = stdout(&output);
     // On a busy machine, no write may be done in time. Then the result is inconclusive.
     assert!(matches!(output.status.code(), Some(0 | 4 | 10)), "{}: {report}", output.status);
-    assert!(report.contains("at the start: 3/3 up, leader n1, term 1"), "{report}");
+    assert!(report.contains("has 3 nodes; at the start, node n1 was the leader"), "{report}");
     assert!(report.contains(" acknowledged writes: 0 lost, 0 applied twice"), "{report}");
 }
 

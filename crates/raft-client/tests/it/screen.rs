@@ -110,8 +110,9 @@ fn a_key_ends_the_run_and_the_terminal_is_as_before() {
         assert_eq!(terminal.child.wait().unwrap().code(), Some(130));
         assert!(terminal.echoes(), "as before");
         let (_, after) = terminal.seen.split_once("\x1b[?1049l").unwrap();
-        for part in ["the run was interrupted", "average latency", "failed 0   unknown 0"] {
+        for part in ["the run was interrupted", "average latency", "successful requests"] {
             assert!(after.contains(part), "{part} in {after}");
         }
+        assert!(!after.contains(" failed") && !after.contains("unknown outcome"), "{after}");
     }
 }

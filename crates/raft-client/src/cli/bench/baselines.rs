@@ -236,7 +236,7 @@ impl Baselines<'_> {
         if let Some((wanted, made)) = place {
             let written = made.and_then(|dir| summary.write_files(&dir).map(|()| dir));
             match written {
-                Ok(dir) => after.name_place("saved", &dir),
+                Ok(dir) => after.name_place("saved the details in", &dir),
                 Err(error) => after.could_not_write(&wanted, &error),
             }
         }

@@ -5,7 +5,10 @@ use clap::ValueEnum;
 /// What can be explained.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Topic {
-    /// Coordinated omission, and the rows of a latency.
+    /// The average, the median and the percentiles.
+    Latency,
+    /// Open and closed loops, coordinated omission, and the rows of a latency.
+    #[value(aliases = ["closed-loop", "open-loop"])]
     Co,
     /// Outages and availability.
     Outage,
@@ -19,10 +22,22 @@ pub(super) enum Topic {
     Cost,
 }
 
+const LATENCY: &str = "\
+latency
+  The time from sending a request until its answer arrives. With --rate, it
+  begins when the request is due.
+
+  average     The sum of all latencies, divided by their number.
+  median      Half of the requests were faster. It is also called p50.
+  p99         99 % of the requests were faster. The 1 % that were slower are
+              called the tail.
+  maximum     The slowest request.
+";
+
 const CO: &str = "\
 co (coordinated omission)
-  Without --rate, a worker sends nothing while it waits for an answer: a closed
-  loop. So an outage affects only as many operations as there are workers,
+  Without --rate, a client sends nothing while it waits for an answer: a closed
+  loop. So an outage affects only as many operations as there are clients,
   among hundreds of thousands, and no percentile shows it. Gil Tene calls this
   \"coordinated omission\".
 
@@ -37,7 +52,7 @@ co (coordinated omission)
   service     With --rate: the time from the first attempt to the answer. The
               other rows begin when an operation was due, which is what a user
               notices. Nothing is corrected there.
-  waited for a free worker
+  waited for a free client
               With --rate: the time from when an operation was due until it was
               sent.
   ~           Fewer than ten values are above this percentile, so it depends on
@@ -51,7 +66,7 @@ outage
   between two successful operations. Writes and reads have separate outages. A
   refusal (for example, of a value that is too large) is an answer. An
   operation is open from the moment it is sent. Before that, it may wait for a
-  free worker (with --rate). This affects only its latency.
+  free client (with --rate). This affects only its latency.
 
   available   The part of the run without outages.
   paused      The bench itself did not run, because it was stopped, got no
@@ -83,13 +98,13 @@ outcome
               arrive in time.
   retried     The attempts after the first one. A session prevents that a
               repeated write takes effect twice.
-  dropped     With --rate: the operation was due, but no worker was free to
-              send it in time.
+  dropped     With --rate: the operation was due, but no client was free to
+              send it in time. The short report says \"never sent\".
 ";
 
 const VERIFY: &str = "\
 verify
-  Each worker writes to its own keys. After the run, the bench reads all of
+  Each client writes to its own keys. After the run, the bench reads all of
   them with linearizable reads.
 
   lost             An acknowledged write is missing. For a put, the key has an
@@ -111,13 +126,14 @@ cost
               machine during the whole run. If the bench needs more than the
               leader, it measures mainly itself.
   round trip  With --calibrate: the latency of empty requests, which the leader
-              answers at once. As many workers send them before the run.
+              answers at once. As many clients send them before the run.
               Subtract it from a latency to get the time that the cluster
               needs.
 ";
 
 pub(super) fn text(topic: Option<Topic>) -> String {
     let one = |topic: &Topic| match topic {
+        Topic::Latency => LATENCY,
         Topic::Co => CO,
         Topic::Outage => OUTAGE,
         Topic::Failover => FAILOVER,

@@ -76,7 +76,7 @@ impl Headline {
         }
         if now.silence < SILENCE {
             let text = match now.leader {
-                Some((node, term)) => format!("leader n{node} term {term}"),
+                Some((node, _)) => format!("node n{node} is the leader"),
                 None if now.ok > 0 => "the answers name no leader".to_owned(),
                 None => "the leader is not known yet".to_owned(),
             };
@@ -86,7 +86,7 @@ impl Headline {
         let (text, leader) = match answer {
             None => (nothing, None),
             Some(Leadership::Leader { node, term, .. }) => {
-                (format!("leader n{node} term {term}, {nothing}"), Some((*node, *term)))
+                (format!("node n{node} is the leader, but {nothing}"), Some((*node, *term)))
             }
             Some(answer) => (answer.text(Some(now.silence)), None),
         };
@@ -110,8 +110,8 @@ mod tests {
         assert_eq!(nobody.text, "no leader for 3.1 s: 1 of 3 nodes up, 2 needed");
         assert_eq!((nobody.is_alarm, nobody.leader), (true, None));
         let next = headline(Some(Leadership::Leader { node: 3, term: 8, is_known_to_all: true }));
-        assert_eq!(next.text, "leader n3 term 8, nothing acknowledged for 3.1 s");
+        assert_eq!(next.text, "node n3 is the leader, but nothing acknowledged for 3.1 s");
         let healthy = Headline::of(&Progress { silence: Duration::ZERO, ..now }, None);
-        assert_eq!((&*healthy.text, healthy.is_alarm), ("leader n2 term 7", false));
+        assert_eq!((&*healthy.text, healthy.is_alarm), ("node n2 is the leader", false));
     }
 }

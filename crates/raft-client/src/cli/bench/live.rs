@@ -8,7 +8,7 @@ use std::io;
 use std::time::Duration;
 
 use raft_bench::{Progress, sparkline};
-use raft_console::numbers::{micros, short_millis};
+use raft_console::numbers::{counted, grouped, micros, short_millis};
 use serde_json::json;
 use tokio::time::{Instant, MissedTickBehavior, interval_at};
 
@@ -99,30 +99,38 @@ pub(super) fn rate(now: &Progress, before: &Progress) -> u128 {
     u128::from(now.ok - before.ok) * 1000 / millis
 }
 
-/// The progress as a line, for a file or a pipe.
+/// The requests so far. Other outcomes than success appear only if they have occurred.
+fn totals(now: &Progress) -> String {
+    let mut text = format!("{} done", counted(now.ok, "request"));
+    let others = [
+        (now.failed, "failed"),
+        (now.unknown, "with unknown outcome"),
+        (now.dropped, "never sent"),
+    ];
+    for (count, what) in others.into_iter().filter(|(count, _)| *count > 0) {
+        push(&mut text, format_args!(", {} {what}", grouped(count)));
+    }
+    text
+}
+
+/// The rate since the last update, and the latencies of the last interval.
+fn speed(now: &Progress, before: &Progress) -> String {
+    let rate = grouped(u64::try_from(rate(now, before)).unwrap_or(u64::MAX));
+    let mut text = format!("now {rate} per second");
+    if let Some(recent) = now.recent {
+        let [median, _, max] = recent.map(short_millis);
+        push(&mut text, format_args!(", median latency {median} ms, maximum {max} ms"));
+    }
+    text
+}
+
+/// The progress as a line, for a file or a pipe. It has the headline only if that is news.
 fn line(now: &Progress, before: &Progress, headline: &Headline) -> String {
-    let mut line = format!(
-        "t={:.0} ok={} {}/s failed={} unknown={} retries={} inflight={}",
-        now.elapsed.as_secs_f64(),
-        now.ok,
-        rate(now, before),
-        now.failed,
-        now.unknown,
-        now.retries,
-        now.in_flight,
-    );
-    if now.dropped > 0 {
-        push(&mut line, format_args!(" dropped={}", now.dropped));
-    }
-    if let Some([p50, p99, max]) = now.recent {
-        let [p50, p99, max] = [p50, p99, max].map(short_millis);
-        push(&mut line, format_args!(" p50={p50} p99={p99} max={max}"));
-    }
-    if let Some((node, term)) = headline.leader {
-        push(&mut line, format_args!(" leader=n{node} term={term}"));
-    }
-    if headline.is_alarm || now.reading_back {
-        push(&mut line, format_args!("  {}", headline.text));
+    let seconds = now.elapsed.as_secs_f64();
+    let mut line = format!("after {seconds:.0} s: {}; {}", totals(now), speed(now, before));
+    let has_new_leader = before.leader.is_some() && now.leader != before.leader;
+    if headline.is_alarm || now.reading_back || has_new_leader {
+        push(&mut line, format_args!("; {}", headline.text));
     }
     line
 }
@@ -156,33 +164,17 @@ fn object(now: &Progress, before: &Progress, headline: &Headline) -> String {
 
 /// The progress in four lines, for a terminal.
 fn picture(now: &Progress, before: &Progress, goal: Goal, headline: &Headline) -> String {
-    let mut text = headline.text.clone();
-    push(
-        &mut text,
-        format_args!(
-            "\n{:6.1}s [{}] {} ok  {} failed  {} unknown  {} op/s",
-            now.elapsed.as_secs_f64(),
-            bar(part(now, goal)),
-            now.ok,
-            now.failed,
-            now.unknown,
-            rate(now, before),
-        ),
-    );
-    text.push('\n');
-    if let Some(recent) = now.recent {
-        let [p50, p99, max] = recent.map(short_millis);
-        push(&mut text, format_args!(" p50 {p50}  p99 {p99}  max {max} ms "));
-    }
-    push(&mut text, format_args!(" in flight {}", now.in_flight));
-    if now.dropped > 0 {
-        push(&mut text, format_args!("  dropped {}", now.dropped));
-    }
     let cells: Vec<u64> =
         cells(now).iter().map(|cell| cell.iter().map(|count| u64::from(*count)).sum()).collect();
     let shown = &cells[cells.len().saturating_sub(BARS)..];
-    push(&mut text, format_args!("\n op/s {}", sparkline(shown).replace(' ', "_")));
-    text
+    let seconds = now.elapsed.as_secs_f64();
+    let lines = [
+        headline.text.clone(),
+        format!("[{}] after {seconds:.1} s: {}", bar(part(now, goal)), totals(now)),
+        speed(now, before),
+        format!("rate over time {}", sparkline(shown).replace(' ', "_")),
+    ];
+    lines.join("\n")
 }
 
 /// The run in half seconds, up to now: the number of successful operations in each tenth of a second.
@@ -366,16 +358,17 @@ mod tests {
         let (now, headline) = (progress(), Headline::of(&progress(), None));
         assert_eq!(
             line(&now, &before, &headline),
-            "t=38 ok=237110 6201/s failed=0 unknown=0 retries=61 inflight=10 \
-             p50=1.70 p99=3.20 max=48 leader=n3 term=2"
+            "after 38 s: 237 110 requests done; now 6 201 per second, median latency 1.70 ms, maximum 48 ms"
         );
+        let with_other_leader = Progress { leader: Some((1, 1)), ..before.clone() };
+        assert!(line(&now, &with_other_leader, &headline).ends_with("; node n3 is the leader"));
         let json: serde_json::Value =
             serde_json::from_str(&object(&now, &before, &headline)).unwrap();
         assert_eq!((&json["level"], &json["ok"]), (&json!("progress"), &json!(237_110)));
         assert_eq!((&json["ops_per_s"], &json["p99_us"]), (&json!(6201), &json!(3200)));
         let (now, headline) = (outage(), Headline::of(&outage(), Some(&DOWN)));
         let line = line(&now, &now, &headline);
-        let end = "inflight=10  no leader for 3.1 s: 1 of 3 nodes up, 2 needed";
+        let end = "now 0 per second; no leader for 3.1 s: 1 of 3 nodes up, 2 needed";
         assert!(line.ends_with(end), "{line}");
     }
 }

@@ -170,7 +170,7 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = LOAD, hide_short_help = true)]
     warmup: Option<HumanDuration>,
 
-    /// Seed for the kinds, keys and values [default: random; the report shows it].
+    /// Seed for the kinds, keys and values [default: random; --details shows it].
     #[arg(long, value_name = "N")]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     seed: Option<u64>,
