@@ -1,5 +1,6 @@
 //! `bench --client` with a small store in Python, which can misbehave in several ways.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
 use std::time::{Duration, Instant};
@@ -168,6 +169,18 @@ fn hanging_client_does_not_survive_a_killed_bench() {
     let mut command = store.command(&["hang"], "-c 1 --client-log log");
     let mut bench = command.stderr(Stdio::null()).spawn().unwrap();
     wait_until(|| !store.hanging().is_empty());
+    bench.kill().unwrap();
+    bench.wait().unwrap();
+    store.clients_end();
+}
+
+/// Each write hangs, so the rate needs more than the ten processes of the start.
+#[test]
+fn a_rate_starts_further_processes_when_all_are_busy() {
+    let store = Store::new();
+    let mut command = store.command(&["hang"], "--rate 50 -z 1m -w 0s --client-log log");
+    let mut bench = command.stderr(Stdio::null()).spawn().unwrap();
+    wait_until(|| store.hanging().iter().collect::<BTreeSet<_>>().len() > 12);
     bench.kill().unwrap();
     bench.wait().unwrap();
     store.clients_end();

@@ -396,6 +396,55 @@ fn the_real_etcd_is_proven_linearizable_by_its_revisions() {
     assert_eq!(judgement.refusal, None);
 }
 
+/// The real etcd gives its status only to root. Without an installed etcd, this test checks nothing.
+#[test]
+fn the_real_etcd_serves_a_user_who_is_not_root() {
+    let Some(etcd) = Etcd::start() else { return };
+    for command in [
+        "user add root:secret",
+        "user grant-role root root",
+        "user add alice:hello",
+        "role add bench",
+        "role grant-permission bench --prefix readwrite bench/",
+        "user grant-role alice bench",
+        "auth enable",
+    ] {
+        let mut etcdctl = Command::new("etcdctl");
+        etcdctl.args([
+            "--endpoints",
+            &etcd.addr,
+            "--dial-timeout",
+            "30s",
+            "--command-timeout",
+            "30s",
+        ]);
+        let output = etcdctl.args(command.split(' ')).output().unwrap();
+        assert!(output.status.success(), "{command}: {}", said(&output));
+    }
+    let load = ["--user", "alice:hello", "--wait", "30s", "-t", "30s", "-n", "20", "--json"];
+    let output = run(&etcd.addr, &load);
+    assert_eq!(output.status.code(), Some(0), "{}", said(&output));
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!(report["failovers"], serde_json::json!([]), "{report}");
+}
+
+/// Like etcd, this server closes a connection without TLS silently, and sends an alert only in TLS.
+#[test]
+fn a_closed_connection_is_traced_to_tls() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let addr = listener.local_addr().unwrap().to_string();
+    std::thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            let mut first = [0; 9];
+            if stream.read_exact(&mut first).is_ok() && first[0] == 0x16 {
+                drop(stream.write_all(&[0x15, 3, 1, 0, 2, 2, 10]));
+            }
+        }
+    });
+    let output = run(&addr, &["--wait", "1m"]);
+    assert!(said(&output).contains("it requires TLS"), "{}", said(&output));
+}
+
 /// The client refuses at once what etcd does not support. If no server answers, the error names the
 /// address.
 #[test]

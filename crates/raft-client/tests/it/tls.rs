@@ -41,7 +41,7 @@ impl ServerCluster {
         fs::read_to_string(self.dir.path().join(format!("n{id}.log"))).unwrap()
     }
 
-    fn client_address(&self, id: usize) -> String {
+    pub(crate) fn client_address(&self, id: usize) -> String {
         let config = raft_api::ClusterSpec::load(&self.dir.path().join("cluster.yaml")).unwrap();
         config.nodes[id - 1].client.clone()
     }

@@ -1,0 +1,82 @@
+//! The load of `bench` is what its options say, and its report says when the figures mislead.
+
+use std::collections::BTreeSet;
+use std::fs;
+
+use serde_json::Value;
+
+use crate::command_line::{run, stdout};
+use crate::fake::{Act, Fakes};
+use crate::server_cluster::ServerCluster;
+use crate::tls::text;
+
+fn report(fakes: &Fakes, arguments: &str) -> Value {
+    let addr = fakes.addr(1);
+    let bench = ["--endpoints", &addr, "bench", "--json"];
+    let output = run(&[&bench[..], &arguments.split(' ').collect::<Vec<_>>()].concat());
+    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", text(&output)))
+}
+
+/// Each connection has its own session, so the sessions of the writes show the connections.
+#[test]
+fn the_report_counts_the_connections_that_carried_requests() {
+    for (load, connections) in [
+        ("-c 12 -n 200", 1),
+        ("-c 12 -n 200 --connections 4", 4),
+        ("-c 3 -n 200 --connections 8 --pipeline 2", 3),
+        ("-c 12 -n 2 --connections 4", 2),
+    ] {
+        let fakes = Fakes::start(1);
+        let report = report(&fakes, load);
+        let sessions: BTreeSet<u64> = fakes.world().writes.iter().map(|(_, it)| it.id).collect();
+        assert_eq!(sessions.len(), connections, "{load}");
+        assert_eq!(report["connections_used"], connections, "{load}");
+    }
+}
+
+/// The node answers no write, so each of the 50 due writes needs its own client.
+#[test]
+fn a_rate_gets_as_many_clients_as_it_needs() {
+    let fakes = Fakes::start(1);
+    fakes.script(1, [Act::Hang; 1000]);
+    let report = report(&fakes, "--rate 250 -z 200ms -w 0s -t 1m");
+    assert_eq!((&report["unknown"], &report["dropped"]), (&50.into(), &0.into()), "{report}");
+}
+
+/// The node ignores the first write, which the client repeats only after the end of the run.
+#[test]
+fn a_pause_at_the_end_drops_no_request() {
+    let fakes = Fakes::start(1);
+    fakes.script(1, [Act::Hang]);
+    let report = report(&fakes, "-c 1 --rate 100 -z 100ms -w 0s -t 150ms");
+    assert_eq!((&report["ok"], &report["dropped"]), (&10.into(), &0.into()), "{report}");
+}
+
+#[test]
+fn gets_that_find_nothing_get_a_warning_whose_advice_works() {
+    let fakes = Fakes::start(1);
+    let addr = fakes.addr(1);
+    let gets = ["--endpoints", &addr, "bench", "--mix", "get", "-n", "90", "--keys", "30"];
+    let first = stdout(&run(&gets)).split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(first.contains("warning: 90 of 90 gets found no key"), "{first}");
+    let advice = first.split("`bench ").nth(1).unwrap().split('`').next().unwrap();
+    assert_eq!(report(&fakes, advice)["ok"], 30);
+    assert_eq!(report(&fakes, "--mix get -n 90 --keys 30")["ops"][0]["misses"], 0);
+}
+
+#[test]
+fn a_user_without_rights_meets_no_limit_and_learns_the_keys() {
+    let mut real = ServerCluster::prepared();
+    real.certs(&["web"]);
+    let file = real.dir.path().join("cluster.yaml");
+    let rules = "access: {admin: all, web: {write: [web/]}}\n";
+    fs::write(&file, fs::read_to_string(&file).unwrap() + rules).unwrap();
+    (1..=3).for_each(|id| real.start_node(id));
+    let load = ["-z", "1h", "-w", "0s", "--rate", "50", "--wait", "1m", "--expect", "unavail<1h"];
+    let output = real.run(&[&["--cert", "certs/web.pem", "bench"][..], &load].concat());
+    let report = text(&output);
+    assert_eq!(output.status.code(), Some(6), "{report}");
+    for part in ["the rights for the keys that begin with bench/", "NOT MET: no write succeeded"] {
+        assert!(report.contains(part), "{report}");
+    }
+}

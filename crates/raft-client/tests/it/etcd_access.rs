@@ -1,0 +1,69 @@
+//! `bench --system etcd` through a follower, with TLS and as a user. The nodes of this store serve etcd's API.
+
+use std::process::Output;
+
+use serde_json::Value;
+
+use crate::server_cluster::ServerCluster;
+use crate::tls::text;
+use crate::users::with_root;
+
+fn bench(real: &ServerCluster, node: usize, arguments: &str) -> Output {
+    let addr = real.client_address(node);
+    let bench = ["--endpoints", &addr, "bench", "--system", "etcd", "-n", "20", "-t", "30s"];
+    let arguments: Vec<&str> = arguments.split_whitespace().collect();
+    real.run(&[&bench[..], &["--wait", "1m"], &arguments].concat())
+}
+
+#[test]
+fn a_follower_names_the_leader_and_shows_no_failover() {
+    let real = ServerCluster::start();
+    let mut forwarded = 0;
+    for node in 1..=3 {
+        let output = bench(&real, node, "--json");
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+        assert_eq!(report["cluster"]["nodes"], 3, "{report}");
+        // A slow machine may cause a real failover, which has two different terms.
+        let failovers = report["failovers"].as_array().unwrap();
+        assert!(failovers.iter().all(|it| it["term_before"] != 0), "{report}");
+        let is_forwarded = report["warnings"].to_string().contains("a follower forwarded");
+        assert_eq!(report["cluster"]["leader"], if is_forwarded { 2 } else { 1 }, "{report}");
+        forwarded += usize::from(is_forwarded);
+    }
+    assert!(forwarded > 0);
+}
+
+#[test]
+fn tls_works_and_its_absence_is_named() {
+    let mut real = ServerCluster::prepared();
+    real.certs(&[]);
+    (1..=3).for_each(|id| real.start_node(id));
+    let output = bench(&real, 1, "--cert certs/admin.pem --clean");
+    assert!(output.status.success(), "{}", text(&output));
+    assert!(text(&output).contains("deleted the keys of this run"), "{}", text(&output));
+    let refused = text(&bench(&real, 1, ""));
+    assert!(refused.contains("it requires TLS") && refused.contains("--cacert"), "{refused}");
+}
+
+#[test]
+fn a_user_logs_in_and_a_wrong_password_is_named() {
+    let real = with_root("secret\n");
+    let output = bench(&real, 1, "--user root:secret --connections 3");
+    assert!(output.status.success(), "{}", text(&output));
+    for (user, cause) in
+        [("--user root:wrong", "invalid user ID or password"), ("", "user name is empty")]
+    {
+        let output = bench(&real, 1, user);
+        assert_eq!(output.status.code(), Some(4), "{}", text(&output));
+        assert!(text(&output).contains(cause), "{}", text(&output));
+    }
+}
+
+#[test]
+fn a_saved_run_on_etcd_is_compared_with_this_store() {
+    let real = ServerCluster::start();
+    let output = bench(&real, 1, "--save etcd");
+    assert!(output.status.success(), "{}", text(&output));
+    let output = real.run(&["bench", "--wait", "1m", "-n", "20", "--against", "etcd"]);
+    assert!(text(&output).contains(" etcd        raft    change\n"), "{}", text(&output));
+}
