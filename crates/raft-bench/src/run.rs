@@ -261,7 +261,9 @@ impl RunState {
                 }
             }
             Some(queue) => {
-                let wait = async || queue.take().await.expect("a timer can be waited for");
+                let longest_gap = || self.recorder().longest_gap(Instant::now());
+                let wait =
+                    async || queue.take(longest_gap).await.expect("a timer can be waited for");
                 while let Some(Taken { wanted, dropped }) = wait().await {
                     self.recorder().dropped += dropped;
                     self.operate(phase, worker, wanted, Instant::now()).await;

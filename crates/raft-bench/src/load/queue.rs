@@ -14,6 +14,9 @@ use tokio_util::sync::CancellationToken;
 
 use super::arrivals::{ArrivalRate, Schedule, Timer};
 
+/// Operations may be this late at the end of a run without any pause of the cluster, because of the scheduler.
+const BACKLOG_MIN: Duration = Duration::from_millis(100);
+
 /// The settings that determine the operations of an open loop.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Due {
@@ -71,16 +74,25 @@ impl Queue {
         Ok(Self { started, due, stop, stopped: OnceLock::new(), next: Mutex::new(next) })
     }
 
-    /// Waits until the next operation is due. Returns `None` if there are no more operations.
-    pub(crate) async fn take(&self) -> io::Result<Option<Taken>> {
+    /// Waits until the next operation is due. Returns `None` if there are no more operations. `longest_gap` returns
+    /// the longest time without a success so far.
+    pub(crate) async fn take(
+        &self,
+        longest_gap: impl Fn() -> Duration,
+    ) -> io::Result<Option<Taken>> {
         let asked = Instant::now();
         let mut next = self.next.lock().await;
         if self.stop.is_cancelled() {
             self.note_stop();
             return Ok(None);
         }
-        if self.due.duration.is_some_and(|it| self.started + it + self.due.grace <= asked) {
-            return Ok(None);
+        if let Some(duration) = self.due.duration.filter(|it| self.started + *it <= asked) {
+            if self.started + duration + self.due.grace <= asked {
+                return Ok(None);
+            }
+            // A backlog that no pause explains shows that the rate is too high.
+            let explained = BACKLOG_MIN.max(2 * longest_gap());
+            self.drop_until(&mut next, duration.saturating_sub(explained));
         }
         let elapsed = Instant::now().saturating_duration_since(self.started);
         self.drop_until(&mut next, elapsed.saturating_sub(self.due.time_limit));
@@ -166,7 +178,7 @@ mod tests {
     }
 
     async fn take(queue: &Queue) -> Option<(Duration, u64)> {
-        let taken = queue.take().await.unwrap()?;
+        let taken = queue.take(|| 5 * SECOND).await.unwrap()?;
         Some((taken.wanted - queue.started, taken.dropped))
     }
 
@@ -206,6 +218,14 @@ mod tests {
         assert_eq!(take(&queue).await, Some((5 * SECOND, 0)));
         assert_eq!(take(&queue).await, None);
         assert_eq!(queue.finish().await, 0);
+    }
+
+    /// The cluster has never paused for more than 0.5 s, so it is too slow for the rate.
+    #[tokio::test]
+    async fn a_backlog_without_a_pause_is_dropped_at_the_end() {
+        let queue = late(|due| Due { duration: Some(9 * SECOND), grace: 60 * SECOND, ..due });
+        let taken = queue.take(|| SECOND / 2).await.unwrap().unwrap();
+        assert_eq!((taken.wanted - queue.started, taken.dropped), (8 * SECOND, 8_000_000));
     }
 
     #[tokio::test]

@@ -286,6 +286,12 @@ impl Recorder {
         }
     }
 
+    /// The longest time in which writes or reads were pending without any success.
+    pub(crate) fn longest_gap(&self, now: Instant) -> Duration {
+        let longest = |class: &OutageTracker| class.longest.max(class.lasts(now));
+        longest(&self.writes).max(longest(&self.reads))
+    }
+
     /// Time from the start until now, or until the end of the last operation: the run may then still
     /// complete its history.
     pub(crate) fn elapsed_until(&self, now: Instant) -> Duration {
