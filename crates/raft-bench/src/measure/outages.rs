@@ -97,6 +97,8 @@ pub(crate) struct OutageTracker {
     pub(crate) gaps: Vec<Gap>,
     /// Number of gaps that were not recorded because there were too many.
     pub(crate) gaps_left_out: u64,
+    /// The lowest latency of a successful operation.
+    fastest: Option<Duration>,
     /// All waits, however short, after which another node was leader or the leader had a new term.
     pub(crate) changes: Vec<Gap>,
     /// Whether the last of `gaps` lasted until the end of the run.
@@ -127,6 +129,7 @@ impl OutageTracker {
             idles: Vec::new(),
             leader_term,
             longest: Duration::ZERO,
+            fastest: None,
             gaps: Vec::new(),
             gaps_left_out: 0,
             changes: Vec::new(),
@@ -189,6 +192,11 @@ impl OutageTracker {
         self.idle_since = self.since.is_none().then_some(now);
         self.since_ok = SinceOk::Nothing;
         (self.first_fault, self.first_new_term, self.faults) = (None, None, 0);
+    }
+
+    /// Records the latency of a successful operation.
+    pub(crate) fn took(&mut self, latency: Duration) {
+        self.fastest = Some(self.fastest.map_or(latency, |fastest| fastest.min(latency)));
     }
 
     /// Adds the leader to the records of its term, if the first answer of the term did not name it.
@@ -271,9 +279,10 @@ impl OutageTracker {
     }
 
     /// Minimum length of an outage. It is longer than the usual pauses between the operations of
-    /// this load.
+    /// this load, and than the way to a distant cluster and back.
     pub(crate) fn outage_min(&self) -> Duration {
-        self.unusual_from(self.between.value_at_quantile(0.5))
+        let round_trip = self.fastest.unwrap_or_default();
+        self.unusual_from(self.between.value_at_quantile(0.5)).max(2 * round_trip)
     }
 
     /// Minimum length of an unusual time among times with this median.
@@ -460,6 +469,20 @@ mod tests {
         assert_eq!(tracker.gaps.len(), 2);
         let lengths: Vec<Duration> = tracker.outages().map(|gap| gap.length).collect();
         assert_eq!(lengths, [ms(1500)]);
+    }
+
+    /// Ten clients send at the same time, and each answer takes 200 ms.
+    #[test]
+    fn the_way_to_a_distant_cluster_is_no_outage() {
+        let (mut now, mut tracker) = tracker();
+        for latency in [200, 200, 500, 200].map(ms) {
+            (0..10).for_each(|_| tracker.begin(now));
+            now += latency;
+            (0..10).for_each(|_| tracker.done(now, Some(FIRST)));
+            tracker.took(latency);
+        }
+        let lengths: Vec<Duration> = tracker.outages().map(|gap| gap.length).collect();
+        assert_eq!(lengths, [ms(500)]);
     }
 
     #[test]

@@ -208,6 +208,7 @@ impl Recorder {
         self.retries += again;
         let (gap, failovers) = (self.writes.lasts(now), self.writes.changes.len());
         self.class(kind).done(now, leader_term);
+        self.class(kind).took(Duration::from_nanos(since_sent));
         if let Some(recent) = &mut self.recent {
             recent.done(now, kind, since_wanted, gap);
             if self.writes.changes.len() > failovers {

@@ -62,11 +62,11 @@ co (coordinated omission)
 const OUTAGE: &str = "\
 outage
   A time in which at least one operation was open, but none succeeded. It lasts
-  at least --outages-from (100 ms) and at least 20 times the median interval
-  between two successful operations. Writes and reads have separate outages. A
-  refusal (for example, of a value that is too large) is an answer. An
-  operation is open from the moment it is sent. Before that, it may wait for a
-  free client (with --rate). This affects only its latency.
+  at least --outages-from (100 ms), 20 times the median interval between two
+  successful operations, and twice the lowest latency. Writes and reads have
+  separate outages. A refusal (for example, of a value that is too large) is an
+  answer. An operation is open from the moment it is sent. Before that, it may
+  wait for a free client (with --rate). This affects only its latency.
 
   available   The part of the run without outages.
   paused      The bench itself did not run, because it was stopped, got no
