@@ -17,11 +17,21 @@ const THREAD_RUN_MIN: Duration = Duration::from_millis(250);
 /// A run has missed its rate if it has ended less than this part of it.
 const RATE_REACHED_MIN: f64 = 0.9;
 
-/// `reaches_leader` says whether the requests went to the leader itself.
-pub(crate) fn warnings(summary: &Summary, reaches_leader: bool) -> Vec<String> {
-    let limit = busy_thread(summary).or_else(|| missed_rate(summary));
+/// What the summary does not say about a run.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Conditions {
+    /// Whether the requests went to the leader itself.
+    pub(crate) reaches_leader: bool,
+    /// Whether the run has started client programs besides those that it began with.
+    pub(crate) has_added_clients: bool,
+}
+
+pub(crate) fn warnings(summary: &Summary, conditions: Conditions) -> Vec<String> {
+    let limit = busy_thread(summary).or_else(|| missed_rate(summary, conditions));
     let without_effect = summary.ops.iter().filter_map(|op| without_effect(summary, op));
-    let forwarded = (!reaches_leader && summary.cluster.nodes > 1).then(|| forwarded(summary));
+    let needs_leader = summary.writes.is_some() || summary.load.consistency == "linearizable";
+    let is_forwarded = needs_leader && !conditions.reaches_leader && summary.cluster.nodes > 1;
+    let forwarded = is_forwarded.then(|| forwarded(summary));
     limit.into_iter().chain(busy_machine(summary)).chain(without_effect).chain(forwarded).collect()
 }
 
@@ -37,7 +47,7 @@ fn busy_thread(summary: &Summary) -> Option<String> {
 }
 
 /// An outage delays requests too, but by no more than its own length. Such delays are a true result.
-fn missed_rate(summary: &Summary) -> Option<String> {
+fn missed_rate(summary: &Summary, conditions: Conditions) -> Option<String> {
     let rate = summary.load.rate_per_s?;
     let missed =
         format!("the rate of {} requests per second was not reached", grouped(rounded(rate)));
@@ -47,13 +57,16 @@ fn missed_rate(summary: &Summary) -> Option<String> {
     let waits_for_clients = wait > summary.longest_gap.max(Duration::from_micros(service));
     let has_outage = [summary.writes, summary.reads].iter().flatten().any(|it| it.outages > 0);
     if waits_for_clients || summary.dropped > 0 && !has_outage {
-        let clients = match summary.load.concurrency {
-            1 => "the only client was".to_owned(),
-            clients => format!("all {} clients were", grouped(clients as u64)),
+        let (cause, remedy) = match summary.load.concurrency {
+            _ if conditions.has_added_clients => {
+                ("too few clients ran yet".to_owned(), "start more before the run with -c")
+            }
+            1 => ("the only client was busy".to_owned(), "raise -c"),
+            clients => (format!("all {} clients were busy", grouped(clients as u64)), "raise -c"),
         };
         return Some(format!(
-            "{missed}, because {clients} busy, and the latencies include the wait for a free client; \
-             raise -c, or lower --rate"
+            "{missed}, because {cause}, and the latencies include the wait for a free client; \
+             {remedy}, or lower --rate"
         ));
     }
 
@@ -96,8 +109,8 @@ fn without_effect(summary: &Summary, op: &OpSummary) -> Option<String> {
 
 fn forwarded(summary: &Summary) -> String {
     let text = if summary.cluster.leader == 0 {
-        "a follower may have forwarded each request, because etcd tells only root which member leads; \
-         name only the leader in --endpoints, or use the user root"
+        "the bench cannot tell whether a follower forwarded each request, because etcd tells only root which member \
+         leads; use the user root, or name only the leader that `etcdctl endpoint status` shows"
     } else {
         "a follower forwarded each request, which takes longer; name all members in --endpoints"
     };
@@ -118,7 +131,7 @@ mod tests {
         run.schedule_lag_us = Some(Latency::default());
         run.ops[0].service_us = Some(run.latency_us);
         change(&mut run);
-        warnings(&run, true)
+        warnings(&run, Conditions { reaches_leader: true, has_added_clients: false })
     }
 
     fn wait_for_clients(run: &mut Summary, p50: u64) {

@@ -18,8 +18,9 @@ use crate::measure::recorder::{KindTally, Recorder};
 use crate::measure::variation::variation;
 use crate::report::summary::{Load, OpSummary, Slices, Summary};
 use crate::report::verdict::SESSION_GONE;
-use crate::report::warnings::warnings;
+use crate::report::warnings::{Conditions, warnings};
 use crate::target::cpu::Cpu;
+use crate::target::scripts::Scripts;
 
 impl Bench {
     pub(super) fn summarise(
@@ -95,8 +96,15 @@ impl Bench {
             wrong_client: None,
         };
         summary.slices = Arc::new(take_slices(&mut recorder));
-        summary.warnings = warnings(&summary, self.reaches_leader);
+        summary.warnings = warnings(&summary, self.conditions());
         summary
+    }
+
+    fn conditions(&self) -> Conditions {
+        Conditions {
+            reaches_leader: self.reaches_leader,
+            has_added_clients: self.shared.target.scripts().is_some_and(Scripts::has_added_clients),
+        }
     }
 
     fn connections_used(&self, workers: &[Worker]) -> Option<usize> {

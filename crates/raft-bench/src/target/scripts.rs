@@ -10,6 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use chaos_files::load_report::Cluster;
 use chaos_protocol::{Answer, Client, ClientError, Reply, Request};
+use futures_util::future::join_all;
 use futures_util::stream::{self, StreamExt as _};
 use lin_check::list::PROBE_PREFIX;
 use raft_console::exit::{Failure, ProgramExit};
@@ -38,8 +39,10 @@ const START_MAX: Duration = Duration::from_mins(1);
 pub(crate) struct Scripts {
     /// Client `i` runs command `i % nodes`.
     clients: Vec<Mutex<Client>>,
-    /// Number of clients that have started. The others are spares, which start one after the other.
+    /// Number of clients that have started. The others are spares.
     running: watch::Sender<usize>,
+    /// Number of clients that start before the load.
+    initial: usize,
     /// Notified when each running client has a request.
     all_busy: Notify,
     /// The first request to each client.
@@ -62,9 +65,11 @@ impl Scripts {
         } else {
             Request::Get { key: "bench-ready".to_owned() }
         };
+        let initial = extras.initial_workers(plan).max(commands.len());
         Self {
             clients: each.map(|command| Mutex::new(Client::new(command, log))).collect(),
-            running: watch::Sender::new(extras.initial_workers(plan).max(commands.len())),
+            running: watch::Sender::new(initial),
+            initial,
             all_busy: Notify::new(),
             probe,
             nodes: commands.len(),
@@ -110,14 +115,20 @@ impl Scripts {
         *self.running.borrow()
     }
 
-    /// Returns when this client runs. A spare starts when all clients before it are busy. It gets no operation
-    /// before it has answered the probe, so its start is no part of a latency.
+    /// Whether a spare has started.
+    pub(crate) fn has_added_clients(&self) -> bool {
+        self.running() > self.initial
+    }
+
+    /// Returns when this client runs. The next few spares start when all clients before them are busy. They get no
+    /// operation before they have answered the probe, so their start is no part of a latency.
     pub(crate) async fn start_when_needed(&self, client: usize) {
         self.running.subscribe().wait_for(|running| client <= *running).await.ok();
         if client == self.running() {
             self.all_busy.notified().await;
-            self.ask(client, &self.probe, START_MAX).await.ok();
-            self.running.send_replace(client + 1);
+            let spares = client..self.clients.len().min(client + STARTS_MAX);
+            join_all(spares.clone().map(|spare| self.ask(spare, &self.probe, START_MAX))).await;
+            self.running.send_replace(spares.end);
         }
     }
 
