@@ -57,6 +57,8 @@ pub struct LoadReport {
     #[serde(skip_serializing)]
     pub busy_percent: Option<u32>,
     #[serde(skip_serializing)]
+    pub warnings: Vec<String>,
+    #[serde(skip_serializing)]
     pub ops: Vec<OpReport>,
     #[serde(skip_serializing_if = "Variation::is_empty")]
     pub variation: Variation,

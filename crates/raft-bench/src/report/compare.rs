@@ -145,13 +145,15 @@ impl Comparison {
         let is_unsafe = damage(after).unwrap_or(0) > 0 || show_lost_entries(&after.forgotten);
         let mut doubts: Vec<String> = named.into_iter().filter_map(doubt).collect();
         let mut notes: Vec<String> = named.into_iter().filter_map(note).collect();
-        let busy = |name: &str, run: &LoadReport| {
-            Some(format!("in the {name} run, {}", BusyMachine { percent: run.busy_percent? }))
-        };
-        notes.extend(busy("first", before));
+        for (name, run) in named {
+            notes
+                .extend(run.warnings.iter().map(|warning| format!("in the {name} run, {warning}")));
+        }
         // A busy machine can explain why the second run is worse.
         let is_worse = rows.iter().any(|row| row.trend == Trend::Worse);
-        doubts.extend(busy("second", after).filter(|_| is_worse));
+        if is_worse && let Some(percent) = after.busy_percent {
+            doubts.push(format!("in the second run, {}", BusyMachine { percent }));
+        }
         Ok(Self { systems: both.map(system), rows, noise, notes, doubts, is_unsafe })
     }
 
@@ -207,15 +209,20 @@ impl Comparison {
             writeln!(out, "{:<24}{before:>12}{after:>12}{change:>10}{word}", row.label)
                 .expect("a string takes all");
         }
-        writeln!(out, "differences up to a factor of {:.2} are noise", 1.0 + self.noise)
-            .expect("a string takes all");
+        writeln!(
+            out,
+            "equal runs differ too, so only a factor above {:.2} is better or worse",
+            1.0 + self.noise
+        )
+        .expect("a string takes all");
         if self.rows.iter().any(|row| row.trend == Trend::TooFew) {
             out.push_str(
                 "cannot tell: the runs are too short for this figure, or it varies too much\n",
             );
         }
         for note in &self.notes {
-            writeln!(out, "note: {note}").expect("a string takes all");
+            writeln!(out, "{}", fold(&format!("note: {note}"), COLUMNS, 4))
+                .expect("a string takes all");
         }
         for doubt in &self.doubts {
             writeln!(out, "INCONCLUSIVE: {doubt}").expect("a string takes all");
@@ -357,8 +364,10 @@ fn latencies(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
         for (((name, old, above), (_, new, _)), factor) in percentiles {
             let mut row = row(name, [old, new], above);
             row.may_be_worse &= as_float(new) >= as_float(old) * factor;
+            let values_above = as_float(fewer) * above;
+            let is_alarming = row.may_be_worse && values_above >= 1.0;
             // With few operations, p99 is the maximum, and stands for the whole tail.
-            if as_float(fewer) * above >= VALUES_ABOVE_MIN || name == "p99" {
+            if values_above >= VALUES_ABOVE_MIN || is_alarming || name == "p99" {
                 rows.push(row);
             }
         }

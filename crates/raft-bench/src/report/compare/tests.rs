@@ -208,6 +208,24 @@ fn a_busy_machine_is_not_blamed_on_the_cluster() {
 }
 
 #[test]
+fn a_comparison_repeats_the_warnings_of_a_saved_run() {
+    let before = whole(|json| json["warnings"] = json!(["9 of 9 gets found no key"]));
+    let text = Comparison::of(&before, &whole(|_| ()), NOISE).unwrap().text();
+    assert!(text.contains("\nnote: in the first run, 9 of 9 gets found no key\n"), "{text}");
+}
+
+/// Only nine latencies of the example are above p99.9.
+#[test]
+fn a_few_very_slow_requests_are_no_pass() {
+    let after = whole(|json| {
+        let latency = &mut json["ops"][0]["latency_us"];
+        latency["p99_9"] = (latency["p99_9"].as_u64().unwrap() * 25).into();
+    });
+    let comparison = Comparison::of(&whole(|_| ()), &after, NOISE).unwrap();
+    assert_eq!(comparison.ending(), Ending::Inconclusive, "{}", comparison.text());
+}
+
+#[test]
 fn etcd_stands_beside_this_store() {
     let etcd = whole(|json| json["load"]["system"] = "etcd".into());
     let text = Comparison::of(&etcd, &whole(|_| ()), NOISE).unwrap().text();

@@ -201,8 +201,7 @@ impl Baselines<'_> {
             after.say(format_args!("expect  {expectation}  {mark}: {shown}"));
         }
         if let Some(baseline) = baseline {
-            let json = serde_json::to_value(&*summary).and_then(serde_json::from_value::<Run>);
-            let run = json.map_err(|error| Failure::internal(error.to_string()))?;
+            let run = as_run(summary).map_err(|error| Failure::internal(error.to_string()))?;
             // The run is over. Show its results even if they cannot be compared.
             match Comparison::of(baseline, &run, self.noise) {
                 Ok(comparison) => {
@@ -280,6 +279,13 @@ impl Baselines<'_> {
         let stamp: String = now.chars().filter(|it| it.is_ascii_digit() || *it == 'T').collect();
         Some((home.join("bench"), stamp.replace('T', "-")))
     }
+}
+
+/// The run without its warnings, which its own report shows.
+fn as_run(summary: &Summary) -> serde_json::Result<Run> {
+    let mut json = serde_json::to_value(summary)?;
+    json["warnings"] = serde_json::json!([]);
+    serde_json::from_value(json)
 }
 
 fn save(path: &Path, summary: &Summary) -> std::io::Result<()> {
