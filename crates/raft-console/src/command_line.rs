@@ -84,7 +84,8 @@ fn without_password(mut error: clap::Error, words: &[OsString]) -> clap::Error {
 }
 
 /// Words that new users guess, and what they look for.
-const GUESSES: [(&str, &str); 3] = [
+const GUESSES: [(&str, &str); 4] = [
+    ("--cacert", "--cert takes one file: 'cat client.crt client.key ca.crt > client.pem'"),
     ("--chaos", "'chaos-ctl up --kill-interval 15-30s' runs a cluster, and kills random nodes"),
     ("demo", "'chaos-ctl run kill-leader --against-calm' shows what kills of the leader cost"),
     ("set", "'raft-client put KEY VALUE' writes a key"),

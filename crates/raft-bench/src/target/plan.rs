@@ -139,14 +139,14 @@ impl Plan {
     }
 
     fn check_for_etcd(&self) -> Result<(), InvalidPlan> {
+        if self.verify.is_some() {
+            return Err(InvalidPlan::EtcdVerified);
+        }
         let mix = &self.shape.mix;
         let unknown = [Kind::Append, Kind::Propose].into_iter().find(|kind| mix.has(*kind));
         let streams = (self.pipeline > 1).then_some("--pipeline");
         if let Some(name) = unknown.map(Kind::name).or(streams) {
             return Err(InvalidPlan::NotOfEtcd(name));
-        }
-        if self.verify.is_some() {
-            return Err(InvalidPlan::EtcdVerified);
         }
         Ok(())
     }

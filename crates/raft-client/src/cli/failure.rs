@@ -394,7 +394,7 @@ fn hint_for_refusal(reasons: &Reasons) -> &'static str {
     }
 }
 
-fn meets_other_services(reasons: &Reasons) -> bool {
+pub(super) fn meets_other_services(reasons: &Reasons) -> bool {
     reasons.iter().any(|(_, fault)| fault.kind == FaultKind::OtherService)
 }
 

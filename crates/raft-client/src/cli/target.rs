@@ -179,7 +179,8 @@ impl ClusterTarget {
             },
         };
         let read = read(&path).map_err(|error| {
-            let hint = "name your certificate with --cert or RAFT_CERT; `raft-server certs NAME` creates it";
+            let hint = "name your certificate with --cert or RAFT_CERT; `raft-server certs NAME` creates it. \
+                        The file contains a certificate, its key and the authority, in this order";
             let text = match error {
                 CertificateError::Unreadable { .. } => error.to_string(),
                 _ => format!("{}: {error}", path.display()),

@@ -34,6 +34,17 @@ fn a_follower_names_the_leader_and_shows_no_failover() {
 }
 
 #[test]
+fn members_of_two_clusters_are_refused() {
+    let clusters = [ServerCluster::start(), ServerCluster::start()];
+    for cluster in &clusters {
+        assert!(bench(cluster, 1, "").status.success());
+    }
+    let both = clusters.each_ref().map(|cluster| cluster.client_address(1)).join(",");
+    let output = clusters[0].run(&["--endpoints", &both, "bench", "--system", "etcd"]);
+    assert!(text(&output).contains("name only members of one cluster"), "{}", text(&output));
+}
+
+#[test]
 fn tls_works_and_its_absence_is_named() {
     let mut real = ServerCluster::prepared();
     real.certs(&[]);

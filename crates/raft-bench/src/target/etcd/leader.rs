@@ -58,6 +58,7 @@ impl KnownLeader {
 
 /// What a member says about itself and its cluster.
 struct MemberView {
+    cluster: u64,
     id: u64,
     /// The leader's id. 0 if the user may not ask for it.
     leader: u64,
@@ -70,6 +71,7 @@ impl Endpoint {
     async fn view(&self, ends: Instant) -> Result<MemberView, NodeFault> {
         match self.status(ends).await {
             Ok(status) => Ok(MemberView {
+                cluster: status.header.unwrap_or_default().cluster_id,
                 id: status.header.unwrap_or_default().member_id,
                 leader: status.leader,
                 term: if status.leader == 0 { 0 } else { status.raft_term },
@@ -77,9 +79,14 @@ impl Endpoint {
             }),
             Err(error) if error.fault.cause == Some(FaultCause::Denied) => {
                 let members = self.members(ends).await.map_err(|error| error.fault)?;
-                let wire::ResponseHeader { member_id, raft_term, .. } =
-                    members.header.unwrap_or_default();
-                Ok(MemberView { id: member_id, leader: 0, term: raft_term, version: String::new() })
+                let header = members.header.unwrap_or_default();
+                Ok(MemberView {
+                    cluster: header.cluster_id,
+                    id: header.member_id,
+                    leader: 0,
+                    term: header.raft_term,
+                    version: String::new(),
+                })
             }
             Err(error) => Err(error.fault),
         }
@@ -133,7 +140,8 @@ impl Etcd {
         }
     }
 
-    /// Asks every endpoint for the leader. If none knows a leader, returns the fault of each.
+    /// Asks every endpoint for the leader. If none knows a leader, or if they belong to different clusters, returns
+    /// the fault of each.
     async fn search(&self, ends: Instant) -> Result<Cluster, Vec<NodeFault>> {
         // The endpoints are asked in parallel, so that a silent node does not use up the time of the others.
         let endpoints = &self.shared.endpoints;
@@ -145,6 +153,16 @@ impl Etcd {
             let no_leader = || Fault::new(FaultKind::NotLeader, "it knows no leader").into();
             return Err(views.into_iter().map(|it| it.err().unwrap_or_else(no_leader)).collect());
         };
+        if answers().any(|(_, view)| view.cluster != newest.cluster) {
+            let name_cluster = |view: MemberView| {
+                let detail = format!("it belongs to the cluster {:x}", view.cluster);
+                NodeFault::new(FaultKind::Rejected, FaultCause::OtherName, detail)
+            };
+            return Err(views
+                .into_iter()
+                .map(|it| it.map_or_else(|fault| fault, name_cluster))
+                .collect());
+        }
 
         let mut known = self.shared.known.lock();
         for (position, view) in answers() {

@@ -11,6 +11,7 @@ use raft_bench::{
 use raft_console::units::{Count, HumanDuration};
 use raft_sdk::{ClientError, Consistency, Failed, FaultCause, FaultKind, Options, ReadFrom};
 
+use super::super::failure::meets_other_services;
 use super::super::target::ClusterTarget;
 use super::super::{Failure, time_to_wait};
 use super::baselines::Baselines;
@@ -107,7 +108,7 @@ pub(crate) struct BenchArguments {
     /// Read all writes back, and report lost writes
     ///
     /// The bench also reports repeated writes, and checks each get when its answer arrives. Each
-    /// client then uses its own keys. Without --mix, the requests are appends, which reveal the
+    /// client then uses its own equal share of --keys. Without --mix, the requests are appends, which reveal the
     /// most errors.
     #[arg(long)]
     verify: bool,
@@ -131,7 +132,7 @@ pub(crate) struct BenchArguments {
     client: Vec<String>,
 
     /// Append the standard error of the clients to this file.
-    #[arg(long, value_name = "FILE", requires = "client")]
+    #[arg(long, value_name = "FILE", requires = "client", conflicts_with = "system")]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     client_log: Option<PathBuf>,
 
@@ -299,7 +300,7 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = REPORT, hide_short_help = true)]
     outages_from: HumanDuration,
 
-    /// Before the run, send empty requests to the leader for this long. The report shows their
+    /// Before the run, send empty requests to the leader for this long. --details shows their
     /// latency, which is the part of the network [default: 1s, if the option has no value].
     #[arg(long, value_name = "TIME", num_args = 0..=1, default_missing_value = "1s",
         value_parser = time_to_wait)]
@@ -389,12 +390,19 @@ fn etcd_hint(failed: &Failed) -> &'static str {
     if has(FaultCause::Certificate) || has(FaultCause::UntrustedNode) {
         "--cert switches TLS on. Its file needs the content of etcdctl's --cert, --key and --cacert, in this order. \
          If etcd asks clients for no certificate, the last is enough"
+    } else if has(FaultCause::OtherName) {
+        "name only members of one cluster in --endpoints"
     } else if is_refused {
         "give the right user with --user, and its password with --password-file or RAFT_PASSWORD"
     } else {
-        "check that --endpoints has the addresses of etcd [default: 127.0.0.1:2379], and that etcd has a \
-         leader: `etcdctl --endpoints HOST:PORT,... endpoint status`"
+        "check that --endpoints has the addresses of etcd [default: 127.0.0.1:2379], that --cert is given only \
+         if etcd uses TLS, and that etcd has a leader: `etcdctl --endpoints HOST:PORT,... endpoint status`"
     }
+}
+
+fn lacks_descriptors(failed: &Failed) -> bool {
+    let text = std::io::Error::from(nix::errno::Errno::EMFILE).to_string();
+    failed.reasons.iter().any(|(_, fault)| fault.detail.contains(&text))
 }
 
 fn first_number(word: &str) -> Result<u16, &'static str> {
@@ -421,8 +429,16 @@ impl BenchArguments {
     /// Converts an error. If the target is etcd, the hint is about etcd.
     pub(super) fn blame(&self, error: ClientError) -> Failure {
         match &error {
+            ClientError::Failed(failed) if lacks_descriptors(failed) => {
+                Failure::from(error).with_final_hint("raise `ulimit -n`, or lower --connections")
+            }
             ClientError::Failed(failed) if self.is_for_etcd() => {
                 let hint = etcd_hint(failed);
+                Failure::from(error).with_final_hint(hint)
+            }
+            ClientError::Failed(failed) if meets_other_services(&failed.reasons) => {
+                let hint =
+                    "use the client port of the node, such as 7101, or --system etcd for etcd";
                 Failure::from(error).with_final_hint(hint)
             }
             _ => error.into(),
