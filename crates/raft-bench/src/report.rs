@@ -147,7 +147,10 @@ fn problems(out: &mut String, summary: &Summary) -> fmt::Result {
         writeln!(out, "  the run was interrupted")?;
     }
     if summary.lacks_rights {
-        writeln!(out, "  the user needs the rights for the keys that begin with bench/")?;
+        writeln!(
+            out,
+            "  the run ended early: its user has no rights for the keys that begin with bench/"
+        )?;
     } else if summary.gave_up {
         writeln!(out, "  the run ended early: the cluster acknowledged nothing any more")?;
     }

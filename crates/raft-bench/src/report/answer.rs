@@ -7,7 +7,7 @@ use chaos_files::load_report::{Latency, Service};
 use super::expect::carries;
 use super::summary::Summary;
 use super::{VALUES_ABOVE_MIN, outages_in_words};
-use raft_console::numbers::{as_float, counted, grouped, rounded, span, three_digits};
+use raft_console::numbers::{as_float, grouped, rounded, span, three_digits};
 
 /// The part of the values that is above p99.
 const ABOVE_P99: f64 = 0.01;
@@ -24,7 +24,7 @@ pub(super) fn write(out: &mut String, summary: &Summary) -> fmt::Result {
     row("average latency", average(summary))?;
     row("p99 latency", p99(summary))?;
     match (summary.class_without_success(), &summary.writes, &summary.reads) {
-        (Some(class), ..) => row("outages", format!("the whole run: no {class} succeeded"))?,
+        (Some(class), ..) => row("outages", format!("unknown: no {class} succeeded"))?,
         (None, Some(writes), reads) => {
             row("outages", outages(writes, "writes"))?;
             if let Some(reads) = reads.filter(|reads| reads.outages > 0) {
@@ -36,8 +36,11 @@ pub(super) fn write(out: &mut String, summary: &Summary) -> fmt::Result {
     }
     // A failover is often too short to count as an outage.
     if let Some(longest) = summary.failovers.iter().map(|it| it.outage).max() {
-        let changes = counted(summary.failovers.len(), "change");
-        row("failovers", format!("{changes} of the leader; the longest took {}", span(longest)))?;
+        let text = match summary.failovers.len() {
+            1 => format!("1 change of the leader, which took {}", span(longest)),
+            count => format!("{count} changes of the leader; the longest took {}", span(longest)),
+        };
+        row("failovers", text)?;
     }
     if summary.retries > 0 {
         row("retries", format!("{} (requests that were sent again)", grouped(summary.retries)))?;
@@ -93,10 +96,14 @@ fn p99(summary: &Summary) -> String {
 
 /// `requests` is `writes` or `reads`.
 fn outages(service: &Service, requests: &str) -> String {
+    let pause = span(service.longest_gap);
     match (service.available, service.outages) {
         (None, _) => format!("unknown: no {requests} were sent"),
+        (_, 0) if service.outage_min <= service.longest_gap => {
+            format!("none, but the cluster refused all {requests} for {pause}")
+        }
         (_, 0) => {
-            format!("none ({requests} never stopped for more than {})", span(service.longest_gap))
+            format!("none of {} or more (longest pause: {pause})", span(service.outage_min))
         }
         _ => outages_in_words(service),
     }
@@ -112,10 +119,7 @@ mod tests {
     fn a_figure_says_when_it_is_in_doubt() {
         type SummaryChange = fn(&mut Summary);
         let table: [(SummaryChange, &str); 8] = [
-            (
-                |run| (run.ops[0].ok, run.ops[0].failed) = (0, 9),
-                "the whole run: no write succeeded",
-            ),
+            (|run| (run.ops[0].ok, run.ops[0].failed) = (0, 9), "unknown: no write succeeded"),
             (
                 |run| run.dropped = 200,
                 "11 644 of 11 845 (1 with unknown outcome, 200 never sent)\n",
@@ -123,7 +127,7 @@ mod tests {
             (|run| run.dropped = 200, "p99 latency          unknown: more than 1 % of"),
             (|run| run.latency_us.count = 999, "34.4 ms (uncertain with so few requests)\n"),
             (|run| run.latency_us.count = 0, "average latency      -\np99 latency          -\n"),
-            (|run| run.writes = None, "  none (reads never stopped for more than 20.0 ms)\n"),
+            (|run| run.writes = None, "  none of 100 ms or more (longest pause: 20.0 ms)\n"),
             (|run| run.reads = run.writes, "\noutages of reads     2 outages, longest 361 ms"),
             (|run| run.writes.as_mut().unwrap().available = None, "  unknown: no writes were sent"),
         ];

@@ -72,8 +72,8 @@ mod tests {
     4 connections
 cluster `demo` has 3 nodes; at the start, node n2 was the leader
 
-writes over time, 500 ms per character: # normal, . partly stopped, - none sent
-     0s ######.#######.#########-                 < 0.02 s KILL n2 leader
+writes over time, 500 ms per character: # normal, . stopped briefly, - none sent
+     0s ######.#######.#########-                 at 0.02 s KILL n2 leader
                                                     and 11 more
 
 verify the last acknowledged write to each of 9 644 keys: 0 lost
@@ -86,7 +86,7 @@ requests per second  970 (the run took 12.0 s)
 average latency      10.3 ms (median 8.47 ms, maximum 1 362 ms)
 p99 latency          34.4 ms (99 % of the answers came within this time)
 outages              2 outages, longest 361 ms, together 511 ms
-failovers            1 change of the leader; the longest took 361 ms
+failovers            1 change of the leader, which took 361 ms
 retries              61 (requests that were sent again)
 ";
         let shown = fitting(&chaos(), "saved run\n");

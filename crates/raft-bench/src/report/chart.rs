@@ -139,7 +139,7 @@ const BESIDE: usize = 30;
 const LEGEND: [(char, &str); 6] = [
     ('#', "normal"),
     ('+', "below half the usual rate"),
-    ('.', "partly stopped"),
+    ('.', "stopped briefly"),
     ('X', "stopped"),
     ('-', "none sent"),
     ('z', "bench paused"),
@@ -266,7 +266,7 @@ fn marks(summary: &Summary, of: &MappedOperations<'_>, width: usize) -> Vec<char
 fn aside<'a>(mut faults: impl Iterator<Item = &'a FaultEvent>, faults_max: usize) -> Vec<String> {
     let mut lines = Vec::new();
     for fault in faults.by_ref().take(faults_max) {
-        let mut line = format!("< {}", seconds(fault.at));
+        let mut line = format!("at {}", seconds(fault.at));
         for word in fault.label().split(' ').chain(fault.role.split_whitespace()) {
             if line.len() + word.len() >= BESIDE {
                 lines.push(std::mem::replace(&mut line, " ".to_owned()));
@@ -335,11 +335,11 @@ mod tests {
         let mut out = String::new();
         availability(&mut out, &summary).unwrap();
         let expected = "
-     0s ##############################.XXX######  < 1.10 s PARTITION follower
-                                                  < 1.20 s POWER LOSS n12
+     0s ##############################.XXX######  at 1.10 s PARTITION follower
+                                                  at 1.20 s POWER LOSS n12
                                                     follower
-                                                  < 1.30 s KILL n1 follower
-                                                  < 1.40 s FDS n3 follower
+                                                  at 1.30 s KILL n1 follower
+                                                  at 1.40 s FDS n3 follower
                                                     and 2 more
      4s ##############################...#######
 ";

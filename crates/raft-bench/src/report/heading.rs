@@ -6,6 +6,7 @@ use chaos_files::load_report::Cluster;
 use raft_console::numbers::{counted, grouped, rounded};
 
 use super::summary::{Load, Summary};
+use crate::target::plan::System;
 
 pub(super) fn write(out: &mut String, summary: &Summary) -> fmt::Result {
     writeln!(out, "{}{}", clients(&summary.load), connections(summary))?;
@@ -53,7 +54,8 @@ fn cluster(summary: &Summary) -> String {
         return format!("at the start, {up} of {nodes} commands of --client answered `ok`");
     }
     let mut text = format!("cluster `{name}` has {}", counted(*nodes, "node"));
-    if up < nodes {
+    // For etcd, the bench asks only the members in `--endpoints`.
+    if up < nodes && summary.load.system != System::Etcd {
         text = format!("{text}, of which the bench reached {up}");
     }
     if *leader != 0 {

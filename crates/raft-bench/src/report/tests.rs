@@ -21,8 +21,8 @@ cluster `demo` has 3 nodes; at the start, node n2 was the leader
   reads  available 100.00%   no outage
   longest time without a write 361 ms   leader changes 1
 
-writes over time, 100 ms per character: # normal, . partly stopped, X stopped
-     0s ##############################.XXX######  < 3.02 s KILL n2 leader
+writes over time, 100 ms per character: # normal, . stopped briefly, X stopped
+     0s ##############################.XXX######  at 3.02 s KILL n2 leader
      4s ##############################...#######
      8s #######################################.
     12s X
@@ -69,7 +69,7 @@ requests per second  970 (the run took 12.0 s)
 average latency      10.3 ms (median 8.47 ms, maximum 1 362 ms)
 p99 latency          34.4 ms (99 % of the answers came within this time)
 outages              2 outages, longest 361 ms, together 511 ms
-failovers            1 change of the leader; the longest took 361 ms
+failovers            1 change of the leader, which took 361 ms
 retries              61 (requests that were sent again)
 ";
     let shown = text(&summary());
@@ -86,7 +86,7 @@ fn a_bench_that_stood_still() {
     let shown = text(&summary);
     for part in [
         "\n  THE BENCH WAS PAUSED 2 times, longest 310 ms at 3.05 s\n",
-        "\n     0s ##############################.zzz######  < 3.02 s KILL n2 leader",
+        "\n     0s ##############################.zzz######  at 3.02 s KILL n2 leader",
     ] {
         assert!(shown.contains(part), "{part}: {shown}");
     }

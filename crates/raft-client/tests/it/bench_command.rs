@@ -296,7 +296,7 @@ fn refusals_are_no_outage() {
     assert_eq!(output.status.code(), Some(4), "{}", stderr(&output));
     let report = stdout(&output);
     assert!(report.contains("ok 0   failed 1 000   unknown 0"), "{report}");
-    assert!(report.contains("the whole run: no write succeeded\n"), "{report}");
+    assert!(report.contains("unknown: no write succeeded\n"), "{report}");
     assert!(!report.contains("without a failover"), "{report}");
 }
 

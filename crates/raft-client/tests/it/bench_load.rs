@@ -76,7 +76,7 @@ fn a_user_without_rights_meets_no_limit_and_learns_the_keys() {
     let output = real.run(&[&["--cert", "certs/web.pem", "bench"][..], &load].concat());
     let report = text(&output);
     assert_eq!(output.status.code(), Some(6), "{report}");
-    for part in ["the rights for the keys that begin with bench/", "NOT MET: no write succeeded"] {
+    for part in ["no rights for the keys that begin with", "NOT MET: no write succeeded"] {
         assert!(report.contains(part), "{report}");
     }
 }

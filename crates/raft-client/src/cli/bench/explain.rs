@@ -5,6 +5,8 @@ use clap::ValueEnum;
 /// What can be explained.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Topic {
+    /// The progress, the heading and the line of characters.
+    Report,
     /// The average, the median and the percentiles.
     Latency,
     /// Open and closed loops, coordinated omission, and the rows of a latency.
@@ -21,6 +23,16 @@ pub(super) enum Topic {
     /// Processor time, and the latency of the network.
     Cost,
 }
+
+const REPORT: &str = "\
+report
+  after 2 s   The progress of the run so far.
+  leader      The node that takes all writes, and copies them to the others.
+  over time   Each character stands for a slice of the run, from left to right.
+              The faults of chaos-ctl stand beside the line, with their times.
+  retries     A client sends a request again if its node fails or is no longer
+              the leader. The write still takes effect only once.
+";
 
 const LATENCY: &str = "\
 latency
@@ -133,6 +145,7 @@ cost
 
 pub(super) fn text(topic: Option<Topic>) -> String {
     let one = |topic: &Topic| match topic {
+        Topic::Report => REPORT,
         Topic::Latency => LATENCY,
         Topic::Co => CO,
         Topic::Outage => OUTAGE,
