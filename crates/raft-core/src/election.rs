@@ -20,7 +20,7 @@ use alloc::collections::{BTreeSet, VecDeque};
 use core::time::Duration;
 
 use crate::effects::{ElectionCause, Event};
-use crate::message::{Body, VoteReply, VoteRequest};
+use crate::message::{Body, Message, VoteReply, VoteRequest};
 use crate::node::Node;
 use crate::progress::Peer;
 use crate::quorum::{self, Tally};
@@ -202,6 +202,35 @@ impl Node {
         let deadline = self.draw_decision_deadline();
         self.role.postpone(deadline);
         self.send_after_persist(from, Body::VoteReply(VoteReply { granted: true, asked }));
+    }
+
+    /// Internal, for traces. If this node refuses a request for a vote or a pre-vote that it has just received, returns
+    /// the name of the most important reason.
+    #[doc(hidden)]
+    pub fn reason_to_refuse(&self, message: &Message) -> Option<&'static str> {
+        let (Body::PreVote(request) | Body::Vote(request)) = &message.body else { return None };
+        let is_pre_vote = matches!(message.body, Body::PreVote(_));
+        let term = self.hard_state.term;
+        let vote = self.hard_state.vote;
+        let is_own_term = !is_pre_vote && message.term == term;
+        let is_late = message.term < term || is_pre_vote && message.term == term;
+        let has_voted = if is_pre_vote {
+            self.awaits_other_winner(message.from)
+        } else {
+            is_own_term && vote.is_some_and(|it| it != message.from)
+        };
+        let has_leader = is_own_term && self.leader().is_some();
+        let reasons = [
+            ("newer_log", !self.is_up_to_date(request.last)),
+            ("leads", matches!(self.role, Role::Leader(_))),
+            ("has_leader", has_leader || self.hears_other_leader(message.from)),
+            ("voted_for_itself", has_voted && vote == Some(self.id())),
+            ("voted_for_other", has_voted),
+            ("campaigns", is_own_term && matches!(self.role, Role::PreCandidate(_))),
+            ("later_term", is_late),
+            ("other_member", !self.is_meant(request.yours)),
+        ];
+        reasons.into_iter().find(|(_, applies)| *applies).map(|(name, _)| name)
     }
 
     /// Whether a log that ends with `last` is as complete as this node's log (§5.4.1), and as

@@ -6,10 +6,19 @@ use std::fmt::Write as _;
 
 use bytes::Bytes;
 use raft_core::{
-    Apply, ClusterId, Committed, Config, Entry, Event, HardState, Incarnation, Index, Input,
+    Apply, Body, ClusterId, Committed, Config, Entry, Event, HardState, Incarnation, Index, Input,
     Instant, LogId, Membership, Message, Node, NodeId, Persist, Restored, RoleName,
     SnapshotCommand, SnapshotMeta, Token,
 };
+
+/// A node names a reason for its refusal if, and only if, it refuses its vote.
+fn check_reason(request: &Message, answer: &Message, reason: Option<&str>) {
+    if let (Body::PreVote(_), Body::PreVoteReply(reply)) | (Body::Vote(_), Body::VoteReply(reply)) =
+        (&request.body, &answer.body)
+    {
+        assert_eq!(reply.granted, reason.is_none(), "{request}; {answer}; {reason:?}");
+    }
+}
 
 /// The checksum of every snapshot chunk in these tests, unless the chunk is damaged.
 pub(crate) const CHECKSUM: u32 = 99;
@@ -189,8 +198,17 @@ impl Cluster {
 
     pub(crate) fn step(&mut self, id: NodeId, input: Input) {
         let now = self.clocks[&id];
+        let message =
+            if let Input::Message(message) = &input { Some(message.clone()) } else { None };
         self.nodes.get_mut(&id).expect("the node runs").step(now, input);
+        let reason = message.as_ref().and_then(|it| self.nodes[&id].reason_to_refuse(it));
+        let sent_before = self.wires.len();
         self.settle(id);
+        if let Some(request) = message.filter(|_| !self.disks[&id].slow) {
+            for answer in self.wires.iter().skip(sent_before) {
+                check_reason(&request, answer, reason);
+            }
+        }
     }
 
     /// Passes an input to a node. The effects wait for the next turn.
