@@ -1697,6 +1697,46 @@ pub struct TraceEntry {
     pub is_command: bool,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetMessageTraceRequest {
+    /// Whether the node records every append and heartbeat from now on. Otherwise it records the votes, and the first
+    /// appends of each term with their answers.
+    #[prost(bool, tag = "1")]
+    pub all: bool,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetMessageTraceResponse {
+    #[prost(message, optional, tag = "1")]
+    pub trace: ::core::option::Option<GetTraceResponse>,
+    /// The last 128 messages, oldest first.
+    #[prost(message, repeated, tag = "2")]
+    pub messages: ::prost::alloc::vec::Vec<TraceMessage>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TraceMessage {
+    /// When the node sent or received the message. Each message has a later time than the message before. A step that
+    /// consists of a message has its time.
+    #[prost(uint64, tag = "1")]
+    pub mono_us: u64,
+    /// pre_vote_request, pre_vote, pre_vote_refused, vote_request, vote, vote_refused, append, append_accepted,
+    /// append_refused, heartbeat or heartbeat_answer.
+    #[prost(string, tag = "2")]
+    pub kind: ::prost::alloc::string::String,
+    #[prost(uint64, tag = "3")]
+    pub from: u64,
+    #[prost(uint64, tag = "4")]
+    pub to: u64,
+    /// The term that the message concerns.
+    #[prost(uint64, tag = "5")]
+    pub term: u64,
+    /// The last entry of an append or of its answer, or the round of a heartbeat.
+    #[prost(uint64, tag = "6")]
+    pub index: u64,
+    /// Why this node has refused its vote: newer_log, leads, has_leader, voted_for_itself, voted_for_other, campaigns,
+    /// later_term or other_member.
+    #[prost(string, tag = "7")]
+    pub refusal: ::prost::alloc::string::String,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct BackupRequest {}
 /// While the node prepares the snapshot, it sends an empty response every second. Then it sends the file in the order
 /// of its bytes. The file is complete only if the last response has arrived.
@@ -1938,6 +1978,31 @@ pub mod cluster_rpc_client {
                 .insert(GrpcMethod::new("raft.v1.ClusterRpc", "GetTrace"));
             self.inner.unary(req, path, codec).await
         }
+        /// Like GetTrace, and also returns the latest messages that the node has exchanged with other nodes.
+        pub async fn get_message_trace(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetMessageTraceRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetMessageTraceResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/raft.v1.ClusterRpc/GetMessageTrace",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("raft.v1.ClusterRpc", "GetMessageTrace"));
+            self.inner.unary(req, path, codec).await
+        }
         /// Sends a file with a snapshot of the state, which contains every write that was acknowledged before the request.
         /// `raft-server restore` makes a new cluster from it. Every member serves this call, one backup at a time. It needs
         /// the leader only to learn which writes were acknowledged.
@@ -2102,6 +2167,16 @@ pub mod cluster_rpc_server {
             request: tonic::Request<super::GetTraceRequest>,
         ) -> std::result::Result<
             tonic::Response<super::GetTraceResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("Not yet implemented"))
+        }
+        /// Like GetTrace, and also returns the latest messages that the node has exchanged with other nodes.
+        async fn get_message_trace(
+            &self,
+            request: tonic::Request<super::GetMessageTraceRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetMessageTraceResponse>,
             tonic::Status,
         > {
             Err(tonic::Status::unimplemented("Not yet implemented"))
@@ -2436,6 +2511,51 @@ pub mod cluster_rpc_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = GetTraceSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/raft.v1.ClusterRpc/GetMessageTrace" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetMessageTraceSvc<T: ClusterRpc>(pub Arc<T>);
+                    impl<
+                        T: ClusterRpc,
+                    > tonic::server::UnaryService<super::GetMessageTraceRequest>
+                    for GetMessageTraceSvc<T> {
+                        type Response = super::GetMessageTraceResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetMessageTraceRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterRpc>::get_message_trace(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetMessageTraceSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -70,6 +70,8 @@ pub use recording::RecordSink;
 pub use replica::Reachability;
 #[doc(hidden)]
 pub use replica::Relief;
+#[doc(hidden)]
+pub use replica::is_founding_question;
 pub use replica::{MemoryUse, Replica, Turn};
 pub use request::{Answer, Consistency, Outcome, Refused, Request, RequestKind, SessionHeader};
 #[cfg(feature = "kv")]

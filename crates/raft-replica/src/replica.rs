@@ -30,7 +30,7 @@ use raft_core::{
 use self::backups::Backups;
 use self::catch_up::CatchUp;
 use self::founding::Founding;
-pub use self::founding::Reachability;
+pub use self::founding::{Reachability, is_founding_question};
 use self::leading::Ahead;
 use self::memory::Memory;
 pub use self::memory::{MemoryUse, Relief};

@@ -52,7 +52,7 @@ use self::held_appends::HeldAppends;
 use self::inspections::StoreGauges;
 use self::requests::{Requests, send_reply};
 use self::shutdown::Stopping;
-use self::trace::StepRecorder;
+use self::trace::TraceRecorder;
 pub(crate) use self::watchdog::STALLED_AFTER;
 use self::watchdog::Watchdog;
 use crate::handle::{DriverChannels, Inquiry, NodeView, Rejection};
@@ -98,7 +98,7 @@ pub(crate) struct Driver<S: StateMachine> {
     sends: bool,
     /// Requests for the node's status, which are answered after this turn.
     inquirers: Vec<Inquiry>,
-    trace: Option<StepRecorder>,
+    trace: Option<TraceRecorder>,
     /// See [`Inquiry::TimeOffset`].
     time_offset_ms: u64,
     watchdog: Watchdog,
@@ -348,7 +348,7 @@ impl<S: StateMachine> Driver<S> {
         self.trace.take_if(|trace| trace.until < now);
         if let Some(trace) = &mut self.trace {
             trace.note_turn(self.replica.node(), &events);
-            trace.note_messages(&send);
+            trace.note_sent(&send);
         }
         self.sends |= !send.is_empty();
         self.outputs.peers.send(send);
@@ -387,8 +387,9 @@ impl<S: StateMachine> Driver<S> {
                 Inquiry::Status(reply) => {
                     send_reply(reply, (self.replica.status(now), self.replica.digest()));
                 }
-                Inquiry::Trace(reply) => {
+                Inquiry::Trace { all, reply } => {
                     let trace = self.trace.get_or_insert_default();
+                    trace.records_all = all;
                     send_reply(reply, trace.read(self.replica.node(), now));
                 }
                 Inquiry::TimeOffset(ms, reply) => {
@@ -471,7 +472,7 @@ impl<S: StateMachine> Driver<S> {
         match done {
             Completion::Persisted { seq, then_send } => {
                 if let Some(trace) = &mut self.trace {
-                    trace.note_messages(&then_send);
+                    trace.note_sent(&then_send);
                 }
                 self.outputs.peers.send(then_send);
                 self.on_persisted(now, seq);
@@ -514,6 +515,9 @@ impl<S: StateMachine> Driver<S> {
             }
             self.leader_commit.on_message(&message);
             self.outputs.peers.note_reply(&message);
+            if let Some(trace) = &mut self.trace {
+                trace.note_received(&message);
+            }
             if matches!(message.body, Body::PreVote(_)) {
                 self.pre_vote = Some((now, message.clone()));
             }
@@ -522,7 +526,17 @@ impl<S: StateMachine> Driver<S> {
                 self.on_entries(now, message);
                 continue;
             }
-            self.replica.receive(now, message);
+            self.receive(now, message);
+        }
+    }
+
+    fn receive(&mut self, now: Instant, message: Message) {
+        match &mut self.trace {
+            Some(trace) if matches!(message.body, Body::PreVote(_) | Body::Vote(_)) => {
+                self.replica.receive(now, message.clone());
+                trace.note_decision(self.replica.node(), &message);
+            }
+            _ => self.replica.receive(now, message),
         }
     }
 
@@ -541,7 +555,7 @@ impl<S: StateMachine> Driver<S> {
             && let Some((at, request)) = self.pre_vote.take()
             && now.since(at) < PRE_VOTE_FRESH
         {
-            self.replica.receive(now, request);
+            self.receive(now, request);
         }
     }
 

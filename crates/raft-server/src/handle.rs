@@ -72,7 +72,8 @@ pub(crate) struct Pending {
 pub(crate) enum Inquiry {
     /// Asks for the node's status, and for the digest of its state machine at the same entry.
     Status(oneshot::Sender<(Status, Option<u64>)>),
-    Trace(oneshot::Sender<raft_api::pb::GetTraceResponse>),
+    /// With `all`, the node records every append and heartbeat from now on.
+    Trace { all: bool, reply: oneshot::Sender<raft_api::pb::GetMessageTraceResponse> },
     /// Keeps the log's time this many milliseconds ahead of the wall clock. Only tests do this.
     TimeOffset(u64, oneshot::Sender<()>),
     /// The driver drops the function while a snapshot replaces the state.
@@ -321,10 +322,10 @@ impl Handle {
         status.await.ok()
     }
 
-    /// Returns the node's latest steps and entries. `None` if the node is stopping.
-    pub(crate) async fn trace(&self) -> Option<raft_api::pb::GetTraceResponse> {
-        let (answer, trace) = oneshot::channel();
-        self.inquiries.send(Inquiry::Trace(answer)).await.ok()?;
+    /// Returns the node's latest steps, messages and entries. `None` if the node is stopping.
+    pub(crate) async fn trace(&self, all: bool) -> Option<raft_api::pb::GetMessageTraceResponse> {
+        let (reply, trace) = oneshot::channel();
+        self.inquiries.send(Inquiry::Trace { all, reply }).await.ok()?;
         trace.await.ok()
     }
 

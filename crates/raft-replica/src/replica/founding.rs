@@ -204,6 +204,15 @@ impl<S: StateMachine> Replica<S> {
     }
 }
 
+/// Whether a message only has the form of a pre-vote, and asks or tells whether a node has data. Internal.
+pub fn is_founding_question(message: &Message) -> bool {
+    match &message.body {
+        Body::PreVote(_) => message.term.0 >= QUESTION_TERM_MIN,
+        Body::PreVoteReply(reply) => reply.asked.0 >= QUESTION_TERM_MIN,
+        _ => false,
+    }
+}
+
 fn question(node: &Node, to: NodeId) -> Message {
     let (last, since) = (LogId::ZERO, LogId::ZERO);
     Message {

@@ -20,6 +20,9 @@ impl<S: StateMachine> Driver<S> {
             let is_late = *self.announce_at.get_or_insert(now.after(DELAY)) <= now;
             let identity = &self.outputs.identity;
             let messages = self.replica.announce_commit(|to| is_late || identity.is_watched(to));
+            if let Some(trace) = &mut self.trace {
+                trace.note_sent(&messages);
+            }
             self.outputs.peers.send(messages);
         }
         if !self.replica.has_unannounced_commit() {

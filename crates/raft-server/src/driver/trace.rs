@@ -1,16 +1,22 @@
-//! Records the node's steps in elections, while somebody asks for them.
+//! Records the node's steps in elections and its messages, while somebody asks for them.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use raft_api::pb;
-use raft_core::{Body, ElectionCause, Event, Index, Instant, Message, Node, RoleName};
-use raft_replica::EntryInspection;
+use raft_core::{
+    AppendReply, Body, ElectionCause, Event, Index, Instant, Message, Node, NodeId, RoleName, Term,
+};
+use raft_replica::{EntryInspection, is_founding_question};
 
 use crate::process::clock::monotonic_us;
 
 const STEPS_MAX: usize = 32;
+const MESSAGES_MAX: usize = 128;
 const ENTRIES_MAX: u64 = 12;
+
+/// The first commit of a term needs no more appends than this on a link, unless the follower is far behind.
+const FIRST_APPENDS: u32 = 3;
 
 /// How long the node records steps after a request.
 const OBSERVED_FOR: Duration = Duration::from_secs(10);
@@ -18,16 +24,25 @@ const OBSERVED_FOR: Duration = Duration::from_secs(10);
 /// A node that cannot be elected has a deadline beyond this time.
 const TIMER_MAX: Duration = Duration::from_hours(24);
 
-/// The latest steps of a node. A node that nobody observes has no trace.
+/// The latest steps and messages of a node. A node that nobody observes has no trace.
 #[derive(Debug, Default)]
-pub(super) struct StepRecorder {
+pub(super) struct TraceRecorder {
     pub(super) until: Instant,
     steps: VecDeque<pb::TraceStep>,
+    messages: VecDeque<pb::TraceMessage>,
+    /// The time of the latest step or message.
+    latest_us: u64,
+    /// Whether the observer wants every append and heartbeat.
+    pub(super) records_all: bool,
+    /// For each sender and recipient, the latest term of their appends or answers, and their number in this term.
+    appends: BTreeMap<(NodeId, NodeId), (Term, u32)>,
+    /// Why the node refuses the latest request of each candidate. The answer may have to wait for the disk.
+    refusals: BTreeMap<NodeId, &'static str>,
     /// Whether the node has become the leader, and has committed no entry of its term yet.
     awaits_commit: bool,
 }
 
-impl StepRecorder {
+impl TraceRecorder {
     /// Records what the node has noticed and decided in a turn.
     pub(super) fn note_turn(&mut self, node: &Node, events: &[Event]) {
         let term = node.term().0;
@@ -57,36 +72,101 @@ impl StepRecorder {
         }
     }
 
-    /// Records the requests for votes, and the answers, when they leave the node.
-    pub(super) fn note_messages(&mut self, messages: &[Message]) {
+    /// Records messages when they leave the node. The requests for votes, and the answers, are steps too.
+    pub(super) fn note_sent(&mut self, messages: &[Message]) {
         let mut before = None;
-        for Message { to, term, body, .. } in messages {
-            let step = match body {
-                Body::PreVote(_) => ("pre_vote_request", term.0, 0),
-                Body::Vote(_) => ("vote_request", term.0, 0),
-                Body::PreVoteReply(it) if it.granted => ("pre_vote", it.asked.0, to.0),
-                Body::PreVoteReply(it) => ("pre_vote_refused", it.asked.0, to.0),
-                Body::VoteReply(it) if it.granted => ("vote", it.asked.0, to.0),
-                Body::VoteReply(it) => ("vote_refused", it.asked.0, to.0),
-                _ => continue,
+        for message in messages {
+            let Some(mut traced) = self.trace(message) else { continue };
+            let peer = match &message.body {
+                Body::PreVote(_) | Body::Vote(_) => Some(0),
+                Body::PreVoteReply(reply) | Body::VoteReply(reply) => {
+                    let refusal = self.refusals.get(&message.to).filter(|_| !reply.granted);
+                    traced.refusal = refusal.map(ToString::to_string).unwrap_or_default();
+                    Some(message.to.0)
+                }
+                _ => None,
             };
-            // A request to all voters is one step.
-            if before.replace(step) != Some(step) {
-                self.add(step.0, step.1, step.2, 0);
+            if let Some(peer) = peer {
+                let pb::TraceMessage { mono_us, term, .. } = traced;
+                let step = (traced.kind.clone(), term, peer);
+                // A request to all voters is one step.
+                if before.as_ref() != Some(&step) {
+                    let step =
+                        pb::TraceStep { mono_us, kind: traced.kind.clone(), term, peer, index: 0 };
+                    keep(&mut self.steps, step, STEPS_MAX);
+                }
+                before = Some(step);
             }
+            keep(&mut self.messages, traced, MESSAGES_MAX);
         }
+    }
+
+    /// Records a message when it reaches the node.
+    pub(super) fn note_received(&mut self, message: &Message) {
+        if let Some(traced) = self.trace(message) {
+            keep(&mut self.messages, traced, MESSAGES_MAX);
+        }
+    }
+
+    /// Remembers why the node refuses a request for a vote that it has just processed.
+    pub(super) fn note_decision(&mut self, node: &Node, request: &Message) {
+        if !is_founding_question(request)
+            && let Some(reason) = node.reason_to_refuse(request)
+        {
+            self.refusals.insert(request.from, reason);
+        }
+    }
+
+    /// Describes a message, if the observer wants it.
+    fn trace(&mut self, message: &Message) -> Option<pb::TraceMessage> {
+        if is_founding_question(message) {
+            return None;
+        }
+        let is_wanted = match message.body {
+            Body::Append(_) | Body::AppendReply(_) => self.count_append(message) <= FIRST_APPENDS,
+            Body::Heartbeat(_) | Body::HeartbeatReply(_) => false,
+            _ => true,
+        };
+        if !is_wanted && !self.records_all {
+            return None;
+        }
+        let (kind, term, index) = describe(message)?;
+        Some(pb::TraceMessage {
+            mono_us: self.next_us(),
+            kind: kind.to_owned(),
+            from: message.from.0,
+            to: message.to.0,
+            term: term.0,
+            index,
+            refusal: String::new(),
+        })
+    }
+
+    /// Returns the number of this append or answer in its term and on its link, from 1.
+    fn count_append(&mut self, message: &Message) -> u32 {
+        let (term, count) = self.appends.entry((message.from, message.to)).or_default();
+        if *term != message.term {
+            *term = message.term;
+            *count = 0;
+        }
+        *count = count.saturating_add(1);
+        *count
     }
 
     fn add(&mut self, kind: &str, term: u64, peer: u64, index: u64) {
-        let mono_us = monotonic_us().max(self.steps.back().map_or(0, |last| last.mono_us + 1));
-        if self.steps.len() == STEPS_MAX {
-            self.steps.pop_front();
-        }
-        self.steps.push_back(pb::TraceStep { mono_us, kind: kind.to_owned(), term, peer, index });
+        let step =
+            pb::TraceStep { mono_us: self.next_us(), kind: kind.to_owned(), term, peer, index };
+        keep(&mut self.steps, step, STEPS_MAX);
+    }
+
+    /// The present time, but later than every time before.
+    fn next_us(&mut self) -> u64 {
+        self.latest_us = monotonic_us().max(self.latest_us + 1);
+        self.latest_us
     }
 
     /// Answers a request, and extends the recording.
-    pub(super) fn read(&mut self, node: &Node, now: Instant) -> pb::GetTraceResponse {
+    pub(super) fn read(&mut self, node: &Node, now: Instant) -> pb::GetMessageTraceResponse {
         self.until = now.after(OBSERVED_FOR);
         let last = node.last().index.0;
         let indexes = last.saturating_sub(ENTRIES_MAX) + 1..=last;
@@ -98,11 +178,43 @@ impl StepRecorder {
         });
         let timer = Some(node.next_deadline().since(now));
         let timer = timer.filter(|left| node.role() != RoleName::Leader && *left < TIMER_MAX);
-        pb::GetTraceResponse {
+        let trace = pb::GetTraceResponse {
             steps: self.steps.iter().cloned().collect(),
             entries: entries.collect(),
             commit_index: node.commit_index().0,
             election_in_ms: timer.and_then(|left| left.as_millis().try_into().ok()),
-        }
+        };
+        let messages = self.messages.iter().cloned().collect();
+        pb::GetMessageTraceResponse { trace: Some(trace), messages }
     }
+}
+
+/// The kind, the term and the index of a message in a trace. `None` if traces leave the message out.
+fn describe(message: &Message) -> Option<(&'static str, Term, u64)> {
+    let term = message.term;
+    Some(match &message.body {
+        Body::PreVote(_) => ("pre_vote_request", term, 0),
+        Body::PreVoteReply(it) if it.granted => ("pre_vote", it.asked, 0),
+        Body::PreVoteReply(it) => ("pre_vote_refused", it.asked, 0),
+        Body::Vote(_) => ("vote_request", term, 0),
+        Body::VoteReply(it) if it.granted => ("vote", it.asked, 0),
+        Body::VoteReply(it) => ("vote_refused", it.asked, 0),
+        Body::Append(it) => {
+            ("append", term, it.prev.index.0.saturating_add(it.entries.len() as u64))
+        }
+        Body::AppendReply(AppendReply::Matched { index }) => ("append_accepted", term, index.0),
+        Body::AppendReply(AppendReply::Conflict { rejected, .. }) => {
+            ("append_refused", term, rejected.index.0)
+        }
+        Body::Heartbeat(it) => ("heartbeat", term, it.round),
+        Body::HeartbeatReply(it) => ("heartbeat_answer", term, it.round),
+        _ => return None,
+    })
+}
+
+fn keep<T>(latest: &mut VecDeque<T>, item: T, most: usize) {
+    if latest.len() == most {
+        latest.pop_front();
+    }
+    latest.push_back(item);
 }

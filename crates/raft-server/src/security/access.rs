@@ -99,7 +99,9 @@ pub(crate) fn need_of(path: &str) -> Need {
         | "ManagementRpc/GetConfiguration"
         | "ManagementRpc/GetLeader"
         | "ManagementRpc/Status" => Need::Nothing,
-        "ClusterRpc/GetDigest" | "ClusterRpc/GetTrace" => Need::Client,
+        "ClusterRpc/GetDigest" | "ClusterRpc/GetTrace" | "ClusterRpc/GetMessageTrace" => {
+            Need::Client
+        }
         // A session takes space in the state of every node.
         "Kv/OpenSession" | "ManagementRpc/OpenSession" => Need::SomeWrite,
         "Kv/Put" => Need::Writes(|keys, it| {

@@ -103,8 +103,18 @@ impl ClusterRpc for Management {
         &self,
         _request: Request<pb::GetTraceRequest>,
     ) -> Result<Response<pb::GetTraceResponse>, Status> {
+        let request = Request::new(pb::GetMessageTraceRequest { all: false });
+        let answer = self.get_message_trace(request).await?;
+        Ok(answer.map(|it| it.trace.unwrap_or_default()))
+    }
+
+    async fn get_message_trace(
+        &self,
+        request: Request<pb::GetMessageTraceRequest>,
+    ) -> Result<Response<pb::GetMessageTraceResponse>, Status> {
         let stopping = || Status::unavailable(format!("{} is shutting down", self.context.node.id));
-        self.context.handle.trace().await.map(Response::new).ok_or_else(stopping)
+        let trace = self.context.handle.trace(request.get_ref().all).await;
+        trace.map(Response::new).ok_or_else(stopping)
     }
 
     async fn backup(

@@ -1,13 +1,39 @@
 //! The steps of an election, as the nodes report them.
 
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
-use raft_api::pb::{GetTraceRequest, GetTraceResponse};
+use raft_api::pb::{GetMessageTraceRequest, GetTraceRequest, GetTraceResponse, TraceMessage};
 
 use crate::support::{Cluster, connect, until};
 
 async fn trace(cluster: &Cluster, id: u64) -> GetTraceResponse {
     let mut client = ClusterRpcClient::new(connect(&cluster.client_address(id)).await);
     client.get_trace(GetTraceRequest {}).await.unwrap().into_inner()
+}
+
+async fn messages(cluster: &Cluster, id: u64, all: bool) -> Vec<TraceMessage> {
+    let mut client = ClusterRpcClient::new(connect(&cluster.client_address(id)).await);
+    client.get_message_trace(GetMessageTraceRequest { all }).await.unwrap().into_inner().messages
+}
+
+#[tokio::test]
+async fn a_node_records_heartbeats_only_on_request() {
+    let mut cluster = Cluster::new(3);
+    cluster.start_all();
+    cluster.put("key", b"value").await;
+    assert_eq!(messages(&cluster, 1, false).await, [], "nobody has observed the node");
+    for _ in 0..10 {
+        cluster.put("key", b"value").await;
+    }
+    let some = messages(&cluster, 1, true).await;
+    assert!(some.iter().any(|it| it.kind == "append"), "{some:?}");
+    assert!(some.iter().all(|it| it.kind != "heartbeat"), "{some:?}");
+    for first in &some {
+        let link = |it: &TraceMessage| (it.from, it.to, it.term, it.kind.clone());
+        let equal = some.iter().filter(|it| link(it) == link(first));
+        assert!(first.kind != "append" || equal.count() <= 3, "{some:?}");
+    }
+    let has_answer = |all: Vec<TraceMessage>| all.iter().any(|it| it.kind == "heartbeat_answer");
+    until("a heartbeat", async || has_answer(messages(&cluster, 1, true).await)).await;
 }
 
 #[tokio::test]

@@ -94,8 +94,8 @@ async fn user_without_the_role_root_administers_nothing() {
     let web = Caller::at(&cluster, 1).await.log_in("web", PASSWORD).await.unwrap();
     let is_for_users = |path: &str| {
         let services = ["/v3", "/raft.v1.Kv/", "/etcdserverpb.KV/", "/etcdserverpb.Lease/", WATCH];
-        let methods =
-            "Propose ProposeStream Query OpenSession GetDigest GetTrace MemberList Alarm Status";
+        let methods = "Propose ProposeStream Query OpenSession GetDigest GetTrace GetMessageTrace \
+                       MemberList Alarm Status";
         let name = path.rsplit('/').next().unwrap();
         !["Compact", "LeaseLeases"].contains(&name)
             && (services.iter().any(|it| path.starts_with(it))
