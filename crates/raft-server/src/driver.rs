@@ -36,8 +36,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use raft_core::{Body, Event, Index, Instant, Message, NodeId, Persist};
-use raft_replica::{Owner, Replica, Request, SnapshotJob, StateMachine, Turn};
+use raft_core::{Body, ElectionCause, Event, Index, Instant, Message, NodeId, Persist, RoleName};
+use raft_replica::{Owner, Reachability, Replica, Request, SnapshotJob, StateMachine, Turn};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::Sleep;
@@ -459,12 +459,31 @@ impl<S: StateMachine> Driver<S> {
                 _ => (),
             }
         }
+        let is_timeout = |event: &Event| {
+            matches!(event, Event::Campaigning { cause: ElectionCause::Timeout, .. })
+        };
+        let has_timeout = events.iter().any(is_timeout);
         let view = self.reporter.report(self.view, events, self.replica.node().last());
         self.reporter.report_awaited(&self.replica.awaited_founders(), view.role);
+        if has_timeout {
+            self.report_absent_voters();
+        }
+        if self.view.role == RoleName::PreCandidate && view.role != RoleName::PreCandidate {
+            self.outputs.peers.withdraw_pre_votes();
+        }
         if view.leader != self.view.leader {
             self.leader_commit.on_new_leader();
         }
         self.view = view;
+    }
+
+    fn report_absent_voters(&mut self) {
+        let voters = &self.replica.node().membership().voters;
+        let is_absent = |id: &NodeId| {
+            *id != self.me && self.outputs.peers.reachability(*id) != Reachability::Connected
+        };
+        let absent = voters.iter().copied().filter(is_absent).collect();
+        self.reporter.report_absent(voters.len(), absent);
     }
 
     fn on_completion(&mut self, done: Completion<S>) {

@@ -289,6 +289,11 @@ impl Peers {
         outboxes.get(&peer).map(|outbox| outbox.reachability()).unwrap_or_default()
     }
 
+    /// Drops the pre-vote requests that wait for a connection, because the node no longer asks.
+    pub(crate) fn withdraw_pre_votes(&self) {
+        self.outboxes.read().values().for_each(|outbox| outbox.withdraw_pre_vote());
+    }
+
     /// The number of messages that were dropped since the start, for all peers together.
     pub(crate) fn dropped(&self) -> u64 {
         let outboxes = self.outboxes.read();

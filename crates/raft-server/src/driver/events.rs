@@ -45,6 +45,8 @@ pub(super) struct Reporter {
     replaced: BTreeSet<NodeId>,
     /// Whether it was logged that the first election waits for other initial members.
     is_waiting_logged: bool,
+    /// The voters without a connection that were last logged, since the node has no leader.
+    absent_voters: Vec<NodeId>,
     /// Limits the log lines about elections. A node without a connection to the others starts an
     /// election several times a second.
     campaigns: LogThrottle<(Term, &'static str)>,
@@ -71,6 +73,7 @@ impl Reporter {
             disputed: None,
             replaced: BTreeSet::new(),
             is_waiting_logged: false,
+            absent_voters: Vec::new(),
             campaigns: LogThrottle::default(),
             rejoin_commands,
         }
@@ -113,6 +116,24 @@ impl Reporter {
         }
     }
 
+    /// Tells the user of a node that campaigns if too few of the `voters` run. `absent` are those without a connection.
+    pub(super) fn report_absent(&mut self, voters: usize, absent: Vec<NodeId>) {
+        let present = voters - absent.len();
+        let needed = voters / 2 + 1;
+        if let Some(first) =
+            absent.first().filter(|_| present < needed && absent != self.absent_voters)
+        {
+            let peers = absent.iter().map(NodeId::to_string).collect::<Vec<_>>().join(",");
+            tracing::info!(
+                node = %self.me, absent = %peers,
+                "waiting for a majority: this node reaches {present} of {voters} nodes, itself included, and a leader \
+                 needs {needed}. Start the others, such as `raft-server --id {}`, or check the network",
+                first.0
+            );
+        }
+        self.absent_voters = absent;
+    }
+
     /// Logs a change of the role or the leader in a single line, even if several events caused it.
     fn report_view(&self, before: NodeView, view: NodeView) {
         let NodeView { role, term, leader, .. } = view;
@@ -139,6 +160,9 @@ impl Reporter {
             Event::LeaderChanged { leader, term } => {
                 (view.leader, view.term) = (leader, term);
                 self.count_leader(leader, term);
+                if leader.is_some() {
+                    self.absent_voters.clear();
+                }
             }
             Event::Campaigning { cause, term } => {
                 let counters = &self.counters;

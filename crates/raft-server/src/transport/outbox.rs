@@ -129,6 +129,11 @@ impl Outbox {
         }
     }
 
+    /// Drops the pre-vote request that waits for a connection.
+    pub(super) fn withdraw_pre_vote(&self) {
+        self.state.lock().unsent_pre_vote = None;
+    }
+
     /// Measures the round trip of the heartbeat with this term and round. After a later reply, the oldest
     /// heartbeat is lost.
     pub(super) fn note_reply(&self, answered: (Term, u64)) {
@@ -318,6 +323,11 @@ mod tests {
         let mut batches = outbox.begin();
         outbox.open();
         assert_eq!(batches.next().now_or_never(), None, "it is asked once");
+        let mut batches = outbox.begin();
+        outbox.push(question(3));
+        outbox.withdraw_pre_vote();
+        outbox.open();
+        assert_eq!(batches.next().now_or_never(), None, "the election is over");
     }
 
     /// Messages for a peer that reads nothing use a limited amount of memory.

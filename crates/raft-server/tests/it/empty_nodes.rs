@@ -36,6 +36,14 @@ fn lose_disk(cluster: &mut Cluster, id: u64) {
     cluster.forget_log(id);
 }
 
+#[tokio::test]
+async fn a_lone_node_says_what_it_waits_for() {
+    let mut cluster = Cluster::new(3);
+    cluster.start(1);
+    is_told(&cluster, 1, "reaches 1 of 3 nodes, itself included, and a leader needs 2").await;
+    assert!(cluster.log(1).contains("`raft-server --id 2`"), "{}", cluster.log(1));
+}
+
 /// The node with the data is frozen for longer than the others wait for a node that is off.
 #[tokio::test]
 async fn two_empty_nodes_wait_for_a_frozen_third() {
