@@ -6,6 +6,7 @@
 mod cluster_picture;
 mod fault_cost;
 mod feed;
+mod lesson;
 mod load_total;
 mod own_load;
 mod page_service;
@@ -16,21 +17,23 @@ mod status_board;
 mod words;
 
 use std::io::{self, Write as _};
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::str::FromStr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::net::TcpListener;
-use tokio::sync::{Mutex, Semaphore, oneshot};
+use tokio::sync::{Semaphore, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 pub(crate) use self::feed::{Feed, RunKind};
 use self::own_load::OwnLoad;
 use self::page_service::PageService;
+use self::single_write::PageWrites;
 use crate::exit::Failure;
-use crate::output::Output;
+use crate::output::{self, Output};
 
 /// The maximum number of connections. More connections have to wait.
 const CONNECTIONS_MAX: usize = 32;
@@ -39,27 +42,23 @@ const READERS_MAX: usize = 8;
 /// How long the pages may take to receive the last events.
 const FAREWELL_MAX: Duration = Duration::from_millis(500);
 
-/// A loopback address, which other machines cannot reach.
+/// The address on which the page listens. A port alone is on loopback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct LoopbackAddress(SocketAddr);
+pub(crate) struct PageAddress(SocketAddr);
 
-impl FromStr for LoopbackAddress {
-    type Err = String;
+impl Default for PageAddress {
+    fn default() -> Self {
+        Self((Ipv4Addr::LOCALHOST, 0).into())
+    }
+}
 
-    fn from_str(text: &str) -> Result<Self, String> {
-        let address: SocketAddr = text.parse().map_err(|_other| {
-            format!(
-                "`{text}` is not an address: use the form \
-                                                   127.0.0.1:0"
-            )
-        })?;
-        if !address.ip().is_loopback() {
-            let what = "is not on loopback: anyone who can open the page could break the cluster";
-            return Err(format!(
-                "{address} {what}; from another machine, use a tunnel such as ssh -L"
-            ));
-        }
-        Ok(Self(address))
+impl FromStr for PageAddress {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let on_loopback = |port: u16| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
+        let address = text.parse().map(on_loopback).or_else(|_no_port| text.parse());
+        address.map(Self).or(Err("write a port such as 8080, or an address such as 0.0.0.0:8080"))
     }
 }
 
@@ -76,7 +75,7 @@ pub(crate) struct Dashboard {
 
 impl Dashboard {
     /// Listens on this address and serves the page.
-    pub(crate) async fn open(place: LoopbackAddress, kind: RunKind) -> Result<Self, Failure> {
+    pub(crate) async fn open(place: PageAddress, kind: RunKind) -> Result<Self, Failure> {
         let listen = async {
             let listener = TcpListener::bind(place.0).await?;
             let address = listener.local_addr()?;
@@ -87,15 +86,25 @@ impl Dashboard {
             Failure::usage(what).hint("--dashboard without an address uses a free port")
         })?;
         let token = format!("{:032x}", rand::random::<u128>());
-        let url = format!("http://{address}/?token={token}");
+        if !address.ip().is_loopback() {
+            output::warn(&format!(
+                "other machines can reach the page at {address}, without encryption. Whoever knows its token can break the cluster"
+            ));
+        }
+        let shown = if address.ip().is_unspecified() {
+            format!("localhost:{}", address.port())
+        } else {
+            address.to_string()
+        };
+        let url = format!("http://{shown}/?token={token}");
         let feed = Feed::new(kind);
         let load = (kind == RunKind::Cluster).then(|| OwnLoad::new(feed.clone()));
         let page = PageService {
-            hosts: [address.to_string(), format!("localhost:{}", address.port())],
             token,
             feed: feed.clone(),
             load: load.clone(),
-            writes: Mutex::default(),
+            writes: PageWrites::default(),
+            lesson: Mutex::default(),
             readers: Arc::new(Semaphore::new(READERS_MAX)),
         };
         let (over, is_over) = oneshot::channel();
@@ -172,13 +181,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_loopback_is_listened_on() {
-        for good in ["127.0.0.1:0", "127.0.0.1:8080", "[::1]:0"] {
-            assert!(good.parse::<LoopbackAddress>().is_ok(), "{good}");
+    fn a_port_alone_is_on_loopback() {
+        let parsed = |text: &str| text.parse::<PageAddress>().map(|it| it.0.to_string()).ok();
+        assert_eq!(parsed("8080").unwrap(), "127.0.0.1:8080");
+        for address in ["127.0.0.1:0", "[::1]:0", "0.0.0.0:8080"] {
+            assert_eq!(parsed(address).unwrap(), address);
         }
-        for bad in ["0.0.0.0:0", "[::]:0", "192.168.0.1:80", "[::ffff:127.0.0.1]:0", "8080", "a:1"]
-        {
-            assert!(bad.parse::<LoopbackAddress>().is_err(), "{bad}");
-        }
+        assert_eq!(["a:1", "70000", ""].map(parsed), [None, None, None]);
     }
 }

@@ -7,13 +7,13 @@ use std::time::{Duration, Instant};
 use chaos_files::states;
 use futures_util::future::join_all;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
+use raft_api::pb::GetMessageTraceResponse;
 use raft_api::pb::{Role, StatusResponse};
 use raft_api::status_warnings;
 use raft_sdk::health;
 use tokio::time::timeout;
 
 use crate::NodeId;
-use crate::events::Traces;
 use crate::exit::Failure;
 use crate::system::System;
 use crate::system::adapter::Observer;
@@ -99,15 +99,15 @@ impl StatusPoller {
         self.poll_nodes(|_all| true, time_limit).await
     }
 
-    /// Asks some of the nodes for their traces.
+    /// Asks the nodes that have answered a poll for their traces. With `all`, they record every message.
     pub(crate) async fn traces(
         &self,
-        who: impl Fn(NodeId) -> bool,
+        view: &View,
+        all: bool,
         time_limit: Duration,
-    ) -> Traces {
-        let asked = self.nodes.iter().filter(|id| who(**id));
-        let answers = asked.map(async |id| {
-            Some((*id, timeout(time_limit, self.observer.trace(*id)).await.ok()??))
+    ) -> BTreeMap<NodeId, GetMessageTraceResponse> {
+        let answers = view.answers().map(async |(id, _)| {
+            Some((id, timeout(time_limit, self.observer.trace(id, all)).await.ok()??))
         });
         join_all(answers).await.into_iter().flatten().collect()
     }

@@ -158,7 +158,7 @@ impl Run {
             seed: self.seed,
             dir: dir.join("load"),
         };
-        let states = supervisor.record_states(&dir.join("states.jsonl"));
+        let states = supervisor.record_states(&dir);
         states.context("could not write the states of the nodes")?;
         let clients = match setup_clients.start(supervisor, &dir).await {
             Ok(clients) => clients,

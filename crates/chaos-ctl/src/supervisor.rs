@@ -309,6 +309,9 @@ impl Supervisor {
         loop {
             let view = self.watch.poll(PATIENCE).await;
             self.check_identities(&view)?;
+            if self.shows_messages() {
+                self.record(&view, PATIENCE).await;
+            }
             if let Some((leader, claim)) = view.leader() {
                 let known = opening.filter(|(id, term, _)| (*id, *term) == (leader, claim.term));
                 let (_, _, end) =

@@ -13,6 +13,7 @@ pub mod events;
 pub mod fault;
 pub mod lines;
 pub mod load_report;
+pub mod messages;
 mod named;
 pub mod outage;
 pub mod progress;

@@ -23,6 +23,37 @@ named_enum! {
     }
 }
 
+named_enum! {
+    /// Why a node refuses its vote.
+    pub enum VoteRefusal {
+        NewerLog = "newer_log",
+        Leads = "leads",
+        HasLeader = "has_leader",
+        VotedForItself = "voted_for_itself",
+        VotedForOther = "voted_for_other",
+        Campaigns = "campaigns",
+        LaterTerm = "later_term",
+        OtherMember = "other_member",
+    }
+}
+
+impl VoteRefusal {
+    /// The words that follow "because".
+    pub fn reason(self) -> &'static str {
+        match self {
+            Self::NewerLog => "its own log is newer",
+            Self::Leads => "it is the leader",
+            Self::HasLeader => "it still hears a leader",
+            Self::VotedForItself => "it has voted for itself",
+            Self::VotedForOther => "it has voted for another node",
+            Self::Campaigns => "it is a candidate itself",
+            Self::LaterTerm => "it has already reached that term",
+            Self::OtherMember => "its id belonged to another member",
+            Self::Other(name) => name,
+        }
+    }
+}
+
 /// A step with its time.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -39,6 +70,9 @@ pub struct ElectionStep {
     pub peer: u64,
     /// The last committed entry, or the first truncated one.
     pub index: u64,
+    /// The reason, if the step is a refusal and the node reports it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refusal: Option<VoteRefusal>,
 }
 
 impl ElectionStep {
@@ -61,6 +95,9 @@ impl ElectionStep {
             StepKind::Truncation => format!("replaces its entries from {index} on by the leader's"),
             StepKind::Other(name) => name.replace('_', " "),
         };
-        format!("n{node} {what}")
+        match self.refusal {
+            Some(refusal) => format!("n{node} {what}, because {}", refusal.reason()),
+            None => format!("n{node} {what}"),
+        }
     }
 }

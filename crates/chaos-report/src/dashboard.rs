@@ -3,10 +3,14 @@
 
 use crate::chart::palette;
 use crate::page::STYLE;
+use crate::page::replay::PLAYER;
 use crate::text::{Escaped, put};
 
-/// The chart and the view of the slow motion, and then the script that uses them.
-const SCRIPTS: [&str; 3] = [
+/// The parts of the page, and then the script that uses them.
+const SCRIPTS: [&str; 6] = [
+    include_str!("page/raft-picture.js"),
+    include_str!("page/time-player.js"),
+    include_str!("page/dashboard-election.js"),
     include_str!("page/dashboard-chart.js"),
     include_str!("page/dashboard-slow.js"),
     include_str!("page/dashboard.js"),
@@ -39,17 +43,19 @@ const CONTENT: &str = r#"<main>
 </ul>
 <section id="actions" aria-label="Load and faults"><p class="acts">
 <button type="button" id="load" hidden disabled></button>
+<button type="button" class="lesson" data-lesson="leader" hidden disabled>▶ a leader is cut off</button>
+<button type="button" class="lesson" data-lesson="vote" hidden disabled>▶ a vote is refused</button>
 <button type="button" id="write" hidden disabled>write a key</button> "#;
 
-/// The section that only the slow motion shows.
-const SLOW_MOTION: &str = r#"<section id="slow" aria-label="Logs" hidden>
-<p id="try"><b>Try this.</b> 1. Write a key. 2. Cut off the leader, and write a key within 5 s. 3. Wait for the new leader, and end all faults.</p>
-<div id="logs"></div><table id="writes"><tbody></tbody></table>
-<p class="hint">Each box is an entry of a node's log. An entry is <b>committed</b>, and so final, when the leader knows that a majority stores it.
-A box is <b>filled</b> once its node knows this, and <b>dashed</b> before. Its colour is its <b>term</b>, the period of one leader.
-Each new leader begins with an entry without a write, whose commit settles the entries before it.</p>
+/// The sections that only the slow motion shows, besides its picture.
+const SLOW_MOTION: &str = r#"<section id="entries" hidden><h2>Logs</h2><div id="logs"></div><table id="writes"><tbody></tbody></table></section>
+<section id="terms" hidden><h2>What you see</h2>
+<p class="hint">Each node is a real server process on this machine, and each message takes 0.8 s. The <b>leader</b> sends its new entries (<b>append</b>),
+and otherwise <b>heartbeats</b> (♥). A dashed link is cut, and a cross marks a message that it drops or holds back.</p>
 <p class="hint">The <b>ring</b> is the election timer, which each message of the leader restarts. When it runs out, the node becomes a <b>candidate</b>.
-It first asks who would vote for it (<b>pre-vote</b>), and then for real votes. A node refuses while it hears a leader, or if its log is newer.</p></section>
+It first asks who would vote for it (<b>pre-vote</b>), and then for real votes. A majority makes it the leader of a new <b>term</b>.</p>
+<p class="hint">Each box is an entry of a node's log, in the colour of its term. An entry is <b>committed</b>, and so final, when the leader knows that a majority stores it.
+A box is <b>filled</b> once its node knows this, and <b>dashed</b> before. Each new leader begins with an entry without a write, whose commit settles the entries before it.</p></section>
 "#;
 
 /// Returns a page that shows the current state of a cluster and has buttons to inject faults and to
@@ -64,7 +70,10 @@ It first asks who would vote for it (<b>pre-vote</b>), and then for real votes. 
 ///   `node`, a `text`, and the actions `acts` that are useful now. `acts` lists the useful actions on the whole
 ///   cluster, for example `kill leader`. `own_load` tells whether the load of the page runs; it is
 ///   `null` if the page cannot start one. `system` names a foreign system with its settings. In slow motion,
-///   `slow` has the logs, the timers and the writes, and `POST /write?token=…` writes a key;
+///   `slow` has the logs, the timers and the writes. `POST /write?token=…` then writes a key, and
+///   `POST /lesson/leader?token=…` and `POST /lesson/vote?token=…` play a lesson;
+/// * `{"mono_us":…,"message":{…},"words":…}` is a message of the slow motion, as in `messages.jsonl`. `words` says
+///   why a node refuses its vote;
 /// * `{"mono_us":…,"node":1,"state":"up","role":"leader","term":3,"commit":…,"applied":…}` is the
 ///   state of a node, as in `states.jsonl`;
 /// * `{"mono_ns":…,"at_us":…,"kind":"kill","node":1,…}` is an event, as in `events.jsonl`. `at_us` is the
@@ -81,8 +90,8 @@ It first asks who would vote for it (<b>pre-vote</b>), and then for real votes. 
 /// `minority` or `all`. `POST /load/start?token=…` and `POST /load/stop?token=…` control the load of
 /// the page. If the server answers with an error, the page shows the body of the answer.
 ///
-/// The server must listen on loopback only. It must refuse requests with another host name or
-/// without the token. It must also send `Content-Security-Policy: frame-ancestors 'none'`, because
+/// The server must refuse requests without the token, and with any host name but `localhost`.
+/// It must also send `Content-Security-Policy: frame-ancestors 'none'`, because
 /// browsers ignore this directive in the page itself.
 pub fn dashboard_page(token: &str) -> String {
     let mut out = String::with_capacity(1 << 15);
@@ -117,7 +126,12 @@ pub fn dashboard_page(token: &str) -> String {
         "<span class=\"hint\" id=\"lab\" hidden>To cut links, start the cluster with <code>up --lab</code>.</span></p>\n\
          <p class=\"hint\" id=\"said\" role=\"status\"></p></section>\n",
     );
-    out.push_str(SLOW_MOTION);
+    put!(
+        out,
+        "<section id=\"slow\" aria-label=\"Messages\" hidden><p id=\"lesson\" role=\"status\"></p>\n\
+         <svg id=\"raft\" class=\"raft\" role=\"img\" aria-label=\"the nodes and their messages\"></svg>\n\
+         <p class=\"player\" id=\"player\">{PLAYER}</p></section>\n{SLOW_MOTION}"
+    );
     out.push_str("\
          <section id=\"members\" aria-label=\"Nodes\"><h2>Nodes</h2><table id=\"nodes\"><tbody></tbody></table></section>\n\
          <section id=\"election\" hidden><h2>Latest election</h2><table class=\"events steps\"><tbody></tbody></table></section>\n\

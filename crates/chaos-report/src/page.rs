@@ -5,6 +5,7 @@ mod environment;
 mod faults;
 mod integrity;
 mod over_time;
+pub(crate) mod replay;
 mod verdict;
 mod violations;
 
@@ -32,7 +33,8 @@ pub(crate) const STYLE: &str = concat!(
     include_str!("page/dark.css"),
     "}\n",
     include_str!("page/chart.css"),
-    include_str!("page/page.css")
+    include_str!("page/page.css"),
+    include_str!("page/raft-picture.css")
 );
 const SCRIPT: &str = include_str!("page/page.js");
 
@@ -133,6 +135,7 @@ fn near(out: &mut String, run: &Run) {
     for cost in crate::costs(&run.results) {
         put!(out, "<p class=\"cost\">{}</p>\n", Escaped(cost));
     }
+    replay::write(out, run);
     legend::paragraph(out, &[run]);
     put!(
         out,

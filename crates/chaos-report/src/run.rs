@@ -6,6 +6,7 @@ pub(crate) mod files;
 pub(crate) mod history;
 pub(crate) mod latency;
 pub(crate) mod logs;
+mod messages;
 pub(crate) mod percentiles;
 pub(crate) mod span;
 pub(crate) mod states;
@@ -14,6 +15,7 @@ use std::path::Path;
 
 use chaos_files::fault::FaultResult;
 use chaos_files::lines::LineCounts;
+use chaos_files::messages::MessageLine;
 use chaos_files::results::{self, Results};
 use events::Events;
 use files::RawFile;
@@ -38,6 +40,7 @@ pub(crate) struct Run {
     pub(crate) states: Part<States>,
     pub(crate) percentiles: Part<Vec<Percentiles>>,
     pub(crate) events: Part<Events>,
+    pub(crate) messages: Vec<MessageLine>,
     pub(crate) files: Vec<RawFile>,
     /// Indexes into `results.faults`: the faults of the close-ups in `history.windows`.
     pub(crate) close: Vec<usize>,
@@ -73,7 +76,8 @@ impl Run {
         }
         let percentiles = percentiles::read(&dir.join("load").join("bench"));
         let files = files::list(dir);
-        Ok(Self { results, span, history, states, percentiles, events, files, close })
+        let messages = messages::read(dir);
+        Ok(Self { results, span, history, states, percentiles, events, messages, files, close })
     }
 
     /// Notes on the files of the charts that are missing or damaged.

@@ -12,7 +12,7 @@ use raft_console::units::HumanDuration;
 use super::archive::archive;
 use super::cluster_args::ClusterArgs;
 use super::system_args::{self, name_and_value};
-use crate::dashboard::{Dashboard, LoopbackAddress, RunKind};
+use crate::dashboard::{Dashboard, PageAddress, RunKind};
 use crate::events::Format;
 use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, TextWidth, own_name};
@@ -68,10 +68,11 @@ pub(super) struct RunArgs {
     env: Vec<(String, String)>,
     /// Serve a live page of the run
     ///
-    /// You can also inject faults from the page. It listens on loopback only.
+    /// You can also inject faults from the page. ADDR is a port, or an address such as 0.0.0.0:8080 for a
+    /// container [default: a free port on loopback].
     #[arg(long, value_name = "ADDR", num_args = 0..=1, require_equals = true,
           default_missing_value = "127.0.0.1:0", help_heading = "Output")]
-    dashboard: Option<LoopbackAddress>,
+    dashboard: Option<PageAddress>,
     #[command(flatten)]
     shown: RunOutputArgs,
     /// The directory for all files of the run. It must be new, empty, or from an earlier run, which

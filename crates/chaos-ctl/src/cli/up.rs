@@ -16,7 +16,7 @@ use raft_console::units::{DurationRange, HumanDuration};
 use super::cluster_args::{ClusterArgs, SLOW_NAME, cluster_name, create_cluster};
 use super::ready_text::{ReadyText, near};
 use crate::NodeId;
-use crate::dashboard::{Dashboard, LoopbackAddress, RunKind};
+use crate::dashboard::{Dashboard, PageAddress, RunKind};
 use crate::events::{Format, HumanMicros, micros};
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
@@ -66,15 +66,16 @@ pub(super) struct UpArgs {
     duration: Option<HumanDuration>,
     /// Serve a live page of the cluster
     ///
-    /// The page can also inject faults. It listens on loopback only, and does not work with --detach.
+    /// The page can also inject faults. It does not work with --detach. ADDR is a port, or an address such as
+    /// 0.0.0.0:8080 for a container [default: a free port on loopback].
     #[arg(long, value_name = "ADDR", num_args = 0..=1, require_equals = true,
           default_missing_value = "127.0.0.1:0", conflicts_with = "detach")]
-    dashboard: Option<LoopbackAddress>,
-    /// With --dashboard: show Raft in slow motion
+    dashboard: Option<PageAddress>,
+    /// Serve a page that shows Raft in slow motion
     ///
     /// The command creates a cluster in .raft/slow-motion, whose messages take 0.8 s and whose election
-    /// timeouts are 8 to 16 s. The page draws its logs and timers, and writes single keys.
-    #[arg(long, requires = "dashboard", conflicts_with_all = ["config", "port_offset", "name", "tls"])]
+    /// timeouts are 8 to 16 s. The page draws its messages, logs and timers, and writes single keys.
+    #[arg(long, conflicts_with_all = ["config", "port_offset", "name", "tls", "detach"])]
     slow: bool,
     #[command(flatten)]
     place: BackgroundArgs,
@@ -174,7 +175,11 @@ struct BackgroundArgs {
 impl UpArgs {
     /// Whether the command runs proxies or a dashboard, which need a second thread.
     pub(super) fn needs_thread(&self) -> bool {
-        self.lab || self.dashboard.is_some()
+        self.lab || self.page_address().is_some()
+    }
+
+    fn page_address(&self) -> Option<PageAddress> {
+        self.dashboard.or(self.slow.then(PageAddress::default))
     }
 
     fn creates_cluster(&self) -> Result<bool, Failure> {
@@ -224,7 +229,7 @@ impl UpArgs {
             ..ClusterSetup::default()
         };
         let kind = if self.slow { RunKind::SlowMotion } else { RunKind::Cluster };
-        let dashboard = match self.dashboard {
+        let dashboard = match self.page_address() {
             Some(place) => Some(Dashboard::open(place, kind).await?),
             None => None,
         };
@@ -234,6 +239,9 @@ impl UpArgs {
             dashboard.feed().attach(&mut faults);
             dashboard.announce(self.log_format == Format::Text);
         }
+        if self.slow {
+            faults.delay_links(SLOW_DELAY).await?;
+        }
         faults.accept_commands();
         let supervisor = &mut faults.supervisor;
         for warning in warnings {
@@ -241,7 +249,7 @@ impl UpArgs {
             supervisor.journal().say(&TextWidth::of_stdout().fold(&warning, 9));
         }
         if self.slow {
-            supervisor.journal().say("the first election takes 8 to 16 s");
+            supervisor.journal().say("the first election begins within 16 s");
         }
         let seed = random.as_ref().map(|random| random.seed);
         // A cluster without planned faults is started to be used, so a majority is enough. Faults need
@@ -257,9 +265,6 @@ impl UpArgs {
         let lasts = self.duration.map(|duration| duration.0);
         if let Some(random) = random {
             supervisor.fault_timer = FaultTimer::new(random, lasts);
-        }
-        if self.slow {
-            faults.delay_links(SLOW_DELAY).await?;
         }
         let ending = faults.drive_for(lasts).await?;
         let code = finish(&mut faults, ending).await;

@@ -5,18 +5,20 @@ use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
 use std::sync::Arc;
 
+use chaos_files::messages::MessageLine;
 use chaos_files::progress::BenchProgress;
 use chaos_files::results::system_title;
 use chaos_files::states::{NodeState, StateLine};
+use chaos_files::step::VoteRefusal;
 use parking_lot::Mutex;
 use raft_api::cluster::ClusterSpec;
 use serde::Serialize;
+use serde_json::{Value, json};
 use tokio::sync::{SetOnce, broadcast};
 
 use super::load_total::{LoadSample, LoadTotal};
-use super::slow_motion::WriteAnswer;
+use super::slow_motion::SlowMotion;
 use super::status_board::StatusBoard;
-use crate::NodeId;
 use crate::control::{Answer, ControlCommand, ask};
 use crate::events::{Event, EventSink, Traces, monotonic_us};
 use crate::exit::Failure;
@@ -30,6 +32,8 @@ const RECENT_MAX: usize = 256;
 /// The number of states, and of load samples, that a new page still receives. They cover about two
 /// minutes.
 const PICTURE_MAX: usize = 1200;
+/// The number of messages and changes of the slow motion that a new page still receives. They cover about ten minutes.
+const RECORDING_MAX: usize = 4000;
 /// Unchanged states are kept for new pages at most once in this time, in microseconds.
 const PICTURE_EVERY_US: u64 = 800_000;
 
@@ -75,6 +79,10 @@ struct FeedState {
     recent: VecDeque<FeedLine>,
     picture: VecDeque<FeedLine>,
     samples: VecDeque<FeedLine>,
+    /// The messages of the slow motion, and the status lines that have changed its picture.
+    recording: VecDeque<FeedLine>,
+    /// The picture of the slow motion in the last of these status lines.
+    recorded: Option<Value>,
     total: LoadTotal,
     board: StatusBoard,
     /// The texts of the board as the pages show them.
@@ -112,6 +120,11 @@ impl FeedState {
         if self.status.as_ref().is_none_or(|(before, _)| *before != status) {
             let line = format!("{{\"mono_us\":{},\"status\":{status}}}", monotonic_us());
             let line = self.send(line.into());
+            let slow = self.board.slow.as_ref().map(SlowMotion::json);
+            if slow != self.recorded {
+                self.recorded = slow;
+                keep(&mut self.recording, line.clone(), RECORDING_MAX);
+            }
             self.status = Some((status, line));
         }
     }
@@ -145,6 +158,8 @@ impl Feed {
             recent: VecDeque::with_capacity(RECENT_MAX),
             picture: VecDeque::with_capacity(PICTURE_MAX),
             samples: VecDeque::with_capacity(PICTURE_MAX),
+            recording: VecDeque::new(),
+            recorded: None,
             total: LoadTotal::default(),
             board: StatusBoard::new(kind),
             status: None,
@@ -185,17 +200,15 @@ impl Feed {
         shared.send_status();
     }
 
-    /// Lists a new write of the page, and returns its node and its number.
-    pub(super) fn begin_write(&self) -> Result<(NodeId, u64), &'static str> {
-        let board = &mut self.shared.lock().board;
-        board.slow.as_mut().ok_or("single writes need `up --slow`")?.begin_write()
-    }
-
-    /// Records the answer to a write of the page.
-    pub(super) fn end_write(&self, number: u64, answer: WriteAnswer) {
-        if let Some(slow) = &mut self.shared.lock().board.slow {
-            slow.end_write(number, answer);
-        }
+    /// Reads or changes the slow motion, and tells the pages of a change. `None` if this run is no slow motion.
+    pub(super) fn change_slow_motion<T>(
+        &self,
+        change: impl FnOnce(&mut SlowMotion) -> T,
+    ) -> Option<T> {
+        let mut shared = self.shared.lock();
+        let result = change(shared.board.slow.as_mut()?);
+        shared.send_status();
+        Some(result)
     }
 
     /// Sends the verdict of a scenario.
@@ -230,8 +243,10 @@ impl Feed {
         let shared = self.shared.lock();
         let status = shared.status.iter().map(|(_, line)| line);
         let kept = shared.recent.iter().chain(&shared.picture).chain(&shared.samples).chain(status);
+        let kept = kept.chain(&shared.recording);
         let mut missed: Vec<FeedLine> = kept.filter(|line| after < line.number).cloned().collect();
         missed.sort_by_key(|line| line.number);
+        missed.dedup_by_key(|line| line.number);
         (missed, shared.readers.as_ref().map(broadcast::Sender::subscribe))
     }
 
@@ -278,6 +293,24 @@ impl EventSink for Feed {
         }
         shared.board.see(now_us, states, traces);
         shared.send_status();
+    }
+
+    fn wants_messages(&self) -> bool {
+        self.kind == RunKind::SlowMotion
+    }
+
+    fn messages(&self, messages: &[MessageLine]) {
+        let mut shared = self.shared.lock();
+        for message in messages {
+            let words = message.refusal.map(VoteRefusal::reason);
+            let line = json!({"mono_us": message.mono_us, "message": message, "words": words});
+            let line = shared.send(line.to_string().into());
+            keep(&mut shared.recording, line, RECORDING_MAX);
+        }
+    }
+
+    fn cuts(&self, cuts: Vec<(u64, u64)>) {
+        self.change_slow_motion(|slow| slow.cuts = cuts);
     }
 
     fn bench_progress(&self, bench: u64, progress: &BenchProgress) {
@@ -333,8 +366,7 @@ mod tests {
         feed.event(&Event::Stopped { took_us: 1, leftovers: 0 }, "stopped");
         feed.verdict("PASS", "all is \"well\"");
         let (shared, _reader) = feed.read(0);
-        let verdict: serde_json::Value =
-            serde_json::from_str(&shared.last().unwrap().text).unwrap();
+        let verdict: Value = serde_json::from_str(&shared.last().unwrap().text).unwrap();
         assert!(shared.iter().all(|line| !line.text.contains("stopped")), "{shared:?}");
         assert_eq!((&verdict["kind"], &verdict["verdict"]), (&"verdict".into(), &"PASS".into()));
         assert_eq!(verdict["why"], "all is \"well\"");

@@ -2,6 +2,7 @@
 
 use std::convert::Infallible;
 use std::hint::black_box;
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
@@ -11,19 +12,23 @@ use axum::response::{Html, IntoResponse as _, Response};
 use futures_util::stream::{self, StreamExt as _};
 use hyper::body::Incoming;
 use hyper::header::{self, HeaderMap, HeaderName, HeaderValue};
+use hyper::http::uri::Authority;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
+use parking_lot::Mutex;
 use tokio::net::TcpStream;
-use tokio::sync::{Mutex, Semaphore};
+use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::feed::{Feed, FeedLine};
+use super::lesson::Lesson;
 use super::own_load::OwnLoad;
 use super::request::FaultRequest;
-use super::single_write;
+use super::single_write::PageWrites;
+use super::slow_motion::NEEDS_SLOW_MOTION;
 use crate::events::monotonic_us;
 use crate::exit::Failure;
 
@@ -41,15 +46,13 @@ const BUFFER_BYTES_MAX: usize = 64 << 10;
 /// Checks the access of requests, and answers them.
 #[derive(Debug)]
 pub(super) struct PageService {
-    /// The valid values of the `Host` header. With any other value, the request may come from a
-    /// foreign page whose host name resolves to this address (DNS rebinding).
-    pub(super) hosts: [String; 2],
     pub(super) token: String,
     pub(super) feed: Feed,
     /// The load of the page. `None` if the run has its own load.
     pub(super) load: Option<OwnLoad>,
-    /// The writes of the slow motion that wait for their answers.
-    pub(super) writes: Mutex<JoinSet<()>>,
+    pub(super) writes: PageWrites,
+    /// The lesson that plays, if there is one.
+    pub(super) lesson: Mutex<JoinSet<()>>,
     pub(super) readers: Arc<Semaphore>,
 }
 
@@ -125,8 +128,12 @@ impl PageService {
     fn admit(&self, headers: &HeaderMap, query: Option<&str>) -> Result<(), &'static str> {
         let mut hosts = headers.get_all(header::HOST).iter();
         let host = match (hosts.next().map(HeaderValue::to_str), hosts.next()) {
-            (Some(Ok(host)), None) if self.hosts.iter().any(|own| own == host) => host,
-            _ => return Err("this server has another name"),
+            (Some(Ok(host)), None) if is_local_or_address(host) => host,
+            _ => {
+                return Err(
+                    "this page has no host name: open it by its IP address and port, or as localhost",
+                );
+            }
         };
         let own = format!("http://{host}");
         if headers.get_all(header::ORIGIN).iter().any(|origin| *origin != *own) {
@@ -158,9 +165,20 @@ impl PageService {
             }
             (&Method::POST, "/write") => {
                 require_json(request.headers())?;
-                answer(single_write::start(&self.feed, &self.writes).await)
+                let begun = self.writes.start(&self.feed).await;
+                answer(begun.map(|(node, number)| format!("x={number} goes to {node}")))
             }
-            (_, "/" | "/events" | "/do" | "/write" | "/load/start" | "/load/stop") => Err((
+            (&Method::POST, path @ ("/lesson/leader" | "/lesson/vote")) => {
+                require_json(request.headers())?;
+                let lesson =
+                    if path == "/lesson/vote" { Lesson::RefusedVote } else { Lesson::CutOffLeader };
+                answer(self.start_lesson(lesson))
+            }
+            (
+                _,
+                "/" | "/events" | "/do" | "/write" | "/load/start" | "/load/stop"
+                | "/lesson/leader" | "/lesson/vote",
+            ) => Err((
                 StatusCode::METHOD_NOT_ALLOWED,
                 "this request needs another method".to_owned(),
             )),
@@ -206,7 +224,24 @@ impl PageService {
         let request: FaultRequest =
             serde_json::from_slice(&body).map_err(|error| bad(error.to_string()))?;
         let command = request.command(&self.feed.nodes()).map_err(bad)?;
+        // The user takes over.
+        self.lesson.lock().abort_all();
         answer(self.feed.ask(&command).await.map(|lines| lines.join("\n")))
+    }
+
+    fn start_lesson(&self, lesson: Lesson) -> Result<String, Failure> {
+        let mut playing = self.lesson.lock();
+        while playing.try_join_next().is_some() {}
+        match self.feed.change_slow_motion(|slow| slow.allows_lesson()) {
+            None => Err(Failure::usage(NEEDS_SLOW_MOTION)),
+            Some(true) if playing.is_empty() => {
+                playing.spawn(lesson.play(self.feed.clone(), self.writes.clone()));
+                Ok("the lesson begins".to_owned())
+            }
+            Some(_) => {
+                Err(Failure::usage("a lesson needs a leader, three nodes, and no other fault"))
+            }
+        }
     }
 
     async fn switch_load(&self, starts: bool) -> Result<Response, Refusal> {
@@ -214,6 +249,14 @@ impl PageService {
         let load = self.load.as_ref().ok_or_else(none)?;
         answer(if starts { load.start().await } else { load.stop().await })
     }
+}
+
+/// Whether the `Host` header has `localhost` or an IP address. A tunnel or a container may change the port. With any
+/// other name, the request may come from a foreign page whose name resolves to this address (DNS rebinding).
+fn is_local_or_address(host: &str) -> bool {
+    let Ok(authority) = host.parse::<Authority>() else { return false };
+    let name = authority.host();
+    name == "localhost" || name.trim_matches(['[', ']']).parse::<IpAddr>().is_ok()
 }
 
 /// Accepts only requests with the content type of JSON. A page of another server cannot send it
@@ -244,6 +287,16 @@ fn is_same_token(one: &[u8], other: &[u8]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn no_host_name_but_localhost_is_accepted() {
+        for host in ["localhost:8080", "localhost", "127.0.0.1:1", "172.17.0.2:8080", "[::1]:80"] {
+            assert!(is_local_or_address(host), "{host}");
+        }
+        for host in ["evil.example:80", "localhost.evil.example", "127.0.0.1.evil.example", ""] {
+            assert!(!is_local_or_address(host), "{host}");
+        }
+    }
 
     #[test]
     fn token_comparison_sees_every_difference() {

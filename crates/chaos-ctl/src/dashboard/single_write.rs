@@ -1,16 +1,17 @@
 //! The write of the page in slow motion: one request to one node, which nobody repeats or forwards.
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use raft_api::cluster::ClusterSpec;
 use raft_api::pb::{ProposeRequest, Refusal};
 use raft_kv::Command;
-use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::feed::Feed;
-use super::slow_motion::WriteAnswer;
+use super::slow_motion::{NEEDS_SLOW_MOTION, SlowMotion, WriteAnswer};
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::system::raft::management_client;
@@ -18,18 +19,27 @@ use crate::system::raft::management_client;
 /// How long the client waits for its answer.
 const ANSWER_MAX: Duration = Duration::from_mins(2);
 
-/// Sends a write to the node that claims to lead. The feed gets the answer later.
-pub(super) async fn start(feed: &Feed, writes: &Mutex<JoinSet<()>>) -> Result<String, Failure> {
-    let config = feed.attached().await.config.clone();
-    let (node, number) = feed.begin_write().map_err(Failure::usage)?;
-    let feed = feed.clone();
-    let mut writes = writes.lock().await;
-    while writes.try_join_next().is_some() {}
-    writes.spawn(async move {
-        let answer = timeout(ANSWER_MAX, write(&config, node, number)).await;
-        feed.end_write(number, answer.ok().flatten().unwrap_or(WriteAnswer::Unknown));
-    });
-    Ok(format!("x={number} goes to {node}"))
+/// The writes that wait for their answers.
+#[derive(Clone, Debug, Default)]
+pub(super) struct PageWrites(Arc<Mutex<JoinSet<()>>>);
+
+impl PageWrites {
+    /// Sends a write to the node that claims to lead, and returns this node and the number of the write. The feed
+    /// gets the answer later.
+    pub(super) async fn start(&self, feed: &Feed) -> Result<(NodeId, u64), Failure> {
+        let config = feed.attached().await.config.clone();
+        let begun = feed.change_slow_motion(SlowMotion::begin_write);
+        let (node, number) = begun.unwrap_or(Err(NEEDS_SLOW_MOTION)).map_err(Failure::usage)?;
+        let feed = feed.clone();
+        let mut writes = self.0.lock();
+        while writes.try_join_next().is_some() {}
+        writes.spawn(async move {
+            let answer = timeout(ANSWER_MAX, write(&config, node, number)).await;
+            let answer = answer.ok().flatten().unwrap_or(WriteAnswer::Unknown);
+            feed.change_slow_motion(|slow| slow.end_write(number, answer));
+        });
+        Ok((node, number))
+    }
 }
 
 async fn write(config: &ClusterSpec, node: NodeId, number: u64) -> Option<WriteAnswer> {

@@ -14,15 +14,29 @@ use crate::events::{Event, Traces};
 /// The number of writes that the page lists.
 const WRITES_MAX: usize = 5;
 
-const STARTING: &str = "The nodes start. The first one whose timer runs out will ask for votes.";
+/// The reports of a timer differ by this time, in microseconds, although nothing has restarted it.
+const TIMER_JITTER_US: u64 = 150_000;
+
+const STARTING: &str =
+    "The nodes have started. They know no leader, and wait until a timer runs out.";
+
+pub(super) const NEEDS_SLOW_MOTION: &str = "this needs `up --slow`";
 
 /// The nodes and the writes.
 #[derive(Debug, Default)]
 pub(super) struct SlowMotion {
     /// The state of each node, and the last trace that it has reported.
     nodes: BTreeMap<u64, (StateLine, GetTraceResponse)>,
+    /// When the election timer of each node runs out, on the monotonic clock.
+    timeouts: BTreeMap<u64, u64>,
     writes: VecDeque<PageWrite>,
-    news: String,
+    /// The senders and recipients of the links that are cut.
+    pub(super) cuts: Vec<(u64, u64)>,
+    pub(super) news: String,
+    /// The stage of the lesson that plays.
+    pub(super) lesson: Option<&'static str>,
+    /// Whether a node has refused its vote since the lesson began.
+    pub(super) has_refusal: bool,
 }
 
 /// How a write has ended for its client.
@@ -51,13 +65,13 @@ struct PageWrite {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-enum EntryFate {
+pub(super) enum EntryFate {
     #[default]
     Open,
     Committed,
     /// Another entry is committed at its index.
     Superseded,
-    /// The node that got the write has another entry at its index.
+    /// The node that got the write has this other entry, too.
     Replaced,
 }
 
@@ -69,8 +83,13 @@ impl SlowMotion {
             Event::Step { step } => {
                 let is_cut_off = self.nodes.get(&step.node).is_some_and(|it| it.0.is_cut_off);
                 let has_leader = self.claimant().is_some_and(|it| !it.0.is_cut_off);
+                self.has_refusal |= step.refusal.is_some();
                 match step.kind {
-                    StepKind::QuorumLost | StepKind::FirstCommit | StepKind::Follower => true,
+                    StepKind::QuorumLost
+                    | StepKind::FirstCommit
+                    | StepKind::Follower
+                    | StepKind::PreVoteRefused
+                    | StepKind::VoteRefused => true,
                     _ => !is_cut_off && !has_leader,
                 }
             }
@@ -85,18 +104,12 @@ impl SlowMotion {
     }
 
     /// Takes the states and the traces of the nodes into account.
-    pub(super) fn see(&mut self, states: &[StateLine], traces: &Traces) {
+    pub(super) fn see(&mut self, now_us: u64, states: &[StateLine], traces: &Traces) {
         for state in states {
             let (before, trace) = self.nodes.entry(state.node).or_default();
             let (node, leads) = (state.node, state.role == Role::Leader);
             if leads && state.is_cut_off && !before.is_cut_off {
-                self.news = format!(
-                    "n{node} is cut off, but still believes that it leads: write a key within 5 s."
-                );
-            } else if leads && self.news.is_empty() {
-                self.news = format!(
-                    "n{node} leads, and its regular messages restart the timers of the others."
-                );
+                self.news = format!("n{node} is cut off, but still believes that it leads.");
             } else if before.role == Role::Leader
                 && matches!(state.state, NodeState::Down | NodeState::Paused)
             {
@@ -108,9 +121,39 @@ impl SlowMotion {
             *before = *state;
             if let Some(latest) = traces.get(&NodeId(node)) {
                 trace.clone_from(latest);
+                self.note_timer(node, latest.election_in_ms.map(|ms| now_us + ms * 1000));
             }
         }
         self.follow_writes();
+    }
+
+    fn note_timer(&mut self, node: u64, timeout_us: Option<u64>) {
+        let Some(timeout_us) = timeout_us else {
+            self.timeouts.remove(&node);
+            return;
+        };
+        let known = self.timeouts.entry(node).or_default();
+        if known.abs_diff(timeout_us) > TIMER_JITTER_US {
+            *known = timeout_us;
+        }
+    }
+
+    /// Whether a cluster of three or more nodes has a leader, equal logs, and neither a fault nor a lesson.
+    pub(super) fn allows_lesson(&self) -> bool {
+        let are_up = self.nodes.values().all(|(state, _)| state.state == NodeState::Up);
+        let is_calm = are_up && self.cuts.is_empty() && self.lesson.is_none();
+        is_calm && self.nodes.len() >= 3 && self.claimant().is_some() && self.have_equal_logs()
+    }
+
+    /// Whether all nodes have the same entries, and know that they are committed.
+    pub(super) fn have_equal_logs(&self) -> bool {
+        let last = self.nodes.values().map(|(state, _)| state.last).max();
+        self.nodes.values().all(|(state, _)| state.commit > 0 && Some(state.commit) == last)
+    }
+
+    /// What has become of the write with this number.
+    pub(super) fn fate_of(&self, number: u64) -> EntryFate {
+        self.writes.iter().find(|it| it.number == number).map(|it| it.fate).unwrap_or_default()
     }
 
     /// The node that claims to lead the latest term. A client does not know whether it is cut off.
@@ -174,7 +217,6 @@ impl SlowMotion {
 
     /// Everything that the page draws.
     pub(super) fn json(&self) -> Value {
-        let leader = self.claimant().map(|it| it.0.node);
         let nodes = self.nodes.values().map(|(state, trace)| {
             let entries = trace.entries.iter().map(|entry| {
                 let is_its =
@@ -187,9 +229,9 @@ impl SlowMotion {
             json!({
                 "node": state.node,
                 "term": state.term,
-                "leads": leader == Some(state.node) && !state.is_cut_off,
+                "mode": mode(state),
                 "is_apart": state.is_cut_off || matches!(state.state, NodeState::Down | NodeState::Paused),
-                "timer_ms": trace.election_in_ms.filter(|_| state.state == NodeState::Up),
+                "timeout_us": self.timeouts.get(&state.node).filter(|_| state.state == NodeState::Up),
                 "commit": trace.commit_index,
                 "entries": entries.collect::<Vec<_>>(),
             })
@@ -207,10 +249,22 @@ impl SlowMotion {
         });
         json!({
             "news": if self.news.is_empty() { STARTING } else { &self.news },
-            "can_write": leader.is_some(),
+            "lesson": self.lesson,
+            "can_write": self.claimant().is_some(),
+            "allows_lesson": self.allows_lesson(),
+            "cuts": self.cuts,
             "nodes": nodes.collect::<Vec<_>>(),
             "writes": writes.collect::<Vec<_>>(),
         })
+    }
+}
+
+/// The state of a node in one word.
+fn mode(state: &StateLine) -> &'static str {
+    match (state.state, state.role) {
+        (NodeState::Up, Role::PreCandidate) => "candidate",
+        (NodeState::Up, role) => role.name(),
+        (other, _) => other.name(),
     }
 }
 
@@ -222,6 +276,7 @@ impl PageWrite {
     /// Compares the entry with what the nodes have at its index.
     fn compare(&mut self, nodes: &BTreeMap<u64, (StateLine, GetTraceResponse)>) {
         let mut copies = 0;
+        let mut is_overwritten = false;
         for (id, (_, trace)) in nodes {
             let Some(entry) = trace.entries.iter().find(|it| Some(it.index) == self.index) else {
                 continue;
@@ -229,11 +284,15 @@ impl PageWrite {
             copies += usize::from(entry.term == self.term);
             let fate = match (entry.term == self.term, entry.index <= trace.commit_index) {
                 (true, true) => EntryFate::Committed,
-                (false, _) if *id == self.node => EntryFate::Replaced,
                 (false, true) => EntryFate::Superseded,
                 (_, false) => EntryFate::Open,
             };
             self.fate = self.fate.max(fate);
+            is_overwritten |= *id == self.node && entry.term != self.term;
+        }
+        // Before another entry is committed at its index, a later leader may still restore the entry.
+        if is_overwritten && self.fate == EntryFate::Superseded {
+            self.fate = EntryFate::Replaced;
         }
         self.copies = self.copies.max(copies);
     }
@@ -271,19 +330,15 @@ impl PageWrite {
             }
             _ if self.index.is_none() => format!("{name} is on its way to n{node}."),
             _ if copies < needed && !leads => {
-                format!("{name} is not acknowledged: {too_few}.")
+                format!("{name} is not acknowledged yet: {too_few}.")
             }
             _ if copies < needed => {
                 format!(
                     "n{node} has appended {name} to its log, and waits until a majority stores it."
                 )
             }
-            _ if !leads => format!(
-                "A majority stores {name}, but n{node} cannot commit it any more. The next leader decides about it."
-            ),
-            _ => format!(
-                "A majority stores {name}. The leader commits it when it has their replies."
-            ),
+            _ if !leads => format!("A majority stores {name}, but no leader has committed it yet."),
+            _ => format!("A majority stores {name}, and n{node} waits for the replies."),
         }
     }
 }
@@ -302,7 +357,7 @@ mod tests {
             let entries = (1..).zip(terms).map(entry).collect();
             (id, GetTraceResponse { entries, commit_index, ..GetTraceResponse::default() })
         });
-        page.see(&states, &traces.collect());
+        page.see(0, &states, &traces.collect());
         page.news.clone()
     }
 
@@ -311,11 +366,11 @@ mod tests {
         let (mut page, old, new) = (SlowMotion::default(), (&[1][..], 1), (&[1, 2][..], 2));
         assert_eq!(page.begin_write(), Err("no node leads"));
         see(&mut page, false, [old; 3]);
-        assert!(see(&mut page, true, [old; 3]).ends_with("write a key within 5 s."));
+        assert!(see(&mut page, true, [old; 3]).ends_with("still believes that it leads."));
         assert_eq!(page.begin_write(), Ok((NodeId(1), 1)));
         let why = "n1 was cut off, so only 1 of 3 nodes stored it, and a commit needs 2.";
         for (is_cut_off, logs, start) in [
-            (true, [(&[1, 1][..], 1), old, old], "x=1 is not acknowledged"),
+            (true, [(&[1, 1][..], 1), old, old], "x=1 is not acknowledged yet"),
             (true, [(&[1, 1][..], 1), new, new], "x=1 will never be acknowledged"),
             (false, [new; 3], "x=1 was never acknowledged, and is now replaced"),
         ] {
@@ -330,8 +385,8 @@ mod tests {
         let (mut page, old, new) = (SlowMotion::default(), (&[1][..], 1), (&[1, 1][..], 1));
         see(&mut page, false, [old; 3]);
         page.begin_write().unwrap();
-        assert!(see(&mut page, false, [new; 3]).contains("The leader commits it"));
-        assert!(see(&mut page, true, [new; 3]).contains("The next leader decides"));
+        assert!(see(&mut page, false, [new; 3]).contains("waits for the replies"));
+        assert!(see(&mut page, true, [new; 3]).contains("no leader has committed it yet"));
     }
 
     #[test]

@@ -72,7 +72,7 @@ impl StatusBoard {
         self.cluster.see(now_us, states);
         self.fault.missing = self.cluster.missing();
         if let Some(slow) = &mut self.slow {
-            slow.see(states, traces);
+            slow.see(now_us, states, traces);
         }
     }
 

@@ -10,6 +10,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use chaos_files::clock::monotonic_ns;
 use chaos_files::events::{Event, EventLine};
+use chaos_files::messages::MessageLine;
 use chaos_files::progress::BenchProgress;
 use chaos_files::states::StateLine;
 use raft_api::pb::GetTraceResponse;
@@ -55,6 +56,15 @@ pub(crate) trait EventSink: fmt::Debug + Send + Sync {
 
     /// The states of all nodes, and their traces.
     fn states(&self, states: &[StateLine], traces: &Traces);
+
+    /// Whether the sink wants to see every message between the nodes, from their start.
+    fn wants_messages(&self) -> bool;
+
+    /// New messages between the nodes, if the sink wants them.
+    fn messages(&self, messages: &[MessageLine]);
+
+    /// The senders and recipients of all links that are cut now.
+    fn cuts(&self, cuts: Vec<(u64, u64)>);
 
     /// The progress of the bench with this number.
     fn bench_progress(&self, bench: u64, progress: &BenchProgress);

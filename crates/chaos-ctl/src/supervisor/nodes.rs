@@ -10,7 +10,7 @@ use tokio::time::timeout;
 
 use super::{Election, ExpectedExit, MemberStatus, Node, Phase, Supervisor, TIME_LIMIT};
 use crate::NodeId;
-use crate::events::{Event, HumanMicros, micros};
+use crate::events::{Event, HumanMicros, micros, monotonic_us};
 use crate::exit::Failure;
 use crate::observe::View;
 use crate::process::node_process::Exit;
@@ -263,6 +263,10 @@ impl Supervisor {
             let is_cut_off = 2 * reached.count() <= members.len();
             node.cut_off = is_cut_off.then(|| node.cut_off.unwrap_or_else(Instant::now));
         }
+        if let Some(sink) = &self.sink {
+            let links = members.iter().flat_map(|from| members.iter().map(|to| (from.0, to.0)));
+            sink.cuts(links.filter(|(from, to)| is_cut(*from, *to)).collect());
+        }
     }
 
     /// Announces that a fault may make this node exit. Such an exit is no crash.
@@ -356,11 +360,7 @@ impl Supervisor {
             self.nodes[&id].membership != MemberStatus::Former
                 && self.cluster.process(id).is_running()
         };
-        let is_traced = |id| self.is_observed() && running(id);
-        let (view, traces) = tokio::join!(
-            self.watch.poll_nodes(running, time_limit),
-            self.watch.traces(is_traced, time_limit)
-        );
+        let view = self.watch.poll_nodes(running, time_limit).await;
         self.polled = view.at;
         for (id, status) in view.answers() {
             let node = self.nodes.get_mut(&id).expect("only our nodes are asked");
@@ -368,8 +368,9 @@ impl Supervisor {
         }
         self.compare_hashes(&view);
         self.catch_up.note(&view);
-        self.record_steps(&traces);
-        self.write_states(&view, &traces);
+        if self.is_observed() {
+            self.record(&view, time_limit).await;
+        }
         self.note_leader(&view);
         self.note_caught_up(&view);
         view
@@ -421,12 +422,20 @@ impl Supervisor {
         let cut_off = self.leader.and_then(|(former, _)| self.nodes.get(&former)?.cut_off);
         let loss = election.map(|election| (election.cause, election.since));
         let (cause, since) = loss.or(cut_off.map(|since| (LeaderLoss::Partition, since))).unzip();
-        let after_us = since.or(leaderless).map(|since| micros(view.at.duration_since(since)));
+        let elected_at = self.time_of_election(leader, claim.term).unwrap_or(view.at);
+        let after_us = since.or(leaderless).map(|since| micros(elected_at.duration_since(since)));
         if self.leader != Some(seen) {
             self.leader = Some(seen);
             let term = self.shown_term(seen.1);
             self.journal.record(&Event::Leader { node: leader.0, term, after_us, cause });
         }
+    }
+
+    /// When a node became the leader of this term, if its trace tells.
+    fn time_of_election(&self, leader: NodeId, term: u64) -> Option<Instant> {
+        let step = self.nodes.get(&leader)?.steps.elected.filter(|step| step.term == term)?;
+        let ago = Duration::from_micros(monotonic_us().saturating_sub(step.mono_us));
+        Instant::now().checked_sub(ago)
     }
 
     /// Notices nodes that have caught up.

@@ -1,35 +1,53 @@
 //! Writes the state of every node to a file, each time that the nodes are asked, and records their steps
-//! in elections. The report and the dashboard draw both.
+//! and messages in elections. The report and the dashboard draw them.
 
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, BufWriter, Write as _};
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
+use chaos_files::messages::{self, MessageLine};
 use chaos_files::states::{NodeState, Role, StateLine};
-use chaos_files::step::{ElectionStep, StepKind};
+use chaos_files::step::{ElectionStep, StepKind, VoteRefusal};
+use raft_api::pb::{TraceMessage, TraceStep};
 
 use super::{MemberStatus, Node, Phase, Supervisor};
 use crate::NodeId;
 use crate::events::{Event, EventSink, Traces, monotonic_us};
 use crate::observe::{View, recorded_role};
 
-/// The file with the states, as lines of JSON.
+/// The files with the states and the messages, as lines of JSON.
 #[derive(Debug)]
 pub(super) struct States {
     file: BufWriter<File>,
+    messages: BufWriter<File>,
     /// The first error. After it, lines may be missing.
     failed: Option<io::Error>,
 }
 
-/// The steps of a node that are recorded already.
+impl States {
+    fn note(&mut self, written: io::Result<()>) {
+        if let Err(error) = written
+            && self.failed.is_none()
+        {
+            tracing::warn!(%error, "could not write the states of the nodes");
+            self.failed = Some(error);
+        }
+    }
+}
+
+/// The steps and messages of a node that are recorded already.
 #[derive(Debug, Default)]
 pub(super) struct RecordedSteps {
     until_us: u64,
-    /// Kind, term and peer of the steps since the node last knew a leader. A node that is cut off
+    messages_until_us: u64,
+    /// The last step in which the node became the leader.
+    pub(super) elected: Option<ElectionStep>,
+    /// Kind, term, peer and reason of the steps since the node last knew a leader. A node that is cut off
     /// repeats its steps after each election timeout, and only the first ones are recorded.
-    leaderless: BTreeSet<(StepKind, u64, u64)>,
+    leaderless: BTreeSet<(StepKind, u64, u64, Option<VoteRefusal>)>,
 }
 
 impl RecordedSteps {
@@ -41,7 +59,16 @@ impl RecordedSteps {
         if matches!(step.kind, StepKind::Leader | StepKind::Follower) {
             self.leaderless.clear();
         }
-        self.leaderless.insert((step.kind, step.term, step.peer))
+        if step.kind == StepKind::Leader {
+            self.elected = Some(*step);
+        }
+        self.leaderless.insert((step.kind, step.term, step.peer, step.refusal))
+    }
+
+    fn is_new_message(&mut self, message: &TraceMessage) -> bool {
+        let is_new = self.messages_until_us < message.mono_us;
+        self.messages_until_us = self.messages_until_us.max(message.mono_us);
+        is_new
     }
 }
 
@@ -51,38 +78,49 @@ impl Supervisor {
         self.states.is_some() || self.sink.is_some()
     }
 
-    /// Records the new steps of the nodes, in the order of their times.
-    pub(super) fn record_steps(&mut self, traces: &Traces) {
+    /// Whether a page shows every message between the nodes.
+    pub(super) fn shows_messages(&self) -> bool {
+        self.sink.as_ref().is_some_and(|sink| sink.wants_messages())
+    }
+
+    /// Records the result of a poll. Then asks the nodes for their traces, which so contain all steps up to this
+    /// result, and records what is new in the order of its times.
+    pub(super) async fn record(&mut self, view: &View, time_limit: Duration) {
+        let answers = self.watch.traces(view, self.shows_messages(), time_limit).await;
+        let mut traces = Traces::new();
         let mut steps = Vec::new();
-        for (id, node) in &mut self.nodes {
-            let reported = traces.get(id).into_iter().flat_map(|trace| &trace.steps);
-            let reported = reported.map(|it| ElectionStep {
-                mono_us: it.mono_us,
-                node: id.0,
-                kind: StepKind::named(&it.kind),
-                term: it.term,
-                peer: it.peer,
-                index: it.index,
-            });
-            steps.extend(reported.filter(|step| node.steps.is_new(step)));
+        let mut messages = Vec::new();
+        for (id, answer) in answers {
+            let recorded = &mut self.nodes.get_mut(&id).expect("only our nodes are asked").steps;
+            let trace = answer.trace.unwrap_or_default();
+            let reported = trace.steps.iter().map(|step| step_of(id, step, &answer.messages));
+            steps.extend(reported.filter(|step| recorded.is_new(step)));
+            let new = answer.messages.into_iter().filter(|it| recorded.is_new_message(it));
+            messages.extend(new.map(|message| line_of(id, message)));
+            traces.insert(id, trace);
         }
+
         steps.sort_by_key(|step| step.mono_us);
         for step in steps {
             self.journal.record(&Event::Step { step });
         }
+        messages.sort_by_key(|message| message.mono_us);
+        self.write_messages(&messages);
+        self.write_states(view, &traces);
     }
 
-    /// Begins to write the states of the nodes to a file, and to ask the nodes more often.
-    pub(crate) fn record_states(&mut self, path: &Path) -> io::Result<()> {
-        let file = BufWriter::new(File::create(path)?);
-        self.states = Some(States { file, failed: None });
+    /// Begins to write the states and the messages of the nodes to this directory, and to ask the nodes more often.
+    pub(crate) fn record_states(&mut self, dir: &Path) -> io::Result<()> {
+        let file = BufWriter::new(File::create(dir.join("states.jsonl"))?);
+        let messages = BufWriter::new(File::create(dir.join(messages::FILE_NAME))?);
+        self.states = Some(States { file, messages, failed: None });
         Ok(())
     }
 
     /// Writes buffered lines to the file. Returns the first error since the start.
     pub(crate) fn flush_states(&mut self) -> io::Result<()> {
         let Some(states) = &mut self.states else { return Ok(()) };
-        states.failed.take().map_or_else(|| states.file.flush(), Err)
+        states.failed.take().map_or_else(|| states.file.flush().and(states.messages.flush()), Err)
     }
 
     /// Begins to send events and states to this sink.
@@ -91,10 +129,7 @@ impl Supervisor {
         self.sink = Some(sink);
     }
 
-    pub(super) fn write_states(&mut self, view: &View, traces: &Traces) {
-        if !self.is_observed() {
-            return;
-        }
+    fn write_states(&mut self, view: &View, traces: &Traces) {
         let mono_us = monotonic_us();
         let members = self.nodes.iter().filter(|(_, node)| node.membership != MemberStatus::Former);
         let states: Vec<StateLine> =
@@ -104,16 +139,48 @@ impl Supervisor {
         if let Some(sink) = &self.sink {
             sink.states(&states, traces);
         }
-        let Some(written) = &mut self.states else { return };
+        let Some(files) = &mut self.states else { return };
         for line in &states {
-            if let Err(error) = writeln!(written.file, "{}", line.json())
-                && written.failed.is_none()
-            {
-                tracing::warn!(%error, "could not write the states of the nodes");
-                written.failed = Some(error);
-            }
+            let written = writeln!(files.file, "{}", line.json());
+            files.note(written);
         }
     }
+
+    fn write_messages(&mut self, messages: &[MessageLine]) {
+        if let Some(sink) = self.sink.as_ref().filter(|sink| sink.wants_messages()) {
+            sink.messages(messages);
+        }
+        let Some(files) = &mut self.states else { return };
+        for message in messages {
+            let line = serde_json::to_string(message).expect("plain data becomes JSON");
+            let written = writeln!(files.messages, "{line}");
+            files.note(written);
+        }
+    }
+}
+
+/// A step of a node. The message with the same time has the reason of a refusal.
+fn step_of(id: NodeId, step: &TraceStep, messages: &[TraceMessage]) -> ElectionStep {
+    let message = messages.iter().find(|message| message.mono_us == step.mono_us);
+    ElectionStep {
+        mono_us: step.mono_us,
+        node: id.0,
+        kind: StepKind::named(&step.kind),
+        term: step.term,
+        peer: step.peer,
+        index: step.index,
+        refusal: message.and_then(refusal_of),
+    }
+}
+
+fn line_of(id: NodeId, message: TraceMessage) -> MessageLine {
+    let refusal = refusal_of(&message);
+    let TraceMessage { mono_us, kind, from, to, term, index, .. } = message;
+    MessageLine { mono_us, node: id.0, kind, from, to, term, index, refusal }
+}
+
+fn refusal_of(message: &TraceMessage) -> Option<VoteRefusal> {
+    (!message.refusal.is_empty()).then(|| VoteRefusal::named(&message.refusal))
 }
 
 fn state_of(id: NodeId, node: &Node, view: &View, mono_us: u64) -> StateLine {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
-use raft_api::pb::{GetTraceResponse, StatusResponse};
+use raft_api::pb::{GetMessageTraceResponse, StatusResponse};
 
 use super::System;
 use super::raft::contents::Contents;
@@ -99,8 +99,8 @@ pub(crate) trait Observer: Debug + Send + Sync {
         })
     }
 
-    /// The steps that a node has taken in elections. `None` if it does not report them.
-    fn trace(&self, _id: NodeId) -> BoxFuture<'_, Option<GetTraceResponse>> {
+    /// The steps and the messages of a node in elections, or `all` its messages. `None` if it does not report them.
+    fn trace(&self, _id: NodeId, _all: bool) -> BoxFuture<'_, Option<GetMessageTraceResponse>> {
         Box::pin(async { None })
     }
 

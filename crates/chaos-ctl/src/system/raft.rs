@@ -12,7 +12,9 @@ use parking_lot::Mutex;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
-use raft_api::pb::{GetTraceRequest, GetTraceResponse, StatusRequest, StatusResponse};
+use raft_api::pb::{
+    GetMessageTraceRequest, GetMessageTraceResponse, GetTraceRequest, StatusRequest, StatusResponse,
+};
 use raft_sdk::ClientCertificate;
 use tonic::transport::Channel;
 
@@ -89,9 +91,16 @@ impl Observer for RaftObserver {
         Hashes::Always
     }
 
-    fn trace(&self, id: NodeId) -> BoxFuture<'_, Option<GetTraceResponse>> {
+    fn trace(&self, id: NodeId, all: bool) -> BoxFuture<'_, Option<GetMessageTraceResponse>> {
         let mut client = ClusterRpcClient::new(self.channels.lock()[&id].clone());
-        Box::pin(async move { Some(client.get_trace(GetTraceRequest {}).await.ok()?.into_inner()) })
+        Box::pin(async move {
+            if let Ok(answer) = client.get_message_trace(GetMessageTraceRequest { all }).await {
+                return Some(answer.into_inner());
+            }
+            // A server of version 0.1.2 reports only its steps.
+            let trace = client.get_trace(GetTraceRequest {}).await.ok()?.into_inner();
+            Some(GetMessageTraceResponse { trace: Some(trace), messages: Vec::new() })
+        })
     }
 
     fn contents<'a>(&'a self, members: &'a [NodeId]) -> BoxFuture<'a, Option<Contents>> {

@@ -16,7 +16,7 @@ use super::test_dir::{
 };
 
 /// The address of a dashboard, and its token.
-struct Page {
+pub(super) struct Page {
     address: SocketAddr,
     token: String,
 }
@@ -24,7 +24,7 @@ struct Page {
 impl Page {
     /// Reads the address from the output of a process. Another thread prints the failures in the
     /// rest of the output.
-    fn of(child: &mut Child) -> Self {
+    pub(super) fn of(child: &mut Child) -> Self {
         let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
         let url = lines
             .find_map(|line| Some(line.unwrap().strip_prefix("dashboard  http://")?.to_owned()));
@@ -70,14 +70,18 @@ impl Page {
         self.ask(&head, &self.address.to_string(), body)
     }
 
-    fn events(&self) -> BufReader<TcpStream> {
+    pub(super) fn url(&self) -> String {
+        format!("http://{}/?token={}", self.address, self.token)
+    }
+
+    pub(super) fn events(&self) -> BufReader<TcpStream> {
         let head = format!("GET /events?token={} HTTP/1.1", self.token);
         BufReader::new(self.send(&head, &self.address.to_string(), ""))
     }
 }
 
 /// The next event that meets this condition.
-fn next(feed: &mut BufReader<TcpStream>, is: impl Fn(&Value) -> bool) -> Value {
+pub(super) fn next(feed: &mut BufReader<TcpStream>, is: impl Fn(&Value) -> bool) -> Value {
     let mut line = String::new();
     loop {
         line.clear();
@@ -108,7 +112,9 @@ fn page_checks_access_shows_events_and_executes_commands() {
     for path in ["/", "/?token=", "/?token=0", "/events", "/events?token=00", "/other"] {
         assert_eq!(page.get(path).0, 403, "{path}");
     }
-    for other in ["evil.example", "127.0.0.1", "localhost", "127.0.0.1:1"] {
+    let through_tunnel = page.ask(&format!("GET {own} HTTP/1.1"), "localhost:8080", "");
+    assert_eq!(through_tunnel.0, 200);
+    for other in ["evil.example", "localhost.evil.example:8080"] {
         let (status, why) = page.ask(&format!("GET {own} HTTP/1.1"), other, "");
         assert_eq!(status, 403, "{other}: {why}");
     }
@@ -172,7 +178,7 @@ fn the_page_says_what_a_fault_has_cost() {
     let args = ["up", "--dashboard", "--bin", server.to_str().unwrap()];
     let mut child = test_dir.command(&args).spawn().unwrap();
     let page = Page::of(&mut child);
-    let url = format!("http://{}/?token={}", page.address, page.token);
+    let url = page.url();
     let mut browser = Browser::start(&program, &test_dir.path("browser"));
     // On a laptop with 768 rows of pixels, the browser leaves about 650 of them to the page.
     let tabs = [[1366, 650], [390, 900]].map(|size| browser.open(&url, size));
@@ -234,15 +240,11 @@ fn the_page_says_what_a_fault_has_cost() {
 }
 
 #[test]
-fn page_listens_only_on_loopback() {
+fn page_needs_an_address_and_a_terminal() {
     let test_dir = TestDir::new();
-    for (flag, why) in
-        [("--dashboard=0.0.0.0:0", "not on loopback"), ("--dashboard=x", "not an address")]
-    {
-        let output = test_dir.run(&["up", flag]);
-        assert_eq!(output.status.code(), Some(2), "{output:?}");
-        assert!(text(&output.stderr).contains(why), "{output:?}");
-    }
+    let output = test_dir.run(&["up", "--dashboard=x"]);
+    assert_eq!(output.status.code(), Some(2), "{output:?}");
+    assert!(text(&output.stderr).contains("write a port such as 8080"), "{output:?}");
     let output = test_dir.run(&["up", "--detach", "--dashboard"]);
     assert_eq!(output.status.code(), Some(2), "{output:?}");
 }
@@ -394,54 +396,4 @@ fn links_of_a_scenario_are_cut_by_hand_beside_its_own_faults() {
     let results = results(&test_dir);
     assert!(results["orders_by_hand"].as_u64() > Some(0), "{results:#}");
     assert_eq!(results["faults"][0]["outcome"], "installed", "{results:#}");
-}
-
-#[test]
-fn slow_motion_shows_a_commit_and_the_replaced_entry_of_an_old_leader() {
-    let Some(program) = chromium() else { return };
-    let test_dir = TestDir::new();
-    let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
-    command.args(["up", "--dashboard", "--slow", "--bin"]).arg(built("raft-server"));
-    command.current_dir(test_dir.path("")).stdin(Stdio::null()).stdout(Stdio::piped());
-    let mut child = command.spawn().unwrap();
-    let page = Page::of(&mut child);
-    let url = format!("http://{}/?token={}", page.address, page.token);
-    let mut browser = Browser::start(&program, &test_dir.path("browser"));
-    let tab = browser.open(&url, [1280, 800]);
-    let await_boxes = |browser: &mut Browser, class: &str, name: &str, count: u64| {
-        let boxes = format!("[...document.querySelectorAll('{class} b')]");
-        let boxes = format!("{boxes}.filter(it => it.textContent === '{name}').length");
-        wait_for(&format!("{count} × {class} {name}"), || {
-            (browser.value(&tab, &boxes) == count).then_some(())
-        });
-    };
-
-    browser.click(&tab, "#write");
-    await_boxes(&mut browser, ".entry.committed", "x=1", 3);
-    browser.text(&tab, "#writes", |text| text.contains("has acknowledged it"));
-
-    // The leader steps down 8 s after the partition, and a starved browser may need longer for its next click.
-    let mut feed = page.events();
-    browser.click(&tab, "[data-do=partition][data-target=leader]");
-    next(&mut feed, |it| it["kind"] == "fault");
-    let (status, answer) = page.post("/write", "", "{}");
-    assert_eq!(status, 200, "{answer}");
-    browser.text(&tab, "#nodes", |text| text.contains("cut off (leader)"));
-    await_boxes(&mut browser, ".apart .entry:not(.committed)", "x=2", 1);
-    // Two candidates can split the votes, so there may be several elections. The timers change each second.
-    let mut seen = String::new();
-    let is_superseded = (0..2000).any(|_| {
-        seen = browser.text(&tab, "#slow", |now| now != seen);
-        seen.contains("x=2 will never be acknowledged")
-    });
-    assert!(is_superseded, "{seen}");
-    browser.text(&tab, "#election", |text| text.contains(" votes for n"));
-
-    browser.click(&tab, "[data-do=heal][data-target=all]");
-    await_boxes(&mut browser, ".entry", "x=2", 0);
-    let why = "was cut off, so only 1 of 3 nodes stored it, and a commit needs 2.";
-    browser.text(&tab, "#writes", |text| text.contains("now replaced") && text.contains(why));
-    assert!(browser.console.is_empty(), "{:?}", browser.console);
-    signal(&child, Signal::SIGINT);
-    finish(child);
 }

@@ -16,6 +16,7 @@ mod help;
 mod init;
 mod manual;
 mod no_file;
+mod picture;
 mod process;
 mod readme;
 #[path = "generated/released.rs"]

@@ -1,48 +1,146 @@
 'use strict';
 /**
- * The view of the slow motion: each node with its timer and its last entries, and the writes of the page.
+ * The view of the slow motion: the picture, the last entries of each node, and the writes of the page, all at the time
+ * of the slider.
  *
- * @typedef {{node: number, term: number, leads: boolean, is_apart: boolean, timer_ms: ?number, commit: number,
- *   entries: {index: number, term: number, name: string}[]}} SlowNode
- * @typedef {{news: string, can_write: boolean, nodes: SlowNode[],
+ * @typedef {PictureNode & {is_apart: boolean, commit: number, entries: {index: number, term: number, name: string}[]}} SlowNode
+ * @typedef {{news: string, lesson: ?string, can_write: boolean, allows_lesson: boolean, cuts: number[][], nodes: SlowNode[],
  *   writes: {name: string, stages: boolean[], text: string}[]}} Slow
  *
- * @param {Slow} slow
- * @param {{node: number, text: string}[]} roles
+ * @param {function(number): void} onTime Draws the other parts of the page that depend on the time.
  */
-function drawSlowMotion(slow, roles) {
+function slowMotion(onTime) {
   const STAGES = ['appended', 'replicated', 'committed', 'acknowledged'];
-  /** A full ring is the longest election timeout. */
-  const RING_MS = 16000;
-  const NAME_PX = 150, ENTRY_PX = 54;
+  const NAME_PX = 40, ENTRY_PX = 54;
+  /** The picture is this far behind the nodes, so that the page knows of a message before it draws it. */
+  const LAG_US = 250000;
+  /** The slider reaches back this far. */
+  const KEPT_US = 600e6;
+  /** A page that has missed the first election plays it, from this time before its first step. */
+  const LEAD_IN_US = 4e6;
+  const by = function (id) { return document.getElementById(id); };
+  /** @type {{frames: (Slow & Frame)[], messages: Message[]}} */
+  const recording = { frames: [], messages: [] };
+  const drawPicture = raftPicture(by('raft'), recording, arrivalOf);
+  let latest = 0;
+  /** The supervisor's clock minus that of the page. */
+  let offset = -Infinity;
+  /** @type {?{from: number, to: number}} */
+  let firstElection = null;
+  /** Whether the page plays the first election, and then goes to the present. */
+  let catchesUp = false;
+  /** @type {?Slow} */
+  let drawn = null;
+
+  const player = timePlayer(by('player'), {
+    grows: true,
+    from: function () { return recording.frames.length ? recording.frames[0].at : latest; },
+    to: present,
+    label: function (at) { return present() - at < LAG_US ? 'live' : ((present() - at) / 1e6).toFixed(0) + ' s ago'; },
+    draw: draw,
+  });
+
+  function present() { return Math.max(Math.min(performance.now() * 1e3 + offset - LAG_US, latest), 0); }
+
+  /** A message that is late has waited in a cut link, or at a paused node. @param {Message} message */
+  function arrivalOf(message) {
+    if (message.arrived !== null && message.arrived < message.sent + 1.5 * TRAVEL_US) return message.arrived;
+    const frame = frameAt(recording, message.sent + TRAVEL_US / 2);
+    return isCut(frame, message.line.from, message.line.to) ? null : message.sent + TRAVEL_US;
+  }
+
   /** @param {string} name @param {string} classes @param {...(Node|string)} children */
   function make(name, classes, ...children) {
-    const node = document.createElement(name);
-    node.className = classes;
-    node.append(...children);
-    return node;
+    const element = document.createElement(name);
+    element.className = classes;
+    element.append(...children);
+    return element;
   }
-  const logs = document.getElementById('logs');
-  const last = Math.max(1, ...slow.nodes.flatMap(function (it) { return it.entries.map(function (entry) { return entry.index; }); }));
-  const room = Math.min(Math.max(Math.floor((logs.clientWidth - NAME_PX) / ENTRY_PX), 3), 10);
-  const indexes = Array.from({ length: room }, function (_, place) { return Math.max(last - room, 0) + place + 1; });
-  const rows = slow.nodes.map(function (it) {
-    const role = (roles.find(function (row) { return row.node === it.node; }) || { text: '' }).text;
-    const ring = make('div', 'ring', make('b', it.leads ? 'leads' : '', 'n' + it.node));
-    ring.style.setProperty('--left', String(Math.min((it.timer_ms || 0) / RING_MS, 1)));
-    const timer = it.timer_ms === null ? '' : 'timer ' + (it.timer_ms / 1e3).toFixed(0) + ' s';
-    const about = make('div', 'about', make('b', '', role), make('small', '', it.term ? 'term ' + it.term : ''), make('small', '', timer));
-    const cells = indexes.map(function (index) {
-      const entry = it.entries.find(function (entry) { return entry.index === index; });
-      if (!entry) return make('div', 'cell');
-      return make('div', 'cell entry k' + entry.term % 5 + (index <= it.commit ? ' committed' : ''), make('b', '', entry.name), make('small', '', 'term ' + entry.term));
+
+  /** @param {SlowNode[]} nodes */
+  function drawLogs(nodes) {
+    const logs = by('logs');
+    const last = Math.max(1, ...nodes.flatMap(function (it) { return it.entries.map(function (entry) { return entry.index; }); }));
+    const room = Math.min(Math.max(Math.floor((logs.clientWidth - NAME_PX) / ENTRY_PX), 3), 10);
+    const indexes = Array.from({ length: room }, function (_, place) { return Math.max(last - room, 0) + place + 1; });
+    const rows = nodes.map(function (it) {
+      const cells = indexes.map(function (index) {
+        const entry = it.entries.find(function (entry) { return entry.index === index; });
+        if (!entry) return make('div', 'cell');
+        const classes = 'cell entry k' + entry.term % 5 + (index <= it.commit ? ' committed' : '');
+        return make('div', classes, make('b', '', entry.name), make('small', '', 'term ' + entry.term));
+      });
+      return make('div', it.is_apart ? 'log apart' : 'log', make('b', 'who', 'n' + it.node), ...cells);
     });
-    return make('div', it.is_apart ? 'log apart' : 'log', make('div', 'who', ring, about), ...cells);
-  });
-  const header = make('div', 'log', make('small', 'who', 'entry'), ...indexes.map(function (index) { return make('small', 'index', String(index)); }));
-  logs.replaceChildren(header, ...rows);
-  document.querySelector('#writes tbody').replaceChildren(...slow.writes.map(function (it) {
-    const stages = STAGES.map(function (name, place) { return make('span', it.stages[place] ? 'mark pass' : 'mark not-yet', name); });
-    return make('tr', '', make('th', '', it.name), make('td', '', ...stages, make('div', '', it.text)));
-  }));
+    const numbers = indexes.map(function (index) { return make('small', 'index', String(index)); });
+    logs.replaceChildren(make('div', 'log', make('small', 'who', 'entry'), ...numbers), ...rows);
+  }
+
+  /** The sentence of a write is left out while it is the headline. @param {Slow} slow */
+  function drawWrites(slow) {
+    by('writes').tBodies[0].replaceChildren(...slow.writes.map(function (it) {
+      const stages = STAGES.map(function (name, place) { return make('span', it.stages[place] ? 'mark pass' : 'mark not-yet', name); });
+      const text = make('div', '', it.text === slow.news ? '' : it.text);
+      return make('tr', '', make('th', '', it.name), make('td', '', ...stages, text));
+    }));
+  }
+
+  /** @param {number} at */
+  function draw(at) {
+    if (catchesUp && firstElection.to + LEAD_IN_US < at) return goLive();
+    drawPicture(at);
+    onTime(at);
+    const caption = catchesUp ? 'This is the recording of the first election.' : '';
+    const frame = frameAt(recording, at);
+    if (!frame) return;
+    const lesson = frame.lesson || caption;
+    if (by('lesson').textContent !== lesson) by('lesson').textContent = lesson;
+    if (frame === drawn) return;
+    drawn = frame;
+    if (by('cost').textContent !== frame.news) by('cost').textContent = frame.news;
+    drawLogs(frame.nodes);
+    drawWrites(frame);
+  }
+
+  function goLive() {
+    catchesUp = false;
+    player.seek(Infinity, true);
+  }
+
+  /** Plays the first election, if it began before the page was opened. */
+  function catchUp() {
+    if (!firstElection || present() < firstElection.from || firstElection.from < recording.frames[0].at) return;
+    catchesUp = true;
+    player.seek(firstElection.from - LEAD_IN_US, true);
+  }
+
+  for (const kind of ['input', 'click']) by('player').addEventListener(kind, function () { catchesUp = false; }, true);
+  addEventListener('resize', function () { drawn = null; });
+  return {
+    goLive: goLive,
+    /** @param {number} at The time of any line of the supervisor. */
+    tick: function (at) {
+      latest = Math.max(latest, at);
+      offset = Math.max(offset, at - performance.now() * 1e3);
+    },
+    /** @param {number} at @param {Slow} slow */
+    frame: function (at, slow) {
+      if (!recording.frames.length) {
+        goLive();
+        // The supervisor first sends all that it has recorded.
+        setTimeout(catchUp, 500);
+      }
+      const before = recording.frames[recording.frames.length - 1];
+      if (!before || JSON.stringify({ ...slow, at: before.at }) !== JSON.stringify(before)) recording.frames.push({ ...slow, at: at });
+      while (recording.frames.length > 1 && recording.frames[1].at < at - KEPT_US) recording.frames.shift();
+      while (recording.messages.length && recording.messages[0].sent < at - KEPT_US) recording.messages.shift();
+    },
+    /** @param {MessageLine} line @param {?string} reason */
+    message: function (line, reason) { recordMessage(recording, line, reason); },
+    /** @param {{kind: string, mono_us: number}} step */
+    step: function (step) {
+      firstElection = firstElection || { from: step.mono_us, to: Infinity };
+      if (step.kind === 'first_commit') firstElection.to = Math.min(firstElection.to, step.mono_us);
+    },
+  };
 }

@@ -8,7 +8,7 @@
  *   acts: string[], own_load: ?boolean, system?: string, slow?: Slow}} Status
  */
 (function () {
-  const LOG_MAX = 100, STEPS_MAX = 24;
+  const LOG_MAX = 100;
   /** The labels of the actions on a node. */
   const LABEL = { kill: 'kill', pause: 'pause', resume: 'resume', start: 'start', partition: 'cut off', heal: 'heal' };
   const HARMFUL = ['kill', 'pause', 'partition'];
@@ -17,17 +17,15 @@
   const token = encodeURIComponent(document.documentElement.dataset.token);
   const by = function (id) { return document.getElementById(id); };
   const chart = liveChart(by('live'));
+  const election = electionList(by('election'), time);
+  const slow = slowMotion(election.draw);
   /** The commands without an answer yet. */
   const pending = new Set();
   /** @type {?Status} */
   let status = null;
   /** @type {?EventSource} */
   let source = null;
-  /** @type {{at: number, words: string}[]} */
-  let steps = [];
-  /** @type {?{at: number, words: string}} The latest fault that has caused no election yet. */
-  let cause = null;
-  let isDrawn = false, isOver = false, isElected = true, isShown = false;
+  let isDrawn = false, isOver = false;
 
   /** @param {number} us */
   function time(us) { return us < 1e3 ? us + ' µs' : us < 1e6 ? (us / 1e3).toPrecision(3) + ' ms' : (us / 1e6).toPrecision(3) + ' s'; }
@@ -43,6 +41,10 @@
     by('lab').hidden = isOver || !status || status.own_load === null || status.nodes.length < 3 || status.acts.includes('partition minority');
     by('write').hidden = !(status && status.slow);
     by('write').disabled = isOver || by('write').hidden || !status.slow.can_write || pending.has('write');
+    for (const button of document.querySelectorAll('[data-lesson]')) {
+      button.hidden = by('write').hidden;
+      button.disabled = isOver || button.hidden || !status.slow.allows_lesson || pending.has('lesson');
+    }
     const load = by('load'), runs = status && status.own_load;
     load.hidden = !status || status.own_load === null;
     load.disabled = isOver || !status || pending.has('load');
@@ -58,10 +60,8 @@
     by('state').firstElementChild.textContent = next.cluster.text;
     if (next.slow) {
       document.body.classList.add('slow-motion');
-      by('slow').hidden = false;
+      for (const id of ['slow', 'entries', 'terms']) by(id).hidden = false;
       by('cost').className = '';
-      if (by('cost').textContent !== next.slow.news) by('cost').textContent = next.slow.news;
-      drawSlowMotion(next.slow, next.nodes);
     } else if (next.fault) {
       by('cost').className = next.fault.tone;
       // A screen reader waits until the sentence does not count any more.
@@ -104,8 +104,8 @@
   /** @param {ClusterEvent & {cluster?: string, verdict?: string, why?: string, html?: string}} line */
   function onEvent(line) {
     if (line.kind === 'report') return link(line.html);
-    onElection(line);
-    if (line.step) return;
+    election.add(line);
+    if (line.step) return slow.step(line.step);
     chart.event(line);
     if (line.cluster && !(status && status.system)) by('name').textContent = line.cluster;
     const words = line.words || line.verdict && line.verdict + ': ' + line.why;
@@ -117,30 +117,6 @@
     }
     if (line.kind === 'verdict') finish(line.verdict, line.why);
     if (line.kind === 'stopped') finish('STOPPED', 'The cluster has stopped. To start it again, repeat the command in the terminal.');
-  }
-  /** Lists the steps of the latest election, after the fault that caused it. @param {ClusterEvent} line */
-  function onElection(line) {
-    const at = line.step ? line.step.mono_us : line.mono_ns / 1e3;
-    const isCause = line.kind === 'fault' || (line.kind === 'kill' || line.kind === 'pause') && line.role === 'leader';
-    if (isCause) cause = { at: at, words: line.words };
-    if (!line.step) return;
-    const kind = line.step.kind, begins = ['timeout', 'exit_noticed', 'quorum_lost', 'vote_request'].includes(kind);
-    if (begins && (cause || isElected)) [steps, isShown, cause, isElected] = [cause ? [cause] : [], !!cause, null, false];
-    if (isElected) return;
-    // A node that is cut off asks for pre-votes in vain. That is no election, and must not hide the last one.
-    isShown = isShown || kind === 'vote_request';
-    isElected = kind === 'first_commit' || kind === 'follower' && !isShown;
-    steps.push({ at: at, words: line.words });
-    steps.sort(function (a, b) { return a.at - b.at; });
-    // After split votes, the first line and the last steps remain.
-    if (steps.length > STEPS_MAX) steps.splice(1, 1);
-    if (!isShown) return;
-    by('election').hidden = false;
-    by('election').querySelector('tbody').replaceChildren(...steps.map(function (it) {
-      const row = document.createElement('tr');
-      for (const text of ['+' + time(Math.round(it.at - steps[0].at)), it.words]) row.insertCell().textContent = text;
-      return row;
-    }));
   }
   /** @param {string} verdict @param {string} why */
   function finish(verdict, why) {
@@ -173,7 +149,9 @@
   }
   document.addEventListener('click', function (event) {
     const pressed = event.target.closest('button');
-    if (!pressed) return;
+    if (!pressed || pressed.closest('.player')) return;
+    if (status && status.slow) slow.goLive();
+    if (pressed.dataset.lesson) return send('lesson', '/lesson/' + pressed.dataset.lesson, {});
     if (pressed.id === 'write') return send('write', '/write', {});
     if (pressed.id === 'load') return send('load', status.own_load ? '/load/stop' : '/load/start', {});
     const body = { do: pressed.dataset.do, target: pressed.dataset.target };
@@ -191,6 +169,7 @@
   function draw() {
     isDrawn = false;
     if (status) onStatus(status);
+    if (!(status && status.slow)) election.draw(Infinity);
     chart.draw();
     cards();
   }
@@ -201,10 +180,13 @@
     const at = line.mono_us || line.mono_ns / 1e3;
     if (!(at > 0)) return;
     chart.tick(at);
+    slow.tick(at);
     if (line.kind) onEvent(line);
     else if (line.status) onStatus(line.status);
+    else if (line.message) slow.message(line.message, line.words);
     else if (line.state) chart.state(line);
     else if (line.ok !== undefined && line.length_us > 0) chart.sample(line);
+    if (line.status && line.status.slow) slow.frame(at, line.status.slow);
     // As the browser finds time, four times a second at most.
     if (!isDrawn) { isDrawn = true; setTimeout(draw, 250); }
   }

@@ -80,6 +80,8 @@ pub(crate) fn read(path: &Path, span: Span) -> Part<Events> {
 
 /// The state of a node after a step that changes its role.
 fn role_after(ElectionStep { mono_us, node, kind, term, .. }: ElectionStep) -> Option<StateLine> {
+    // A pre-vote is about the next term.
+    let term = if kind == StepKind::PreVoteRequest { term.saturating_sub(1) } else { term };
     let role = match kind {
         StepKind::PreVoteRequest | StepKind::VoteRequest => Role::Candidate,
         StepKind::Leader => Role::Leader,

@@ -1,0 +1,114 @@
+//! The lessons of the slow motion. Each injects a fault, writes a key, waits for the effect, and ends the fault.
+
+use std::time::Duration;
+
+use tokio::time::{sleep, timeout};
+
+use super::feed::Feed;
+use super::single_write::PageWrites;
+use super::slow_motion::{EntryFate, SlowMotion};
+use crate::control::{ControlCommand, Direction, Scope};
+use crate::exit::Failure;
+
+/// How long a lesson waits for an effect. Split votes may need several election timeouts.
+const EFFECT_MAX: Duration = Duration::from_mins(3);
+const LOOK_AGAIN: Duration = Duration::from_millis(100);
+
+/// The time in which the reader can look at an effect.
+const READING: Duration = Duration::from_secs(5);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Lesson {
+    /// The entry of a leader that is cut off is replaced.
+    CutOffLeader,
+    /// A node with an older log gets no vote.
+    RefusedVote,
+}
+
+/// Shows the stage of a lesson on the page, until the lesson ends or is aborted.
+struct Caption<'a>(&'a Feed);
+
+impl Caption<'_> {
+    fn show(&self, text: &'static str) {
+        self.0.change_slow_motion(|slow| slow.lesson = Some(text));
+    }
+}
+
+impl Drop for Caption<'_> {
+    fn drop(&mut self) {
+        self.0.change_slow_motion(|slow| slow.lesson = None);
+    }
+}
+
+impl Lesson {
+    pub(super) async fn play(self, feed: Feed, writes: PageWrites) {
+        let caption = Caption(&feed);
+        let played = match self {
+            Self::CutOffLeader => cut_off_leader(&feed, &writes, &caption).await,
+            Self::RefusedVote => refuse_vote(&feed, &writes, &caption).await,
+        };
+        if let Err(failure) = played {
+            let news = format!("The lesson has stopped: {}.", failure.error);
+            feed.change_slow_motion(|slow| slow.news = news);
+        }
+    }
+}
+
+async fn cut_off_leader(
+    feed: &Feed,
+    writes: &PageWrites,
+    caption: &Caption<'_>,
+) -> Result<(), Failure> {
+    caption.show("1 of 3: The leader is cut off, and gets a write. Watch its messages, and the timers of the others.");
+    feed.ask(&partition("leader", None)).await?;
+    let (_, write) = writes.start(feed).await?;
+    until(feed, "the others elected no leader", |slow| slow.fate_of(write) > EntryFate::Open)
+        .await?;
+
+    caption.show("2 of 3: The majority goes on without the old leader. Compare the last entries of the logs.");
+    sleep(READING).await;
+
+    caption.show("3 of 3: The links work again. Watch the log of the old leader.");
+    feed.ask(&ControlCommand::Heal { what: Scope::Links }).await?;
+    let is_settled = |slow: &SlowMotion| slow.fate_of(write) != EntryFate::Superseded;
+    until(feed, "the old leader did not catch up", is_settled).await
+}
+
+async fn refuse_vote(
+    feed: &Feed,
+    writes: &PageWrites,
+    caption: &Caption<'_>,
+) -> Result<(), Failure> {
+    caption.show(
+        "1 of 3: A follower can send but not receive, so it misses a write. Watch its timer.",
+    );
+    feed.change_slow_motion(|slow| slow.has_refusal = false);
+    feed.ask(&partition("follower", Some(Direction::In))).await?;
+    writes.start(feed).await?;
+    until(feed, "no node asked for a vote", |slow| slow.has_refusal).await?;
+
+    caption.show("2 of 3: No node votes for a candidate with an older log. So every leader has all committed entries.");
+    sleep(READING).await;
+
+    caption.show("3 of 3: The links work again. Watch the log of the follower.");
+    feed.ask(&ControlCommand::Heal { what: Scope::Links }).await?;
+    until(feed, "the follower did not catch up", SlowMotion::have_equal_logs).await
+}
+
+fn partition(cut: &str, one_way: Option<Direction>) -> ControlCommand {
+    ControlCommand::Partition { cut: cut.to_owned(), one_way, refuse: false, lasts: None }
+}
+
+/// Waits until the condition holds. `missing` describes its absence.
+async fn until(
+    feed: &Feed,
+    missing: &str,
+    holds: impl Fn(&SlowMotion) -> bool,
+) -> Result<(), Failure> {
+    let waiting = async {
+        while feed.change_slow_motion(|slow| holds(slow)) != Some(true) {
+            sleep(LOOK_AGAIN).await;
+        }
+    };
+    timeout(EFFECT_MAX, waiting).await.map_err(|_elapsed| Failure::usage(missing))
+}

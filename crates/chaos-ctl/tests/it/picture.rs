@@ -1,0 +1,167 @@
+//! The picture of the nodes and their messages, in the slow motion and in the replay of a report.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+
+use nix::sys::signal::Signal;
+use serde_json::Value;
+use test_support::{built, chromium};
+
+use super::browser::{Browser, Tab};
+use super::dashboard::{Page, next};
+use super::test_dir::{Permit, TestDir, events, finish, of_kind, signal, wait_for};
+
+fn chaos_ctl(test_dir: &TestDir, args: &[&str]) -> Child {
+    let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
+    command.args(args).arg("--bin").arg(built("raft-server"));
+    command.current_dir(test_dir.path("")).stdin(Stdio::null()).stdout(Stdio::piped());
+    command.spawn().unwrap()
+}
+
+/// Moves the slider from its end back to its start, and returns what an attribute of some elements was on the way.
+fn seen_while_rewinding(
+    browser: &mut Browser,
+    tab: &Tab,
+    elements: &str,
+    attribute: &str,
+) -> BTreeSet<String> {
+    let expression = format!(
+        "(slider => {{
+            const seen = new Set();
+            for (let at = Number(slider.max); at >= Number(slider.min); at -= 100000) {{
+                slider.value = at;
+                slider.dispatchEvent(new Event('input'));
+                for (const it of document.querySelectorAll('{elements}')) seen.add(it.getAttribute('{attribute}'));
+            }}
+            return [...seen];
+        }})(document.querySelector('.player input'))"
+    );
+    serde_json::from_value(browser.value(tab, &expression)).unwrap()
+}
+
+fn is_answer_of_vote(kind: &str) -> bool {
+    ["pre_vote", "pre_vote_refused", "vote", "vote_refused"].contains(&kind)
+}
+
+/// The answers to requests for votes that the picture draws, each as kind, sender, recipient and term.
+fn drawn_votes(browser: &mut Browser, tab: &Tab) -> BTreeSet<String> {
+    let mut messages = seen_while_rewinding(browser, tab, ".message", "data-message");
+    messages.retain(|message| is_answer_of_vote(message.split(' ').next().unwrap()));
+    messages
+}
+
+/// The steps that the nodes have reported, in the order of their times.
+fn steps(events_file: &Path) -> Vec<Value> {
+    let all = events(events_file);
+    let mut steps: Vec<Value> = of_kind(&all, "step").iter().map(|it| it["step"].clone()).collect();
+    steps.sort_by_key(|step| step["mono_us"].as_u64());
+    steps
+}
+
+fn votes_in(steps: &[Value]) -> BTreeSet<String> {
+    let vote = |step: &Value| {
+        let kind = step["kind"].as_str().filter(|kind| is_answer_of_vote(kind))?;
+        Some(format!("{kind} {} {} {}", step["node"], step["peer"], step["term"]))
+    };
+    steps.iter().filter_map(vote).collect()
+}
+
+/// Waits until an element contains a text. Split votes can need several elections, but the clock of the page runs on.
+fn await_text(browser: &mut Browser, tab: &Tab, element: &str, part: &str) {
+    let mut seen = String::new();
+    let appears = (0..3000).any(|_| {
+        seen = browser.text(tab, "main", |now| now != seen);
+        browser.text(tab, element, |_| true).contains(part)
+    });
+    assert!(appears, "{part}: {seen}");
+}
+
+#[test]
+fn the_lesson_replaces_the_entry_of_an_old_leader_and_can_be_rewound() {
+    let Some(program) = chromium() else { return };
+    let test_dir = TestDir::new();
+    let mut child = chaos_ctl(&test_dir, &["up", "--slow"]);
+    let page = Page::of(&mut child);
+    let mut browser = Browser::start(&program, &test_dir.path("browser"));
+    let tab = browser.open(&page.url(), [1280, 800]);
+    let await_boxes = |browser: &mut Browser, class: &str, name: &str, count: u64| {
+        let boxes = format!("[...document.querySelectorAll('{class} b')]");
+        let boxes = format!("{boxes}.filter(it => it.textContent === '{name}').length");
+        wait_for(&format!("{count} × {class} {name}"), || {
+            (browser.value(&tab, &boxes) == count).then_some(())
+        });
+    };
+
+    await_text(&mut browser, &tab, "#election", "commits the first entry");
+    browser.click(&tab, "[data-lesson=leader]");
+    await_boxes(&mut browser, ".apart .entry:not(.committed)", "x=1", 1);
+    let why = "was cut off, so only 1 of 3 nodes stored it, and a commit needs 2.";
+    await_text(&mut browser, &tab, "main", &format!("{why} Its client must write again."));
+    await_boxes(&mut browser, ".entry", "x=1", 0);
+
+    browser.click(&tab, "#write");
+    await_boxes(&mut browser, ".entry.committed", "x=2", 3);
+    browser.text(&tab, "main", |text| text.contains("has acknowledged it"));
+
+    let drawn = drawn_votes(&mut browser, &tab);
+    assert_eq!(drawn, votes_in(&steps(&test_dir.path(".raft/slow-motion/events.jsonl"))));
+    assert!(drawn.iter().filter(|it| it.starts_with("vote ")).count() >= 2, "{drawn:?}");
+    let shown = browser.text(&tab, "main", |_| true);
+    assert!(shown.contains("They know no leader") && !shown.contains("x=1"), "{shown}");
+    let dropped = seen_while_rewinding(&mut browser, &tab, ".dropped", "data-message");
+    assert!(dropped.iter().any(|it| it.starts_with("append ")), "{dropped:?}");
+
+    assert!(browser.console.is_empty(), "{:?}", browser.console);
+    signal(&child, Signal::SIGINT);
+    finish(child);
+}
+
+#[test]
+fn a_late_page_plays_the_first_election_and_says_why_a_vote_is_refused() {
+    let Some(program) = chromium() else { return };
+    let test_dir = TestDir::new();
+    let mut child = chaos_ctl(&test_dir, &["up", "--slow"]);
+    let page = Page::of(&mut child);
+    next(&mut page.events(), |line| line["status"]["slow"]["allows_lesson"] == true);
+    let mut browser = Browser::start(&program, &test_dir.path("browser"));
+    let tab = browser.open(&page.url(), [390, 800]);
+    browser.text(&tab, "#lesson", |text| text.contains("recording of the first election"));
+
+    browser.click(&tab, "[data-lesson=vote]");
+    let reason = "document.querySelector('#raft .reason')?.textContent ?? ''";
+    let is_shown = |text: Value| text.as_str().unwrap().ends_with(", because its own log is newer");
+    wait_for("the reason", || is_shown(browser.value(&tab, reason)).then_some(()));
+    assert_eq!(browser.value(&tab, "document.documentElement.scrollWidth"), 390);
+
+    assert!(browser.console.is_empty(), "{:?}", browser.console);
+    signal(&child, Signal::SIGINT);
+    finish(child);
+}
+
+#[test]
+fn the_report_replays_the_votes_of_a_failover() {
+    let _permit = Permit::acquire();
+    let Some(program) = chromium() else { return };
+    let test_dir = TestDir::new();
+    built("raft-client");
+    finish(chaos_ctl(
+        &test_dir,
+        &["run", "kill-leader", "--rounds", "1", "-c", "4", "--dir", "run"],
+    ));
+    let mut browser = Browser::start(&program, &test_dir.path("browser"));
+    let url = format!("file://{}", test_dir.path("run/report.html").display());
+    let tab = browser.open(&url, [1280, 800]);
+    browser.text(&tab, "#replay tbody", |text| text.contains("commits the first entry"));
+
+    let drawn = drawn_votes(&mut browser, &tab);
+    let reported = votes_in(&steps(&test_dir.path("run/events.jsonl")));
+    assert!(drawn.iter().any(|it| it.starts_with("vote ")), "{drawn:?}");
+    assert!(drawn.is_subset(&reported), "{drawn:?} {reported:?}");
+    let modes = seen_while_rewinding(&mut browser, &tab, ".node", "class");
+    assert!(modes.contains("node is-candidate") && modes.contains("node is-leader"), "{modes:?}");
+
+    browser.click(&tab, "#replay .player button");
+    browser.text(&tab, "#replay output", |text| text.ends_with(" ms"));
+    assert!(browser.console.is_empty(), "{:?}", browser.console);
+}

@@ -1,0 +1,177 @@
+'use strict';
+/**
+ * The picture of a cluster: the nodes in a circle, and the messages on their links. It is a function of a recording and
+ * a time. The live page and the report both use it. Times are in microseconds.
+ *
+ * @typedef {{node: number, mode: string, term: number, timeout_us?: ?number}} PictureNode
+ * @typedef {{at: number, nodes: PictureNode[], cuts?: number[][]}} Frame
+ * @typedef {{mono_us: number, node: number, kind: string, from: number, to: number, term: number, index: number}} MessageLine
+ * @typedef {{line: MessageLine, sent: number, arrived: ?number, reason: ?string}} Message
+ * @typedef {{frames: Frame[], messages: Message[]}} Recording
+ * @typedef {{x: number, y: number}} Point
+ */
+
+/** The time in which a message travels, if its arrival is unknown. */
+const TRAVEL_US = 800000;
+
+/**
+ * Adds the line of a sender as a message. The line of a recipient belongs to the latest equal message on its way.
+ * @param {Recording} recording @param {MessageLine} line @param {?string} reason Why the sender refuses its vote.
+ */
+function recordMessage(recording, line, reason) {
+  if (line.node === line.from) {
+    recording.messages.push({ line: line, sent: line.mono_us, arrived: null, reason: reason });
+    return;
+  }
+  const message = recording.messages.findLast(function (it) {
+    const isEqual = ['kind', 'from', 'to', 'term', 'index'].every(function (field) { return it.line[field] === line[field]; });
+    return isEqual && it.arrived === null && it.sent <= line.mono_us;
+  });
+  if (message) message.arrived = line.mono_us;
+}
+
+/** @param {Recording} recording @param {number} at @returns {Frame|undefined} */
+function frameAt(recording, at) {
+  return recording.frames.findLast(function (it) { return it.at <= at; }) || recording.frames[0];
+}
+
+/** @param {Frame} frame @param {number} from @param {number} to */
+function isCut(frame, from, to) {
+  return (frame.cuts || []).some(function (cut) { return cut[0] === from && cut[1] === to; });
+}
+
+/**
+ * @param {SVGSVGElement} svg
+ * @param {Recording} recording
+ * @param {function(Message): ?number} arrivalOf When a message ends its way. `null` if it is dropped.
+ * @returns {function(number): void} Draws the picture of a time.
+ */
+function raftPicture(svg, recording, arrivalOf) {
+  const WIDTH = 480, HEIGHT = 420;
+  /** The distance of each direction of a link from its middle. */
+  const LANE = 13;
+  /** A full ring is the longest election timeout of the slow motion. */
+  const RING_US = 16e6;
+  const DROP_SHOWN_US = 900000, REASON_SHOWN_US = 5e6;
+  /** The class and the label of each kind of message. */
+  const LOOKS = {
+    pre_vote_request: ['ask', 'pre-vote?'], pre_vote: ['yes', 'I would'], pre_vote_refused: ['no', 'no'],
+    vote_request: ['ask', 'vote?'], vote: ['yes', 'my vote'], vote_refused: ['no', 'no'],
+    append: ['entries', 'append'], append_accepted: ['stored', 'stored'], append_refused: ['no', 'mismatch'],
+    heartbeat: ['entries', '♥'], heartbeat_answer: ['stored', '♥'],
+  };
+
+  /** @param {Element} parent @param {string} name @param {object} attributes @param {string} [text] */
+  function add(parent, name, attributes, text) {
+    const element = document.createElementNS(svg.namespaceURI, name);
+    for (const key in attributes) element.setAttribute(key, attributes[key]);
+    if (text) element.textContent = text;
+    return parent.appendChild(element);
+  }
+  /** @param {Point} point */
+  function moveTo(point) { return 'translate(' + point.x.toFixed(1) + ' ' + point.y.toFixed(1) + ')'; }
+
+  /** The first node is at the top. The circle is stretched to fill the picture. @param {PictureNode[]} nodes */
+  function places(nodes) {
+    const angles = nodes.map(function (_, place) { return 2 * Math.PI * place / nodes.length; });
+    const right = Math.max(0.5, ...angles.map(Math.sin));
+    const bottom = Math.max(0.5, ...angles.map(function (angle) { return -Math.cos(angle); }));
+    return new Map(nodes.map(function (it, place) {
+      const x = WIDTH / 2 + 165 * Math.sin(angles[place]) / right;
+      const y = 98 + 224 * (1 - Math.cos(angles[place])) / (1 + bottom);
+      return [it.node, { x: x, y: y }];
+    }));
+  }
+
+  /**
+   * A point on the lane from one node to another.
+   * @param {Point} from @param {Point} to @param {number} radius @param {number} part From 0 to 1. @returns {Point}
+   */
+  function onLane(from, to, radius, part) {
+    const length = Math.hypot(to.x - from.x, to.y - from.y);
+    const dx = (to.x - from.x) / length;
+    const dy = (to.y - from.y) / length;
+    const along = radius + part * (length - 2 * radius);
+    return { x: from.x + dx * along - dy * LANE, y: from.y + dy * along + dx * LANE };
+  }
+
+  /** @param {Frame} frame @param {Map<number, Point>} points @param {number} radius */
+  function drawLinks(frame, points, radius) {
+    for (const [from, start] of points) {
+      for (const [to, end] of points) {
+        if (from === to) continue;
+        const first = onLane(start, end, radius - 4, 0);
+        const last = onLane(start, end, radius - 4, 1);
+        const look = isCut(frame, from, to) ? 'link cut' : 'link';
+        add(svg, 'line', { class: look, x1: first.x, y1: first.y, x2: last.x, y2: last.y });
+      }
+    }
+  }
+
+  /** @param {PictureNode} node @param {Point} point @param {number} radius @param {number} at */
+  function drawNode(node, point, radius, at) {
+    const group = add(svg, 'g', { class: 'node is-' + node.mode, transform: moveTo(point) });
+    add(group, 'circle', { class: 'body', r: radius - 8 });
+    if (node.timeout_us) {
+      const left = Math.min(Math.max((node.timeout_us - at) / RING_US, 0), 1);
+      add(group, 'circle', { class: 'track', r: radius - 3 });
+      add(group, 'circle', { class: 'timer', r: radius - 3, pathLength: 1, 'stroke-dasharray': left + ' 1', transform: 'rotate(-90)' });
+    }
+    add(group, 'text', { class: 'name', y: -9 }, 'n' + node.node);
+    add(group, 'text', { y: 7 }, node.mode);
+    if (node.term) add(group, 'text', { y: 22 }, 'term ' + node.term);
+  }
+
+  /** @param {Message} message @param {Map<number, Point>} points @param {number} radius @param {number} at */
+  function drawMessage(message, points, radius, at) {
+    const { kind, from, to, term } = message.line;
+    const arrival = arrivalOf(message);
+    const dropsAt = message.sent + TRAVEL_US / 2;
+    const endsAt = arrival === null ? dropsAt + DROP_SHOWN_US : arrival;
+    if (endsAt <= at || !LOOKS[kind]) return;
+    const isDropped = arrival === null && dropsAt <= at;
+    const travel = arrival === null ? TRAVEL_US : arrival - message.sent;
+    const part = isDropped ? 0.5 : (at - message.sent) / travel;
+    const [look, label] = LOOKS[kind];
+    const group = add(svg, 'g', {
+      class: 'message ' + look + (isDropped ? ' dropped' : ''),
+      transform: moveTo(onLane(points.get(from), points.get(to), radius, part)),
+      'data-message': [kind, from, to, term].join(' '),
+    });
+    const width = 16 + 7.5 * label.length;
+    add(group, 'rect', { x: -width / 2, y: -11, width: width, height: 22, rx: 11 });
+    add(group, 'text', { y: 4.5 }, label);
+    if (isDropped) add(group, 'path', { d: 'M-10-10L10 10M10-10L-10 10' });
+  }
+
+  /** Shows beside a node why it has refused its vote. @param {Message} message @param {Point} point @param {number} radius */
+  function drawReason(message, point, radius) {
+    const width = Math.max(150, 18 + 6.6 * message.reason.length);
+    const x = Math.min(Math.max(point.x, width / 2 + 2), WIDTH - width / 2 - 2);
+    const y = point.y + (point.y < HEIGHT / 2 ? -1 : 1) * (radius + 24);
+    const group = add(svg, 'g', { class: 'reason', transform: moveTo({ x: x, y: y }) });
+    add(group, 'rect', { x: -width / 2, y: -20, width: width, height: 40, rx: 8 });
+    add(group, 'text', { y: -4 }, 'refuses n' + message.line.to + ', because ');
+    add(group, 'text', { class: 'name', y: 12 }, message.reason);
+  }
+
+  svg.setAttribute('viewBox', '0 0 ' + WIDTH + ' ' + HEIGHT);
+  return function (at) {
+    const frame = frameAt(recording, at);
+    svg.replaceChildren();
+    if (!frame) return;
+    const points = places(frame.nodes);
+    const radius = frame.nodes.length <= 6 ? 50 : 42;
+    drawLinks(frame, points, radius);
+    for (const node of frame.nodes) drawNode(node, points.get(node.node), radius, at);
+
+    const sent = recording.messages.filter(function (it) {
+      return it.sent <= at && points.has(it.line.from) && points.has(it.line.to);
+    });
+    for (const message of sent) drawMessage(message, points, radius, at);
+    for (const [node, point] of points) {
+      const answer = sent.findLast(function (it) { return it.line.from === node && /vote(_refused)?$/.test(it.line.kind); });
+      if (answer && answer.reason && at < answer.sent + REASON_SHOWN_US) drawReason(answer, point, radius);
+    }
+  };
+}

@@ -1,0 +1,86 @@
+'use strict';
+/**
+ * Replays the failovers of a report. A message takes microseconds and a timeout takes seconds, so each interval between
+ * two recorded times gets about the same time in the replay. The clock shows the true time since the fault.
+ *
+ * @typedef {{frames: Frame[], messages: (MessageLine & {words: ?string})[], steps: {at: number, words: string}[]}} Replay
+ */
+(function () {
+  const SHORT_US = 300000, LONG_US = 900000;
+  /** A true interval from this length on gets the long time. */
+  const LONG_FROM_US = 2000;
+  const data = document.getElementById('replays');
+  if (!data) return;
+  /** @type {Replay[]} */
+  const replays = JSON.parse(data.textContent);
+  const box = document.getElementById('replay');
+  const choice = box.querySelector('select');
+  const list = box.querySelector('tbody');
+  /** @type {Recording} In the time of the replay. */
+  const recording = { frames: [], messages: [] };
+  const drawPicture = raftPicture(box.querySelector('svg'), recording, function (message) { return message.arrived; });
+  /** @type {{real: number, shown: number}[]} The recorded times, in their order. */
+  let times = [];
+  /** @type {number[]} The time of each row of the list in the replay. */
+  let rowTimes = [];
+
+  /** @param {number} us */
+  function duration(us) { return (us / 1e3).toFixed(us < 1e5 ? 2 : 0) + ' ms'; }
+
+  /** @param {number[]} reals */
+  function stretch(reals) {
+    const sorted = Array.from(new Set(reals)).sort(function (a, b) { return a - b; });
+    let shown = 0;
+    times = sorted.map(function (real, place) {
+      if (place > 0) shown += real - sorted[place - 1] < LONG_FROM_US ? SHORT_US : LONG_US;
+      return { real: real, shown: shown };
+    });
+  }
+  /** @param {number} real One of the recorded times. */
+  function shownTime(real) { return times.find(function (it) { return it.real === real; }).shown; }
+
+  /** @param {number} shown */
+  function realTime(shown) {
+    const before = times.findLast(function (it) { return it.shown <= shown; });
+    const after = times.find(function (it) { return shown < it.shown; });
+    if (!after) return before.real;
+    return before.real + (after.real - before.real) * (shown - before.shown) / (after.shown - before.shown);
+  }
+
+  /** @param {Replay} replay */
+  function load(replay) {
+    const atOf = function (it) { return it.at; };
+    stretch([...replay.frames.map(atOf), ...replay.steps.map(atOf), ...replay.messages.map(function (it) { return it.mono_us; })]);
+    recording.frames = replay.frames.map(function (it) { return { ...it, at: shownTime(it.at) }; });
+    recording.messages = [];
+    for (const line of replay.messages) recordMessage(recording, { ...line, mono_us: shownTime(line.mono_us) }, line.words);
+    rowTimes = replay.steps.map(atOf).map(shownTime);
+    list.replaceChildren(...replay.steps.map(function (step) {
+      const row = document.createElement('tr');
+      for (const text of ['+' + duration(step.at), step.words]) row.insertCell().textContent = text;
+      return row;
+    }));
+  }
+
+  const player = timePlayer(box.querySelector('.player'), {
+    grows: false,
+    from: function () { return 0; },
+    to: function () { return times[times.length - 1].shown + 2 * LONG_US; },
+    label: function (at) { return realTime(at) < 0 ? 'before' : '+' + duration(realTime(at)); },
+    draw: function (at) {
+      drawPicture(at);
+      const present = rowTimes.findLastIndex(function (it) { return it <= at; });
+      for (const row of list.rows) row.className = row.sectionRowIndex < present ? '' : row.sectionRowIndex === present ? 'present' : 'future';
+    },
+  });
+  choice.onchange = function () {
+    load(replays[choice.selectedIndex]);
+    player.seek(0, true);
+  };
+  list.onclick = function (event) {
+    const row = event.target.closest('tr');
+    if (row) player.seek(rowTimes[row.sectionRowIndex], false);
+  };
+  load(replays[0]);
+  player.seek(0, false);
+})();

@@ -1,0 +1,189 @@
+//! The replay of each failover: its steps, its messages, and the states of the nodes. `replay.js` draws them.
+
+use chaos_files::fault::{FaultResult, ordinal};
+use chaos_files::messages::MessageLine;
+use chaos_files::step::{ElectionStep, StepKind, VoteRefusal};
+use serde_json::{Value, json};
+
+use crate::run::Run;
+use crate::run::states::{StateInterval, States};
+use crate::text::{self, Escaped, put};
+
+const SCRIPTS: [&str; 3] =
+    [include_str!("raft-picture.js"), include_str!("time-player.js"), include_str!("replay.js")];
+
+/// The controls of `time-player.js`.
+pub(crate) const PLAYER: &str = "<button type=\"button\">play</button><input type=\"range\" aria-label=\"time\">\
+    <output></output><button type=\"button\" hidden>now</button>";
+
+/// The replays of a page have at most this size. The first failovers get them.
+const BYTES_MAX: usize = 250_000;
+
+/// After split votes, a replay has only the last steps.
+const STEPS_MAX: usize = 30;
+const MESSAGES_MAX: usize = 200;
+const FRAMES_MAX: usize = 100;
+const NODES_MAX: usize = 9;
+
+/// A message has arrived if its recipient reports it within this time after the failover.
+const ARRIVAL_US_MAX: u64 = 1_000_000;
+
+/// The first picture is from this time before the fault.
+const LEAD_IN_US: u64 = 2_000;
+
+/// An election, from its cause to the first commit of the new leader.
+struct Failover<'a> {
+    fault: Option<&'a FaultResult>,
+    from_us: u64,
+    steps: &'a [ElectionStep],
+    commit: &'a ElectionStep,
+}
+
+/// Writes the replay with its data and its scripts, if the run has a failover with messages.
+pub(super) fn write(out: &mut String, run: &Run) {
+    let (Ok(events), Ok(states)) = (&run.events, &run.states) else { return };
+    let terms = events.steps.split_inclusive(|step| step.kind == StepKind::FirstCommit);
+    let mut since_us = 0;
+    let mut failovers = Vec::new();
+    for steps in terms {
+        failovers.extend(Failover::of(steps, since_us, &run.results.faults));
+        since_us = steps.last().map_or(since_us, |step| step.mono_us);
+    }
+    failovers.retain(|failover| !failover.messages(&run.messages).is_empty());
+
+    let mut options = String::new();
+    let mut replays = Vec::new();
+    let mut bytes = 0;
+    for failover in &failovers {
+        // No text may end the element that contains the data.
+        let replay = failover.json(run, states).to_string().replace('<', "\\u003c");
+        bytes += replay.len();
+        if bytes > BYTES_MAX {
+            break;
+        }
+        put!(options, "<option>{}</option>", Escaped(failover.title(run)));
+        replays.push(replay);
+    }
+    if replays.is_empty() {
+        return;
+    }
+
+    let count = if replays.len() < failovers.len() {
+        format!(" The list has the first {} of {} failovers.", replays.len(), failovers.len())
+    } else {
+        String::new()
+    };
+    put!(
+        out,
+        "<div id=\"replay\" class=\"only-script\"><h3>Replay a failover</h3>\n\
+         <p class=\"lead\"><select aria-label=\"failover\">{options}</select> The nodes have really sent these messages. \
+         The replay stretches the time between them, and its clock has the true time. It leaves out heartbeats, and \
+         all appends but the first of a term. A cross marks a message that did not arrive.{count}</p>\n\
+         <div class=\"pair\"><div><svg class=\"raft\" role=\"img\" aria-label=\"the nodes and their messages\"></svg>\
+         <p class=\"player\">{PLAYER}</p></div><table class=\"events steps\"><tbody></tbody></table></div></div>\n\
+         <script type=\"application/json\" id=\"replays\">[{}]</script>\n<script>\n{}</script>\n",
+        replays.join(","),
+        SCRIPTS.concat()
+    );
+}
+
+impl<'a> Failover<'a> {
+    /// `steps` follow the commit of the previous leader at `since_us`.
+    fn of(steps: &'a [ElectionStep], since_us: u64, faults: &'a [FaultResult]) -> Option<Self> {
+        let commit = steps.last().filter(|step| step.kind == StepKind::FirstCommit)?;
+        let elected = steps.iter().rfind(|step| step.kind == StepKind::Leader)?;
+        let fault = faults.iter().rfind(|fault| {
+            let lasts = fault.until_mono_us.is_none_or(|until| elected.mono_us <= until);
+            let is_in_time = (since_us..=elected.mono_us).contains(&fault.at_mono_us);
+            fault.took_effect() && is_in_time && (lasts || fault.leader_hit)
+        });
+        let begins = |step: &&ElectionStep| match fault {
+            Some(fault) => fault.at_mono_us <= step.mono_us,
+            None => {
+                step.term + 1 >= elected.term
+                    && !matches!(step.kind, StepKind::Follower | StepKind::Truncation)
+            }
+        };
+        let first = steps.iter().position(|step| begins(&step))?;
+        let from_us = fault.map_or(steps[first].mono_us, |fault| fault.at_mono_us);
+        Some(Self { fault, from_us, steps: &steps[first..], commit })
+    }
+
+    fn title(&self, run: &Run) -> String {
+        let cause = match self.fault {
+            Some(fault) => format!("#{} {}", ordinal(fault.number), fault.what),
+            None => format!("election at {}", text::at(run.span.offset(self.from_us))),
+        };
+        let took = text::micros(self.commit.mono_us - self.from_us);
+        format!("{cause}: n{} commits after {took}", self.commit.node)
+    }
+
+    fn last_steps(&self) -> &[ElectionStep] {
+        &self.steps[self.steps.len().saturating_sub(STEPS_MAX)..]
+    }
+
+    /// The lines of the messages that were sent during the last steps.
+    fn messages<'m>(&self, all: &'m [MessageLine]) -> Vec<&'m MessageLine> {
+        let is_complete = self.steps.len() <= STEPS_MAX;
+        let from_us = if is_complete { self.from_us } else { self.last_steps()[0].mono_us };
+        let end_us = self.commit.mono_us;
+        let later = &all[all.partition_point(|line| line.mono_us < from_us)..];
+        let near =
+            later.iter().take_while(|line| line.mono_us <= end_us.saturating_add(ARRIVAL_US_MAX));
+        let mut lines: Vec<&MessageLine> = Vec::new();
+        for line in near.take(MESSAGES_MAX) {
+            let is_sent = line.node == line.from && line.mono_us <= end_us;
+            let is_its_arrival = |sent: &&MessageLine| {
+                let id = |it: &MessageLine| (it.from, it.to, it.term, it.index);
+                line.node == line.to && sent.kind == line.kind && id(sent) == id(line)
+            };
+            if is_sent || lines.iter().any(is_its_arrival) {
+                lines.push(line);
+            }
+        }
+        lines
+    }
+
+    /// The times in the data count from the beginning of the failover.
+    fn json(&self, run: &Run, states: &States) -> Value {
+        let since = |mono_us: u64| mono_us.cast_signed().wrapping_sub(self.from_us.cast_signed());
+        let cause = self.fault.map(|fault| json!({"at": 0, "words": fault.what}));
+        let steps = self.last_steps().iter();
+        let steps = steps.map(|step| json!({"at": since(step.mono_us), "words": step.sentence()}));
+        let messages = self.messages(&run.messages).into_iter().map(|line| {
+            let mut json = json!(line);
+            json["mono_us"] = since(line.mono_us).into();
+            if let Some(reason) = line.refusal.map(VoteRefusal::reason) {
+                json["words"] = reason.into();
+            }
+            json
+        });
+        let window = [self.from_us.saturating_sub(LEAD_IN_US), self.commit.mono_us];
+        let frames = frames(states, window.map(|mono_us| run.span.offset(mono_us)));
+        let frames = frames
+            .map(|(at_us, nodes)| json!({"at": since(run.span.from_us + at_us), "nodes": nodes}));
+        json!({
+            "steps": cause.into_iter().chain(steps).collect::<Vec<_>>(),
+            "messages": messages.collect::<Vec<_>>(),
+            "frames": frames.collect::<Vec<_>>(),
+        })
+    }
+}
+
+/// The states of all nodes at the start of a window and after each change in it, with the times since the run began.
+fn frames(states: &States, [from_us, to_us]: [u64; 2]) -> impl Iterator<Item = (u64, Vec<Value>)> {
+    let nodes = || states.nodes.iter().take(NODES_MAX);
+    let changes = nodes().flat_map(|(_, intervals)| intervals).map(|interval| interval.from_us);
+    let mut times: Vec<u64> = changes.filter(|at_us| from_us < *at_us && *at_us <= to_us).collect();
+    times.sort_unstable();
+    times.dedup();
+    let last_times = times.split_off(times.len().saturating_sub(FRAMES_MAX));
+    std::iter::once(from_us).chain(last_times).map(move |at_us| {
+        let state = |(node, intervals): (&u64, &Vec<StateInterval>)| {
+            let interval =
+                intervals.iter().rfind(|it| it.from_us <= at_us).filter(|it| at_us <= it.to_us)?;
+            Some(json!({"node": node, "mode": interval.mode.word(), "term": interval.term}))
+        };
+        (at_us, nodes().filter_map(state).collect())
+    })
+}
