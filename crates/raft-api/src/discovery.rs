@@ -8,7 +8,6 @@
 pub mod ports;
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 use std::{fs, io};
 
 use serde::Deserialize;
@@ -96,7 +95,7 @@ fn begins_with(file: &Path, marks: &[&str]) -> bool {
 struct RunState {
     runner: RunnerProcess,
     #[serde(default)]
-    fault_period_max_us: Option<u64>,
+    will_kill_leader: Option<bool>,
 }
 
 #[derive(Deserialize, PartialEq)]
@@ -113,11 +112,11 @@ pub fn is_run(config: &ClusterSpec) -> bool {
     state_of_runner(&home(config)).is_some()
 }
 
-/// Internal to `raft-client bench`. The longest planned time between two random faults, if
-/// `chaos-ctl` runs the cluster with this [`home`] and will inject more of them.
+/// Internal to `raft-client bench`. Whether a leader is sure to be among the victims, if
+/// `chaos-ctl` runs the cluster with this [`home`] and will inject more random faults.
 #[doc(hidden)]
-pub fn fault_period_max(home: &Path) -> Option<Duration> {
-    state_of_runner(home)?.fault_period_max_us.map(Duration::from_micros)
+pub fn will_kill_leader(home: &Path) -> Option<bool> {
+    state_of_runner(home)?.will_kill_leader
 }
 
 /// The state file, if its runner is alive.

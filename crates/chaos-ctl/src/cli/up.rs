@@ -99,7 +99,7 @@ pub(super) struct UpArgs {
     kill_interval: Option<DurationRange>,
     /// The nodes that faults hit
     #[arg(long, alias = "target", value_name = "ROLE", value_enum, default_value = "any",
-          hide_short_help = true, help_heading = RANDOM)]
+          help_heading = RANDOM)]
     kill_target: Role,
     /// The kinds of faults, separated by commas
     #[arg(long, value_enum, value_delimiter = ',', requires = "kill_interval",
@@ -225,7 +225,7 @@ impl UpArgs {
             fresh: self.fresh,
             extra: capabilities.extra.clone(),
             other_ports,
-            fault_period_max: random.as_ref().map(RandomFaults::period_max),
+            will_kill_leader: random.as_ref().map(|_| self.will_kill_leader()),
             ..ClusterSetup::default()
         };
         let kind = if self.slow { RunKind::SlowMotion } else { RunKind::Cluster };
@@ -302,6 +302,12 @@ impl UpArgs {
         random.first = self.first.map(|first| first.0);
         random.most = self.max_faults;
         Ok(Some(random))
+    }
+
+    /// Whether the random faults are sure to kill a leader, if one waits long enough.
+    fn will_kill_leader(&self) -> bool {
+        let is_endless = self.max_faults.is_none() && self.duration.is_none();
+        is_endless && self.kill_target != Role::Follower && self.faults.contains(&RandomFault::Kill)
     }
 
     /// Describes the existing data of the nodes. It must be called before the nodes start.

@@ -165,14 +165,6 @@ impl RandomFaults {
         self.first.unwrap_or_else(|| within(self.interval, random()))
     }
 
-    /// The longest time from the start or from a fault to the next fault, without the time in which
-    /// a node catches up.
-    pub(crate) fn period_max(&self) -> Duration {
-        let lasts = self.faults.iter().filter_map(Fault::lasts).map(DurationRange::max).max();
-        let period = self.interval.max().saturating_add(lasts.unwrap_or_default());
-        period.max(self.first.unwrap_or_default())
-    }
-
     /// Draws the next fault. `None` after the last one.
     pub(crate) fn draw(&mut self) -> Option<Draw> {
         if self.is_over() {

@@ -144,9 +144,9 @@ pub(crate) struct RunState {
     /// The problems of single nodes at the moment when the cluster became ready.
     #[serde(default)]
     pub(crate) problems: Vec<String>,
-    /// The longest planned time between two random faults, while more of them will follow.
+    /// Whether the random faults are sure to kill a leader, while more of them will follow.
     #[serde(default)]
-    pub(crate) fault_period_max_us: Option<u64>,
+    pub(crate) will_kill_leader: Option<bool>,
     /// The cluster file.
     pub(crate) config: PathBuf,
     /// The nodes with a running process.

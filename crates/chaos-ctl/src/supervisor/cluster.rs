@@ -6,7 +6,6 @@ use std::fs;
 use std::io;
 use std::net::{TcpListener, ToSocketAddrs as _};
 use std::path::{Component, Path, PathBuf};
-use std::time::Duration;
 
 use anyhow::Context as _;
 use chaos_intercept::Launcher;
@@ -16,7 +15,6 @@ use raft_api::cluster::{ClusterSpec, NodeConfig};
 use tokio::runtime::Handle;
 
 use crate::NodeId;
-use crate::events::micros;
 use crate::exit::Failure;
 use crate::process::exit_report::{self, ExitReport};
 use crate::process::node_process::{Exit, LaunchSpec, Process, end_groups};
@@ -40,7 +38,7 @@ pub(crate) struct Cluster {
     ready: bool,
     first_leader: Option<(u64, u64)>,
     problems: Vec<String>,
-    fault_period_max: Option<Duration>,
+    will_kill_leader: Option<bool>,
     // Fields are dropped in this order: first the spawner, with which all children die, then the
     // lock.
     spawner: Spawner,
@@ -62,8 +60,8 @@ pub(crate) struct ClusterSetup {
     /// The advice for the case that another process uses a port: how the user of this command can
     /// choose other ports.
     pub(crate) other_ports: &'static str,
-    /// The longest planned time between two random faults. A bench reads it from the state file.
-    pub(crate) fault_period_max: Option<Duration>,
+    /// Whether random faults are sure to kill a leader. A bench reads it from the state file.
+    pub(crate) will_kill_leader: Option<bool>,
 }
 
 /// Additional arguments and environment of one node.
@@ -120,7 +118,7 @@ impl Cluster {
             ready: false,
             first_leader: None,
             problems: Vec::new(),
-            fault_period_max: setup.fault_period_max,
+            will_kill_leader: setup.will_kill_leader,
             spawner,
             _lock: lock,
         })
@@ -249,7 +247,7 @@ impl Cluster {
 
     /// Records that no random fault will follow.
     pub(crate) fn end_random_faults(&mut self) -> Result<(), Failure> {
-        self.fault_period_max = None;
+        self.will_kill_leader = None;
         self.renew_state()
     }
 
@@ -283,7 +281,7 @@ impl Cluster {
             ready: self.ready,
             first_leader: self.first_leader,
             problems: self.problems.clone(),
-            fault_period_max_us: self.fault_period_max.map(micros),
+            will_kill_leader: self.will_kill_leader,
             config: self.config.path.clone(),
             nodes: nodes.collect(),
         };

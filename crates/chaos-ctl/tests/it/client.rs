@@ -116,7 +116,10 @@ fn a_bench_says_that_it_missed_the_faults() {
     };
     let report = bench(&["--kill-interval", "10m"], &|| true);
     assert!(report.contains("\nno fault fell into this run"), "{report}");
-    assert!(report.contains(" -z 21m and without -n\n"), "{report}");
+    assert!(report.contains("until chaos-ctl has killed a leader:\n"), "{report}");
+    assert!(report.contains(" bench -c 10 --until-faults 1\n"), "{report}");
+    let report = bench(&["--kill-interval", "10m", "--kill-target", "follower"], &|| true);
+    assert!(report.contains("and then `chaos-ctl kill leader`"), "{report}");
 
     let is_over = || {
         let events = std::fs::read_to_string(test_dir.path(".raft/test/events.jsonl")).unwrap();

@@ -127,7 +127,7 @@ impl BenchArguments {
             return Err(Failure::from(wrong).of_unknown_outcome());
         }
         let after = baselines.judge(&mut summary, baseline.as_ref())?;
-        let missed = missed_faults::remark(&plan, &summary);
+        let missed = missed_faults::remark(&plan, &summary, target.file.as_deref());
         let (data, note) = if format == Format::Json {
             json_report(&summary, &after, missed)?
         } else {
