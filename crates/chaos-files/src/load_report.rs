@@ -27,6 +27,22 @@ pub const SCHEMA: &str = "raft-bench/1";
 /// Shorter delays also follow from outages.
 pub const LAG_US_MIN: u64 = 100_000;
 
+/// A fault that `chaos-ctl` has injected during a bench.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct FaultSummary {
+    /// The kind of the fault, such as `kill`.
+    pub kind: String,
+}
+
+/// A change of the leader that a bench has seen.
+#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct FailoverSummary {
+    /// The time without a completed operation.
+    pub outage_us: u64,
+}
+
 /// The report of a bench, as all readers see it. `docs/bench.schema.json` describes the fields, and
 /// older versions lack some of them. `results.json` contains the report without its long lists.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -74,6 +90,10 @@ pub struct LoadReport {
     #[serde(skip_serializing)]
     pub stalls: Vec<Stall>,
     pub errors: BTreeMap<String, u64>,
+    #[serde(skip_serializing)]
+    pub events: Vec<FaultSummary>,
+    #[serde(skip_serializing)]
+    pub failovers: Vec<FailoverSummary>,
     pub forgotten: Vec<String>,
     pub verify: Option<Verification>,
     #[serde(skip_serializing_if = "Vec::is_empty")]

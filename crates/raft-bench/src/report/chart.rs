@@ -262,10 +262,15 @@ fn marks(summary: &Summary, of: &MappedOperations<'_>, width: usize) -> Vec<char
     (0..).zip(counts).map(mark).collect()
 }
 
-/// The lines beside a line of the map. They name its faults.
-fn aside<'a>(mut faults: impl Iterator<Item = &'a FaultEvent>, faults_max: usize) -> Vec<String> {
+/// The lines beside a line of the map. They name its faults, above all those of leaders.
+fn aside<'a>(faults: impl Iterator<Item = &'a FaultEvent>, faults_max: usize) -> Vec<String> {
+    let mut named: Vec<&FaultEvent> = faults.collect();
+    named.sort_by_key(|fault| fault.role != "leader");
+    let others = named.split_off(faults_max.min(named.len()));
+    named.sort_by_key(|fault| fault.at);
+
     let mut lines = Vec::new();
-    for fault in faults.by_ref().take(faults_max) {
+    for fault in named {
         let mut line = format!("at {}", seconds(fault.at));
         for word in fault.label().split(' ').chain(fault.role.split_whitespace()) {
             if line.len() + word.len() >= BESIDE {
@@ -275,7 +280,7 @@ fn aside<'a>(mut faults: impl Iterator<Item = &'a FaultEvent>, faults_max: usize
         }
         lines.push(line);
     }
-    match faults.count() {
+    match others.len() {
         0 => (),
         all if lines.is_empty() => lines.push(format!("faults: {all}")),
         more => lines.push(format!("  and {more} more")),

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use chaos_files::check::BusyMachine;
 use chaos_files::load_report::{LoadReport, Verification};
-use chaos_files::statistics::{Estimate, RATE, Trend};
+use chaos_files::statistics::{Estimate, FASTER_WITH_FAULTS, RATE, SMALL_CHANGE, Trend};
 use raft_console::fold::fold;
 use raft_console::numbers::{as_float, grouped, micros, rounded, three_digits};
 use serde::{Deserialize, Serialize, Serializer};
@@ -135,6 +135,7 @@ impl Comparison {
         rows.extend(outages(both, noise));
         rows.extend(counts(both, noise));
         rows.extend(latencies(both, noise));
+        rows.extend(failovers(both, noise));
         let named = [("first", before), ("second", after)];
         let doubt = |(name, run)| Some(format!("the {name} run {}", doubt(run)?));
         let note = |(name, run): (&str, &LoadReport)| {
@@ -148,6 +149,9 @@ impl Comparison {
         for (name, run) in named {
             notes
                 .extend(run.warnings.iter().map(|warning| format!("in the {name} run, {warning}")));
+        }
+        if is_faster_with_faults(before, after) || is_faster_with_faults(after, before) {
+            notes.push(FASTER_WITH_FAULTS.to_owned());
         }
         // A busy machine can explain why the second run is worse.
         let is_worse = rows.iter().any(|row| row.trend == Trend::Worse);
@@ -341,6 +345,27 @@ fn counts(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
         rows.push(count("lost or wrong", [before, after]));
     }
     rows
+}
+
+/// Shows the failovers, if a run has any. They get no verdict, because their outages have one.
+fn failovers(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
+    let counts = both.map(|run| run.failovers.len() as u64);
+    if counts == [0, 0] {
+        return Vec::new();
+    }
+    let longest = both.map(|run| run.failovers.iter().map(|it| it.outage_us).max().unwrap_or(0));
+    let row = |name, unit, values: [u64; 2]| {
+        let row = ComparisonRow::new(name, unit, values.map(as_float).map(Estimate::single), noise);
+        ComparisonRow { trend: Trend::NotCompared, may_be_worse: false, ..row }
+    };
+    vec![row("failovers", Unit::Count, counts), row("longest failover", Unit::Micros, longest)]
+}
+
+fn is_faster_with_faults(calm: &LoadReport, chaos: &LoadReport) -> bool {
+    let stops_node =
+        |run: &LoadReport| run.events.iter().any(|it| it.kind == "kill" || it.kind == "pause");
+    let is_faster = chaos.ops_per_s > calm.ops_per_s * (1.0 + SMALL_CHANGE);
+    is_faster && chaos.schedule_lag_us.is_none() && stops_node(chaos) && !stops_node(calm)
 }
 
 /// Compares the latencies of each kind of operation.

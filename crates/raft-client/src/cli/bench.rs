@@ -239,8 +239,12 @@ fn run_command(
 ) -> Result<Done, Failure> {
     match command {
         BenchCommand::Compare { before, after, noise } => {
+            let [before, after] = match before.clone().zip(after.clone()) {
+                Some(names) => names.into(),
+                None => baselines.last_two()?,
+            };
             let comparison =
-                Comparison::of(&baselines.find(before)?, &baselines.find(after)?, *noise);
+                Comparison::of(&baselines.find(&before)?, &baselines.find(&after)?, *noise);
             let comparison = comparison.map_err(baselines::unusable)?;
             let verdict = match comparison.ending() {
                 Ending::NoWorse => ProgramExit::Done,

@@ -226,6 +226,21 @@ fn a_few_very_slow_requests_are_no_pass() {
 }
 
 #[test]
+fn a_higher_rate_with_faults_is_explained() {
+    let calm = |rate: f64| {
+        whole(|json| {
+            json["events"] = json!([]);
+            json["failovers"] = json!([]);
+            json["ops_per_s"] = rate.into();
+        })
+    };
+    let text = |rate| Comparison::of(&calm(rate), &whole(|_| ()), NOISE).unwrap().text();
+    assert!(text(800.0).contains("note: the rate can be higher with faults"), "{}", text(800.0));
+    assert!(!text(960.0).contains("higher with faults"), "{}", text(960.0));
+    assert!(text(960.0).contains("\nlongest failover                   0      361 ms       new\n"));
+}
+
+#[test]
 fn etcd_stands_beside_this_store() {
     let etcd = whole(|json| json["load"]["system"] = "etcd".into());
     let text = Comparison::of(&etcd, &whole(|_| ()), NOISE).unwrap().text();

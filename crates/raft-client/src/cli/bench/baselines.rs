@@ -152,6 +152,23 @@ impl Baselines<'_> {
         Err(Failure::usage(format!("there is no run `{wanted}`"), Some(&hint)))
     }
 
+    /// The directories of the last two runs on this cluster, the earlier one first.
+    pub(super) fn last_two(&self) -> Result<[String; 2], Failure> {
+        let dirs = self.home.iter().filter_map(|home| std::fs::read_dir(home.join("bench")).ok());
+        let ended =
+            |dir: PathBuf| Some((dir.join("bench.json").metadata().ok()?.modified().ok()?, dir));
+        let mut runs: Vec<_> = dirs.flatten().filter_map(|dir| ended(dir.ok()?.path())).collect();
+        runs.sort_unstable();
+        let Some(last) = runs.last_chunk::<2>() else {
+            let hint = "run the bench twice, or name two runs: `bench compare BEFORE AFTER`";
+            return Err(Failure::usage(
+                "this cluster has no two runs to compare".to_owned(),
+                Some(hint),
+            ));
+        };
+        Ok(last.each_ref().map(|(_, dir)| dir.display().to_string()))
+    }
+
     /// The names of the saved baselines.
     fn names(&self) -> Vec<String> {
         let dir = self.home.iter().map(|home| home.join("baselines"));

@@ -328,14 +328,15 @@ pub(crate) struct BenchArguments {
 /// What can be done with runs besides making one.
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum BenchCommand {
-    /// Compare two runs by their files
+    /// Compare the last two runs, or two runs by their files
     ///
     /// Exits with 6 if the second run is worse by more than --noise.
     Compare {
         /// The first run: its directory, its bench.json, or the name from --save.
-        before: String,
+        #[arg(requires = "after")]
+        before: Option<String>,
         /// The second run.
-        after: String,
+        after: Option<String>,
         /// Ignore a change unless the higher figure exceeds the lower one by this percentage.
         #[arg(long, default_value = "50%", value_name = "PERCENT", value_parser = percent)]
         noise: f64,
