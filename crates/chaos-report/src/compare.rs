@@ -4,9 +4,12 @@ mod names;
 
 use std::path::{Path, PathBuf};
 
+use chaos_files::fault::{FaultKind, FaultResult};
 use chaos_files::load_report::{Latency, LoadReport};
 use chaos_files::results::Results;
-use chaos_files::statistics::{self, Estimate, NOISE, Prefer, Trend};
+use chaos_files::statistics::{
+    self, Estimate, FASTER_WITH_FAULTS, NOISE, Prefer, SMALL_CHANGE, Trend,
+};
 use raft_console::numbers::{grouped, rounded};
 use serde::Serialize;
 
@@ -175,6 +178,21 @@ pub(crate) fn against_calm(chaos: &Results) -> Vec<Figure> {
     select(&figures([calm, chaos], [None; 2]), &SHOWN[..CALM_FIGURES])
 }
 
+/// Internal: the reason, if a run at full speed was faster with faults than its calm run. `results` is the text of
+/// `results.json`.
+pub fn calm_note(results: &str) -> Option<&'static str> {
+    let chaos = Results::parse(results.as_bytes()).ok()?;
+    why_faster(chaos.calm.as_deref()?, &chaos)
+}
+
+pub(crate) fn why_faster(calm: &Results, chaos: &Results) -> Option<&'static str> {
+    let stops_node = |fault: &FaultResult| matches!(fault.kind, FaultKind::Kill | FaultKind::Pause);
+    let is_at_full_speed = chaos.clients().iter().any(|it| it.schedule_lag_us.is_none());
+    let is_faster = rate(chaos)?.value > rate(calm)?.value * (1.0 + SMALL_CHANGE);
+    let only_chaos_has_faults = calm.faults.is_empty() && chaos.faults.iter().any(stops_node);
+    (is_at_full_speed && is_faster && only_chaos_has_faults).then_some(FASTER_WITH_FAULTS)
+}
+
 fn select(figures: &[Figure], names: &[&str]) -> Vec<Figure> {
     names.iter().filter_map(|name| figures.iter().find(|it| it.name == *name)).cloned().collect()
 }
@@ -277,8 +295,8 @@ impl Figure {
         })
     }
 
-    /// The difference for readers: `+12 %, worse`, `25 times worse`, `no measurable change` or `+70 %,
-    /// cannot tell`. Counts have only the ratio, and the text is empty without a ratio.
+    /// The difference for readers: `+12 %, worse`, `25 times worse`, `no change`, `+20 %, no large change` or
+    /// `+70 %, cannot tell`. Counts have only the ratio, and the text is empty without a ratio.
     pub fn difference(&self) -> String {
         let Some(change) = self.change else { return String::new() };
         let (ratio, comma) = match 1.0 + change {
@@ -296,7 +314,8 @@ impl Figure {
             Trend::TooFew => format!("{ratio}, cannot tell"),
             Trend::NotCompared if is_count => ratio,
             Trend::NotCompared if trend != Trend::Same => format!("{ratio}, not judged"),
-            Trend::Same | Trend::NotCompared => "no measurable change".to_owned(),
+            _ if change.abs() <= SMALL_CHANGE => "no change".to_owned(),
+            Trend::Same | Trend::NotCompared => format!("{ratio}, no large change"),
         }
     }
 }
@@ -337,6 +356,7 @@ fn notes(runs: &[Run; 2], [first, second]: &[String; 2]) -> Vec<String> {
             ));
         }
     }
+    notes.extend(why_faster(a, b).or(why_faster(b, a)).map(str::to_owned));
     let machine = |results: &Results| {
         ["cpu", "cores"].map(|name| results.environment.get(name).map(ToString::to_string))
     };

@@ -8,8 +8,8 @@ use chaos_files::load_report::LoadReport;
 use chaos_files::outage::Spread;
 use chaos_files::results::{HistoryVerdict, Results, StoreResult};
 use chaos_report::{
-    CALM_NAMES, LAG_US_MIN, account, calm_figures, client_findings, client_groups, costs, found,
-    in_short, run_name,
+    CALM_NAMES, LAG_US_MIN, account, calm_figures, calm_note, client_findings, client_groups,
+    costs, found, in_short, run_name,
 };
 
 use super::check_text::{NOT_EXERCISED, NOT_PROMISED, ResultDetail, ShownCheck, check_lines};
@@ -51,7 +51,7 @@ pub(crate) fn results_text(
     if results.is_foreign() && results.exit == ProgramExit::Usage {
         return format!("\n{}\n\n{}", files(results, dir, width), usage_error(results, width));
     }
-    let (is_full, table) = (detail == ResultDetail::Full, calm_table(results));
+    let (is_full, table) = (detail == ResultDetail::Full, calm_table(results, width));
     let costs = if table.is_empty() { Vec::new() } else { costs(results) };
     let blocks = [
         if is_full { fault_lines(results, width) } else { String::new() },
@@ -139,10 +139,11 @@ fn lost_writes(results: &Results, width: TextWidth) -> String {
 }
 
 /// The figures of the calm run and of this run. Empty if there was no calm run.
-fn calm_table(results: &Results) -> String {
-    let json = results.calm.as_ref().map(|_| results.json());
-    let lines = json.map(|json| figure_lines(CALM_NAMES, &calm_figures(&json)));
-    lines.unwrap_or_default().join("\n")
+fn calm_table(results: &Results, width: TextWidth) -> String {
+    let Some(json) = results.calm.as_ref().map(|_| results.json()) else { return String::new() };
+    let mut lines = figure_lines(CALM_NAMES, &calm_figures(&json));
+    lines.extend(calm_note(&json).map(|note| width.fold(note, 0)));
+    lines.join("\n")
 }
 
 fn fault_lines(results: &Results, width: TextWidth) -> String {

@@ -23,11 +23,13 @@ pub(crate) struct Scales {
     not_ok_most: u64,
     /// The lowest median of a bin, and the longest latency. `None` without any answer.
     latency_us: Option<(u64, u64)>,
+    /// The most entries that a node has lacked.
+    pub(crate) missing_most: u64,
 }
 
 impl Scales {
     /// Scales that fit all these histories. Their bins must have the same width.
-    pub(crate) fn of(histories: &[&History]) -> Self {
+    pub(crate) fn of(histories: &[&History], missing_most: u64) -> Self {
         let bins = || histories.iter().flat_map(|history| &history.bins);
         let least = bins().filter_map(|bin| bin.latencies.quantile(0.5)).min();
         let most = bins().map(|bin| bin.latencies.max_us).max();
@@ -35,6 +37,7 @@ impl Scales {
             ok_most: bins().map(|bin| bin.ended.ok).max().unwrap_or(0),
             not_ok_most: bins().map(|bin| bin.ended.not_ok()).max().unwrap_or(0),
             latency_us: least.zip(most),
+            missing_most,
         }
     }
 }

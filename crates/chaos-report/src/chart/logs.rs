@@ -10,14 +10,22 @@ const HIGH: f64 = 30.0;
 /// The maximum number of labels in a lane.
 const LABELS_MAX: usize = 50;
 
-/// Draws a lane for each node.
-pub(crate) fn draw(frame: &mut Frame, logs: &Logs) {
-    let behind = |points: &[LogPoint], index: fn(&LogPoint) -> u64| -> Vec<u64> {
-        let bins = points.iter().enumerate();
-        bins.map(|(bin, point)| logs.longest(bin).saturating_sub(index(point))).collect()
-    };
-    let missing = logs.nodes.values().flat_map(|points| behind(points, |it| it.last));
-    let Some(most) = missing.max() else { return };
+/// For each bin, how far an index of a node is behind the longest log.
+fn behind(logs: &Logs, points: &[LogPoint], index: fn(&LogPoint) -> u64) -> Vec<u64> {
+    let bins = points.iter().enumerate();
+    bins.map(|(bin, point)| logs.longest(bin).saturating_sub(index(point))).collect()
+}
+
+/// The most entries that a node has lacked. `None` if no node has reported its log.
+pub(crate) fn most_missing(logs: &Logs) -> Option<u64> {
+    logs.nodes.values().flat_map(|points| behind(logs, points, |it| it.last)).max()
+}
+
+/// Draws a lane for each node. Its height stands for `most` entries.
+pub(crate) fn draw(frame: &mut Frame, logs: &Logs, most: u64) {
+    if most_missing(logs).is_none() {
+        return;
+    }
     frame.y += 8.0;
     let scale =
         format!("entries behind, up to {}; dark: not stored, light: not committed", count(most));
@@ -27,9 +35,9 @@ pub(crate) fn draw(frame: &mut Frame, logs: &Logs) {
         frame.side(frame.y + 19.0, "name", &format!("n{node}"));
         frame.open(HIGH);
         put!(frame.body, "<rect class=\"well\" width=\"{}\" height=\"{HIGH}\"/>", px(frame.long()));
-        let missing = behind(points, |it| it.last);
+        let missing = behind(logs, points, |it| it.last);
         for (class, entries) in
-            [("uncommitted", &behind(points, |it| it.commit)), ("missing-entries", &missing)]
+            [("uncommitted", &behind(logs, points, |it| it.commit)), ("missing-entries", &missing)]
         {
             let path = area(entries, most.max(1));
             put!(

@@ -50,7 +50,7 @@ pub(crate) fn rows(run: &Run, layout: Layout) -> Rows {
             if run.states_with_leaders().is_some() { "with the reported roles; " } else { "" };
         frame.title("Nodes", &format!("{roles}underlined during a fault"));
         lanes::nodes(&mut frame, states, &run.results.faults);
-        logs::draw(&mut frame, &states.logs);
+        logs::draw(&mut frame, &states.logs, layout.scales.missing_most);
     }
     frame.y += 8.0;
     frame.title("Faults", "from start to end");
@@ -75,7 +75,8 @@ pub(crate) fn rows(run: &Run, layout: Layout) -> Rows {
 pub(crate) fn scales(runs: &[&Run]) -> Scales {
     let histories: Vec<&History> =
         runs.iter().filter_map(|run| run.history.as_ref().ok()).collect();
-    Scales::of(&histories)
+    let missing = runs.iter().filter_map(|run| logs::most_missing(&run.states.as_ref().ok()?.logs));
+    Scales::of(&histories, missing.max().unwrap_or(0))
 }
 
 /// Draws the timeline of the report, which the script can zoom.

@@ -49,7 +49,7 @@ fn clear_differences_are_better_or_worse() {
     assert_eq!(judged("longest_outage_us"), (Trend::Worse, "57 times worse".to_owned()));
     // 45 operations per second of each type of clients, and then 5 and 45.
     assert_eq!(judged("operations_per_s"), (Trend::Worse, "-44 %, worse".to_owned()));
-    assert_eq!(judged("latency_p50_us"), (Trend::Same, "no measurable change".to_owned()));
+    assert_eq!(judged("latency_p50_us"), (Trend::Same, "no change".to_owned()));
     assert_eq!(judged("latency_p99_us"), (Trend::Better, "-65 %, better".to_owned()));
     assert_eq!(comparison.runs()[1].system, "etcd");
     assert_eq!(comparison.names(), ["raft", "etcd"]);
@@ -178,9 +178,9 @@ fn the_report_shows_the_calm_run_beside_the_run_with_faults() {
     let rows =
         figures.iter().map(|it| [it.title, &it.values().join("|"), &it.difference()].join("|"));
     let expected = [
-        "requests per second|90|90|no measurable change",
-        "average latency|1.00 ms|1.25 ms|no measurable change",
-        "p99 latency|2.88 ms|2.88 ms|no measurable change",
+        "requests per second|90|90|no change",
+        "average latency|1.00 ms|1.25 ms|+25 %, no large change",
+        "p99 latency|2.88 ms|2.88 ms|no change",
     ];
     assert_eq!(rows.collect::<Vec<_>>(), expected);
 
