@@ -71,7 +71,7 @@ build() {
     if [[ -n "${RAFT_BIN:-}" ]]; then return; fi
     need_tools
     if [[ ! -x "$bin/raft-server" || ! -x "$bin/raft-client" || ! -x "$bin/chaos-ctl" ]]; then
-        printf 'building the server and the tools; the first build takes a few minutes\n' >&2
+        printf 'building the server and the tools; on two cores, the first build takes 4 to 12 minutes\n' >&2
     fi
     (cd "$here" && cargo build --release --locked --target-dir "$target")
 }
@@ -226,8 +226,11 @@ if [[ -n $helped ]]; then
 fi
 cluster=${file:-${CLUSTER:-$here/configs/cluster.yaml}}
 command=${command:-start}
+if [[ $(uname -s) != Linux ]]; then fail 'the programs run only on Linux: for macOS and Windows, see docs/start/install.md'; fi
 case $command in
     start | kill | restart)
+        [[ ${rest[0]:-} != -* ]] || fail "\`$command\` has no option \`${rest[0]}\`" \
+            '`chaos-ctl up --kill-interval 15-30s` runs a cluster, and kills random nodes'
         [[ ${#rest[@]} -le 1 ]] || fail "\`$command\` takes one node: unexpected \`${rest[1]}\`" \
             'write several nodes as 1,3; scripts/local-cluster.sh --help explains the command'
         if [[ ${#rest[@]} -eq 1 ]]; then

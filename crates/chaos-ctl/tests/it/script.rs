@@ -48,6 +48,21 @@ fn the_demo_uses_the_usual_directory() {
 }
 
 #[test]
+fn the_script_stops_at_once_on_another_system() {
+    let test_dir = TestDir::new();
+    test_dir.script("uname", "echo Darwin");
+    let path = format!("{}:{}", test_dir.path("").display(), std::env::var("PATH").unwrap());
+    let mut command = Command::new(root().join("scripts/local-cluster.sh"));
+    let output = command.arg("demo").env("PATH", path).output().unwrap();
+    let said = text(&output.stderr);
+    assert!(
+        said.starts_with("error: the programs run only on Linux") && said.lines().count() == 1,
+        "{said}"
+    );
+    assert_eq!(output.status.code(), Some(2));
+}
+
+#[test]
 fn a_node_is_killed_and_restarted_by_the_script_and_all_is_cleaned() {
     let test_dir = TestDir::new();
     let server = built("raft-server");
@@ -58,6 +73,7 @@ fn a_node_is_killed_and_restarted_by_the_script_and_all_is_cleaned() {
     expect(2, &["needs a node"], &typed("kill"));
     expect(2, &["no node n9"], &typed("kill 9"));
     expect(2, &["one node"], &typed("kill 1 2"));
+    expect(2, &["chaos-ctl up --kill-interval"], &typed("start --kill-interval 15-30s"));
     expect(0, &["n2", "SIGKILL"], &typed("kill 2"));
     expect(8, &["down"], &typed("status"));
     expect(0, &["n2 started"], &typed("start 2"));
