@@ -56,6 +56,7 @@ const HEADINGS: [Heading; 4] = [
 const EXAMPLES: &str = "\
 Examples:
   chaos-ctl up --kill-interval 15-30s   run a cluster, and kill random nodes
+  chaos-ctl up --dashboard              watch a cluster in a browser
   chaos-ctl run kill-leader             kill leaders under load, and check";
 
 #[derive(Debug, Subcommand)]

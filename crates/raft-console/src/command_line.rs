@@ -84,9 +84,11 @@ fn without_password(mut error: clap::Error, words: &[OsString]) -> clap::Error {
 }
 
 /// Words that new users guess, and what they look for.
-const GUESSES: [(&str, &str); 4] = [
+const GUESSES: [(&str, &str); 6] = [
     ("--cacert", "--cert takes one file: 'cat client.crt client.key ca.crt > client.pem'"),
     ("--chaos", "'chaos-ctl up --kill-interval 15-30s' runs a cluster, and kills random nodes"),
+    ("bench", "'raft-client bench -c 10 -n 10000' measures a running cluster"),
+    ("dashboard", "'chaos-ctl up --dashboard' runs a cluster, and shows it in a browser"),
     ("demo", "'chaos-ctl run kill-leader --against-calm' shows what kills of the leader cost"),
     ("set", "'raft-client put KEY VALUE' writes a key"),
 ];

@@ -142,12 +142,17 @@ impl FaultInjector {
             Ok(before) => before,
             Err(failure) => return self.answer(pending, Answer::of(Err(failure))).await,
         };
-        match self.execute(command).await {
-            Ok(lines) => match self.measure(before, verb, format!("`{command}` began")) {
-                Some(fault) => fault.command = Some((pending, lines)),
-                None => self.answer(pending, Answer::Done { lines }).await,
-            },
-            failed => self.answer(pending, Answer::of(failed)).await,
+        let lines = match self.execute(command).await {
+            Ok(lines) => lines,
+            failed => return self.answer(pending, Answer::of(failed)).await,
+        };
+        // The record of a fault names its nodes, and then says when it ends.
+        let begun = self.active.last().filter(|active| before.at_us <= active.record.at_us);
+        let what =
+            begun.and_then(|active| Some(active.record.what.rsplit_once(", ")?.0.to_owned()));
+        match self.measure(before, verb, what.unwrap_or_else(|| format!("`{command}` began"))) {
+            Some(fault) => fault.command = Some((pending, lines)),
+            None => self.answer(pending, Answer::Done { lines }).await,
         }
     }
 

@@ -156,7 +156,8 @@ impl FaultInjector {
         let record = self.begin_record(kind, ends, &what, lasts);
         let shapes: BTreeMap<Link, Shape> = links.into_iter().map(|link| (link, shape)).collect();
         let undo = self.shape_links(shapes, VecDeque::new()).await?;
-        let reach = counted(count, "link");
+        let reach =
+            format!("this concerns {}, each from one node to another", counted(count, "link"));
         self.activate(record, undo, lasts, reach).await
     }
 
@@ -198,7 +199,7 @@ impl FaultInjector {
         Ok(vec![
             format!("{}: {}", so_far.name(), so_far.what),
             reach,
-            format!("after {after}: {}", so_far.shown()),
+            format!("its effect after {after}: {}", so_far.shown()),
         ])
     }
 
