@@ -63,8 +63,10 @@ def rows(root: Schema, schema: Schema, path: str, seen: dict[str, str]) -> Itera
     kind = root["$defs"].get(name, {})
     meaning, _, default = schema.get("description", "").partition(" Default: ")
     values = kind.get("enum") or [choice["const"] for choice in kind.get("oneOf", []) if "const" in choice]
-    if name in seen and not values and ("properties" in kind or not meaning):
-        meaning += f" Write it like `{seen[name]}`."
+    if name in seen and "properties" in kind:
+        meaning += f" It has the same keys as `{seen[name]}`."
+    elif name == "Target" and not meaning:
+        meaning = "The nodes that the fault [hits](#scenario-files)."
     meaning = meaning or kind.get("description", "")
     if values and '"properties"' not in json.dumps(schema):
         meaning += f" Values: {', '.join(f'`{value}`' for value in values)}."

@@ -139,8 +139,8 @@ pub(super) struct Storage {
     /// to twice as much. Default: half of the memory that the process may use.
     pub(super) memory: Option<ByteSize>,
     /// The limit for all keys and values, with an overhead for each key; 4 KiB or more. The leader refuses writes that
-    /// would exceed it. A node lowers a larger quota to three quarters of `memory`, or of the default of `memory` if that
-    /// is more. Default: two thirds of `memory`.
+    /// would exceed it. A node uses at most three quarters of `memory` as its quota. If `memory` is below its own default,
+    /// that default counts here. Default: two thirds of `memory`.
     pub(super) quota: Option<ByteSize>,
     /// The limit for the history of changes in memory; 1 MiB or more. The history also gets at most a quarter of the
     /// `memory` that the keys and values leave. Default: `64MiB`.
