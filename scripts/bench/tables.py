@@ -253,6 +253,8 @@ def headline(run: Run) -> str:
         ["the same with this project's own client", figure(ours.median), "–"],
         ["time without a write after the leader's process is killed", *outages],
     ]
+    if tuned := run.kills.get("etcd, tuned"):
+        rows.append(["the same with an election timeout of 300 ms for both", outages[0], f"{figure(tuned['median_ms'])} ms"])
     where = f"three nodes and their clients on one machine with {run.about['machine']['cores']} cores"
     return table([where, "this project", f"etcd {run.about['etcd']}"], rows)
 
