@@ -166,6 +166,22 @@ fn the_runs_are_named_after_their_difference() {
 }
 
 #[test]
+fn a_higher_rate_with_faults_is_explained_only_at_full_speed() {
+    let calm = run(0, 0, |_| ());
+    let note = |rate: f64, lag: Value| {
+        let chaos = run(8, 13_000, |chaos| {
+            for clients in ["registers", "lists"] {
+                chaos[clients]["ops_per_s"] = rate.into();
+                chaos[clients]["schedule_lag_us"] = lag.clone();
+            }
+        });
+        compared(&calm, &chaos).notes().iter().any(|it| it.contains("can be higher with faults"))
+    };
+    assert!(note(55.0, Value::Null));
+    assert!(!note(45.0, Value::Null) && !note(55.0, json!({"p50": 10})));
+}
+
+#[test]
 fn the_report_shows_the_calm_run_beside_the_run_with_faults() {
     let calm = run(0, 0, |results| {
         results["registers"]["latency_us"]["mean"] = 1_000.into();

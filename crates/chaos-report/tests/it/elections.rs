@@ -37,6 +37,32 @@ fn a_close_up_has_the_true_times_of_the_steps() {
 }
 
 #[test]
+fn no_text_of_a_message_ends_the_data_of_the_replay() {
+    let dir = copy();
+    let path = dir.path().join("events.jsonl");
+    let mut events = std::fs::OpenOptions::new().append(true).open(path).unwrap();
+    for (after_us, kind) in [(9_000, "leader"), (12_000, "first_commit")] {
+        let step = json!({"mono_us": KILL_US + after_us, "node": 2, "kind": kind, "term": 2});
+        writeln!(
+            events,
+            "{}",
+            json!({"mono_ns": 5_001_180_000_000_u64, "kind": "step", "step": step})
+        )
+        .unwrap();
+    }
+    assert!(!report(dir.path()).contains("id=\"replays\""), "an older run has no messages");
+
+    let message =
+        json!({"mono_us": KILL_US + 500, "node": 2, "from": 2, "to": 3, "kind": "</script>"});
+    std::fs::write(dir.path().join("messages.jsonl"), format!("damaged\n{message}\n")).unwrap();
+    let page = report(dir.path());
+    let data = between(&page, "id=\"replays\">", "</script>").trim_start_matches("id=\"replays\">");
+    let replays: Value = serde_json::from_str(data).unwrap();
+    assert_eq!(replays[0]["messages"][0]["kind"], "</script>");
+    assert_eq!(replays[0]["messages"][0]["mono_us"], 500);
+}
+
+#[test]
 fn a_node_that_is_down_falls_behind_and_catches_up() {
     for (snapshot_bytes, how) in [(0, ">by entries<"), (500, ">by snapshot<")] {
         let dir = copy();
