@@ -12,6 +12,8 @@ from typing import Any
 
 DOCS = Path(__file__).resolve().parent.parent / "docs"
 PART = re.compile(r"(<!-- generated: (\S+) -->\n)(?:(?!<!--).)*(<!-- end of generated text -->)", re.DOTALL)
+# The line with the name of an option, and its description.
+OPTION = re.compile(r"(?m)^( {2,6}-.*\n)( {10}.*(?:\n+ {10}.*)*)")
 PARTS = ["chaos-ctl", "cluster", "raft-client", "raft-server", "scenario", "scenarios", "system"]
 
 Schema = dict[str, Any]
@@ -22,18 +24,29 @@ def output(program: Path, words: list[str]) -> str:
     return subprocess.run(words, executable=program, env={}, capture_output=True, text=True, check=True).stdout
 
 
-def commands(program: Path, words: list[str], inherited: tuple[str, ...] = ()) -> Iterator[str]:
+def without_repetitions(text: str, command: str, described: dict[str, str]) -> str:
+    """Replaces the long description of an option by the first command that has it. `described` collects these commands."""
+
+    def shortened(option: re.Match[str]) -> str:
+        first = described.setdefault(option[0], command)
+        return option[0] if first == command or "\n" not in option[2] else f"{option[1]}          As in `{first}`"
+
+    return OPTION.sub(shortened, text)
+
+
+def commands(program: Path, words: list[str], described: dict[str, str], inherited: tuple[str, ...] = ()) -> Iterator[str]:
     """The help of a command and of its subcommands, without the groups of options that a command above has shown."""
     text = re.sub(r"(?m) +$", "", output(program, [*words, "--help"]))
     groups = [group.strip("\n") for group in re.split(r"(?m)^(?=\S.*:$)", text)]
     own = "\n\n".join(group for group in groups if group not in inherited)
     own = re.sub(r"\n+  -h, --help\s+Print help.*", "", own).replace("\n\nOptions:\n\n", "\n\n").removesuffix("\n\nOptions:")
-    yield f"## {' '.join(words)}\n\n```text\n{own}\n```"
+    command = " ".join(words)
+    yield f"## {command}\n\n```text\n{without_repetitions(own, command, described)}\n```"
     if re.search(r"(?m)^(Usage:| ) .*[<\[]COMMAND[>\]]$", text):
         shared = (*inherited, *(group for group in groups if group.startswith("Cluster options:")))
         for name in re.findall(r"(?m)^  ([a-z][a-z-]*)  +[A-Z]", re.split(r"(?m)^(?:Arguments|Options):", text)[0]):
             if name != "help":
-                yield from commands(program, [*words, name], shared)
+                yield from commands(program, [*words, name], described, shared)
 
 
 def table(titles: list[str], rows: list[list[str]]) -> str:
@@ -92,7 +105,7 @@ def generate(programs: Path, name: str) -> list[str]:
         return [table(["scenario", "what it shows"], [[f"`{scenario}`", shows] for scenario, shows in listed])]
     if name in ("cluster", "scenario", "system"):
         return list(settings(name))
-    return [part for alias in [name, *["etcd"] * (name == "raft-server")] for part in commands(programs / name, [alias])]
+    return [part for alias in [name, *["etcd"] * (name == "raft-server")] for part in commands(programs / name, [alias], {})]
 
 
 def write(page: Path, text: str) -> None:
