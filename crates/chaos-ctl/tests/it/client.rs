@@ -117,7 +117,7 @@ fn a_bench_says_that_it_missed_the_faults() {
     let report = bench(&["--kill-interval", "10m"], &|| true);
     assert!(report.contains("\nno fault fell into this run"), "{report}");
     assert!(report.contains("until chaos-ctl has killed a leader:\n"), "{report}");
-    assert!(report.contains(" bench -c 10 --until-faults 1\n"), "{report}");
+    assert!(report.contains(" bench --wait 1m --until-faults 1\n"), "{report}");
     let report = bench(&["--kill-interval", "10m", "--kill-target", "follower"], &|| true);
     assert!(report.contains("and then `chaos-ctl kill leader`"), "{report}");
 

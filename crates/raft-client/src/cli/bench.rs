@@ -127,7 +127,7 @@ impl BenchArguments {
             return Err(Failure::from(wrong).of_unknown_outcome());
         }
         let after = baselines.judge(&mut summary, baseline.as_ref())?;
-        let missed = missed_faults::remark(&plan, &summary, target.file.as_deref());
+        let missed = missed_faults::remark(&plan, &summary);
         let (data, note) = if format == Format::Json {
             json_report(&summary, &after, missed)?
         } else {
@@ -241,7 +241,11 @@ fn run_command(
         BenchCommand::Compare { before, after, noise } => {
             let [before, after] = match before.clone().zip(after.clone()) {
                 Some(names) => names.into(),
-                None => baselines.last_two()?,
+                None => {
+                    let [before, after] = baselines.last_two()?;
+                    say(format, "note", &format!("before: {before}\nafter:  {after}"));
+                    [before, after]
+                }
             };
             let comparison =
                 Comparison::of(&baselines.find(&before)?, &baselines.find(&after)?, *noise);
@@ -252,8 +256,11 @@ fn run_command(
                 Ending::Unsafe => ProgramExit::Unsafe,
                 Ending::Inconclusive => ProgramExit::Inconclusive,
             };
-            let data =
-                if format == Format::Json { as_json(&comparison)? } else { comparison.text() };
+            let data = if format == Format::Json {
+                as_json(&comparison)?
+            } else {
+                comparison.without_zeros().text()
+            };
             Ok(Done { code: verdict, ..Done::with(data) })
         }
         BenchCommand::Explain { topic } => Ok(Done::with(explain::text(*topic))),

@@ -154,7 +154,12 @@ impl Baselines<'_> {
 
     /// The directories of the last two runs on this cluster, the earlier one first.
     pub(super) fn last_two(&self) -> Result<[String; 2], Failure> {
-        let dirs = self.home.iter().filter_map(|home| std::fs::read_dir(home.join("bench")).ok());
+        // A cluster without a cluster file is unknown once it has stopped.
+        let stopped = || {
+            std::fs::read_dir(".raft").into_iter().flatten().flatten().map(|it| it.path()).collect()
+        };
+        let homes: Vec<PathBuf> = self.home.clone().map_or_else(stopped, |home| vec![home]);
+        let dirs = homes.iter().filter_map(|home| std::fs::read_dir(home.join("bench")).ok());
         let ended =
             |dir: PathBuf| Some((dir.join("bench.json").metadata().ok()?.modified().ok()?, dir));
         let mut runs: Vec<_> = dirs.flatten().filter_map(|dir| ended(dir.ok()?.path())).collect();

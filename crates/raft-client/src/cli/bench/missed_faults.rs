@@ -1,14 +1,10 @@
 //! Tells the user if `chaos-ctl` injects random faults, but the run had no failover. The figures of
 //! such a run look like those of a cluster that faults do not harm.
 
-use std::path::Path;
-
 use raft_bench::{Plan, Summary};
-use raft_console::numbers::rounded;
 
-/// The remark for a run that missed the failovers. `None` if it had one, or if no fault is planned. `config` is the
-/// cluster file, if the user has named it.
-pub(super) fn remark(plan: &Plan, summary: &Summary, config: Option<&Path>) -> Option<String> {
+/// The remark for a run that missed the failovers. `None` if it had one, or if no fault is planned.
+pub(super) fn remark(plan: &Plan, summary: &Summary) -> Option<String> {
     let has_missed = summary.failovers.is_empty() && plan.faults.is_none();
     let home = plan.events.as_ref().filter(|_| has_missed)?.parent()?;
     let will_kill_leader = raft_api::discovery::will_kill_leader(home)?;
@@ -22,15 +18,59 @@ pub(super) fn remark(plan: &Plan, summary: &Summary, config: Option<&Path>) -> O
     } else {
         "start this command, and then `chaos-ctl kill leader` in another terminal"
     };
-    Some(format!("{what}\nhint: {hint}:\n  {}\n", command(plan, config)))
+    let words = std::env::args_os().map(|word| word.to_string_lossy().into_owned());
+    Some(format!("{what}\nhint: {hint}:\n  {}\n", until_failover(words)))
 }
 
-fn command(plan: &Plan, config: Option<&Path>) -> String {
-    let program = std::env::args_os().next().unwrap_or_else(|| "raft-client".into());
-    let config = config.map(|path| format!(" --config {}", path.display())).unwrap_or_default();
-    let load = match plan.pace {
-        Some(pace) => format!("--rate {}", rounded(pace.rate)),
-        None => format!("-c {}", plan.concurrency),
+/// The user's command line, with a failover as its only end, and without a password.
+fn until_failover(words: impl Iterator<Item = String>) -> String {
+    let mut words = words.flat_map(split_option).peekable();
+    let mut kept: Vec<String> = Vec::new();
+    while let Some(word) = words.next() {
+        match word.as_str() {
+            "-n" | "--requests" | "-z" | "--duration" => drop(words.next()),
+            "--user" => {
+                let user = words.next().unwrap_or_default();
+                kept.extend([word, user.split(':').next().unwrap_or_default().to_owned()]);
+            }
+            // `bench 10 10000` names the clients and the requests.
+            "bench" if words.peek().is_some_and(|next| next.parse::<u16>().is_ok()) => {
+                kept.extend([word, "-c".to_owned()].into_iter().chain(words.next()));
+                words.next();
+            }
+            _ => kept.push(word),
+        }
+    }
+    shell_words::join(kept) + " --until-faults 1"
+}
+
+/// Separates one of the options above from a value that stands in the same word.
+fn split_option(word: String) -> Vec<String> {
+    let starts = ["--requests=", "--duration=", "--user=", "-n", "-z"];
+    let split = |start: &&str| {
+        Some((start.trim_end_matches('=').to_owned(), word.strip_prefix(*start)?.to_owned()))
     };
-    format!("{}{config} bench {load} --until-faults 1", program.display())
+    match starts.iter().find_map(split) {
+        Some((option, value)) if !value.is_empty() => vec![option, value],
+        _ => vec![word],
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_command_keeps_the_load_and_loses_its_end() {
+        let table = [
+            ("bench -c 10 -n 10000", "bench -c 10"),
+            ("bench -z5s --requests=7 --value-size 1k", "bench --value-size 1k"),
+            ("bench 2 100 --rate 200", "bench -c 2 --rate 200"),
+            ("--user=me:secret bench --user you:secret", "--user me bench --user you"),
+        ];
+        for (typed, expected) in table {
+            let command = until_failover(typed.split(' ').map(str::to_owned));
+            assert_eq!(command, format!("{expected} --until-faults 1"));
+        }
+    }
 }
