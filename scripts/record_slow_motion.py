@@ -102,13 +102,15 @@ def play_lesson(page: Page) -> range:
     page.value(f"{button}.click()")
     page.wait_until("document.getElementById('writes').innerText.includes('x=1')")
     page.wait_until("document.getElementById('cost').innerText.includes('now replaced')")
+    page.wait_until("document.getElementById('lesson').innerText.startsWith('The lesson')")
+    time.sleep(1)
     return range(start, page.value(present), STEP_US)
 
 
 def pictures(page: Page, times: range) -> Iterator[Image.Image]:
     page.value("document.querySelector('.acts').style.display = 'none'")
     top = page.value("document.getElementById('cost').getBoundingClientRect().top") - 8
-    bottom = page.value("document.getElementById('raft').getBoundingClientRect().bottom") + 4
+    bottom = page.value("document.getElementById('raft').getBoundingClientRect().bottom")
     for at in [*times, times.stop]:
         page.value(f"(slider => {{ slider.value = {at}; slider.oninput(); }})(document.querySelector('#player input'))")
         yield page.picture({"x": 0, "y": top, "width": WINDOW["width"], "height": bottom - top})

@@ -57,7 +57,8 @@ impl FromStr for PageAddress {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let on_loopback = |port: u16| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
-        let address = text.parse().map(on_loopback).or_else(|_no_port| text.parse());
+        let port = text.strip_prefix("localhost:").unwrap_or(text);
+        let address = port.parse().map(on_loopback).or_else(|_no_port| text.parse());
         address.map(Self).or(Err("write a port such as 8080, or an address such as 0.0.0.0:8080"))
     }
 }
@@ -183,7 +184,9 @@ mod tests {
     #[test]
     fn a_port_alone_is_on_loopback() {
         let parsed = |text: &str| text.parse::<PageAddress>().map(|it| it.0.to_string()).ok();
-        assert_eq!(parsed("8080").unwrap(), "127.0.0.1:8080");
+        for port in ["8080", "localhost:8080"] {
+            assert_eq!(parsed(port).unwrap(), "127.0.0.1:8080");
+        }
         for address in ["127.0.0.1:0", "[::1]:0", "0.0.0.0:8080"] {
             assert_eq!(parsed(address).unwrap(), address);
         }

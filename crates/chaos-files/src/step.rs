@@ -38,19 +38,20 @@ named_enum! {
 }
 
 impl VoteRefusal {
-    /// The words that follow "because".
-    pub fn reason(self) -> &'static str {
-        match self {
-            Self::NewerLog => "its own log is newer",
-            Self::Leads => "it is the leader",
-            Self::HasLeader => "it still hears a leader",
-            Self::VotedForItself => "it has voted for itself",
-            Self::VotedForOther => "it has voted for another node",
-            Self::Campaigns => "it is a candidate itself",
-            Self::LaterTerm => "it has already reached that term",
-            Self::OtherMember => "its id belonged to another member",
+    /// The words that follow "because". `node` is the node that refuses.
+    pub fn reason(self, node: u64) -> String {
+        let what = match self {
+            Self::NewerLog => "has a newer log",
+            Self::Leads => "is the leader",
+            Self::HasLeader => "has just heard from a leader",
+            Self::VotedForItself => "has voted for itself",
+            Self::VotedForOther => "has voted for another node",
+            Self::Campaigns => "is a candidate too",
+            Self::LaterTerm => "has reached that term before",
+            Self::OtherMember => "has replaced an older member",
             Self::Other(name) => name,
-        }
+        };
+        format!("n{node} {what}")
     }
 }
 
@@ -96,7 +97,7 @@ impl ElectionStep {
             StepKind::Other(name) => name.replace('_', " "),
         };
         match self.refusal {
-            Some(refusal) => format!("n{node} {what}, because {}", refusal.reason()),
+            Some(refusal) => format!("n{node} {what}, because {}", refusal.reason(*node)),
             None => format!("n{node} {what}"),
         }
     }

@@ -43,8 +43,8 @@ const CONTENT: &str = r#"<main>
 </ul>
 <section id="actions" aria-label="Load and faults"><p class="acts">
 <button type="button" id="load" hidden disabled></button>
-<button type="button" class="lesson" data-lesson="leader" hidden disabled>▶ a leader is cut off</button>
-<button type="button" class="lesson" data-lesson="vote" hidden disabled>▶ a vote is refused</button>
+<button type="button" class="lesson" data-lesson="leader" title="needs a leader, and no other fault" hidden disabled>▶ a leader is cut off</button>
+<button type="button" class="lesson" data-lesson="vote" title="needs a leader, and no other fault" hidden disabled>▶ a vote is refused</button>
 <button type="button" id="write" hidden disabled>write a key</button> "#;
 
 /// The sections that only the slow motion shows, besides its picture.
@@ -53,7 +53,8 @@ const SLOW_MOTION: &str = r#"<section id="entries" hidden><h2>Logs</h2><div id="
 <p class="hint">Each node is a real server process on this machine, and each message takes 0.8 s. The <b>leader</b> sends its new entries (<b>append</b>),
 and otherwise <b>heartbeats</b> (♥). A dashed link is cut, and a cross marks a message that it drops or holds back.</p>
 <p class="hint">The <b>ring</b> is the election timer, which each message of the leader restarts. When it runs out, the node becomes a <b>candidate</b>.
-It first asks who would vote for it (<b>pre-vote</b>), and then for real votes. A majority makes it the leader of a new <b>term</b>.</p>
+It first asks who would vote for it (<b>pre-vote</b>), and then for real votes. A majority makes it the leader of a new <b>term</b>.
+A log is <b>newer</b> if its last entry has a higher term, or the same term and a higher number.</p>
 <p class="hint">Each box is an entry of a node's log, in the colour of its term. An entry is <b>committed</b>, and so final, when the leader knows that a majority stores it.
 A box is <b>filled</b> once its node knows this, and <b>dashed</b> before. Each new leader begins with an entry without a write, whose commit settles the entries before it.</p></section>
 "#;
@@ -110,7 +111,7 @@ pub fn dashboard_page(token: &str) -> String {
     palette::patterns(&mut out, "c-", 1.0);
     out.push_str(
         "</defs></svg>\n<header class=\"harness\" id=\"strip\"><div class=\"inner\"><div class=\"badge\" id=\"sign\" \
-         aria-hidden=\"true\">●</div><div class=\"words\"><h1><strong id=\"verdict\">LIVE</strong> <span id=\"name\"></span></h1>\
+         aria-hidden=\"true\">●</div><div class=\"words\"><h1><strong id=\"verdict\">LIVE</strong><strong id=\"past\">RECORDING</strong> <span id=\"name\"></span></h1>\
          <p class=\"why\"><span id=\"why\" role=\"status\">waiting for the first event</span> \
          <a id=\"report\" target=\"_blank\" hidden>Open the report</a></p></div></div></header>\n",
     );

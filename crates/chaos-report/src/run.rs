@@ -15,11 +15,11 @@ use std::path::Path;
 
 use chaos_files::fault::FaultResult;
 use chaos_files::lines::LineCounts;
-use chaos_files::messages::MessageLine;
 use chaos_files::results::{self, Results};
 use events::Events;
 use files::RawFile;
 use history::{History, Window};
+use messages::Messages;
 use percentiles::Percentiles;
 use span::Span;
 use states::States;
@@ -40,7 +40,7 @@ pub(crate) struct Run {
     pub(crate) states: Part<States>,
     pub(crate) percentiles: Part<Vec<Percentiles>>,
     pub(crate) events: Part<Events>,
-    pub(crate) messages: Vec<MessageLine>,
+    pub(crate) messages: Messages,
     pub(crate) files: Vec<RawFile>,
     /// Indexes into `results.faults`: the faults of the close-ups in `history.windows`.
     pub(crate) close: Vec<usize>,
@@ -88,7 +88,8 @@ impl Run {
         let history = self.history.as_ref().map(|it| note("history.jsonl", it.line_counts));
         let states = self.states.as_ref().map(|it| note("states.jsonl", it.line_counts));
         let events = self.events.iter().map(|it| Ok(note("events.jsonl", it.line_counts)));
-        let notes = [history, states].into_iter().chain(events);
+        let messages = Ok(note("messages.jsonl", self.messages.line_counts));
+        let notes = [history, states].into_iter().chain(events).chain([messages]);
         notes.filter_map(|it| it.unwrap_or_else(|why| Some(why.clone()))).collect()
     }
 

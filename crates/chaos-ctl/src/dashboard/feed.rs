@@ -9,7 +9,6 @@ use chaos_files::messages::MessageLine;
 use chaos_files::progress::BenchProgress;
 use chaos_files::results::system_title;
 use chaos_files::states::{NodeState, StateLine};
-use chaos_files::step::VoteRefusal;
 use parking_lot::Mutex;
 use raft_api::cluster::ClusterSpec;
 use serde::Serialize;
@@ -302,7 +301,7 @@ impl EventSink for Feed {
     fn messages(&self, messages: &[MessageLine]) {
         let mut shared = self.shared.lock();
         for message in messages {
-            let words = message.refusal.map(VoteRefusal::reason);
+            let words = message.refusal.map(|refusal| refusal.reason(message.node));
             let line = json!({"mono_us": message.mono_us, "message": message, "words": words});
             let line = shared.send(line.to_string().into());
             keep(&mut shared.recording, line, RECORDING_MAX);

@@ -62,8 +62,8 @@ async fn cut_off_leader(
     caption.show("1 of 3: The leader is cut off, and gets a write. Watch its messages, and the timers of the others.");
     feed.ask(&partition("leader", None)).await?;
     let (_, write) = writes.start(feed).await?;
-    until(feed, "the others elected no leader", |slow| slow.fate_of(write) > EntryFate::Open)
-        .await?;
+    let is_superseded = |slow: &SlowMotion| slow.fate_of(write) == EntryFate::Superseded;
+    until_effect(feed, "the others elected no leader", is_superseded).await?;
 
     caption.show("2 of 3: The majority goes on without the old leader. Compare the last entries of the logs.");
     sleep(READING).await;
@@ -71,7 +71,13 @@ async fn cut_off_leader(
     caption.show("3 of 3: The links work again. Watch the log of the old leader.");
     feed.ask(&ControlCommand::Heal { what: Scope::Links }).await?;
     let is_settled = |slow: &SlowMotion| slow.fate_of(write) != EntryFate::Superseded;
-    until(feed, "the old leader did not catch up", is_settled).await
+    until(feed, "the old leader did not catch up", is_settled).await?;
+
+    caption.show(
+        "The lesson: a write without a majority can be replaced, so no leader acknowledges it.",
+    );
+    sleep(READING).await;
+    Ok(())
 }
 
 async fn refuse_vote(
@@ -85,18 +91,33 @@ async fn refuse_vote(
     feed.change_slow_motion(|slow| slow.has_refusal = false);
     feed.ask(&partition("follower", Some(Direction::In))).await?;
     writes.start(feed).await?;
-    until(feed, "no node asked for a vote", |slow| slow.has_refusal).await?;
+    until_effect(feed, "no node asked for a vote", |slow| slow.has_refusal).await?;
 
-    caption.show("2 of 3: No node votes for a candidate with an older log. So every leader has all committed entries.");
+    caption.show("2 of 3: The follower asks for votes, but its log is older. Compare the last entries of the logs.");
     sleep(READING).await;
 
     caption.show("3 of 3: The links work again. Watch the log of the follower.");
     feed.ask(&ControlCommand::Heal { what: Scope::Links }).await?;
-    until(feed, "the follower did not catch up", SlowMotion::have_equal_logs).await
+    until(feed, "the follower did not catch up", SlowMotion::have_equal_logs).await?;
+
+    caption.show("The lesson: only a node with all committed entries can win an election.");
+    sleep(READING).await;
+    Ok(())
 }
 
 fn partition(cut: &str, one_way: Option<Direction>) -> ControlCommand {
     ControlCommand::Partition { cut: cut.to_owned(), one_way, refuse: false, lasts: None }
+}
+
+/// Waits for the effect of the lesson's fault. A command may end this fault first.
+async fn until_effect(
+    feed: &Feed,
+    missing: &str,
+    holds: impl Fn(&SlowMotion) -> bool,
+) -> Result<(), Failure> {
+    until(feed, missing, |slow| holds(slow) || slow.cuts.is_empty()).await?;
+    let is_healed = feed.change_slow_motion(|slow| slow.cuts.is_empty()) == Some(true);
+    if is_healed { Err(Failure::usage("a command has ended its fault")) } else { Ok(()) }
 }
 
 /// Waits until the condition holds. `missing` describes its absence.

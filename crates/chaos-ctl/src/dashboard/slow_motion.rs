@@ -99,7 +99,7 @@ impl SlowMotion {
             }
         };
         if let Some(words) = words.filter(|_| is_news) {
-            self.news = format!("{words}.");
+            self.news = format!("{}.", words.replacen("this fault", "This fault", 1));
         }
     }
 
@@ -114,7 +114,7 @@ impl SlowMotion {
                 && matches!(state.state, NodeState::Down | NodeState::Paused)
             {
                 self.news = format!(
-                    "n{node} is {}, so no message restarts the timers of the others.",
+                    "n{node} is {}, so no message restarts the timers of the others. (At full speed, they notice an exit at once.)",
                     state.state
                 );
             }
@@ -215,6 +215,21 @@ impl SlowMotion {
         }
     }
 
+    fn headline(&self) -> String {
+        let all = self.nodes.len();
+        let able = self.nodes.values().filter(|(state, _)| !is_apart(state)).count();
+        let needed = all / 2 + 1;
+        if able < needed.min(all) {
+            format!(
+                "Only {able} of {all} nodes can take part, and a leader needs {needed}. End the faults to go on."
+            )
+        } else if self.news.is_empty() {
+            STARTING.to_owned()
+        } else {
+            self.news.clone()
+        }
+    }
+
     /// Everything that the page draws.
     pub(super) fn json(&self) -> Value {
         let nodes = self.nodes.values().map(|(state, trace)| {
@@ -230,7 +245,7 @@ impl SlowMotion {
                 "node": state.node,
                 "term": state.term,
                 "mode": mode(state),
-                "is_apart": state.is_cut_off || matches!(state.state, NodeState::Down | NodeState::Paused),
+                "is_apart": is_apart(state),
                 "timeout_us": self.timeouts.get(&state.node).filter(|_| state.state == NodeState::Up),
                 "commit": trace.commit_index,
                 "entries": entries.collect::<Vec<_>>(),
@@ -245,10 +260,10 @@ impl SlowMotion {
                 is_committed,
                 is_acknowledged,
             ];
-            json!({"name": it.name(), "stages": stages, "text": it.text})
+            json!({"name": it.name(), "stages": stages, "is_lost": it.fate >= EntryFate::Superseded, "text": it.text})
         });
         json!({
-            "news": if self.news.is_empty() { STARTING } else { &self.news },
+            "news": self.headline(),
             "lesson": self.lesson,
             "can_write": self.claimant().is_some(),
             "allows_lesson": self.allows_lesson(),
@@ -257,6 +272,10 @@ impl SlowMotion {
             "writes": writes.collect::<Vec<_>>(),
         })
     }
+}
+
+fn is_apart(state: &StateLine) -> bool {
+    state.is_cut_off || matches!(state.state, NodeState::Down | NodeState::Paused)
 }
 
 /// The state of a node in one word.

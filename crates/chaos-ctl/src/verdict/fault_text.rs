@@ -35,7 +35,8 @@ pub(super) fn sentence(fault: &FaultResult) -> String {
         Some(other) => Some(format!("same outage as #{}", other + 1)),
         None => fault.pause_us.map(|_| outage_text(fault)),
     };
-    let later = fault.later_gap_us.map(|us| format!("after its end, {}", WriteEffect::Stopped(us)));
+    let later =
+        fault.later_gap_us.map(|us| format!("after the fault, {}", WriteEffect::Stopped(us)));
     let leader = fault.leader_after.map(|leader| format!("n{leader} leads"));
     let parts = [Some(happened), outage, later, leader];
     parts.into_iter().flatten().collect::<Vec<_>>().join("; ")

@@ -130,7 +130,7 @@ fn a_late_page_plays_the_first_election_and_says_why_a_vote_is_refused() {
 
     browser.click(&tab, "[data-lesson=vote]");
     let reason = "document.querySelector('#raft .reason')?.textContent ?? ''";
-    let is_shown = |text: Value| text.as_str().unwrap().ends_with(", because its own log is newer");
+    let is_shown = |text: Value| text.as_str().unwrap().ends_with(" has a newer log");
     wait_for("the reason", || is_shown(browser.value(&tab, reason)).then_some(()));
     assert_eq!(browser.value(&tab, "document.documentElement.scrollWidth"), 390);
 

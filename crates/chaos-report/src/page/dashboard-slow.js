@@ -5,7 +5,7 @@
  *
  * @typedef {PictureNode & {is_apart: boolean, commit: number, entries: {index: number, term: number, name: string}[]}} SlowNode
  * @typedef {{news: string, lesson: ?string, can_write: boolean, allows_lesson: boolean, cuts: number[][], nodes: SlowNode[],
- *   writes: {name: string, stages: boolean[], text: string}[]}} Slow
+ *   writes: {name: string, stages: boolean[], is_lost: boolean, text: string}[]}} Slow
  *
  * @param {function(number): void} onTime Draws the other parts of the page that depend on the time.
  */
@@ -80,6 +80,7 @@ function slowMotion(onTime) {
   function drawWrites(slow) {
     by('writes').tBodies[0].replaceChildren(...slow.writes.map(function (it) {
       const stages = STAGES.map(function (name, place) { return make('span', it.stages[place] ? 'mark pass' : 'mark not-yet', name); });
+      if (it.is_lost) stages.splice(2, 2, make('span', 'mark fail', 'never committed'));
       const text = make('div', '', it.text === slow.news ? '' : it.text);
       return make('tr', '', make('th', '', it.name), make('td', '', ...stages, text));
     }));
@@ -90,6 +91,7 @@ function slowMotion(onTime) {
     if (catchesUp && firstElection.to + LEAD_IN_US < at) return goLive();
     drawPicture(at);
     onTime(at);
+    document.body.classList.toggle('is-past', at < present() - LAG_US);
     const caption = catchesUp ? 'This is the recording of the first election.' : '';
     const frame = frameAt(recording, at);
     if (!frame) return;
@@ -107,9 +109,10 @@ function slowMotion(onTime) {
     player.seek(Infinity, true);
   }
 
-  /** Plays the first election, if it began before the page was opened. */
+  /** Plays the first election, if it began before the page was opened, and the user has done nothing since. */
   function catchUp() {
-    if (!firstElection || present() < firstElection.from || firstElection.from < recording.frames[0].at) return;
+    const isUsed = recording.frames.some(function (it) { return it.writes.length || it.nodes.some(function (node) { return node.is_apart; }); });
+    if (isUsed || !firstElection || present() < firstElection.from || firstElection.from < recording.frames[0].at) return;
     catchesUp = true;
     player.seek(firstElection.from - LEAD_IN_US, true);
   }

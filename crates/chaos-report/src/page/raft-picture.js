@@ -146,7 +146,7 @@ function raftPicture(svg, recording, arrivalOf) {
 
   /** Shows beside a node why it has refused its vote. @param {Message} message @param {Point} point @param {number} radius */
   function drawReason(message, point, radius) {
-    const width = Math.max(150, 18 + 6.6 * message.reason.length);
+    const width = Math.max(150, 18 + 7.2 * message.reason.length);
     const x = Math.min(Math.max(point.x, width / 2 + 2), WIDTH - width / 2 - 2);
     const y = point.y + (point.y < HEIGHT / 2 ? -1 : 1) * (radius + 24);
     const group = add(svg, 'g', { class: 'reason', transform: moveTo({ x: x, y: y }) });
@@ -171,7 +171,10 @@ function raftPicture(svg, recording, arrivalOf) {
     for (const message of sent) drawMessage(message, points, radius, at);
     for (const [node, point] of points) {
       const answer = sent.findLast(function (it) { return it.line.from === node && /vote(_refused)?$/.test(it.line.kind); });
-      if (answer && answer.reason && at < answer.sent + REASON_SHOWN_US) drawReason(answer, point, radius);
+      if (!answer || !answer.reason || answer.sent + REASON_SHOWN_US <= at) continue;
+      // When the candidate has given up, the reason may no longer be true.
+      const stillAsks = frame.nodes.some(function (it) { return it.node === answer.line.to && it.mode === 'candidate'; });
+      if (stillAsks) drawReason(answer, point, radius);
     }
   };
 }

@@ -2,7 +2,7 @@
 
 use chaos_files::fault::{FaultResult, ordinal};
 use chaos_files::messages::MessageLine;
-use chaos_files::step::{ElectionStep, StepKind, VoteRefusal};
+use chaos_files::step::{ElectionStep, StepKind};
 use serde_json::{Value, json};
 
 use crate::run::Run;
@@ -42,6 +42,9 @@ struct Failover<'a> {
 /// Writes the replay with its data and its scripts, if the run has a failover with messages.
 pub(super) fn write(out: &mut String, run: &Run) {
     let (Ok(events), Ok(states)) = (&run.events, &run.states) else { return };
+    if !run.messages.line_counts.is_intact() {
+        return super::note(out, "messages.jsonl is damaged, so no failover is replayed");
+    }
     let terms = events.steps.split_inclusive(|step| step.kind == StepKind::FirstCommit);
     let mut since_us = 0;
     let mut failovers = Vec::new();
@@ -49,7 +52,7 @@ pub(super) fn write(out: &mut String, run: &Run) {
         failovers.extend(Failover::of(steps, since_us, &run.results.faults));
         since_us = steps.last().map_or(since_us, |step| step.mono_us);
     }
-    failovers.retain(|failover| !failover.messages(&run.messages).is_empty());
+    failovers.retain(|failover| !failover.messages(&run.messages.lines).is_empty());
 
     let mut options = String::new();
     let mut replays = Vec::new();
@@ -78,9 +81,10 @@ pub(super) fn write(out: &mut String, run: &Run) {
         "<div id=\"replay\" class=\"only-script\"><h3>Replay a failover</h3>\n\
          <p class=\"lead\"><select aria-label=\"failover\">{options}</select> The nodes have really sent these messages. \
          The replay stretches the time between them, and its clock has the true time. It leaves out heartbeats, and \
-         all appends but the first of a term. A cross marks a message that did not arrive.{count}</p>\n\
-         <div class=\"pair\"><div><svg class=\"raft\" role=\"img\" aria-label=\"the nodes and their messages\"></svg>\
-         <p class=\"player\">{PLAYER}</p></div><table class=\"events steps\"><tbody></tbody></table></div></div>\n\
+         all appends but the first of a term. A cross marks a message whose arrival no node has reported. A node may report \
+         nothing shortly after its start, and before its exit.{count}</p>\n\
+         <div class=\"pair\"><div><p class=\"player\">{PLAYER}</p>\
+         <svg class=\"raft\" role=\"img\" aria-label=\"the nodes and their messages\"></svg></div><table class=\"events steps\"><tbody></tbody></table></div></div>\n\
          <script type=\"application/json\" id=\"replays\">[{}]</script>\n<script>\n{}</script>\n",
         replays.join(","),
         SCRIPTS.concat()
@@ -148,13 +152,16 @@ impl<'a> Failover<'a> {
     fn json(&self, run: &Run, states: &States) -> Value {
         let since = |mono_us: u64| mono_us.cast_signed().wrapping_sub(self.from_us.cast_signed());
         let cause = self.fault.map(|fault| json!({"at": 0, "words": fault.what}));
+        let left_out = self.steps.len() - self.last_steps().len();
+        let gap = (left_out > 0)
+            .then(|| json!({"at": 0, "words": format!("({left_out} steps are left out)")}));
         let steps = self.last_steps().iter();
         let steps = steps.map(|step| json!({"at": since(step.mono_us), "words": step.sentence()}));
-        let messages = self.messages(&run.messages).into_iter().map(|line| {
+        let messages = self.messages(&run.messages.lines).into_iter().map(|line| {
             let mut json = json!(line);
             json["mono_us"] = since(line.mono_us).into();
-            if let Some(reason) = line.refusal.map(VoteRefusal::reason) {
-                json["words"] = reason.into();
+            if let Some(refusal) = line.refusal {
+                json["words"] = refusal.reason(line.node).into();
             }
             json
         });
@@ -163,7 +170,7 @@ impl<'a> Failover<'a> {
         let frames = frames
             .map(|(at_us, nodes)| json!({"at": since(run.span.from_us + at_us), "nodes": nodes}));
         json!({
-            "steps": cause.into_iter().chain(steps).collect::<Vec<_>>(),
+            "steps": cause.into_iter().chain(gap).chain(steps).collect::<Vec<_>>(),
             "messages": messages.collect::<Vec<_>>(),
             "frames": frames.collect::<Vec<_>>(),
         })

@@ -2,20 +2,25 @@
 
 use std::path::Path;
 
-use chaos_files::lines;
+use chaos_files::lines::{self, LineCounts};
 use chaos_files::messages::{FILE_NAME, MessageLine};
 
 /// Maximum number of lines. A page could not replay more.
 const LINES_MAX: usize = 100_000;
 
-/// The lines in the order of their times.
-pub(crate) fn read(dir: &Path) -> Vec<MessageLine> {
-    let mut messages = Vec::new();
-    let read = lines::each(&dir.join(FILE_NAME), |line: MessageLine| {
-        if messages.len() < LINES_MAX {
-            messages.push(line);
+pub(crate) struct Messages {
+    /// The lines in the order of their times.
+    pub(crate) lines: Vec<MessageLine>,
+    pub(crate) line_counts: LineCounts,
+}
+
+pub(crate) fn read(dir: &Path) -> Messages {
+    let mut kept = Vec::new();
+    let line_counts = lines::each(&dir.join(FILE_NAME), |line: MessageLine| {
+        if kept.len() < LINES_MAX {
+            kept.push(line);
         }
     });
-    messages.sort_by_key(|line| line.mono_us);
-    read.map(|_counts| messages).unwrap_or_default()
+    kept.sort_by_key(|line| line.mono_us);
+    Messages { lines: kept, line_counts: line_counts.unwrap_or_default() }
 }

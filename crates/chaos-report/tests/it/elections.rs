@@ -55,6 +55,8 @@ fn no_text_of_a_message_ends_the_data_of_the_replay() {
     let message =
         json!({"mono_us": KILL_US + 500, "node": 2, "from": 2, "to": 3, "kind": "</script>"});
     std::fs::write(dir.path().join("messages.jsonl"), format!("damaged\n{message}\n")).unwrap();
+    assert!(report(dir.path()).contains("messages.jsonl is damaged, so no failover is replayed"));
+    std::fs::write(dir.path().join("messages.jsonl"), format!("{message}\n")).unwrap();
     let page = report(dir.path());
     let data = between(&page, "id=\"replays\">", "</script>").trim_start_matches("id=\"replays\">");
     let replays: Value = serde_json::from_str(data).unwrap();
