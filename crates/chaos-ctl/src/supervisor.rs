@@ -35,7 +35,6 @@ use crate::observe::{CatchUp, StatusPoller, View, recorded_role};
 use crate::output::Output;
 use crate::process::node_process::Exit;
 use crate::process::signals::Signals;
-use crate::system::scripted::probes::Probes;
 
 pub(crate) use expected_exit::ExpectedExit;
 pub(crate) use fault_timer::FaultTimer;
@@ -474,7 +473,7 @@ impl Supervisor {
 
     async fn do_what_is_due(&mut self) -> Result<(), Failure> {
         let now = Instant::now();
-        self.watch.probes().map_or(Ok(()), Probes::check_clients)?;
+        self.watch.observer.check_clients()?;
         self.restart_due(now).await?;
         if self.poll_due() <= now {
             self.observe().await;
@@ -513,25 +512,18 @@ impl Supervisor {
         let up = members.all(|(id, node)| {
             matches!(node.phase, Phase::Up) && node.paused.is_none() && self.keeps_up(*id, now)
         });
-        // Without terms, only the claims show that a former leader has learned of its successor.
-        let rivals = self.watch.probes().is_some_and(|it| it.state().claimants(now).count() > 1);
+        let rivals = self.watch.observer.has_rival_leaders(now);
         let has_leader = self.election.is_none() && self.leader.is_some() && !rivals;
         up && (has_leader || !self.cluster.system().file.reports_leader())
     }
 
     fn keeps_up(&self, id: NodeId, now: Instant) -> bool {
-        match self.watch.probes() {
-            Some(probes) => probes.state().serves(id, now),
-            None => self.catch_up.keeps_up(id, now),
-        }
+        self.watch.observer.serves(id, now, self.catch_up.keeps_up(id, now))
     }
 
     /// A number that grows with each write that the nodes acknowledge, apart from the absent ones.
     pub(crate) fn writes_without(&self, absent: &BTreeSet<NodeId>, view: &View) -> u64 {
         let others = self.members().into_iter().filter(|id| !absent.contains(id));
-        match self.watch.probes() {
-            Some(probes) => others.map(|id| probes.state().writes(id)).sum(),
-            None => others.filter_map(|id| Some(view.of(id)?.commit_index)).max().unwrap_or(0),
-        }
+        self.watch.observer.writes(&others.collect::<Vec<_>>(), view)
     }
 }

@@ -124,7 +124,7 @@ async fn inject(faults: &mut FaultInjector, draw: &Draw) -> Result<FaultRecord, 
         }
         Ok(true) => return Ok(faults.take_records().pop().expect("the fault has ended")),
         _ => {
-            let problems = faults.supervisor.probe_problems().join("; ");
+            let problems = faults.supervisor.client_problems().join("; ");
             format!("the cluster was not healthy within {}: {problems}", HumanDuration(timeout))
         }
     };

@@ -17,6 +17,7 @@ use crate::faults::record::{FaultRecord, RecoveryTime, note_next_fault, note_rec
 use crate::output::TextWidth;
 use crate::plan::{Condition, Draw, Plan, Scenario, Step, Target};
 use crate::supervisor::EndReason;
+use crate::system::adapter::Change;
 use crate::verdict::fault_text;
 use crate::verdict::narrator::Narrator;
 
@@ -163,7 +164,7 @@ impl Engine {
 
     fn not_whole(&self) -> Failure {
         let what = format!("the cluster did not become healthy within {:?}", self.recovery_max());
-        let problems = self.faults.supervisor.probe_problems();
+        let problems = self.faults.supervisor.client_problems();
         Failure::new(ProgramExit::NotRecovered, [vec![what], problems].concat().join("; "))
     }
 
@@ -358,7 +359,11 @@ impl Engine {
     fn set_sequence(&mut self, steps: Vec<Draw>) {
         self.sequence = Sequence::of(steps.into(), &self.faults);
         self.faults.is_in_sequence = self.sequence.is_some();
-        self.faults.supervisor.poller().probes().inspect(|it| it.hurry(self.sequence.is_some()));
+        self.faults
+            .supervisor
+            .poller()
+            .observer
+            .notify(Change::AwaitsElection(self.sequence.is_some()));
     }
 
     /// Begins a fault, if the guards allow it now. Returns whether the fault is settled: it has

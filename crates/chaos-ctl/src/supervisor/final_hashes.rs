@@ -8,8 +8,7 @@ use tokio::time::{sleep, timeout};
 use super::shutdown::ComparisonResult;
 use super::{HashComparison, Supervisor, TIME_LIMIT};
 use crate::NodeId;
-use crate::system::adapter::Hashes;
-use crate::system::scripted::probes::ProbePhase;
+use crate::system::adapter::{Change, Hashes};
 
 /// How long a node may take to hash its data.
 const HASHING_MAX: Duration = Duration::from_secs(30);
@@ -20,7 +19,7 @@ const AT_REST: Duration = Duration::from_millis(500);
 impl Supervisor {
     /// Waits until all nodes are at the same position, and compares their hashes there.
     pub(super) async fn compare_at_rest(&mut self, time_limit: Duration) -> HashComparison {
-        self.watch.probes().inspect(|probes| probes.enter(ProbePhase::StatusOnly));
+        self.watch.observer.notify(Change::LoadEnded);
         let Hashes::AtRest { unit, is_in_status } = self.watch.observer.hashes() else {
             let caught_up = true; // The recovery has shown this.
             self.compared = ComparisonResult { index: None, caught_up, is_without_hashes: true };

@@ -15,7 +15,7 @@ use crate::exit::Failure;
 use crate::observe::View;
 use crate::process::node_process::Exit;
 use crate::process::procfs::Stat;
-use crate::system::adapter::Hashes;
+use crate::system::adapter::{Change, Hashes};
 
 /// A node that crashes more often than this in a minute is not started again.
 const CRASHES_MAX: usize = 5;
@@ -245,8 +245,7 @@ impl Supervisor {
     /// Requires that a node prove again that it keeps up.
     pub(crate) fn forget_progress(&mut self, id: NodeId) {
         self.catch_up.forget(id);
-        // A probe shows nothing but its own write, and the fault may have cut off other nodes.
-        self.watch.probes().inspect(|probes| probes.state().forget_writes(Instant::now()));
+        self.watch.observer.notify(Change::FaultEnded);
     }
 
     /// Whether the kernel reports the process of a node as stopped.
@@ -316,7 +315,7 @@ impl Supervisor {
     }
 
     pub(super) fn expect_election(&mut self, gone: NodeId, since: Instant, cause: LeaderLoss) {
-        self.watch.probes().inspect(|probes| probes.state().forget(gone, Instant::now()));
+        self.watch.observer.notify(Change::Gone(gone, Instant::now()));
         if let Some((_, term)) = self.leader.filter(|(leader, _)| *leader == gone) {
             self.election = Some(Election { since, term, cause });
         }
@@ -340,7 +339,7 @@ impl Supervisor {
             let pid = self.cluster.start(id).await?;
             self.journal.record(&Event::Start { node, pid, down_us: micros(since.elapsed()) });
             let since = Instant::now();
-            self.watch.probes().inspect(|probes| probes.state().forget(id, since));
+            self.watch.observer.notify(Change::Gone(id, since));
             self.set_phase(
                 id,
                 Phase::Joining { since, goal: None, missed_from, complained: false },
@@ -442,7 +441,6 @@ impl Supervisor {
     fn note_caught_up(&mut self, view: &View) {
         let commit = view.leader().map(|(_, claim)| claim.commit_index);
         for id in self.known() {
-            let serves = self.watch.probes().map(|probes| probes.state().serves(id, view.at));
             let node = self.nodes.get_mut(&id).expect("ids come from the configuration");
             let expected = node.membership == MemberStatus::Member;
             let Phase::Joining { since, goal, missed_from, complained } = &mut node.phase else {
@@ -451,7 +449,7 @@ impl Supervisor {
             *goal = goal.or(commit);
             let applied = view.of(id).map(|status| status.applied_index);
             let has_applied = goal.zip(applied).is_some_and(|(goal, applied)| goal <= applied);
-            if serves.unwrap_or(has_applied) {
+            if self.watch.observer.serves(id, view.at, has_applied) {
                 let goal = goal.unwrap_or(0);
                 let (took_us, entries) =
                     (micros(since.elapsed()), goal.saturating_sub(*missed_from));

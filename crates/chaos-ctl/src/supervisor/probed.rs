@@ -54,7 +54,7 @@ impl Supervisor {
             }
             // A node that has exited explains the errors of its client, so it is looked at first.
             self.while_starting(sleep(Duration::from_millis(20))).await?;
-            probes.check_clients()?;
+            self.watch.observer.check_clients()?;
             if deadline < Instant::now() {
                 return Err(self.not_serving(probes));
             }
@@ -80,27 +80,15 @@ impl Supervisor {
         Err(self.died_early(&exit))
     }
 
-    /// Describes the nodes that do not serve, and what keeps the cluster from having one leader.
-    pub(crate) fn probe_problems(&self) -> Vec<String> {
-        let Some(probes) = self.watch.probes() else { return Vec::new() };
-        let (state, now) = (probes.state(), Instant::now());
-        let idle = self.members().into_iter().filter(|id| !state.serves(*id, now));
-        let mut lines: Vec<String> =
-            idle.map(|id| format!("{id} accepts no write: {}", state.error(id))).collect();
-        let leaders: Vec<String> = state.claimants(now).map(|id| id.to_string()).collect();
-        if self.cluster.system().file.reports_leader() && leaders.len() != 1 {
-            let who = if leaders.is_empty() { "no node".to_owned() } else { leaders.join(" and ") };
-            lines.push(format!("`status` says `leader: true` for {who}"));
-            let failed = |id| Some(format!("`status` of {id} fails: {}", state.status_error(id)?));
-            lines.extend(self.members().into_iter().find_map(failed));
-        }
-        lines
+    /// The errors of clients that keep the cluster from being healthy.
+    pub(crate) fn client_problems(&self) -> Vec<String> {
+        self.watch.observer.client_problems(&self.members())
     }
 
     fn not_serving(&self, probes: &Probes) -> Failure {
         let time = HumanDuration(self.cluster.system().file.timeout);
         let mut lines = vec![format!("the cluster is not ready after {time}")];
-        lines.extend(self.probe_problems().iter().map(|line| format!("  {line}")));
+        lines.extend(self.client_problems().iter().map(|line| format!("  {line}")));
         let now = Instant::now();
         if let Some(id) = self.members().into_iter().find(|id| !probes.state().serves(*id, now)) {
             let tail = self.cluster.process(id).tail();

@@ -15,8 +15,7 @@ use crate::events::{Event, HumanMicros, grouped, micros};
 use crate::exit::{Failure, ProgramExit};
 use crate::observe::View;
 use crate::process::node_process::Exit;
-use crate::system::adapter::Hashes;
-use crate::system::scripted::probes::ProbePhase;
+use crate::system::adapter::{Change, Hashes};
 
 /// How long to search for an index at which all nodes can be compared.
 pub(crate) const COMPARE_MAX: Duration = Duration::from_secs(15);
@@ -121,7 +120,7 @@ impl Supervisor {
         let all = self.nodes.keys().copied().collect();
         self.end_downtime(&all);
         self.catch_up.restart();
-        self.watch.probes().inspect(|probes| probes.state().forget_writes(Instant::now()));
+        self.watch.observer.notify(Change::FaultEnded);
     }
 
     /// Reports the nodes that keep the cluster from being healthy.
@@ -131,11 +130,7 @@ impl Supervisor {
         let members = self.members();
         let down = members.iter().filter(|id| down(id));
         lines.extend(down.map(|id| format!("{id} is down")));
-        match view.leader() {
-            _ if self.watch.probes().is_some() => lines.extend(self.probe_problems()),
-            Some((_, claim)) => lines.extend(view.short_of(claim.commit_index)),
-            None => lines.push("no node leads".to_owned()),
-        }
+        lines.extend(self.watch.observer.problems_in(view, &members));
         for text in lines {
             self.journal.record(&Event::note(text));
         }
@@ -211,7 +206,7 @@ impl Supervisor {
     pub(crate) async fn stop(&mut self, reason: &str) -> Result<usize, Failure> {
         let begun = Instant::now();
         self.journal.record(&Event::Stop { reason: reason.to_owned() });
-        self.watch.probes().inspect(|probes| probes.enter(ProbePhase::Ended));
+        self.watch.observer.notify(Change::Stopping);
         let names = self.nodes_with_process();
         // How long another system takes to shut down is its own choice, and no part of the verdict.
         let is_judged = self.cluster.system().features().has_known_times;

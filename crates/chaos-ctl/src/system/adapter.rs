@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fmt::Debug;
 use std::sync::Arc;
+use std::time::Instant;
 
 use futures_util::future::BoxFuture;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
@@ -14,6 +15,7 @@ use super::raft::contents::Contents;
 use super::scripted::probes::Probes;
 use crate::NodeId;
 use crate::exit::Failure;
+use crate::observe::View;
 use crate::plan::Fault;
 
 /// A kind of system. The defaults describe a server about which the laboratory knows nothing.
@@ -119,7 +121,43 @@ pub(crate) trait Observer: Debug + Send + Sync {
         Ok(())
     }
 
-    /// The probes, if only a write shows that a node serves.
+    /// Whether a node takes part in the cluster. `has_caught_up` is what its indexes say.
+    fn serves(&self, _id: NodeId, _now: Instant, has_caught_up: bool) -> bool {
+        has_caught_up
+    }
+
+    /// A number that grows with each write that these nodes acknowledge.
+    fn writes(&self, nodes: &[NodeId], view: &View) -> u64 {
+        nodes.iter().filter_map(|id| Some(view.of(*id)?.commit_index)).max().unwrap_or(0)
+    }
+
+    /// Whether a former leader has not yet learned of its successor, although no term shows that.
+    fn has_rival_leaders(&self, _now: Instant) -> bool {
+        false
+    }
+
+    /// Says what keeps the cluster from being healthy, as far as a poll shows it.
+    fn problems_in(&self, view: &View, _members: &[NodeId]) -> Vec<String> {
+        match view.leader() {
+            Some((_, claim)) => view.short_of(claim.commit_index),
+            None => vec!["no node leads".to_owned()],
+        }
+    }
+
+    /// The errors of clients that keep the cluster from being healthy.
+    fn client_problems(&self, _members: &[NodeId]) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// Returns the error of a client that does not follow the protocol, once.
+    fn check_clients(&self) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    /// Tells an observer that asks by itself what has changed.
+    fn notify(&self, _change: Change) {}
+
+    /// The probes, if only a write shows that the cluster has started.
     fn probes(&self) -> Option<&Probes> {
         None
     }
@@ -128,6 +166,20 @@ pub(crate) trait Observer: Debug + Send + Sync {
     fn version(&self) -> Option<String> {
         None
     }
+}
+
+/// What an observer must know if it asks the nodes by itself.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Change {
+    /// The earlier answers of this node no longer count, because it has exited, started or been suspended.
+    Gone(NodeId, Instant),
+    /// All nodes must prove again that they serve.
+    FaultEnded,
+    /// Whether a fault waits for the next election, and must follow it closely.
+    AwaitsElection(bool),
+    /// The states of the nodes must come to rest.
+    LoadEnded,
+    Stopping,
 }
 
 /// When the nodes report hashes of their states.
@@ -154,6 +206,15 @@ pub(super) fn needs_raft_server(fault: &Fault) -> Option<&'static str> {
         Fault::DiskFull(_) => "only the disk inside raft-server can be full",
         Fault::Clock(_) => "only raft-server shows that its clock was changed",
         Fault::BlockLog(_) => "only raft-server can be made to log enough to fill a pipe",
-        _ => return None,
+        Fault::Kill(_)
+        | Fault::PowerLoss(_)
+        | Fault::Restart(_)
+        | Fault::Pause(_)
+        | Fault::Partition(_)
+        | Fault::Link(_)
+        | Fault::Swizzle(_)
+        | Fault::SlowDisk(_)
+        | Fault::DiskError(_)
+        | Fault::FileDescriptors(_) => return None,
     })
 }

@@ -12,11 +12,12 @@ use futures_util::future::BoxFuture;
 use raft_api::cluster::ClusterSpec;
 use raft_api::pb::StatusResponse;
 
-use self::probes::Probes;
-use super::adapter::{Adapter, Features, Hashes, Observer, needs_raft_server};
+use self::probes::{ProbePhase, Probes};
+use super::adapter::{Adapter, Change, Features, Hashes, Observer, needs_raft_server};
 use super::{System, client_log};
 use crate::NodeId;
 use crate::exit::Failure;
+use crate::observe::View;
 use crate::plan::Fault;
 
 pub(super) struct Scripted;
@@ -61,6 +62,41 @@ impl Observer for Probes {
     fn hashes(&self) -> Hashes {
         let reported = Hashes::AtRest { unit: "index", is_in_status: true };
         if self.state().has_hashes() { reported } else { Hashes::Never }
+    }
+
+    fn serves(&self, id: NodeId, now: Instant, _has_caught_up: bool) -> bool {
+        self.state().serves(id, now)
+    }
+
+    fn writes(&self, nodes: &[NodeId], _view: &View) -> u64 {
+        nodes.iter().map(|id| self.state().writes(*id)).sum()
+    }
+
+    fn has_rival_leaders(&self, now: Instant) -> bool {
+        self.state().claimants(now).count() > 1
+    }
+
+    fn problems_in(&self, _view: &View, members: &[NodeId]) -> Vec<String> {
+        self.client_problems(members)
+    }
+
+    fn client_problems(&self, members: &[NodeId]) -> Vec<String> {
+        self.state().problems(members, Instant::now())
+    }
+
+    fn check_clients(&self) -> Result<(), Failure> {
+        self.take_error().map_or(Ok(()), Err)
+    }
+
+    fn notify(&self, change: Change) {
+        match change {
+            Change::Gone(id, since) => self.state().forget(id, since),
+            // A probe shows nothing but its own write, and the fault may have cut off other nodes.
+            Change::FaultEnded => self.state().forget_writes(Instant::now()),
+            Change::AwaitsElection(is_awaited) => self.hurry(is_awaited),
+            Change::LoadEnded => self.enter(ProbePhase::StatusOnly),
+            Change::Stopping => self.enter(ProbePhase::Ended),
+        }
     }
 
     fn probes(&self) -> Option<&Probes> {

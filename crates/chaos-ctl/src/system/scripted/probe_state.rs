@@ -170,14 +170,21 @@ impl ProbeState {
         self.nodes[&id].writes
     }
 
-    /// The error of the last request for the status of a node, if it failed.
-    pub(crate) fn status_error(&self, id: NodeId) -> Option<&str> {
-        self.nodes[&id].status_error.as_deref()
-    }
-
-    /// The last error that a write through a node has had.
-    pub(crate) fn error(&self, id: NodeId) -> &str {
-        &self.nodes[&id].error
+    /// Describes the members that do not serve, and what keeps the cluster from having one leader.
+    pub(super) fn problems(&self, members: &[NodeId], now: Instant) -> Vec<String> {
+        let idle = members.iter().filter(|id| !self.serves(**id, now));
+        let mut lines: Vec<String> =
+            idle.map(|id| format!("{id} accepts no write: {}", self.nodes[id].error)).collect();
+        let leaders: Vec<String> = self.claimants(now).map(|id| id.to_string()).collect();
+        if self.has_status && leaders.len() != 1 {
+            let who = if leaders.is_empty() { "no node".to_owned() } else { leaders.join(" and ") };
+            lines.push(format!("`status` says `leader: true` for {who}"));
+            let failed = |id| {
+                Some(format!("`status` of {id} fails: {}", self.nodes[id].status_error.as_ref()?))
+            };
+            lines.extend(members.iter().find_map(failed));
+        }
+        lines
     }
 
     /// Whether the client reports terms.

@@ -80,7 +80,7 @@ impl Probes {
     }
 
     /// Sets whether the probes ask for the status as often as they can.
-    pub(crate) fn hurry(&self, is_hurried: bool) {
+    pub(super) fn hurry(&self, is_hurried: bool) {
         self.shared.is_hurried.store(is_hurried, Ordering::Relaxed);
     }
 
@@ -89,8 +89,8 @@ impl Probes {
     }
 
     /// Returns the error of a client that does not follow the protocol, once.
-    pub(crate) fn check_clients(&self) -> Result<(), Failure> {
-        self.shared.error.lock().take().map_or(Ok(()), |error| Err(wrong_client(error)))
+    pub(super) fn take_error(&self) -> Option<Failure> {
+        self.shared.error.lock().take().map(wrong_client)
     }
 }
 
