@@ -1,6 +1,7 @@
 //! Starts a cluster that is watched through a client script, and tries the operations of the client.
 //! A wrong client must be found here, or its answers would look like faults of the nodes.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use chaos_protocol::{Answer, Client, Reply, Request};
@@ -60,10 +61,8 @@ impl Supervisor {
             }
         }
         let system = self.cluster.system().clone();
-        let clients = probes::clients(&system, self.cluster.config())?.into_iter();
-        let client = clients.max_by_key(|(id, _)| probes.state().writes(*id));
-        let (id, mut client) = client.expect("a cluster has a node");
-        self.while_starting(try_operations(&system, id, &mut client)).await?
+        let clients = probes::clients(&system, self.cluster.config())?;
+        self.while_starting(try_operations(&system, probes, clients)).await?
     }
 
     /// Waits for a future. A signal, or the exit of a node, ends the start of the cluster.
@@ -102,10 +101,17 @@ impl Supervisor {
     }
 }
 
-/// Checks that each operation has the effect and the answer that the protocol describes.
-async fn try_operations(system: &System, id: NodeId, client: &mut Client) -> Result<(), Failure> {
+/// Checks that each operation has the effect and the answer that the protocol describes. The leader may change
+/// meanwhile.
+async fn try_operations(
+    system: &System,
+    probes: &Probes,
+    mut clients: BTreeMap<NodeId, Client>,
+) -> Result<(), Failure> {
     let deadline = Instant::now() + TRYING_MAX;
     for attempt in 1.. {
+        let id = probes.state().latest_writer().expect("a ready cluster has acknowledged a write");
+        let client = clients.get_mut(&id).expect("each node has a client");
         match try_once(system, client, &format!("{TRIAL_PREFIX}{attempt}")).await? {
             None => break,
             Some(what) if deadline < Instant::now() => {

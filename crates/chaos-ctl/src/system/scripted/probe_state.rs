@@ -12,7 +12,7 @@ use crate::NodeId;
 /// An older answer says nothing about the present.
 const FRESH: Duration = Duration::from_secs(3);
 
-/// If a single node accepts writes and all others refuse them for this long after the start, only
+/// If a single node accepts writes and all others refuse them for this long, only
 /// the leader of this system accepts writes.
 const REFUSING_MIN: Duration = Duration::from_secs(5);
 
@@ -109,18 +109,20 @@ impl ProbeState {
     /// Takes in the answer to a write that was sent at this time.
     pub(super) fn note_write(&mut self, id: NodeId, asked: Instant, answer: Answer) {
         let node = self.node(id);
+        // Some clients cannot tell the refusal of a follower from a lost leadership.
+        let is_follower = node.status(asked).is_some_and(|status| !status.leader);
         match answer {
             _ if asked < node.writes_since => (),
+            Answer::Unknown(error) if !is_follower => (node.refused, node.error) = (None, error),
             Answer::Ok(_) => {
                 (node.acknowledged, node.refused) = (Some(asked), None);
                 node.writes += 1;
                 self.first_write.get_or_insert(asked);
             }
-            Answer::Fail(error) => {
+            Answer::Fail(error) | Answer::Unknown(error) => {
                 node.refused = Some((node.refused.map_or(asked, |(first, _)| first), asked));
                 node.error = error;
             }
-            Answer::Unknown(error) => (node.refused, node.error) = (None, error),
         }
     }
 
@@ -157,12 +159,18 @@ impl ProbeState {
         let first_write = self.first_write.unwrap_or(now);
         let refuses = |node: &&NodeAnswers| {
             let length = node.refused.map(|(first, last)| last - first.max(first_write));
-            node.writes == 0 && length.is_some_and(|length| REFUSING_MIN <= length)
+            length.is_some_and(|length| REFUSING_MIN <= length)
         };
         let refusing = self.nodes.values().filter(refuses).count();
         self.only_leader_writes = refusing > 0 && refusing + 1 == self.nodes.len();
         let has_leader = !self.has_status || self.claimants(now).count() == 1;
         has_leader && self.nodes.keys().all(|id| self.serves(*id, now))
+    }
+
+    /// The node that has acknowledged the latest write.
+    pub(crate) fn latest_writer(&self) -> Option<NodeId> {
+        let writers = self.nodes.iter().filter_map(|(id, node)| Some((node.acknowledged?, *id)));
+        writers.max().map(|(_, id)| id)
     }
 
     /// The number of acknowledged writes through a node.
@@ -281,6 +289,26 @@ mod tests {
         state.note_write(IDS[0], exited, DONE);
         assert!(state.serves(IDS[0], exited));
         assert!(!state.serves(IDS[0], exited + FRESH));
+    }
+
+    /// n1 leads for a second, and then n2. The other nodes give this answer.
+    #[test]
+    fn cluster_is_ready_after_an_early_change_of_the_leader() {
+        for refusal in [Answer::Fail(String::new()), Answer::Unknown(String::new())] {
+            let begun = Instant::now();
+            let mut state = ProbeState::new(IDS.into_iter(), true, begun);
+            let answer = |leads| if leads { DONE } else { refusal.clone() };
+            let ready = (0..100).find(|tenths| {
+                let now = begun + Duration::from_millis(100) * *tenths;
+                let leader = IDS[usize::from(*tenths >= 10)];
+                for id in IDS {
+                    state.note_status(id, now, status(id == leader));
+                    state.note_write(id, now, answer(id == leader));
+                }
+                state.is_ready(now)
+            });
+            assert_eq!((ready, state.latest_writer()), (Some(60), Some(IDS[1])), "{refusal:?}");
+        }
     }
 
     #[test]
