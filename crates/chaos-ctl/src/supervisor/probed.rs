@@ -11,6 +11,7 @@ use tokio::time::{sleep, timeout};
 use super::{Supervisor, TIME_LIMIT};
 use crate::NodeId;
 use crate::exit::{Failure, ProgramExit};
+use crate::plan::LoadPlan;
 use crate::system::scripted::probes::{self, ProbePhase, Probes, wrong_client};
 use crate::system::{Operation, System, TRIAL_PREFIX};
 
@@ -155,6 +156,14 @@ async fn try_once(
         steps.extend([(cas(&first), Reply::Swapped(false)), holds(&second)]);
         steps.extend([(cas(&second), Reply::Swapped(true)), holds(&first)]);
     }
+    if system.offers(Operation::Put) {
+        let bytes = system.file.value_bytes(LoadPlan::default().value.0);
+        let as_in_load = format!(
+            "{first:x<width$.width$}",
+            width = usize::try_from(bytes).expect("a small size")
+        );
+        steps.extend([(put(&as_in_load), Reply::Done), holds(&as_in_load)]);
+    }
     for (request, expected) in steps {
         let mut answer = ask(client, &request, name).await?;
         // A read may lag behind the write before it.
@@ -186,7 +195,7 @@ async fn ask(client: &mut Client, request: &Request, name: &str) -> Result<Answe
 
 fn request_words(request: &Request) -> String {
     match request {
-        Request::Put { .. } => "a `put`".to_owned(),
+        Request::Put { value, .. } => format!("a `put` of {} bytes", value.len()),
         Request::Get { .. } => "a `get`".to_owned(),
         Request::Cas { expected, .. } => format!("a `cas` that expects {expected:?}"),
         Request::Append { .. } => "an `append`".to_owned(),

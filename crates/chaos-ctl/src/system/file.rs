@@ -12,7 +12,7 @@ use raft_console::exit::Failure;
 use raft_console::yaml::{ConfigError, Source};
 
 pub(crate) use self::document::{Builtin, ClientKind, Operation, Promise, Templates, check_name};
-use self::document::{Document, List};
+use self::document::{Document, List, LoadLimits};
 pub(crate) use self::variables::Place;
 
 /// The name and the file of each built-in system.
@@ -48,6 +48,7 @@ pub(crate) struct SystemFile {
     pub(crate) promises: BTreeSet<Promise>,
     /// Whether a power loss also undoes unsynced changes of directories.
     pub(crate) strict_names: bool,
+    pub(crate) load: LoadLimits,
     pub(crate) lists: BTreeMap<String, List>,
 }
 
@@ -106,6 +107,7 @@ impl SystemFile {
             operations,
             promises,
             strict_names: document.strict_names,
+            load: document.load,
             lists,
         }
     }

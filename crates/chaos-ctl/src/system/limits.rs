@@ -25,9 +25,11 @@ pub(crate) fn fit_load(file: &SystemFile, scenario: &mut Scenario) {
     let has_slow_syncs =
         !file.features().reads_cluster_file && scenario.requires(Requirement::Disk);
     let load = &mut scenario.load;
-    if is_script || has_slow_syncs {
-        load.rate = Some(Count(load.rate.map_or(RATE_MAX, |rate| rate.0.min(RATE_MAX))));
+    let usual_max = (is_script || has_slow_syncs).then_some(RATE_MAX);
+    if let Some(most) = file.load.rate.map(|rate| rate.0).or(usual_max) {
+        load.rate = Some(Count(load.rate.map_or(most, |rate| rate.0.min(most))));
     }
+    load.value.0 = file.value_bytes(load.value.0);
     if is_script {
         // The search of the checker needs a key for every two clients.
         load.keys.0 = load.keys.0.min(KEYS_MAX).max(u64::from(load.concurrency / 4));
@@ -36,6 +38,11 @@ pub(crate) fn fit_load(file: &SystemFile, scenario: &mut Scenario) {
 }
 
 impl SystemFile {
+    /// The size of values, if a scenario wants this size.
+    pub(crate) fn value_bytes(&self, wanted: u64) -> u64 {
+        self.load.value.map_or(wanted, |most| most.0.min(wanted))
+    }
+
     /// Why a step or its sequence cannot have its meaning for this system. `None` if it can.
     pub(crate) fn cannot_take(&self, step: &Step) -> Option<&'static str> {
         step.sequence().find_map(|step| match (step.until, step.after) {

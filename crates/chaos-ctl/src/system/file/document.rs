@@ -10,7 +10,7 @@ use std::fmt;
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
-use raft_console::units::HumanDuration;
+use raft_console::units::{ByteSize, Count, HumanDuration};
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Error as _, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
@@ -74,6 +74,20 @@ pub(crate) struct Document {
     /// Default: `false`.
     #[serde(default)]
     pub(crate) strict_names: bool,
+    /// Limits for the load of all scenarios.
+    #[serde(default)]
+    pub(crate) load: LoadLimits,
+}
+
+/// Limits for the load of all scenarios.
+#[derive(Clone, Copy, Debug, Default, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields, expecting = "a mapping such as {rate: 100, value: 64}")]
+pub(crate) struct LoadLimits {
+    /// The most operations per second. Default: 400, except with a built-in client.
+    pub(crate) rate: Option<Count>,
+    /// The largest value, 16 bytes or more. Default: that of the scenario, mostly 128 bytes.
+    pub(crate) value: Option<ByteSize>,
 }
 
 fn localhost() -> IpAddr {

@@ -12,6 +12,7 @@ use crate::system::file::variables::{self, FIXED};
 const NAME_LENGTH_MAX: usize = 40;
 const NODES_MAX: u16 = 9;
 const PORTS_MAX: usize = 6;
+const VALUE_BYTES_MIN: u64 = 16;
 const TIMEOUT_MAX: Duration = Duration::from_hours(1);
 
 /// The ports that the cluster file gives to a node of this project's server.
@@ -79,6 +80,15 @@ impl Document {
         }
         if self.timeout.0.is_zero() || self.timeout.0 > TIMEOUT_MAX {
             return error("timeout", "the timeout must be above 0s, and at most 1h".to_owned());
+        }
+        if self.load.rate.is_some_and(|rate| rate.0 == 0) {
+            return error("load", "the rate must be at least 1".to_owned());
+        }
+        if self.load.value.is_some_and(|value| value.0 < VALUE_BYTES_MIN) {
+            return error(
+                "load",
+                format!("a value needs at least {VALUE_BYTES_MIN} bytes, which identify its write"),
+            );
         }
         if !(1..=PORTS_MAX).contains(&self.ports.len()) {
             let what = format!("a node has 1 to {PORTS_MAX} ports, as in [CLIENT, PEER]");
