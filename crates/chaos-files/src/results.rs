@@ -86,7 +86,10 @@ pub struct Results {
     pub checks: Vec<Check>,
     /// The faults, in the order in which they began.
     pub faults: Vec<FaultResult>,
-    /// The numbers of the faults at the time of the violation that the verdict names.
+    /// The earliest sign of a failed check.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub first_symptom: Option<Symptom>,
+    /// The numbers of the faults at the time of the first symptom.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub suspects: Vec<u32>,
     /// The number of manual commands. If there were any, the seed alone does not reproduce the run.
@@ -262,6 +265,17 @@ pub struct Coverage {
     pub kinds: BTreeMap<FaultKind, OutcomeCounts>,
     /// Kinds of faults in the scenario that did not take effect, with the reasons.
     pub not_exercised: Vec<String>,
+}
+
+/// The moment at which a check has first failed.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Symptom {
+    /// The check.
+    pub check: CheckId,
+    /// The time on the monotonic clock. For a lost write, the time of its acknowledgement.
+    pub mono_us: u64,
+    /// The same time in UTC, for a search in the logs of the nodes.
+    pub wall: String,
 }
 
 impl Results {

@@ -39,6 +39,21 @@ pub(super) fn divergence(node: u64, other: u64, index: u64) -> String {
     format!("n{node} and n{other} have different states at index {index}")
 }
 
+/// The message of a panic in the last lines of a log, because a stack trace follows it. Otherwise the last line.
+fn last_words(tail: &[String]) -> Option<String> {
+    const MESSAGE_STARTS: [&str; 3] = ["panic: ", "fatal error: ", "Exception in thread "];
+    let mut lines = tail.iter().map(|line| line.trim_end());
+    while let Some(line) = lines.next() {
+        if line.contains(" panicked at ") {
+            return Some(format!("{line} {}", lines.next().unwrap_or_default()));
+        }
+        if MESSAGE_STARTS.iter().any(|start| line.starts_with(start)) {
+            return Some(line.to_owned());
+        }
+    }
+    tail.last().map(|line| line.trim().to_owned())
+}
+
 impl Summary {
     /// Takes an event into account.
     pub(crate) fn note(&mut self, event: &Event) {
@@ -52,7 +67,7 @@ impl Summary {
                 self.elections_us.extend(after_us);
             }
             Event::Crash { node, cause, tail, .. } => {
-                let last = tail.last().map(|line| format!(": {}", line.trim())).unwrap_or_default();
+                let last = last_words(tail).map(|words| format!(": {words}")).unwrap_or_default();
                 self.first_crash
                     .get_or_insert((monotonic_us(), format!("n{node} exited with {cause}{last}")));
                 self.crashes += 1;
@@ -118,6 +133,22 @@ mod tests {
     use chaos_files::events::LeaderLoss;
 
     use super::*;
+
+    #[test]
+    fn a_crash_is_quoted_by_its_panic() {
+        let table = [
+            ("open\npanic: log not found\n\ngoroutine 1\n\tmain.go:107", "panic: log not found"),
+            (
+                "thread 'a' panicked at a.rs:1:2:\nno log\nnote: run",
+                "thread 'a' panicked at a.rs:1:2: no log",
+            ),
+            ("Traceback\n  File a.py\nKeyError: 3", "KeyError: 3"),
+        ];
+        for (log, expected) in table {
+            let tail: Vec<String> = log.lines().map(str::to_owned).collect();
+            assert_eq!(last_words(&tail).unwrap(), expected);
+        }
+    }
 
     #[test]
     fn summary_without_and_with_kills() {

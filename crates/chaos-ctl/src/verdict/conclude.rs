@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use chaos_files::check::{BusyMachine, Check, CheckId, CheckResult, passed_text};
-use chaos_files::fault::FaultResult;
+use chaos_files::fault::{FaultOutcome, FaultResult};
 use chaos_files::outage::{Pauses, Spread};
 use chaos_files::results::{Results, SCHEMA};
 use chaos_report::without_name;
@@ -82,7 +82,8 @@ impl Findings {
             summary: self.summary.to_string(),
             ..described
         };
-        results.suspects = suspects::of(&results, &self.summary, dir);
+        results.first_symptom = suspects::first_symptom(&results, &self.summary, dir);
+        results.suspects = suspects::of(&results);
         results.set_verdict(code, why);
         results
     }
@@ -186,6 +187,10 @@ impl Findings {
         let (code, why) = verdict(&self.halts, checks, self.cluster)?;
         if self.is_speed_open(checks) {
             return Some((code, SPEED_OPEN.to_owned()));
+        }
+        let has_no_fault = self.records.iter().all(|it| it.outcome == FaultOutcome::Skipped);
+        if code >= ProgramExit::NotRecovered && has_no_fault && !self.run.scenario.is_calm() {
+            return Some((code, format!("before any fault: {why}")));
         }
         let passed = if self.is_only_slow(checks) { "all other checks passed; " } else { "" };
         Some((code, format!("{passed}{why}")))

@@ -1,13 +1,14 @@
-//! Finds the faults that were active when a run went wrong.
+//! Finds the moment at which a run went wrong, and the faults that were active then.
 
 use std::path::Path;
+use std::time::{Duration, SystemTime};
 
 use chaos_files::check::{CheckId, CheckResult};
 use chaos_files::fault::{FaultKind, FaultOutcome, FaultResult};
-use chaos_files::results::Results;
+use chaos_files::results::{Results, Symptom};
 
 use super::checks::SeenLeaders;
-use crate::events::Summary;
+use crate::events::{Summary, monotonic_us};
 
 /// A fault can cause a violation this long after its end, because the nodes must first notice the end.
 const EFFECT_US: u64 = 2_000_000;
@@ -28,29 +29,51 @@ pub(super) fn rank(id: CheckId) -> u8 {
     }
 }
 
-/// The numbers of the faults at the time of the violation that the verdict names. Empty if this time
-/// is unknown.
-pub(super) fn of(results: &Results, summary: &Summary, dir: &Path) -> Vec<u32> {
-    let faults: Vec<&FaultResult> =
-        results.faults.iter().filter(|it| it.outcome != FaultOutcome::Skipped).collect();
+/// The earliest sign of a failed check. `None` if no failed check has a time.
+pub(super) fn first_symptom(results: &Results, summary: &Summary, dir: &Path) -> Option<Symptom> {
     let failed = results.checks.iter().filter(|it| it.verdict == CheckResult::Fail);
-    let at_us = match failed.map(|check| check.id).min_by_key(|id| rank(*id)) {
-        Some(CheckId::NoWriteLost) => return near_lost_write(results, &faults),
-        Some(CheckId::OneLeader) => SeenLeaders::read(dir).ok().and_then(|it| it.second_us),
-        Some(CheckId::EqualStates) => summary.first_divergence.as_ref().map(|(at_us, _)| *at_us),
-        Some(CheckId::NoCrash) => summary.first_crash.as_ref().map(|(at_us, _)| *at_us),
-        Some(CheckId::Recovered) => Some(results.ended_mono_us),
-        Some(CheckId::Linearizable) => {
-            let since_us = results.judgement.as_ref().and_then(|it| it.violation_us);
-            since_us.map(|since_us| results.begun_mono_us + since_us)
+    let timed =
+        failed.filter_map(|check| Some((time_of(check.id, results, summary, dir)?, check.id)));
+    let (mono_us, check) = timed.min_by_key(|(mono_us, id)| (*mono_us, rank(*id)))?;
+    let ago = Duration::from_micros(monotonic_us().saturating_sub(mono_us));
+    let wall = humantime::format_rfc3339_millis(SystemTime::now() - ago).to_string();
+    Some(Symptom { check, mono_us, wall })
+}
+
+/// When a check has first failed, on the monotonic clock. For lost writes, the time of their acknowledgement.
+fn time_of(check: CheckId, results: &Results, summary: &Summary, dir: &Path) -> Option<u64> {
+    match check {
+        CheckId::NoWriteLost => {
+            let load = results.lists.as_ref()?;
+            Some(load.started_mono_us + load.lost_at_us.iter().min()?)
         }
-        Some(CheckId::Transactions | CheckId::Watches | CheckId::Leases | CheckId::Locks) => {
-            let first = results.store.iter().flat_map(|it| &it.violations).next();
-            first.map(|violation| results.begun_mono_us + violation.at_us)
+        CheckId::OneLeader => SeenLeaders::read(dir).ok()?.second_us,
+        CheckId::EqualStates => summary.first_divergence.as_ref().map(|(at_us, _)| *at_us),
+        CheckId::NoCrash => summary.first_crash.as_ref().map(|(at_us, _)| *at_us),
+        CheckId::Recovered => Some(results.ended_mono_us),
+        CheckId::Linearizable => {
+            Some(results.begun_mono_us + results.judgement.as_ref()?.violation_us?)
+        }
+        CheckId::Transactions | CheckId::Watches | CheckId::Leases | CheckId::Locks => {
+            Some(results.begun_mono_us + results.store.as_ref()?.violations.first()?.at_us)
         }
         _ => None,
-    };
-    at_us.map(|at_us| around(&faults, at_us)).unwrap_or_default()
+    }
+}
+
+/// The numbers of the faults at the time of the first symptom. A lost write adds the next fault that took nodes away,
+/// because either can have caused the loss.
+pub(super) fn of(results: &Results) -> Vec<u32> {
+    let Some(symptom) = &results.first_symptom else { return Vec::new() };
+    let faults: Vec<&FaultResult> =
+        results.faults.iter().filter(|it| it.outcome != FaultOutcome::Skipped).collect();
+    let mut numbers = around(&faults, symptom.mono_us);
+    if symptom.check == CheckId::NoWriteLost {
+        let mut later = faults.iter().filter(|fault| symptom.mono_us < fault.at_mono_us);
+        let next = later.find(|it| !matches!(it.kind, FaultKind::Link | FaultKind::SlowDisk));
+        numbers.extend(next.map(|fault| fault.number));
+    }
+    numbers
 }
 
 /// The faults that had begun at this time and could still have an effect, or else the last of them.
@@ -62,15 +85,4 @@ fn around(faults: &[&FaultResult], at_us: u64) -> Vec<u32> {
     let mut numbers: Vec<u32> = near.map(|(_, fault)| fault.number).take(SUSPECTS_MAX).collect();
     numbers.reverse();
     numbers
-}
-
-/// The faults at the time of the first lost write, and the next one that took nodes away. Either can have
-/// caused the loss.
-fn near_lost_write(results: &Results, faults: &[&FaultResult]) -> Vec<u32> {
-    let Some(load) = &results.lists else { return Vec::new() };
-    let Some(since_us) = load.lost_at_us.iter().min() else { return Vec::new() };
-    let at_us = load.started_mono_us + since_us;
-    let mut later = faults.iter().filter(|fault| at_us < fault.at_mono_us);
-    let next = later.find(|it| !matches!(it.kind, FaultKind::Link | FaultKind::SlowDisk));
-    around(faults, at_us).into_iter().chain(next.map(|fault| fault.number)).collect()
 }

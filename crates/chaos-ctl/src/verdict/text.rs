@@ -1,6 +1,7 @@
 //! The text that the terminal shows at the end of a run.
 
 use std::path::Path;
+use std::time::Duration;
 
 use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::fault::{FaultOutcome, FaultResult};
@@ -85,7 +86,10 @@ pub(crate) fn finding_text(results: &Results, dir: &Path, width: TextWidth) -> S
     let others: Vec<&str> = failed.iter().skip(1).map(|check| in_short(&check.evidence)).collect();
     let (report, command) = (dir.join(chaos_report::FILE_NAME), &results.command);
     let report = report.exists().then(|| format!("report     {}\n", report.display()));
-    let places = format!("{}again      {command}", report.unwrap_or_default());
+    let busy =
+        results.busy.map(|busy| format!("\n{}", width.fold(&format!("note       {busy}"), 11)));
+    let places =
+        format!("{}again      {command}{}", report.unwrap_or_default(), busy.unwrap_or_default());
     let others = list_block("also found", &others, width);
     joined(&[others, suspects(results, width), details, places, verdict_line(results, width)])
 }
@@ -100,7 +104,7 @@ fn verdict_line(results: &Results, width: TextWidth) -> String {
     width.fold(&format!("{word}  {}  {why}", run_name(results)), 2)
 }
 
-/// The faults at the time of a violation, each with the first files that it has torn.
+/// The time of the first symptom, and the faults at that time, each with the first files that it has torn.
 fn suspects(results: &Results, width: TextWidth) -> String {
     let faults = results.faults.iter().filter(|fault| results.suspects.contains(&fault.number));
     let lines = faults.flat_map(|fault| {
@@ -111,7 +115,16 @@ fn suspects(results: &Results, width: TextWidth) -> String {
         [line].into_iter().chain(torn)
     });
     let lines = lines.collect::<Vec<_>>().join("\n");
-    if lines.is_empty() { lines } else { format!("faults at that time\n{lines}") }
+    let faults = (!lines.is_empty()).then(|| format!("faults at that time\n{lines}"));
+    let symptom = results.first_symptom.as_ref().map(|symptom| {
+        let at = Duration::from_micros(symptom.mono_us.saturating_sub(results.begun_mono_us));
+        let what = match symptom.check {
+            CheckId::NoWriteLost => "the first lost write was acknowledged".to_owned(),
+            check => format!("the check \"{}\" first failed", check.title()),
+        };
+        width.fold(&format!("at {:.2} s ({}), {what}", at.as_secs_f64(), symptom.wall), 2)
+    });
+    symptom.into_iter().chain(faults).collect::<Vec<_>>().join("\n")
 }
 
 /// The error and its hint. The checks are left out, because they say nothing about the system.
