@@ -134,6 +134,9 @@ pub struct FaultResult {
     /// What each file kept that lost only a part of its unsynced changes in a power loss.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub torn: Vec<String>,
+    /// The files whose creation, renaming or removal a power loss has undone, with `strict_names`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub undone_names: Vec<String>,
     /// The evidence that it took effect, as counters with their names.
     pub evidence: BTreeMap<String, Value>,
 }

@@ -61,6 +61,8 @@ pub struct Lost {
     pub bytes: u64,
     /// Names of files that were removed or brought back.
     pub names: u64,
+    /// These names, below the data directory, if they are known.
+    pub paths: Vec<PathBuf>,
     /// For each file that lost only a part of its changes, a sentence that says what it kept.
     pub torn: Vec<String>,
     /// Whether the node has just written to a file with `O_SYNC`, which has nothing to lose.
@@ -139,7 +141,10 @@ impl Disk {
             }
         }
         if let Some(names) = names {
-            lost.names = self.restore_names(&tree, &names)?;
+            let below_data =
+                |path: PathBuf| path.strip_prefix(&self.data).unwrap_or(&path).to_owned();
+            lost.paths = self.restore_names(&tree, &names)?.into_iter().map(below_data).collect();
+            lost.names = lost.paths.len() as u64;
             // Files that came back have new ids.
             self.reset();
         }

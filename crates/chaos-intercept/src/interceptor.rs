@@ -5,6 +5,7 @@
 
 use std::io;
 use std::sync::Arc;
+use std::sync::Once;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
@@ -16,6 +17,10 @@ use crate::disk::RunningDisk;
 use crate::filter::Call;
 use crate::print_error;
 use crate::sys::Listener;
+
+/// The log of a node gets this line, because a program that needs these calls exits with an error of its own.
+const NO_ASYNCHRONOUS_IO: &str =
+    "the filter of chaos-ctl refuses AIO and io_uring, because it cannot see their operations";
 
 /// With more calls in progress, further calls wait in the kernel.
 const THREADS_MAX: usize = 1024;
@@ -100,7 +105,11 @@ impl Interceptor {
     fn on_call(&self, call: Option<Call>, caller: &Caller<'_>) -> Reply {
         match (call, &self.disk) {
             // Programs know both errors from kernels without these functions, and use other calls.
-            (Some(Call::IoUring | Call::AioSetup), _) => Reply::Fail(Errno::NOSYS),
+            (Some(Call::IoUring | Call::AioSetup), _) => {
+                static TOLD: Once = Once::new();
+                TOLD.call_once(|| print_error(NO_ASYNCHRONOUS_IO));
+                Reply::Fail(Errno::NOSYS)
+            }
             (Some(Call::FastOpen), _) => Reply::Fail(Errno::OPNOTSUPP),
             (Some(Call::Connect), _) => self.redirects.on_connect(caller),
             (Some(Call::Disk(call)), Some(disk)) => disk.on_call(call, caller),

@@ -91,6 +91,9 @@ impl FaultInjector {
                     record.count(ALL_DURABLE, is_durable.into());
                     record.count(BYTES_DROPPED, lost.bytes);
                     record.count("unsynced names dropped", lost.names);
+                    let names =
+                        lost.paths.iter().map(|name| format!("{id}: $DATA/{}", name.display()));
+                    record.undone_names.extend(names);
                     record.count("disks that held back what was not synced", 1);
                     record.torn.extend(lost.torn.iter().map(|file| format!("{id}: {file}")));
                     record.doubt =

@@ -60,6 +60,8 @@ pub(crate) struct FaultRecord {
     pub(crate) doubt: Option<String>,
     /// What each file kept that lost only a part of its unsynced changes.
     pub(crate) torn: Vec<String>,
+    /// The files whose creation, renaming or removal a power loss has undone.
+    pub(crate) undone_names: Vec<String>,
     /// Whether the terms of the leaders come from the nodes, and may be shown.
     pub(crate) has_terms: bool,
     /// The evidence that the fault took effect, as counters with their names.
@@ -88,6 +90,7 @@ impl FaultRecord {
             is_blocked: false,
             doubt: None,
             torn: Vec::new(),
+            undone_names: Vec::new(),
             has_terms: true,
             evidence: BTreeMap::new(),
             took_us: None,

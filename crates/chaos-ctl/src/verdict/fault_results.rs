@@ -83,6 +83,7 @@ fn without_outages(record: &FaultRecord) -> FaultResult {
         outcome: record.outcome,
         reason: record.reason.clone(),
         torn: record.torn.clone(),
+        undone_names: record.undone_names.clone(),
         evidence: record
             .evidence
             .iter()

@@ -26,6 +26,9 @@ const LINES_MAX: usize = 40;
 /// The maximum number of torn files that a fault lists. results.json has all of them.
 const TORN_MAX: usize = 3;
 
+/// The maximum number of undone names that are listed. results.json has all of them.
+const NAMES_MAX: usize = 6;
+
 /// The column of the values behind their names.
 const VALUES: usize = 15;
 
@@ -62,6 +65,7 @@ pub(crate) fn results_text(
         lost_writes(results, width),
         store_violations(results.store.as_ref(), width),
         suspects(results, width),
+        undone_names(results, width),
         not_exercised(results, width),
         files(results, dir, width),
         table,
@@ -91,7 +95,14 @@ pub(crate) fn finding_text(results: &Results, dir: &Path, width: TextWidth) -> S
     let places =
         format!("{}again      {command}{}", report.unwrap_or_default(), busy.unwrap_or_default());
     let others = list_block("also found", &others, width);
-    joined(&[others, suspects(results, width), details, places, verdict_line(results, width)])
+    joined(&[
+        others,
+        suspects(results, width),
+        undone_names(results, width),
+        details,
+        places,
+        verdict_line(results, width),
+    ])
 }
 
 fn joined(blocks: &[String]) -> String {
@@ -125,6 +136,16 @@ fn suspects(results: &Results, width: TextWidth) -> String {
         width.fold(&format!("at {:.2} s ({}), {what}", at.as_secs_f64(), symptom.wall), 2)
     });
     symptom.into_iter().chain(faults).collect::<Vec<_>>().join("\n")
+}
+
+/// The files that `strict_names` has removed or brought back in a failed run.
+fn undone_names(results: &Results, width: TextWidth) -> String {
+    let all = results.faults.iter().flat_map(|fault| &fault.undone_names);
+    let names: Vec<&String> =
+        all.filter(|_| results.exit >= ProgramExit::NotRecovered).take(NAMES_MAX).collect();
+    let heading = "the power losses undid changes of these names, because their directories were not synced. POSIX allows \
+                   this, but ext4 often keeps them";
+    list_block(&width.fold(heading, 0), &names, width)
 }
 
 /// The error and its hint. The checks are left out, because they say nothing about the system.

@@ -61,8 +61,12 @@ impl Disk {
         Ok(names)
     }
 
-    /// Gives the tree these names, and returns the number of names that changed.
-    pub(super) fn restore_names(&self, tree: &Tree, names: &Names) -> io::Result<u64> {
+    /// Gives the tree these names, and returns the paths that changed.
+    pub(super) fn restore_names(
+        &self,
+        tree: &Tree,
+        names: &Names,
+    ) -> io::Result<BTreeSet<PathBuf>> {
         let mut sources: BTreeMap<_, _> =
             tree.paths().map(|(path, file)| (file.id, path)).collect();
         // Each missing file first gets a temporary name, because its source may have to go.
@@ -95,7 +99,7 @@ impl Disk {
                 changed.insert(path);
             }
         }
-        Ok(changed.len() as u64)
+        Ok(changed)
     }
 }
 

@@ -21,10 +21,7 @@ file('unsynced', b'LOST')
 synced('replaced', b'old'); synced('new', b'new'); os.rename('new', 'replaced')
 synced('removed', b'old'); os.unlink('removed')",
     );
-    assert_eq!(
-        test.disk.lose_power(None).unwrap(),
-        Lost { bytes: 16, names: 0, ..Lost::default() }
-    );
+    assert_eq!(test.disk.lose_power(None).unwrap(), Lost { bytes: 16, ..Lost::default() });
     let expected =
         "appended=kept overwritten=kept preallocated=kept replaced=new truncated=kept unsynced=";
     assert_eq!(test.files(), expected);
@@ -166,7 +163,7 @@ fn data_from_before_a_start_or_before_keep_all_is_durable() {
     test.disk.keep_all().unwrap();
     node.resume();
     node.succeeds();
-    assert_eq!(test.disk.lose_power(None).unwrap(), Lost { bytes: 4, names: 0, ..Lost::default() });
+    assert_eq!(test.disk.lose_power(None).unwrap(), Lost { bytes: 4, ..Lost::default() });
     assert_eq!(test.files(), "log=kept myid=1 setup=kept");
 }
 
@@ -188,7 +185,9 @@ sync_dir('.')
 synced('created', b'new'); os.unlink('removed'); os.unlink('o_sync'); os.rename('renamed', 'other')
 synced('temporary', b'new'); os.rename('temporary', 'replaced')",
     );
-    assert_eq!(test.disk.lose_power(None).unwrap(), Lost { bytes: 0, names: 6, ..Lost::default() });
+    let lost = test.disk.lose_power(None).unwrap();
+    assert_eq!((lost.bytes, lost.names), (0, 6), "{lost:?}");
+    assert!(lost.paths.iter().all(|name| name.is_relative()), "{lost:?}");
     assert_eq!(test.files(), "o_sync=kept removed=old renamed=old replaced=old");
     assert_eq!(test.disk.lose_power(None).unwrap(), Lost::default());
 }
