@@ -84,6 +84,7 @@ impl FaultInjector {
                 }
             };
             active.record.doubt = Some(format!("{what} in time"));
+            active.record.too_few_writes = Some(effect.writes_since);
         }
         active.note_length();
         active.effect = None;

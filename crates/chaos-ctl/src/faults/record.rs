@@ -58,6 +58,8 @@ pub(crate) struct FaultRecord {
     pub(crate) is_blocked: bool,
     /// Why the fault proves nothing, whatever its evidence says.
     pub(crate) doubt: Option<String>,
+    /// The writes that the remaining majority acknowledged, if the fault has waited in vain for enough of them.
+    pub(crate) too_few_writes: Option<u64>,
     /// What each file kept that lost only a part of its unsynced changes.
     pub(crate) torn: Vec<String>,
     /// The files whose creation, renaming or removal a power loss has undone.
@@ -89,6 +91,7 @@ impl FaultRecord {
             reason: String::new(),
             is_blocked: false,
             doubt: None,
+            too_few_writes: None,
             torn: Vec::new(),
             undone_names: Vec::new(),
             has_terms: true,

@@ -52,6 +52,7 @@ impl Findings {
         coverage::require_checks(&self.run.scenario.needs.checks, &mut checks);
         let hint = self.apply_system(&mut checks);
         self.excuse_exits(&mut checks);
+        self.halts.extend(coverage::stalled_majority(&self.records).filter(|_| busy.is_none()));
         let is_speed_open = self.is_speed_open(&checks);
         let found = self.decide(&mut checks);
         let (exit, why) =

@@ -9,8 +9,12 @@ use chaos_files::results::Coverage;
 use super::checks::not_exercised;
 use super::findings::{Evidence, Findings, NO_FAULTS};
 use crate::events::grouped;
+use crate::exit::{Failure, ProgramExit};
 use crate::faults::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord, TIMED};
 use crate::plan::Fault;
+
+/// A majority that acknowledges fewer writes during a fault is not only slow.
+const STALLED_BELOW: u64 = 10;
 
 /// The kinds of faults that the run exercised, and those that it did not.
 pub(super) fn of(findings: &Findings) -> Coverage {
@@ -45,6 +49,20 @@ fn count(records: &[FaultRecord]) -> BTreeMap<FaultKind, OutcomeCounts> {
         }
     }
     kinds
+}
+
+/// The finding if a majority has stopped serving during several faults. One such fault may be chance.
+pub(super) fn stalled_majority(records: &[FaultRecord]) -> Option<Failure> {
+    let is_stalled =
+        |record: &&FaultRecord| record.too_few_writes.is_some_and(|writes| writes < STALLED_BELOW);
+    let stalled: Vec<&FaultRecord> = records.iter().filter(is_stalled).collect();
+    let [first, _, ..] = stalled[..] else { return None };
+    let count = stalled.len();
+    let what = format!(
+        "the majority stopped serving during {count} faults of a minority: {}",
+        first.doubt.as_ref()?
+    );
+    Some(Failure::new(ProgramExit::NotRecovered, what))
 }
 
 /// Makes the run inconclusive if it has skipped a check that its scenario needs.
@@ -141,6 +159,21 @@ mod tests {
 
     fn blocked(kind: FaultKind) -> FaultRecord {
         FaultRecord { is_blocked: true, reason: "no room".to_owned(), ..record(kind, Skipped) }
+    }
+
+    #[test]
+    fn a_majority_that_stalls_twice_is_a_finding() {
+        let is_finding = |writes: [Option<u64>; 2]| {
+            let doubt = Some("too few writes".to_owned());
+            let fault = |too_few_writes| FaultRecord {
+                too_few_writes,
+                doubt: doubt.clone(),
+                ..record(Partition, Indeterminate)
+            };
+            stalled_majority(&writes.map(fault)).is_some()
+        };
+        assert!(is_finding([Some(0), Some(3)]));
+        assert!(!is_finding([Some(0), None]) && !is_finding([Some(0), Some(30)]));
     }
 
     #[test]
