@@ -21,5 +21,5 @@ pub(crate) mod recheck;
 pub(crate) mod results;
 mod served;
 pub(crate) mod store;
-mod suspects;
+pub(crate) mod suspects;
 pub(crate) mod text;

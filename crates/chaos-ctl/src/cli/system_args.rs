@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use chaos_files::fault::FaultKind;
 use clap::Args;
 use raft_console::units::HumanDuration;
 
@@ -9,6 +10,7 @@ use super::run::{system_help, usual_dir};
 use crate::events::Format;
 use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, own_name};
+use crate::plan::BUILTINS;
 use crate::scenario::search::Search;
 use crate::scenario::{self, check_system};
 use crate::system::{SystemFile, quoted};
@@ -51,7 +53,7 @@ impl CheckSystemArgs {
 ///
 /// The most promising scenarios come first, and each run has a new seed. Exit codes: 0 if no run found
 /// a violation; 5: a safety guarantee was violated; 6: the cluster did not recover; 9: a node exited by
-/// itself; 10: every run was inconclusive.
+/// itself; 10: a promise of the system had no conclusive run.
 #[derive(Debug, Args)]
 pub(super) struct SearchArgs {
     #[arg(long, value_name = "SYSTEM", default_value = "raft", help = system_help())]
@@ -62,7 +64,16 @@ pub(super) struct SearchArgs {
     /// Change a setting of the system file; can be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value)]
     set: Vec<(String, String)>,
-    /// The seed of the first run
+    /// Leave out these scenarios, or all with these faults, separated by commas
+    #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = scenario_or_fault)]
+    skip: Vec<String>,
+    /// Go on after a violation, and list the distinct findings at the end
+    #[arg(long)]
+    keep_going: bool,
+    /// Print only the result, as one JSON object
+    #[arg(long)]
+    json: bool,
+    /// The seed of the first run, and of the order
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
     /// The server program
@@ -76,12 +87,13 @@ pub(super) struct SearchArgs {
 impl SearchArgs {
     pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
         let system = SystemFile::load(&self.system, &self.set)?;
-        let dir = self.dir.map_or_else(|| usual_dir("search", &system, Format::Brief), Ok)?;
-        let options = options_text(&self.system, &self.set, self.bin.as_deref());
-        let scenario = quoted(&dir.join("scenario.yaml").to_string_lossy());
+        let format = if self.json { Format::Json } else { Format::Brief };
+        let dir = self.dir.map_or_else(|| usual_dir("search", &system, format), Ok)?;
         let search = Search {
-            // A replay would use the run's copy of the system file, without the user's repair.
-            repro: format!("{} run {scenario}{options}", own_name()),
+            options: options_text(&self.system, &self.set, self.bin.as_deref()),
+            skipped: self.skip,
+            keeps_going: self.keep_going,
+            is_json: self.json,
             bin: self.bin.or_else(|| system.other_server()),
             seed: self.seed.unwrap_or_else(|| rand::random_range(1..1_000_000)),
             lasts: self.lasts.0,
@@ -90,6 +102,14 @@ impl SearchArgs {
         };
         Box::pin(search.run()).await
     }
+}
+
+fn scenario_or_fault(name: &str) -> Result<String, String> {
+    let faults: Vec<&str> = FaultKind::ALL.iter().map(|kind| kind.name()).collect();
+    if faults.contains(&name) || BUILTINS.iter().any(|(scenario, _)| *scenario == name) {
+        return Ok(name.to_owned());
+    }
+    Err(format!("use a scenario of `chaos-ctl list`, or one of the faults {}", faults.join(", ")))
 }
 
 /// The options of `chaos-ctl run` for a system with these settings.

@@ -1,5 +1,7 @@
 //! `chaos-ctl search` runs short forms of the scenarios that suit a system, until one finds a violation.
 
+mod findings;
+mod order;
 mod table;
 
 use std::path::PathBuf;
@@ -8,90 +10,81 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use raft_console::units::HumanDuration;
 
+use self::findings::Findings;
 use self::table::Table;
-use super::Run;
+use super::{EndedRun, Run};
 use crate::events::counted;
-use crate::exit::{Failure, ProgramExit};
-use crate::output::{Output, TextWidth};
-use crate::plan::{BUILTINS, Expect, Fault, Requirement, Scenario, Step, Target, builtin};
+use crate::exit::{Failure, ProgramExit, headline};
+use crate::output::{Output, TextWidth, own_name};
+use crate::plan::{Fault, Requirement, Scenario};
 use crate::process::signals::Signals;
-use crate::system::{SystemFile, fit_load};
+use crate::system::{Promise, SystemFile, quoted};
 use crate::verdict::text::finding_text;
 
-/// The scenarios that find the most common errors. They run first, in this order.
-const FIRST: [&str; 12] = [
-    "isolate-leader",
-    "power-loss-all",
-    "isolate-follower",
-    "forgotten-votes",
-    "resent-writes",
-    "old-entries",
-    "deposed-leaders",
-    "power-loss",
-    "failed-syncs",
-    "early-acks",
-    "broken-elections",
-    "pause-leader",
-];
-
-/// The limits of a run without sequences. A violation shows only at its end.
-const ROUNDS_MAX: u32 = 4;
-const DURATION_MAX: Duration = Duration::from_secs(20);
+/// After this part of its time, a search tries losses that only POSIX allows.
+const STRICT_FROM: f64 = 0.8;
 
 /// The options of a search.
 #[derive(Debug)]
 pub(crate) struct Search {
     pub(crate) system: SystemFile,
     pub(crate) bin: Option<PathBuf>,
-    /// The directory of each run, which the next run overwrites.
+    /// The directory of each run, which the next run overwrites. After a finding, the runs get another one.
     pub(crate) dir: PathBuf,
     /// The seed of the first run. The later runs take the following numbers.
     pub(crate) seed: u64,
     /// No run begins after this time.
     pub(crate) lasts: Duration,
-    /// The command that repeats the latest run.
-    pub(crate) repro: String,
+    /// The options with which `chaos-ctl run` finds the system, each after a space.
+    pub(crate) options: String,
+    /// Names of scenarios and of faults that must not run.
+    pub(crate) skipped: Vec<String>,
+    pub(crate) keeps_going: bool,
+    pub(crate) is_json: bool,
+}
+
+/// A search that has begun.
+struct RunningSearch {
+    search: Search,
+    begun: Instant,
+    table: Table,
+    findings: Findings,
+    output: Output,
+    width: TextWidth,
+    has_tried_strict_names: bool,
+    /// Whether the nodes start only without the filter for faults of the disk.
+    refuses_disk_filter: bool,
 }
 
 impl Search {
     pub(crate) async fn run(self) -> Result<ProgramExit, Failure> {
         let mut signals = Signals::listen().context("could not listen for signals")?;
-        let (mut output, width) = (Output::stdout(), TextWidth::of_stdout());
-        let (scenarios, mut table) = suitable(&self.system);
-        let (name, lasts) = (&self.system.name, HumanDuration(self.lasts));
+        let (scenarios, table) = order::suitable(&self.system, &self.skipped, self.seed);
         let count = counted(scenarios.len(), "scenario");
-        output.line(&format!("searching {name} for {lasts} with {count}; seed {}\n", self.seed));
-        let begun = Instant::now();
-        for (number, scenario) in (0..).zip(order(&scenarios)) {
-            if number > 0 && self.lasts <= begun.elapsed() || signals.has_arrived() {
-                break;
-            }
-            // Strict names hide a file that is renamed before its sync, so a scenario runs in both ways.
-            let is_strict =
-                table.runs_of(&scenario.name).is_multiple_of(2) == (scenario.name != "power-loss");
-            let strict_names = is_strict && self.has_strict_form(scenario);
-            let seed = Some(self.seed.wrapping_add(number));
-            let scenario = Scenario { seed, strict_names, ..scenario.clone() };
-            let run =
-                Run::silent(scenario, self.system.clone(), self.bin.clone(), self.dir.clone());
-            let run = Run { repro: self.repro.clone(), ..run };
-            let mut ended = Box::pin(run.execute(&run.scenario)).await?;
-            ended.save();
-            let results = &ended.results;
-            output.line(&table::progress(results, strict_names, begun.elapsed(), width));
-            // These verdicts are worse than a run that proves nothing.
-            if ProgramExit::Interrupted < results.exit {
-                output.line(&finding_text(results, &ended.dir, width));
-                return Ok(results.exit);
-            }
-            table.add(results);
-            if output.is_closed() {
-                break;
+        let lasts = HumanDuration(self.lasts);
+        let opening = format!(
+            "searching {} for {lasts} with {count}; seed {}\n",
+            self.system.name, self.seed
+        );
+        let mut running = RunningSearch {
+            search: self,
+            begun: Instant::now(),
+            table,
+            findings: Findings::default(),
+            output: Output::stdout(),
+            width: TextWidth::of_stdout(),
+            has_tried_strict_names: false,
+            refuses_disk_filter: false,
+        };
+        running.say(&opening);
+        let mut order = order::order(&scenarios);
+        while !running.is_over() && !signals.has_arrived() {
+            let Some(scenario) = running.next(&scenarios, &mut order) else { break };
+            if let Some(ended) = Box::pin(running.execute(&scenario, &scenarios)).await? {
+                running.note(&ended, scenario.strict_names);
             }
         }
-        let exit = if signals.has_arrived() { ProgramExit::Interrupted } else { table.exit() };
-        output.line(&table.text(exit, name, width));
-        Ok(exit)
+        Ok(running.end(signals.has_arrived()))
     }
 
     /// Whether `strict_names` makes a difference for a scenario.
@@ -101,111 +94,140 @@ impl Search {
     }
 }
 
-/// The scenarios that suit a system, the most promising first, and a table that names the others.
-fn suitable(system: &SystemFile) -> (Vec<Scenario>, Table) {
-    let others = BUILTINS.iter().map(|(name, _)| *name).filter(|name| !FIRST.contains(name));
-    let (mut scenarios, mut table) = (Vec::new(), Table::new(system));
-    for name in FIRST.into_iter().chain(others) {
-        match short_form(builtin(name).expect("a test finds them all"), system) {
-            Ok(scenario) => scenarios.push(scenario),
-            Err(why) => table.leave_out(name, why),
+impl RunningSearch {
+    fn say(&mut self, text: &str) {
+        if !self.search.is_json {
+            self.output.line(text);
         }
     }
-    (scenarios, table)
-}
 
-/// Shortens a scenario, and fits it to a system. The error says why it does not suit the system.
-fn short_form(mut scenario: Scenario, system: &SystemFile) -> Result<Scenario, &'static str> {
-    scenario.nodes = system.nodes.unwrap_or(scenario.nodes);
-    // Raft assumes that a sync succeeds, and few implementations promise more.
-    let spares_syncs = system.features().has_user_client && scenario.nodes > 1;
-    let cannot_take = |step: &Step| match step.fault {
-        Fault::DiskError(_) if spares_syncs => {
-            Some("Raft assumes that syncs succeed, so run it by name")
-        }
-        _ => system.cannot_take(step),
-    };
-    let needed = &scenario.needs.faults;
-    if let Some(random) = &mut scenario.random {
-        let is_needed = |step: &Step| {
-            needed.is_empty() || step.sequence().any(|it| needed.contains(&it.fault.kind()))
+    /// A wrong client or a failure of the laboratory would fail every further run, too.
+    fn is_over(&self) -> bool {
+        let has_no_time = self.table.runs() > 0 && self.search.lasts <= self.begun.elapsed();
+        let must_stop =
+            self.findings.has_error() || self.findings.count() > 0 && !self.search.keeps_going;
+        has_no_time || must_stop || self.output.is_closed()
+    }
+
+    /// The next scenario, with its seed. `None` if no scenario can run.
+    fn next<'a>(
+        &mut self,
+        all: &'a [Scenario],
+        order: &mut impl Iterator<Item = &'a Scenario>,
+    ) -> Option<Scenario> {
+        let can_run =
+            |it: &&Scenario| !(self.refuses_disk_filter && it.requires(Requirement::Disk));
+        all.iter().find(can_run)?;
+        let is_late = self.search.lasts.mul_f64(STRICT_FROM) <= self.begun.elapsed();
+        let is_strict = is_late && !self.table.lacks_proof_of(Promise::Durable);
+        let first_strict = all.iter().filter(can_run).find(|it| self.search.has_strict_form(it));
+        let scenario = match first_strict {
+            Some(scenario) if is_strict && !self.has_tried_strict_names => scenario,
+            _ => order.find(can_run)?,
         };
-        random.faults.retain(|step| is_needed(step) || cannot_take(step).is_none());
-    }
-    if let Some(why) = scenario.steps().find_map(cannot_take) {
-        return Err(why);
-    }
-    let mut blind_spots = system.blind_spots().into_iter();
-    let is_needed = |what| scenario.needs.checks.iter().any(|check| check.title() == what);
-    if let Some((_, why)) = blind_spots.find(|(what, _)| is_needed(*what)) {
-        return Err(why);
-    }
-    let hits_follower =
-        scenario.faults().filter_map(Fault::target).any(|it| it.may_be(&Target::Follower));
-    let needs_peers =
-        scenario.requires(Requirement::Net) || has_sequence(&scenario) || hits_follower;
-    if scenario.nodes < 3 && needs_peers || scenario.check_changed().is_err() {
-        return Err("the system has fewer than three nodes");
-    }
-    if !has_sequence(&scenario) {
-        scenario.rounds = scenario.rounds.map(|rounds| rounds.min(ROUNDS_MAX));
-    }
-    scenario.duration = scenario.duration.map(|it| HumanDuration(it.0.min(DURATION_MAX)));
-    // A slow cluster is no violation.
-    scenario.expect = Expect::default();
-    fit_load(system, &mut scenario);
-    Ok(scenario)
-}
-
-fn has_sequence(scenario: &Scenario) -> bool {
-    scenario.steps().any(|step| !step.then.is_empty())
-}
-
-/// The endless order of the runs. After the first scenarios, every second run has sequences, because
-/// their faults must meet a short moment.
-fn order(scenarios: &[Scenario]) -> impl Iterator<Item = &Scenario> {
-    let mut repeated = scenarios.iter().filter(|it| has_sequence(it)).cycle();
-    scenarios.iter().cycle().enumerate().flat_map(move |(place, scenario)| {
-        let before = if place < FIRST.len() { None } else { repeated.next() };
-        before.into_iter().chain([scenario])
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use std::path::Path;
-
-    use super::*;
-
-    fn names(more: &str, count: usize) -> Vec<String> {
-        let text = format!("version: 1\nname: it\nports: [CLIENT]\nstart: a\nclient: b\n{more}");
-        let (scenarios, _) = suitable(&SystemFile::parse(Path::new("it"), &text).unwrap());
-        order(&scenarios).take(count).map(|it| it.name.clone()).collect()
+        let strict_names = is_strict && self.search.has_strict_form(scenario);
+        self.has_tried_strict_names |= strict_names;
+        let seed = Some(self.search.seed.wrapping_add(self.table.runs()));
+        Some(Scenario { seed, strict_names, ..scenario.clone() })
     }
 
-    #[test]
-    fn every_scenario_suits_our_server() {
-        assert_eq!(suitable(&SystemFile::default()).0.len(), BUILTINS.len());
+    /// Runs a scenario, and repeats a failed start once. `None` if the nodes do not start with the filter for disks.
+    async fn execute(
+        &mut self,
+        scenario: &Scenario,
+        all: &[Scenario],
+    ) -> Result<Option<EndedRun>, Failure> {
+        let run = self.run_of(scenario);
+        let is_failed_start =
+            |failure: &Failure| matches!(failure.code, ProgramExit::Usage | ProgramExit::NotReady);
+        let mut ended = Box::pin(run.execute(scenario)).await;
+        if let Some(failure) = ended.as_ref().err().filter(|it| is_failed_start(it)) {
+            let error = failure.error.lines().next().unwrap_or_default();
+            let text = format!("{} did not start, and is repeated: {error}", scenario.name);
+            self.say(&table::timed(self.begun.elapsed(), &text, self.width));
+            ended = Box::pin(run.execute(scenario)).await;
+        }
+        let needs_filter = |it: &&Scenario| {
+            it.requires(Requirement::Disk) && !self.search.system.features().reads_cluster_file
+        };
+        let has_others = !all.iter().all(|it| needs_filter(&it));
+        match ended {
+            Ok(mut ended) => {
+                ended.save();
+                Ok(Some(ended))
+            }
+            Err(failure) if is_failed_start(&failure) && needs_filter(&scenario) && has_others => {
+                for other in all.iter().filter(needs_filter) {
+                    self.table.leave_out(
+                        &other.name,
+                        "the nodes did not start with the filter for faults of the disk",
+                    );
+                }
+                self.refuses_disk_filter = true;
+                let text =
+                    format!("the search goes on without faults of the disk: {}", failure.error);
+                self.say(&text);
+                Ok(None)
+            }
+            Err(failure) => Err(failure),
+        }
     }
 
-    #[test]
-    fn promising_scenarios_come_first_and_sequences_return() {
-        let order = names("operations: [put, get, status]", 200);
-        assert_eq!(order[..7], FIRST[..7]);
-        assert_eq!(order[12..16], ["forgotten-votes", "kill-random", "resent-writes", "kill-all"]);
-        let has = |name: &str| order.iter().any(|it| it == name);
-        assert!(has("overlap"), "{order:?}");
-        assert_eq!(
-            ["replace-nodes", "failed-syncs", "lone-node", "snapshot-storm"].map(has),
-            [false; 4]
-        );
+    fn run_of(&self, scenario: &Scenario) -> Run {
+        let Search { system, bin, dir, options, .. } = &self.search;
+        let mut dir = dir.components().collect::<PathBuf>().into_os_string();
+        if self.findings.count() > 0 {
+            dir.push(format!("-{}", self.findings.count() + 1));
+        }
+        let dir = PathBuf::from(dir);
+        // A replay would use the run's copy of the system file, without the user's repair.
+        let file = quoted(&dir.join("scenario.yaml").to_string_lossy());
+        let repro = format!("{} run {file}{options}", own_name());
+        Run { repro, ..Run::silent(scenario.clone(), system.clone(), bin.clone(), dir) }
     }
 
-    #[test]
-    fn scenarios_need_their_nodes_and_operations() {
-        assert!(!names("", 200).contains(&"forgotten-votes".to_owned()));
-        let single = ["power-loss-all", "power-loss", "failed-syncs", "kill-all"];
-        assert_eq!(names("nodes: 1", 4), single);
-        assert!(!names("nodes: 1", 50).contains(&"gray-leader".to_owned()), "it has no follower");
+    fn note(&mut self, EndedRun { results, dir, .. }: &EndedRun, is_strict: bool) {
+        self.say(&table::progress(results, is_strict, self.begun.elapsed(), self.width));
+        self.table.add(results);
+        // These verdicts are worse than a run that proves nothing.
+        if ProgramExit::Interrupted < results.exit && self.findings.add(results, dir.clone()) {
+            let end = if self.is_over() { "" } else { "\n" };
+            self.say(&(finding_text(results, dir, self.width) + end));
+        }
+    }
+
+    fn end(mut self, is_interrupted: bool) -> ProgramExit {
+        let without_finding =
+            if is_interrupted { ProgramExit::Interrupted } else { self.table.exit() };
+        let exit = self.findings.exit().unwrap_or(without_finding);
+        let found = match self.findings.count() {
+            0 => "no violation".to_owned(),
+            count => counted(count, "distinct finding"),
+        };
+        let why = format!("{found} in {}", self.table.summary());
+        let name = &self.search.system.name;
+        if self.search.is_json {
+            let mut result = self.table.json();
+            result["schema"] = "raft-chaos-search/1".into();
+            result["system"] = name.as_str().into();
+            result["seed"] = self.search.seed.into();
+            result["verdict"] = exit.word().into();
+            result["code"] = exit.exit_code().into();
+            result["why"] = why.into();
+            result["findings"] = serde_json::json!(self.findings);
+            self.output.line(&result.to_string());
+        } else if self.findings.count() == 0
+            || self.search.keeps_going && !self.findings.has_error()
+        {
+            self.output.line(&self.table.text(self.width));
+            if self.findings.count() > 0 {
+                self.output.line(&self.findings.text(self.width));
+            }
+            self.output.line(&format!(
+                "\n{}",
+                self.width.fold(&format!("{}  {name}  {why}", headline(exit)), 2)
+            ));
+        }
+        exit
     }
 }

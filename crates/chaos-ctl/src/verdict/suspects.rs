@@ -17,7 +17,7 @@ const EFFECT_US: u64 = 2_000_000;
 const SUSPECTS_MAX: usize = 3;
 
 /// The order in which failed checks explain a run, the most concrete finding first.
-pub(super) fn rank(id: CheckId) -> u8 {
+pub(crate) fn rank(id: CheckId) -> u8 {
     match id {
         CheckId::NoWriteLost => 0,
         CheckId::OneLeader => 1,

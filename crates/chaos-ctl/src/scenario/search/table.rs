@@ -4,32 +4,38 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use chaos_files::check::{CheckId, CheckResult};
+use chaos_files::fault::FaultKind;
 use chaos_files::results::Results;
 use chaos_report::in_short;
+use serde::Serialize;
+use serde_json::{Value, json};
 
 use crate::events::{counted, grouped};
 use crate::exit::{ProgramExit, headline};
 use crate::output::TextWidth;
-use crate::system::SystemFile;
+use crate::plan::BUILTINS;
+use crate::system::{Promise, SystemFile};
 
-/// The runs of a search that have found no violation.
+/// What the runs of a search have tested, and what they have proved.
 #[derive(Debug, Default)]
 pub(super) struct Table {
     /// The scenarios in the order of their first runs.
     rows: Vec<Row>,
     /// The scenarios that suit the system, and have not run yet.
     waiting: Vec<&'static str>,
-    /// The checks that have passed in some run.
+    /// The promises of the system that no run has proved yet.
+    unproven: BTreeSet<Promise>,
+    /// The checks that have passed in a conclusive run.
     passed: BTreeSet<&'static str>,
     /// The other checks, and the scenarios that do not suit the system, each with the reason.
     untested: BTreeMap<&'static str, String>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Serialize)]
 struct Row {
     scenario: String,
     runs: u64,
-    passed: u64,
+    inconclusive: u64,
     /// The faults that took effect, and the operations that were answered.
     faults: usize,
     operations: u64,
@@ -38,18 +44,28 @@ struct Row {
 impl Table {
     pub(super) fn new(system: &SystemFile) -> Self {
         let untested = system.blind_spots().into_iter().map(|(what, why)| (what, why.to_owned()));
-        let waiting = crate::plan::BUILTINS.map(|(name, _)| name).into();
-        Self { untested: untested.collect(), waiting, ..Self::default() }
+        let waiting = BUILTINS.map(|(name, _)| name).into();
+        Self {
+            untested: untested.collect(),
+            waiting,
+            unproven: system.promises.clone(),
+            ..Self::default()
+        }
     }
 
     /// Records why a scenario does not suit the system.
-    pub(super) fn leave_out(&mut self, scenario: &'static str, why: &str) {
-        self.waiting.retain(|name| *name != scenario);
-        self.untested.insert(scenario, why.to_owned());
+    pub(super) fn leave_out(&mut self, scenario: &str, why: &str) {
+        for name in self.waiting.extract_if(.., |name| *name == scenario) {
+            self.untested.insert(name, why.to_owned());
+        }
     }
 
-    pub(super) fn runs_of(&self, scenario: &str) -> u64 {
-        self.rows.iter().find(|row| row.scenario == scenario).map_or(0, |row| row.runs)
+    pub(super) fn runs(&self) -> u64 {
+        self.rows.iter().map(|row| row.runs).sum()
+    }
+
+    pub(super) fn lacks_proof_of(&self, promise: Promise) -> bool {
+        self.unproven.contains(&promise)
     }
 
     pub(super) fn add(&mut self, results: &Results) {
@@ -64,10 +80,14 @@ impl Table {
         });
         let row = &mut self.rows[place];
         row.runs += 1;
-        row.passed += u64::from(results.exit == ProgramExit::Done);
+        row.inconclusive += u64::from(results.exit == ProgramExit::Inconclusive);
         row.faults += results.faults.iter().filter(|fault| fault.took_effect()).count();
         row.operations +=
             results.registers.iter().chain(&results.lists).map(|it| it.ok).sum::<u64>();
+        if results.exit != ProgramExit::Done {
+            return;
+        }
+        self.unproven.retain(|promise| !has_fault_for(*promise, results));
         let is_about_run = |id| matches!(id, CheckId::FaultsTookEffect | CheckId::EnoughLoad);
         for check in results.checks.iter().filter(|check| !is_about_run(check.id)) {
             let (title, why) = (check.id.title(), &check.evidence);
@@ -85,47 +105,91 @@ impl Table {
         }
     }
 
+    /// The verdict of a search without a finding.
     pub(super) fn exit(&self) -> ProgramExit {
-        let has_passed = self.rows.iter().any(|row| row.passed > 0);
-        if has_passed { ProgramExit::Done } else { ProgramExit::Inconclusive }
+        let has_passed = self.rows.iter().any(|row| row.inconclusive < row.runs);
+        if has_passed && self.unproven.is_empty() {
+            ProgramExit::Done
+        } else {
+            ProgramExit::Inconclusive
+        }
     }
 
-    /// The table. Its last line begins with the verdict.
-    pub(super) fn text(&self, exit: ProgramExit, system: &str, width: TextWidth) -> String {
+    /// The checks and scenarios that have not run, each with the reason.
+    fn not_tested(&self) -> impl Iterator<Item = (&str, &str)> {
+        let waiting = self.waiting.iter().map(|name| (*name, "the search ended before their turn"));
+        self.untested.iter().map(|(what, why)| (*what, why.as_str())).chain(waiting)
+    }
+
+    fn checked(&self) -> Vec<&str> {
+        self.passed.iter().filter(|title| !self.untested.contains_key(*title)).copied().collect()
+    }
+
+    pub(super) fn text(&self, width: TextWidth) -> String {
         let mut lines =
             vec![format!("\n{:<18}  runs  inconclusive  faults  operations", "scenario")];
-        lines.extend(self.rows.iter().map(|Row { scenario, runs, passed, faults, operations }| {
-            let (open, operations) = (runs - passed, grouped(*operations));
-            format!("{scenario:<18}  {runs:>4}  {open:>12}  {faults:>6}  {operations:>10}")
-        }));
-        let checked = self.passed.iter().filter(|title| !self.untested.contains_key(*title));
-        let checked = checked.copied().collect::<Vec<_>>().join(", ");
-        lines.extend(
-            (!checked.is_empty())
-                .then(|| format!("\n{}", width.fold(&format!("checked  {checked}"), 9))),
-        );
+        for Row { scenario, runs, inconclusive, faults, operations } in &self.rows {
+            let operations = grouped(*operations);
+            lines.push(format!(
+                "{scenario:<18}  {runs:>4}  {inconclusive:>12}  {faults:>6}  {operations:>10}"
+            ));
+        }
+        let checked = self.checked().join(", ");
+        if !checked.is_empty() {
+            lines.push(format!("\n{}", width.fold(&format!("checked  {checked}"), 9)));
+        }
         let mut reasons: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-        let waiting = self.waiting.iter().map(|name| (name, "the search ended before their turn"));
-        for (what, why) in
-            self.untested.iter().map(|(what, why)| (what, why.as_str())).chain(waiting)
-        {
+        for (what, why) in self.not_tested() {
             reasons.entry(why).or_default().push(what);
         }
         lines.extend((!reasons.is_empty()).then(|| "\nnot tested".to_owned()));
         lines.extend(
             reasons.iter().map(|(why, all)| width.fold(&format!("  {}: {why}", all.join(", ")), 4)),
         );
-        let [runs, passed] = [|row: &Row| row.runs, |row: &Row| row.passed]
-            .map(|count| self.rows.iter().map(count).sum::<u64>());
-        let open = if passed < runs {
-            format!("; {} of them proved nothing", runs - passed)
-        } else {
-            String::new()
-        };
-        let last =
-            format!("{}  {system}  no violation in {}{open}", headline(exit), counted(runs, "run"));
-        lines.push(format!("\n{}", width.fold(&last, 2)));
         lines.join("\n")
+    }
+
+    /// The number of runs, and what they have left open.
+    pub(super) fn summary(&self) -> String {
+        let mut parts = vec![counted(self.runs(), "run")];
+        let inconclusive: u64 = self.rows.iter().map(|row| row.inconclusive).sum();
+        if inconclusive > 0 {
+            parts.push(format!("{inconclusive} of them proved nothing"));
+        }
+        parts.extend(self.unproven.iter().map(|promise| missing_proof(*promise).to_owned()));
+        if self.rows.len() < BUILTINS.len() {
+            parts.push(format!(
+                "{} of {} scenarios did not run",
+                BUILTINS.len() - self.rows.len(),
+                BUILTINS.len()
+            ));
+        }
+        parts.join("; ")
+    }
+
+    pub(super) fn json(&self) -> Value {
+        json!({
+            "scenarios": self.rows,
+            "checked": self.checked(),
+            "not_tested": self.not_tested().collect::<BTreeMap<_, _>>(),
+            "unproven": self.unproven,
+        })
+    }
+}
+
+/// Whether a run had the fault that tests a promise. A single node has no links.
+fn has_fault_for(promise: Promise, results: &Results) -> bool {
+    let had = |kind| results.faults.iter().any(|fault| fault.kind == kind && fault.took_effect());
+    match promise {
+        Promise::Durable => had(FaultKind::PowerLoss),
+        Promise::Linearizable => results.nodes.len() < 3 || had(FaultKind::Partition),
+    }
+}
+
+fn missing_proof(promise: Promise) -> &'static str {
+    match promise {
+        Promise::Durable => "no conclusive run tested `durable` with a power loss",
+        Promise::Linearizable => "no conclusive run tested `linearizable` with a partition",
     }
 }
 
@@ -136,12 +200,51 @@ pub(super) fn progress(
     at: Duration,
     width: TextWidth,
 ) -> String {
-    let (minutes, seconds) = (at.as_secs() / 60, at.as_secs() % 60);
     let strict = if is_strict { " with strict_names" } else { "" };
     let why = match results.exit {
         ProgramExit::Inconclusive => format!(": {}", in_short(&results.why)),
         _ => String::new(),
     };
     let (scenario, verdict) = (&results.scenario, headline(results.exit));
-    width.fold(&format!("{minutes:>3}:{seconds:02}  {verdict}  {scenario}{strict}{why}"), 8)
+    timed(at, &format!("{verdict}  {scenario}{strict}{why}"), width)
+}
+
+/// A line with this time of the search.
+pub(super) fn timed(at: Duration, text: &str, width: TextWidth) -> String {
+    width.fold(&format!("{:>3}:{:02}  {text}", at.as_secs() / 60, at.as_secs() % 60), 8)
+}
+
+#[cfg(test)]
+mod tests {
+    use chaos_files::fault::{FaultOutcome, FaultResult};
+
+    use super::*;
+
+    fn run(kind: FaultKind, exit: ProgramExit) -> Results {
+        let fault =
+            FaultResult { kind, outcome: FaultOutcome::Installed, ..FaultResult::default() };
+        Results {
+            scenario: kind.to_string(),
+            nodes: vec![1, 2, 3],
+            faults: vec![fault],
+            exit,
+            ..Results::default()
+        }
+    }
+
+    #[test]
+    fn a_search_passes_only_if_each_promise_had_a_conclusive_run() {
+        let mut table = Table::new(&SystemFile::default());
+        for (kind, exit, verdict) in [
+            (FaultKind::Kill, ProgramExit::Done, ProgramExit::Inconclusive),
+            (FaultKind::PowerLoss, ProgramExit::Inconclusive, ProgramExit::Inconclusive),
+            (FaultKind::Partition, ProgramExit::Done, ProgramExit::Inconclusive),
+            (FaultKind::PowerLoss, ProgramExit::Done, ProgramExit::Done),
+        ] {
+            table.add(&run(kind, exit));
+            assert_eq!(table.exit(), verdict, "{}", table.summary());
+        }
+        let not_run = format!("{} of {} scenarios did not run", BUILTINS.len() - 3, BUILTINS.len());
+        assert_eq!(table.summary(), format!("4 runs; 1 of them proved nothing; {not_run}"));
+    }
 }

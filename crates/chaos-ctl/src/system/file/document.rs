@@ -13,7 +13,7 @@ use std::time::Duration;
 use raft_console::units::{ByteSize, Count, HumanDuration};
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Error as _, MapAccess, Visitor};
-use serde::{Deserialize, Deserializer};
+use serde::{Deserialize, Deserializer, Serialize};
 
 pub(crate) use self::check::check_name;
 pub(crate) use self::templates::Templates;
@@ -200,7 +200,7 @@ pub(crate) enum Operation {
 }
 
 /// A guarantee of a system.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Promise {

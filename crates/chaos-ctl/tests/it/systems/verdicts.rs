@@ -112,10 +112,14 @@ fn search_stops_at_a_violation_and_its_command_repeats_the_run() {
     let lab = Lab::new(&[("ports:", "nodes: 1\nports:")]);
     let said =
         lab.expect(5, &["search", "--system", "star.yaml", "--set", "SYNC=no", "--seed", "7"]);
-    let again = "run .raft/run-search-star/scenario.yaml --system star.yaml --set SYNC=no UNSAFE";
-    assert_says(&said, &["power-loss-all with strict_names", "report.html", again], &["PASS"]);
+    let again = "run .raft/run-search-star/scenario.yaml --system star.yaml --set SYNC=no ";
+    assert_says(
+        &said,
+        &["UNSAFE power-loss-all", "first lost write was acknowledged", "report.html", again],
+        &["PASS"],
+    );
     let scenario = lab.read(".raft/run-search-star/scenario.yaml");
-    assert_says(&scenario, &["seed: 7", "strict_names: true"], &[]);
+    assert_says(&scenario, &["seed: 7"], &["strict_names: true"]);
 }
 
 #[test]
@@ -129,7 +133,31 @@ fn search_without_a_violation_says_what_it_has_not_tested() {
         "their turn",
     ];
     assert_says(&said, &untested, &[]);
-    assert_says(&said, &["power-loss-all 1 0 4 ", "PASS star no violation in 1 run"], &[]);
+    assert_says(
+        &said,
+        &[
+            "power-loss-all 1 0 4 ",
+            "PASS star no violation in 1 run; 35 of 36 scenarios did not run",
+        ],
+        &[],
+    );
+}
+
+#[test]
+fn search_skips_scenarios_and_lists_its_findings_as_json() {
+    let lab = Lab::new(&[("ports:", "nodes: 1\nload: {rate: 200, value: 32}\nports:")]);
+    assert_says(&lab.expect(2, &["search", "--skip", "power"]), &["power_loss"], &[]);
+    let search = ["search", "--system", "star.yaml", "--for", "1s", "--set", "SYNC=no"];
+    let said =
+        lab.expect(5, &[&search[..], &["--skip", "kill-all", "--keep-going", "--json"]].concat());
+    let result: serde_json::Value = serde_json::from_str(&said).unwrap();
+    assert_eq!(result["findings"][0]["scenario"], "power-loss-all", "{result:#}");
+    assert_eq!(result["not_tested"]["kill-all"], "--skip names it, or its fault");
+    assert_says(
+        &lab.read(".raft/run-search-star/scenario.yaml"),
+        &["rate: '200'", "value: '32'"],
+        &[],
+    );
 }
 
 #[test]

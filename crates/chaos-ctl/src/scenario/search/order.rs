@@ -1,0 +1,206 @@
+//! Chooses the scenarios of a search, shortens them, and decides their order.
+
+use std::time::Duration;
+
+use raft_console::units::HumanDuration;
+use rand::SeedableRng as _;
+use rand::rngs::ChaCha8Rng;
+use rand::seq::SliceRandom as _;
+
+use super::table::Table;
+use crate::plan::{BUILTINS, Expect, Fault, MaxDown, Requirement, Scenario, Step, Target, builtin};
+use crate::system::{Promise, SystemFile, fit_load};
+
+/// The scenarios that find the most common errors. They run first, in this order. One of them has five nodes.
+const FIRST: [&str; 5] = [
+    "isolate-leader",
+    "power-loss-all",
+    "forgotten-votes",
+    "minority-partition",
+    "isolate-follower",
+];
+
+/// The scenarios that follow, before all others. The seed decides their order.
+const NEXT: [&str; 8] = [
+    "resent-writes",
+    "old-entries",
+    "deposed-leaders",
+    "power-loss",
+    "kill-all",
+    "early-acks",
+    "broken-elections",
+    "pause-leader",
+];
+
+/// The limits of a run without sequences. A violation shows only at its end.
+const ROUNDS_MAX: u32 = 4;
+const DURATION_MAX: Duration = Duration::from_secs(20);
+
+const SKIPPED: &str = "--skip names it, or its fault";
+
+/// The scenarios that suit a system, the most promising first, and a table that names the others. `skipped` has names
+/// of scenarios and of faults.
+pub(super) fn suitable(
+    system: &SystemFile,
+    skipped: &[String],
+    seed: u64,
+) -> (Vec<Scenario>, Table) {
+    let mut random = ChaCha8Rng::seed_from_u64(seed);
+    let mut next = NEXT;
+    next.shuffle(&mut random);
+    let all = BUILTINS.iter().map(|(name, _)| *name);
+    let mut others: Vec<&str> =
+        all.filter(|name| !FIRST.contains(name) && !NEXT.contains(name)).collect();
+    others.shuffle(&mut random);
+
+    let mut scenarios = Vec::new();
+    let mut table = Table::new(system);
+    for name in FIRST.into_iter().chain(next).chain(others) {
+        match short_form(builtin(name).expect("a test finds them all"), system, skipped) {
+            Ok(scenario) => scenarios.push(scenario),
+            Err(why) => table.leave_out(name, why),
+        }
+    }
+    (scenarios, table)
+}
+
+/// Shortens a scenario, and fits it to a system. The error says why it does not suit the system.
+fn short_form(
+    mut scenario: Scenario,
+    system: &SystemFile,
+    skipped: &[String],
+) -> Result<Scenario, &'static str> {
+    if skipped.contains(&scenario.name) {
+        return Err(SKIPPED);
+    }
+    scenario.nodes = system.nodes.unwrap_or(scenario.nodes);
+    // Raft assumes that a sync succeeds, and few implementations promise more.
+    let spares_syncs = system.features().has_user_client && scenario.nodes > 1;
+    let is_durable = system.promises.contains(&Promise::Durable);
+    let restarts_majority = scenario.guards.max_down == MaxDown::All || scenario.nodes < 3;
+    let loses_data = |fault: &Fault| match fault {
+        Fault::PowerLoss(_) | Fault::DiskError(_) => true,
+        Fault::Kill(_) | Fault::Restart(_) => restarts_majority,
+        _ => false,
+    };
+    let cannot_take = |step: &Step| match step.fault {
+        Fault::DiskError(_) if spares_syncs => {
+            Some("Raft assumes that syncs succeed, so run it by name")
+        }
+        _ if step
+            .sequence()
+            .any(|it| skipped.iter().any(|name| name == it.fault.kind().name())) =>
+        {
+            Some(SKIPPED)
+        }
+        _ if !is_durable && step.sequence().any(|it| loses_data(&it.fault)) => {
+            Some("the system does not promise `durable`")
+        }
+        _ => system.cannot_take(step),
+    };
+    let needed = &scenario.needs.faults;
+    if let Some(random) = &mut scenario.random {
+        let is_needed = |step: &Step| {
+            needed.is_empty() || step.sequence().any(|it| needed.contains(&it.fault.kind()))
+        };
+        random.faults.retain(|step| is_needed(step) || cannot_take(step).is_none());
+    }
+    if let Some(why) = scenario.steps().find_map(cannot_take) {
+        return Err(why);
+    }
+    let mut blind_spots = system.blind_spots().into_iter();
+    let is_needed = |what| scenario.needs.checks.iter().any(|check| check.title() == what);
+    if let Some((_, why)) = blind_spots.find(|(what, _)| is_needed(*what)) {
+        return Err(why);
+    }
+    let hits_follower =
+        scenario.faults().filter_map(Fault::target).any(|it| it.may_be(&Target::Follower));
+    let needs_peers =
+        scenario.requires(Requirement::Net) || has_sequence(&scenario) || hits_follower;
+    if scenario.nodes < 3 && needs_peers || scenario.check_changed().is_err() {
+        return Err("the system has fewer than three nodes");
+    }
+    if !has_sequence(&scenario) {
+        scenario.rounds = scenario.rounds.map(|rounds| rounds.min(ROUNDS_MAX));
+    }
+    scenario.duration = scenario.duration.map(|it| HumanDuration(it.0.min(DURATION_MAX)));
+    // A slow cluster is no violation.
+    scenario.expect = Expect::default();
+    fit_load(system, &mut scenario);
+    Ok(scenario)
+}
+
+fn has_sequence(scenario: &Scenario) -> bool {
+    scenario.steps().any(|step| !step.then.is_empty())
+}
+
+/// The endless order of the runs. After the promising scenarios, every second run has sequences, because
+/// their faults must meet a short moment.
+pub(super) fn order(scenarios: &[Scenario]) -> impl Iterator<Item = &Scenario> {
+    let mut repeated = scenarios.iter().filter(|it| has_sequence(it)).cycle();
+    scenarios.iter().cycle().enumerate().flat_map(move |(place, scenario)| {
+        let before = if place < FIRST.len() + NEXT.len() { None } else { repeated.next() };
+        before.into_iter().chain([scenario])
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::*;
+
+    const STATUS: &str = "operations: [put, get, status]";
+
+    fn names_with(more: &str, skipped: &[&str], seed: u64) -> Vec<String> {
+        let text = format!("version: 1\nname: it\nports: [CLIENT]\nstart: a\nclient: b\n{more}");
+        let system = SystemFile::parse(Path::new("it"), &text).unwrap();
+        let skipped: Vec<String> = skipped.iter().map(ToString::to_string).collect();
+        let (scenarios, _) = suitable(&system, &skipped, seed);
+        order(&scenarios).take(200).map(|it| it.name.clone()).collect()
+    }
+
+    fn has<const N: usize>(order: &[String], names: [&str; N]) -> [bool; N] {
+        names.map(|name| order.iter().any(|it| it == name))
+    }
+
+    #[test]
+    fn every_scenario_suits_our_server() {
+        assert_eq!(suitable(&SystemFile::default(), &[], 1).0.len(), BUILTINS.len());
+    }
+
+    #[test]
+    fn promising_scenarios_come_first_and_the_seed_orders_the_others() {
+        let [order, other] = [1, 2].map(|seed| names_with(STATUS, &[], seed));
+        assert_eq!((&order[..5], &other[..5]), (&FIRST.map(String::from)[..], &order[..5]));
+        assert_eq!(has(&order[5..13], NEXT), [true; 8]);
+        assert_ne!(order[5..13], other[5..13]);
+        assert_eq!(order[13], "forgotten-votes", "sequences return");
+        assert_eq!(has(&order, ["overlap"]), [true], "{order:?}");
+        assert_eq!(
+            has(&order, ["replace-nodes", "failed-syncs", "lone-node", "snapshot-storm"]),
+            [false; 4]
+        );
+    }
+
+    #[test]
+    fn scenarios_need_their_nodes_and_operations() {
+        assert_eq!(has(&names_with("", &[], 1), ["forgotten-votes"]), [false]);
+        let single = names_with("nodes: 1", &[], 1);
+        assert_eq!(single[0], "power-loss-all");
+        assert_eq!(has(&single, ["failed-syncs", "kill-all", "gray-leader"]), [true, true, false]);
+    }
+
+    #[test]
+    fn a_system_without_durability_keeps_a_majority_running() {
+        let order = names_with("promises: [linearizable]", &[], 1);
+        assert_eq!(has(&order, ["power-loss", "kill-all", "kill-leader"]), [false, false, true]);
+    }
+
+    #[test]
+    fn the_user_skips_scenarios_and_faults() {
+        let order = names_with(STATUS, &["isolate-leader", "power_loss"], 1);
+        let names = ["isolate-leader", "power-loss-all", "forgotten-votes", "isolate-follower"];
+        assert_eq!(has(&order, names), [false, false, false, true]);
+    }
+}
