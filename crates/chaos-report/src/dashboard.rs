@@ -75,6 +75,7 @@ A box is <b>filled</b> once its node knows this, and <b>dashed</b> before. Each 
 ///   `POST /lesson/leader?token=…` and `POST /lesson/vote?token=…` play a lesson;
 /// * `{"mono_us":…,"message":{…},"words":…}` is a message of the slow motion, as in `messages.jsonl`. `words` says
 ///   why a node refuses its vote;
+/// * `{"mono_us":…,"is_present":true}` follows the objects from the time before the page was opened;
 /// * `{"mono_us":…,"node":1,"state":"up","role":"leader","term":3,"commit":…,"applied":…}` is the
 ///   state of a node, as in `states.jsonl`;
 /// * `{"mono_ns":…,"at_us":…,"kind":"kill","node":1,…}` is an event, as in `events.jsonl`. `at_us` is the

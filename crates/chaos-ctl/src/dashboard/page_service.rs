@@ -199,7 +199,9 @@ impl PageService {
             Some((line, Some(reader)))
         });
         let text = |line: FeedLine| format!("id: {}\ndata: {}\n\n", line.number, line.text);
-        let mut lines = stream::iter(missed).chain(live).map(text).boxed();
+        let recorded = stream::iter(missed).map(text);
+        let present = format!("data: {{\"mono_us\":{},\"is_present\":true}}\n\n", monotonic_us());
+        let mut lines = recorded.chain(stream::iter([present])).chain(live.map(text)).boxed();
         stall.reads_events.store(true, Ordering::Relaxed);
         let body = stream::poll_fn(move |context| {
             let _held_by_the_stream = &permit;

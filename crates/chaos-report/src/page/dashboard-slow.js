@@ -29,6 +29,7 @@ function slowMotion(onTime) {
   let firstElection = null;
   /** Whether the page plays the first election, and then goes to the present. */
   let catchesUp = false;
+  let hasConnected = false;
   /** @type {?Slow} */
   let drawn = null;
 
@@ -111,6 +112,9 @@ function slowMotion(onTime) {
 
   /** Plays the first election, if it began before the page was opened, and the user has done nothing since. */
   function catchUp() {
+    const wasConnected = hasConnected;
+    hasConnected = true;
+    if (wasConnected || !recording.frames.length) return;
     const isUsed = recording.frames.some(function (it) { return it.writes.length || it.nodes.some(function (node) { return node.is_apart; }); });
     if (isUsed || !firstElection || present() < firstElection.from || firstElection.from < recording.frames[0].at) return;
     catchesUp = true;
@@ -121,6 +125,7 @@ function slowMotion(onTime) {
   addEventListener('resize', function () { drawn = null; });
   return {
     goLive: goLive,
+    catchUp: catchUp,
     /** @param {number} at The time of any line of the supervisor. */
     tick: function (at) {
       latest = Math.max(latest, at);
@@ -128,11 +133,7 @@ function slowMotion(onTime) {
     },
     /** @param {number} at @param {Slow} slow */
     frame: function (at, slow) {
-      if (!recording.frames.length) {
-        goLive();
-        // The supervisor first sends all that it has recorded.
-        setTimeout(catchUp, 500);
-      }
+      if (!recording.frames.length) goLive();
       const before = recording.frames[recording.frames.length - 1];
       if (!before || JSON.stringify({ ...slow, at: before.at }) !== JSON.stringify(before)) recording.frames.push({ ...slow, at: at });
       while (recording.frames.length > 1 && recording.frames[1].at < at - KEPT_US) recording.frames.shift();

@@ -183,6 +183,7 @@
     slow.tick(at);
     if (line.kind) onEvent(line);
     else if (line.status) onStatus(line.status);
+    else if (line.is_present) slow.catchUp();
     else if (line.message) slow.message(line.message, line.words);
     else if (line.state) chart.state(line);
     else if (line.ok !== undefined && line.length_us > 0) chart.sample(line);
