@@ -161,6 +161,18 @@ fn search_skips_scenarios_and_lists_its_findings_as_json() {
 }
 
 #[test]
+fn a_program_for_maelstrom_runs_unchanged() {
+    let lab = Lab::new(&[]);
+    let node = lab.test_dir.path("lin_kv.py");
+    fs::write(&node, include_str!("lin_kv.py")).unwrap();
+    lab.scenario(3, "pause: {target: 2, for: 300ms}");
+    let system = concat!(env!("CARGO_MANIFEST_DIR"), "/../../configs/systems/maelstrom.yaml");
+    let program = format!("NODE=python3 -S {}", node.display());
+    lab.expect(0, &["run", "short.yaml", "--system", system, "--dir", "run", "--set", &program]);
+    assert_eq!(lab.check("linearizable"), "pass");
+}
+
+#[test]
 fn lists_pass_a_partition() {
     let lab = Lab::new(&[LISTS]);
     // A longer partition lasts until writes were acknowledged, so it has an effect on a slow machine too.
