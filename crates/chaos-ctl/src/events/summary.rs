@@ -36,6 +36,9 @@ pub(crate) struct Summary {
 }
 
 pub(super) fn divergence(node: u64, other: u64, index: u64) -> String {
+    if node == other {
+        return format!("n{node} has had two different states at index {index}");
+    }
     format!("n{node} and n{other} have different states at index {index}")
 }
 
