@@ -52,6 +52,8 @@ pub(crate) struct System {
     pub(crate) file: SystemFile,
     /// The directories and ports of the nodes. Empty if the cluster file alone describes them.
     places: BTreeMap<u64, Place>,
+    /// The number of entries between two snapshots that the scenario asks for.
+    pub(crate) snapshot_entries: u64,
 }
 
 impl SystemFile {
@@ -116,7 +118,7 @@ impl System {
             let ports = ports_of(&file, config, node.id)?;
             places.insert(node.id.0, Place { data: dir.join("data"), dir, ports });
         }
-        Ok(Self { file, places })
+        Ok(Self { file, places, ..Self::default() })
     }
 
     pub(crate) fn features(&self) -> Features {

@@ -26,8 +26,8 @@ settings:
 # A script for `sh -eu` that runs one node in the foreground, also after a crash. It gets the variables above, and:
 #   ID    the number of the node, from 1     DIR   its working directory
 #   HOST  the address to listen at           DATA  the directory for its data, which a power loss affects
-#   HERE  the directory of this file
-start: exec python3 "$HERE/{name}_server.py" "$HOST" "$CLIENT" "$DATA" "$SYNC"
+#   HERE  the directory of this file         SNAPSHOT_ENTRIES  the entries between two snapshots; a search makes it small
+start: exec python3 "$HERE/{name}_server.py" "$HOST" "$CLIENT" "$DATA" "$SYNC" "$SNAPSHOT_ENTRIES"
 
 # A script that talks to one node, and gets the variables of this node.
 client: exec python3 "$HERE/{name}_client.py"

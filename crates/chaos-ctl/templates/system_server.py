@@ -1,14 +1,33 @@
 """A small key-value server with one node. Delete this file when the system file starts your own server."""
 
+import itertools
 import json
 import os
 import socketserver
 import sys
 import threading
 
-HOST, PORT, DATA, SYNC = sys.argv[1:]
+HOST, PORT, DATA, SYNC, SNAPSHOT_ENTRIES = sys.argv[1:]
+SNAPSHOT = os.path.join(DATA, "snapshot")
 values: dict[str, str] = {}
 lock = threading.Lock()
+writes = itertools.count(1)
+
+
+def sync(descriptor: int) -> None:
+    if SYNC != "no":
+        os.fsync(descriptor)
+
+
+def take_snapshot() -> None:
+    """The log may be emptied only when the snapshot and its name are durable."""
+    with open(SNAPSHOT + ".new", "wb", buffering=0) as file:
+        file.write(json.dumps(values).encode())
+        sync(file.fileno())
+    os.rename(SNAPSHOT + ".new", SNAPSHOT)
+    sync(directory)
+    log.truncate(0)
+    sync(log.fileno())
 
 
 class Server(socketserver.ThreadingTCPServer):
@@ -25,13 +44,18 @@ class Handler(socketserver.StreamRequestHandler):
         with lock:
             if operation == "put":
                 log.write(line)
-                if SYNC != "no":
-                    os.fsync(log.fileno())
+                sync(log.fileno())
                 values[key] = value[0]
+                if next(writes) % int(SNAPSHOT_ENTRIES) == 0:
+                    take_snapshot()
             answer = values.get(key)
         self.wfile.write(json.dumps(answer).encode() + b"\n")
 
 
+directory = os.open(DATA, os.O_RDONLY)
+if os.path.exists(SNAPSHOT):
+    with open(SNAPSHOT, "rb") as saved:
+        values.update(json.load(saved))
 with open(os.path.join(DATA, "log"), "ab+", buffering=0) as log:
     log.seek(0)
     *records, torn = log.read().split(b"\n")
@@ -39,4 +63,5 @@ with open(os.path.join(DATA, "log"), "ab+", buffering=0) as log:
     # A crash can leave half a record, or a whole one that is not yet durable.
     log.truncate(log.tell() - len(torn))
     os.fsync(log.fileno())
+    os.fsync(directory)
     Server((HOST, int(PORT)), Handler).serve_forever()

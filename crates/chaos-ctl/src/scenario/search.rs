@@ -9,6 +9,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use raft_console::units::HumanDuration;
+use rand::SeedableRng as _;
+use rand::rngs::ChaCha8Rng;
+use rand::seq::IndexedRandom as _;
 
 use self::findings::Findings;
 use self::table::Table;
@@ -23,6 +26,9 @@ use crate::verdict::text::finding_text;
 
 /// After this part of its time, a search tries losses that only POSIX allows.
 const STRICT_FROM: f64 = 0.8;
+
+/// The load of a client script is low, so only such thresholds let faults meet snapshots.
+const SNAPSHOT_ENTRIES: [u64; 3] = [20, 50, 200];
 
 /// The options of a search.
 #[derive(Debug)]
@@ -127,8 +133,13 @@ impl RunningSearch {
         };
         let strict_names = is_strict && self.search.has_strict_form(scenario);
         self.has_tried_strict_names |= strict_names;
-        let seed = Some(self.search.seed.wrapping_add(self.table.runs()));
-        Some(Scenario { seed, strict_names, ..scenario.clone() })
+        let seed = self.search.seed.wrapping_add(self.table.runs());
+        let mut scenario = Scenario { seed: Some(seed), strict_names, ..scenario.clone() };
+        if self.search.system.features().has_user_client {
+            let entries = SNAPSHOT_ENTRIES.choose(&mut ChaCha8Rng::seed_from_u64(seed))?;
+            scenario.snapshot.0 = scenario.snapshot.0.min(*entries);
+        }
+        Some(scenario)
     }
 
     /// Runs a scenario, and repeats a failed start once. `None` if the nodes do not start with the filter for disks.

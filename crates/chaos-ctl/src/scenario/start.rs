@@ -56,7 +56,8 @@ impl Run {
             Failure::usage(format!("could not create {}: {error}", dir.display()))
         })?;
         let lock = self.config.as_ref().map(|_| lock_run_dir(&dir, &config)).transpose()?.flatten();
-        let system = System::new(self.system.clone(), &config, self.bin.as_deref())?;
+        let mut system = System::new(self.system.clone(), &config, self.bin.as_deref())?;
+        system.snapshot_entries = self.scenario.snapshot.0;
         let mut capabilities =
             Capabilities::prepare(prepared_for, &config, ids, self.seed, &dir, system).await?;
         for id in 1..=u64::from(ids) {

@@ -30,7 +30,10 @@ impl System {
                 Failure::usage(format!("could not write to {}: {error}", place.dir.display()))
             };
             fs::create_dir_all(&place.data).map_err(failed)?;
-            let variables = self.file.variables(id, &self.places);
+            // It comes first, because an older file may have a setting with this name.
+            let mut variables =
+                vec![("SNAPSHOT_ENTRIES".to_owned(), self.snapshot_entries.to_string())];
+            variables.extend(self.file.variables(id, &self.places));
             let write = |name, body: &str| {
                 fs::write(place.dir.join(name), script(&variables, &place.dir, body))
             };

@@ -151,6 +151,9 @@ fn search_skips_scenarios_and_lists_its_findings_as_json() {
     let said =
         lab.expect(5, &[&search[..], &["--skip", "kill-all", "--keep-going", "--json"]].concat());
     let result: serde_json::Value = serde_json::from_str(&said).unwrap();
+    let script = lab.read(".raft/run-search-star/n1/start.sh");
+    let has_threshold = |entries| script.contains(&format!("export SNAPSHOT_ENTRIES={entries}\n"));
+    assert!([20, 50, 200].into_iter().any(has_threshold), "{script}");
     assert_eq!(result["findings"][0]["scenario"], "power-loss-all", "{result:#}");
     assert_eq!(result["not_tested"]["kill-all"], "--skip names it, or its fault");
     assert_says(
