@@ -524,6 +524,8 @@ impl Supervisor {
     /// A number that grows with each write that the nodes acknowledge, apart from the absent ones.
     pub(crate) fn writes_without(&self, absent: &BTreeSet<NodeId>, view: &View) -> u64 {
         let others = self.members().into_iter().filter(|id| !absent.contains(id));
-        self.watch.observer.writes(&others.collect::<Vec<_>>(), view)
+        let others: Vec<_> = others.collect();
+        let commit_index = others.iter().filter_map(|id| Some(view.of(*id)?.commit_index)).max();
+        self.watch.observer.writes(&others, commit_index.unwrap_or(0))
     }
 }

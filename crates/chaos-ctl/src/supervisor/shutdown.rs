@@ -130,7 +130,11 @@ impl Supervisor {
         let members = self.members();
         let down = members.iter().filter(|id| down(id));
         lines.extend(down.map(|id| format!("{id} is down")));
-        lines.extend(self.watch.observer.problems_in(view, &members));
+        let by_indexes = match view.leader() {
+            Some((_, claim)) => view.short_of(claim.commit_index),
+            None => vec!["no node leads".to_owned()],
+        };
+        lines.extend(self.watch.observer.problems(&members, by_indexes));
         for text in lines {
             self.journal.record(&Event::note(text));
         }

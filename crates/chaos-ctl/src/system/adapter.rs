@@ -15,7 +15,6 @@ use super::raft::contents::Contents;
 use super::scripted::probes::Probes;
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::observe::View;
 use crate::plan::Fault;
 
 /// A kind of system. The defaults describe a server about which the laboratory knows nothing.
@@ -126,9 +125,10 @@ pub(crate) trait Observer: Debug + Send + Sync {
         has_caught_up
     }
 
-    /// A number that grows with each write that these nodes acknowledge.
-    fn writes(&self, nodes: &[NodeId], view: &View) -> u64 {
-        nodes.iter().filter_map(|id| Some(view.of(*id)?.commit_index)).max().unwrap_or(0)
+    /// A number that grows with each write that these nodes acknowledge. `commit_index` is the
+    /// highest that they have reported.
+    fn writes(&self, _nodes: &[NodeId], commit_index: u64) -> u64 {
+        commit_index
     }
 
     /// Whether a former leader has not yet learned of its successor, although no term shows that.
@@ -136,12 +136,9 @@ pub(crate) trait Observer: Debug + Send + Sync {
         false
     }
 
-    /// Says what keeps the cluster from being healthy, as far as a poll shows it.
-    fn problems_in(&self, view: &View, _members: &[NodeId]) -> Vec<String> {
-        match view.leader() {
-            Some((_, claim)) => view.short_of(claim.commit_index),
-            None => vec!["no node leads".to_owned()],
-        }
+    /// Says what keeps the cluster from being healthy. `by_indexes` is what the indexes say.
+    fn problems(&self, _members: &[NodeId], by_indexes: Vec<String>) -> Vec<String> {
+        by_indexes
     }
 
     /// The errors of clients that keep the cluster from being healthy.

@@ -17,7 +17,6 @@ use super::adapter::{Adapter, Change, Features, Hashes, Observer, needs_raft_ser
 use super::{System, client_log};
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::observe::View;
 use crate::plan::Fault;
 
 pub(super) struct Scripted;
@@ -68,7 +67,7 @@ impl Observer for Probes {
         self.state().serves(id, now)
     }
 
-    fn writes(&self, nodes: &[NodeId], _view: &View) -> u64 {
+    fn writes(&self, nodes: &[NodeId], _commit_index: u64) -> u64 {
         nodes.iter().map(|id| self.state().writes(*id)).sum()
     }
 
@@ -76,7 +75,7 @@ impl Observer for Probes {
         self.state().claimants(now).count() > 1
     }
 
-    fn problems_in(&self, _view: &View, members: &[NodeId]) -> Vec<String> {
+    fn problems(&self, members: &[NodeId], _by_indexes: Vec<String>) -> Vec<String> {
         self.client_problems(members)
     }
 
