@@ -55,12 +55,11 @@ fn the_same_load_runs_with_faults_and_without() {
     assert_eq!(said.matches(" killed; writes ").count(), 1, "{said}");
     assert!(said.contains("\n   1 ") && !said.contains("SIGKILL"), "no events: {said}");
     assert!(said.contains(" --seed 7 --bin ./my-server --against-calm\n"), "{said}");
-    let lines: Vec<&str> = said.lines().collect();
-    let [header, figures @ .., "", cost, lost, "", verdict] = &lines[lines.len() - 9..] else {
-        panic!("{said}")
-    };
     let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert_eq!(words(header), "calm chaos change");
+    let lines: Vec<&str> = said.lines().skip_while(|it| words(it) != "calm chaos change").collect();
+    let [_header, table @ .., "", cost, lost, "", verdict] = &lines[..] else { panic!("{said}") };
+    // If the run with faults was faster, an explanation follows the figures.
+    let figures = &table[..3];
     assert!(cost.starts_with("1 leader kill: writes stopped for "), "{said}");
     assert!(lost.starts_with("0 of ") && lost.ends_with(" lost, 0 applied twice"), "{said}");
     assert!(!said.contains("linearizable"), "passed checks need -v: {said}");
