@@ -16,6 +16,7 @@ use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::time::Instant;
 
 use crate::counters::Tally;
+use crate::hold::HoldTimer;
 use crate::shape::{Direction, Shape};
 use crate::shared::{Order, Shared};
 use crate::throttle::Wait;
@@ -96,6 +97,7 @@ pub(crate) struct Flow {
     bytes: VecDeque<u8>,
     chunks: VecDeque<Chunk>,
     end: Option<End>,
+    hold_timer: HoldTimer,
     scratch: Box<[u8]>,
 }
 
@@ -108,7 +110,8 @@ impl Flow {
     ) -> Self {
         let (bytes, chunks) = (VecDeque::new(), VecDeque::new());
         let scratch = vec![0; CHUNK_MAX].into_boxed_slice();
-        Self { direction, order, chance, shared, bytes, chunks, end: None, scratch }
+        let hold_timer = HoldTimer::default();
+        Self { direction, order, chance, shared, bytes, chunks, end: None, hold_timer, scratch }
     }
 
     /// Whether the flow can read more from the sender.
@@ -144,6 +147,9 @@ impl Flow {
         }
         let hung = self.order.shape.hangs(self.direction);
         self.order = order;
+        if order.hold.is_none() {
+            self.hold_timer = HoldTimer::default();
+        }
         if order.shape.hangs(self.direction) && !hung {
             Tally::add(&self.shared.tally.bytes_held_total, self.bytes.len());
         }
@@ -179,7 +185,13 @@ impl Flow {
             }
         };
         Tally::add(&self.shared.tally.bytes_read, count);
-        let clear = self.bytes.is_empty() && self.order.shape == Shape::default();
+        if let Some(hold) = self.order.hold
+            && self.hold_timer.draw(hold, Instant::now(), &mut self.chance)
+        {
+            Tally::one(&self.shared.tally.chunks_stalled);
+        }
+        let has_faults = self.order.shape != Shape::default() || self.order.hold.is_some();
+        let clear = self.bytes.is_empty() && !has_faults;
         let given = match writer.filter(|_| clear).map(|to| to.try_write(&self.scratch[..count])) {
             Some(Ok(given)) => given,
             Some(Err(error)) if !is_retry(&error) => {
@@ -190,7 +202,7 @@ impl Flow {
         };
         self.passed(given);
         if given < count {
-            self.hold(given, count);
+            self.buffer(given, count);
         }
         Ok(())
     }
@@ -213,6 +225,9 @@ impl Flow {
                 return Ok(Next::Bytes);
             }
             let now = Instant::now();
+            if let Some(until) = self.hold_timer.held_until(now) {
+                return Ok(Next::Time(until));
+            }
             let Some(chunk) = self.chunks.front() else { return self.finish(now) };
             if now < chunk.due {
                 return Ok(Next::Time(chunk.due));
@@ -283,7 +298,7 @@ impl Flow {
     }
 
     /// Appends newly read bytes to the buffer.
-    fn hold(&mut self, from: usize, to: usize) {
+    fn buffer(&mut self, from: usize, to: usize) {
         let (came, shape, tally) = (Instant::now(), self.order.shape, &self.shared.tally);
         Tally::add(&tally.bytes_held_now, to - from);
         if shape.hangs(self.direction) {

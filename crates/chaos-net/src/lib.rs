@@ -49,6 +49,7 @@
 mod connection;
 mod counters;
 mod flow;
+mod hold;
 mod link;
 mod net;
 pub mod partition;
@@ -60,6 +61,8 @@ mod throttle;
 
 pub use counters::Counters;
 pub use flow::HELD_MAX;
+#[doc(hidden)]
+pub use hold::Hold;
 pub use link::CONNECTIONS_MAX;
 pub use net::{Link, Net, NetError, Status};
 pub use shape::{Cut, Shape, Side, Stall};

@@ -13,6 +13,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use crate::counters::Counters;
+use crate::hold::Hold;
 use crate::link::{Entrance, Port, Serve, serve};
 use crate::shape::Shape;
 use crate::shared::{Order, PortState, Shared};
@@ -199,7 +200,7 @@ impl Net {
         entrance: Entrance,
     ) -> Result<(), NetError> {
         let (ask, questions) = mpsc::channel(64);
-        let (order, orders) = watch::channel(Order { generation: 1, shape: Shape::clear() });
+        let (order, orders) = watch::channel(Order { generation: 1, ..Order::default() });
         let (state, mut opened) = watch::channel(PortState::default());
         let seed = mixed(self.seed, link);
         let shared = Arc::new(Shared::new(target, seed, ask, opened.clone()));
@@ -253,7 +254,7 @@ impl Net {
                 let mut generation = 0;
                 handle.orders.send_modify(|order| {
                     generation = order.generation + 1;
-                    *order = Order { generation, shape: *shape };
+                    *order = Order { generation, shape: *shape, ..*order };
                 });
                 changed.push((*link, generation, handle.state.clone(), Arc::clone(&handle.shared)));
             }
@@ -272,8 +273,20 @@ impl Net {
         Ok(())
     }
 
+    /// Internal to the project. Sets for each link whether it holds back single connections at times.
+    #[doc(hidden)]
+    pub fn hold(&self, hold_of: impl Fn(Link) -> Option<Hold>) {
+        for (link, handle) in &*self.links.lock() {
+            let hold = hold_of(*link);
+            handle
+                .orders
+                .send_if_modified(|order| std::mem::replace(&mut order.hold, hold) != hold);
+        }
+    }
+
     /// Removes the faults of all links.
     pub async fn heal(&self) -> Result<(), NetError> {
+        self.hold(|_| None);
         let all: Vec<_> = self.names().into_iter().map(|link| (link, Shape::clear())).collect();
         self.shape_each(&all).await
     }

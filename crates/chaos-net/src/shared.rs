@@ -8,6 +8,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout};
 
 use crate::counters::Tally;
+use crate::hold::Hold;
 use crate::shape::{Direction, Shape};
 use crate::throttle::Throttle;
 
@@ -16,6 +17,7 @@ use crate::throttle::Throttle;
 pub(crate) struct Order {
     pub(crate) generation: u64,
     pub(crate) shape: Shape,
+    pub(crate) hold: Option<Hold>,
 }
 
 /// The state of a link's port, and the last order that the link has applied.

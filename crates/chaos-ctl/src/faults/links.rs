@@ -5,7 +5,7 @@ use std::num::NonZeroU64;
 use std::time::{Duration, Instant};
 
 use chaos_net::partition::{self, Place};
-use chaos_net::{Counters, Cut, Link, Shape, Side, Stall};
+use chaos_net::{Counters, Cut, Hold, Link, Shape, Side, Stall};
 
 use super::FaultInjector;
 use super::active::{Undo, lasts};
@@ -24,6 +24,8 @@ pub(super) struct LinkFaults {
     shapes: BTreeMap<Link, Shape>,
     /// Later changes of the faults, in the order of their times.
     steps: VecDeque<(Instant, Link, Shape)>,
+    /// The links that hold back single connections.
+    holds: BTreeMap<Link, Hold>,
     /// The counters of each link before the fault, with the position of its net.
     before: BTreeMap<(usize, Link), Counters>,
 }
@@ -42,7 +44,8 @@ impl FaultInjector {
     ) -> Result<Undo, Failure> {
         let time = HumanMicros(micros(lasts(&draw.fault)));
         let nodes = self.member_numbers();
-        let (shapes, steps, what) = match &draw.fault {
+        let mut faults = LinkFaults::default();
+        record.what = match &draw.fault {
             Fault::Partition(partition) => {
                 let victim = record.nodes.first().map_or(0, |id| id.0);
                 let shape = partition.shape.first().copied().unwrap_or(plan::Shape::Isolate);
@@ -51,8 +54,8 @@ impl FaultInjector {
                     Mode::Hang => (Shape::hang(), ""),
                     Mode::Refuse => (Shape::refuse(), ", connections refused"),
                 };
-                let shapes = links.into_iter().map(|link| (link, cut)).collect();
-                (shapes, VecDeque::new(), format!("{words} for {time}{how}"))
+                faults.shapes = links.into_iter().map(|link| (link, cut)).collect();
+                format!("{words} for {time}{how}")
             }
             Fault::Link(links) => {
                 let shape = shape_of(links);
@@ -64,36 +67,41 @@ impl FaultInjector {
                         format!("links between n{} and n{}", link.from, link.to)
                     }),
                 };
-                let what = format!("{whose} {} for {time}", in_words(links));
-                let shapes = chosen.into_iter().map(|link| (link, shape)).collect();
-                (shapes, VecDeque::new(), what)
+                faults.shapes = chosen.iter().map(|link| (*link, shape)).collect();
+                if let Some(range) = links.hold {
+                    let hold = Hold { min: range.min(), max: range.max() };
+                    faults.holds = chosen.iter().map(|link| (*link, hold)).collect();
+                }
+                format!("{whose} {} for {time}", in_words(links))
             }
             _ => {
-                let steps = swizzle(&nodes, draw.random_bits, lasts(&draw.fault));
-                (BTreeMap::new(), steps, format!("cut and repair links one by one within {time}"))
+                faults.steps = swizzle(&nodes, draw.random_bits, lasts(&draw.fault));
+                format!("cut and repair links one by one within {time}")
             }
         };
-        record.what = what;
         self.announce(record);
-        self.shape_links(shapes, steps).await
+        self.begin_link_faults(faults).await
     }
 
-    /// Begins faults of links: `shapes` now, and `steps` later.
+    /// Gives links these shapes.
     pub(super) async fn shape_links(
         &mut self,
         shapes: BTreeMap<Link, Shape>,
-        steps: VecDeque<(Instant, Link, Shape)>,
     ) -> Result<Undo, Failure> {
-        let touched = shapes.keys().chain(steps.iter().map(|(_, link, _)| link));
+        self.begin_link_faults(LinkFaults { shapes, ..LinkFaults::default() }).await
+    }
+
+    async fn begin_link_faults(&mut self, mut faults: LinkFaults) -> Result<Undo, Failure> {
+        let touched = faults.shapes.keys().chain(faults.steps.iter().map(|(_, link, _)| link));
         let mut touched: BTreeSet<Link> = touched.copied().collect();
         if self.capabilities.is_intercepted {
             touched.extend(touched.clone().into_iter().map(reverse));
         }
-        let mut before = BTreeMap::new();
         for (place, net) in self.capabilities.nets.iter().enumerate() {
-            before.extend(touched.iter().filter_map(|it| Some(((place, *it), net.counters(*it)?))));
+            faults
+                .before
+                .extend(touched.iter().filter_map(|it| Some(((place, *it), net.counters(*it)?))));
         }
-        let faults = LinkFaults { shapes, steps, before };
         self.apply_links(Some(&faults)).await?;
         Ok(Undo::Links(faults))
     }
@@ -134,8 +142,9 @@ impl FaultInjector {
             Undo::Links(links) => Some(links),
             _ => None,
         });
+        let faults: Vec<&LinkFaults> = active.chain(new).collect();
         let mut wanted: BTreeMap<Link, Shape> = BTreeMap::new();
-        for (link, shape) in active.chain(new).flat_map(|links| &links.shapes) {
+        for (link, shape) in faults.iter().flat_map(|links| &links.shapes) {
             let merged = wanted.entry(*link).or_default();
             *merged = merge(*merged, *shape);
         }
@@ -147,6 +156,7 @@ impl FaultInjector {
         let shape =
             |it| if is_one_way { wanted(it) } else { two_way(wanted(it), wanted(reverse(it))) };
         for net in &self.capabilities.nets {
+            net.hold(|link| faults.iter().find_map(|it| it.holds.get(&link)).copied());
             let is = |link| net.status(link).map(|status| status.shape);
             let all = net.names().into_iter().map(|link| (link, shape(link)));
             let changed: Vec<(Link, Shape)> =
@@ -307,6 +317,7 @@ pub(super) fn in_words(links: &Links) -> String {
         links.rate.map(|rate| format!("limited to {rate}/s")),
         links.reset.map(|reset| format!("reset with a probability of {reset} per second")),
         links.stall.map(|stall| format!("stalled for {stall} at times")),
+        links.hold.map(|hold| format!("holding back single connections by {hold}")),
     ];
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }

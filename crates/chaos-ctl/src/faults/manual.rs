@@ -1,6 +1,6 @@
 //! Translates the commands of users into faults of links and disks.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use chaos_files::fault::FaultKind;
@@ -155,7 +155,7 @@ impl FaultInjector {
         let ends = links.iter().flat_map(|link| [link.from, link.to]).map(NodeId).collect();
         let record = self.begin_record(kind, ends, &what, lasts);
         let shapes: BTreeMap<Link, Shape> = links.into_iter().map(|link| (link, shape)).collect();
-        let undo = self.shape_links(shapes, VecDeque::new()).await?;
+        let undo = self.shape_links(shapes).await?;
         let reach =
             format!("this concerns {}, each from one node to another", counted(count, "link"));
         self.activate(record, undo, lasts, reach).await
@@ -297,7 +297,7 @@ fn shape_and_words(effect: &LinkEffect) -> Result<(Shape, String), Failure> {
     });
     let (links, target) = (LinksOf::All, Target::All.into());
     let lasts = DurationRange::default();
-    let links = Links { links, target, delay, loss, rate, reset, stall: None, lasts };
+    let links = Links { links, target, delay, loss, rate, reset, stall: None, hold: None, lasts };
     let cut = if hang { Cut::Hang } else { Cut::None };
     let words = [if hang { "cut".to_owned() } else { String::new() }, in_words(&links)];
     let words: Vec<String> = words.into_iter().filter(|words| !words.is_empty()).collect();

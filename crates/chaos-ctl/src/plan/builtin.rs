@@ -9,7 +9,7 @@ macro_rules! builtins {
 }
 
 /// The name and the file of each scenario, in the order of the listing.
-pub(crate) const BUILTINS: [(&str, &str); 36] = builtins![
+pub(crate) const BUILTINS: [(&str, &str); 37] = builtins![
     "kill-leader",
     "kill-random",
     "kill-all",
@@ -37,6 +37,7 @@ pub(crate) const BUILTINS: [(&str, &str); 36] = builtins![
     "deposed-leaders",
     "old-entries",
     "resent-writes",
+    "late-answers",
     "failed-syncs",
     "disk-trouble",
     "bit-flip",

@@ -152,7 +152,7 @@ pub(crate) enum LinksOf {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(
     deny_unknown_fields,
-    expecting = "a mapping: links, target, delay, loss, rate, reset, stall, for"
+    expecting = "a mapping: links, target, delay, loss, rate, reset, stall, hold, for"
 )]
 #[expect(clippy::struct_field_names, reason = "that is what it is called in a scenario")]
 pub(crate) struct Links {
@@ -175,6 +175,9 @@ pub(crate) struct Links {
     /// From time to time, the link transfers nothing for this long.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) stall: Option<DurationRange>,
+    /// From time to time, one direction of a single connection waits for this long, while the others flow.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) hold: Option<DurationRange>,
     /// How long the fault lasts.
     #[serde(rename = "for")]
     pub(crate) lasts: DurationRange,
@@ -517,9 +520,10 @@ impl Fault {
                     && links.loss.is_none()
                     && links.rate.is_none()
                     && links.reset.is_none()
-                    && links.stall.is_none() =>
+                    && links.stall.is_none()
+                    && links.hold.is_none() =>
             {
-                Err("a link fault needs delay, loss, rate, reset or stall".to_owned())
+                Err("a link fault needs delay, loss, rate, reset, stall or hold".to_owned())
             }
             Self::Link(links) if links.rate.is_some_and(|rate| rate.0 < 1024) => {
                 Err("a rate below 1k lets nothing through; cut the link instead".to_owned())

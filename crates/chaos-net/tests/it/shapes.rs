@@ -3,7 +3,7 @@
 use std::num::NonZeroU64;
 use std::time::Duration;
 
-use chaos_net::{Shape, Side, Stall};
+use chaos_net::{Hold, Shape, Side, Stall};
 use tokio::io::AsyncWriteExt;
 use tokio::time::Instant;
 
@@ -52,6 +52,34 @@ async fn less_delay_counts_at_once() {
     hears_nothing(&mut target).await;
     lab.shape(Shape::clear()).await;
     assert_eq!(ends(&mut target).await.unwrap(), b"in an hour");
+}
+
+#[tokio::test]
+async fn some_connections_are_held_back_while_the_others_flow() {
+    let lab = Lab::new().await;
+    let mut connections = Vec::new();
+    for _ in 0..40 {
+        connections.push(lab.connect().await);
+    }
+    let before = lab.counters();
+    let hour = Duration::from_hours(1);
+    lab.net.hold(|_| Some(Hold { min: hour, max: hour }));
+    for (client, _) in &mut connections {
+        client.write_all(b"v").await.unwrap();
+    }
+
+    let since = || lab.counters().since(&before);
+    eventually("each byte is held or passed on", || {
+        since().chunks_stalled + since().bytes_towards == 40
+    })
+    .await;
+    assert!((1..40).contains(&since().chunks_stalled), "{:?}", since());
+    assert_eq!(since().bytes_held_now, since().chunks_stalled);
+
+    lab.net.heal().await.unwrap();
+    for (_, target) in &mut connections {
+        hears(target, b"v").await;
+    }
 }
 
 /// A lost chunk arrives late, by the time of its retransmission.

@@ -11,10 +11,11 @@ use super::table::Table;
 use crate::plan::{BUILTINS, Expect, Fault, MaxDown, Requirement, Scenario, Step, Target, builtin};
 use crate::system::{Promise, SystemFile, fit_load};
 
-/// The scenarios that find the most common errors. They run first, in this order. One of them has five nodes.
-const FIRST: [&str; 5] = [
+/// The scenarios that find the most common errors. They run first, in this order. One of them has four nodes, and one has five.
+const FIRST: [&str; 6] = [
     "isolate-leader",
     "power-loss-all",
+    "late-answers",
     "forgotten-votes",
     "minority-partition",
     "isolate-follower",
@@ -172,10 +173,10 @@ mod tests {
     #[test]
     fn promising_scenarios_come_first_and_the_seed_orders_the_others() {
         let [order, other] = [1, 2].map(|seed| names_with(STATUS, &[], seed));
-        assert_eq!((&order[..5], &other[..5]), (&FIRST.map(String::from)[..], &order[..5]));
-        assert_eq!(has(&order[5..13], NEXT), [true; 8]);
-        assert_ne!(order[5..13], other[5..13]);
-        assert_eq!(order[13], "forgotten-votes", "sequences return");
+        assert_eq!((&order[..6], &other[..6]), (&FIRST.map(String::from)[..], &order[..6]));
+        assert_eq!(has(&order[6..14], NEXT), [true; 8]);
+        assert_ne!(order[6..14], other[6..14]);
+        assert_eq!(order[14], "forgotten-votes", "sequences return");
         assert_eq!(has(&order, ["overlap"]), [true], "{order:?}");
         assert_eq!(
             has(&order, ["replace-nodes", "failed-syncs", "lone-node", "snapshot-storm"]),

@@ -137,7 +137,7 @@ fn search_without_a_violation_says_what_it_has_not_tested() {
         &said,
         &[
             "power-loss-all 1 0 4 ",
-            "PASS star no violation in 1 run; 35 of 36 scenarios did not run",
+            "PASS star no violation in 1 run; 36 of 37 scenarios did not run",
         ],
         &[],
     );
