@@ -222,6 +222,13 @@ impl FaultInjector {
         Ok(())
     }
 
+    /// When the first fault expires that should last until a later step of its sequence.
+    pub(crate) fn sequence_deadline(&self) -> Option<Instant> {
+        let latest = self.active.last().filter(|it| it.until == Some(Condition::NextStep));
+        let until_last = self.active.iter().filter(|it| it.until == Some(Condition::LastStep));
+        until_last.chain(latest).filter_map(|it| it.ends).min()
+    }
+
     /// Ends all active faults.
     pub(crate) async fn end_all_faults(&mut self) -> Result<(), Failure> {
         while let Some(active) = self.active.pop() {

@@ -103,8 +103,8 @@ impl Engine {
         }
     }
 
-    /// Lets the load run without faults for a while, and then executes the plan. No fault is active
-    /// when this returns.
+    /// Lets the load run without faults for a while, and then executes the plan. It ends early if the
+    /// states of two nodes differ.
     pub(crate) async fn act(&mut self) -> Result<(), Failure> {
         self.warm_up().await?;
         if self.faults.capabilities.system.features().has_user_client {
@@ -119,6 +119,11 @@ impl Engine {
             self.clients.set_members(&self.faults.supervisor.members());
             self.note_what_followed().await;
             self.tell_faults();
+            if self.faults.supervisor.journal().summary().diverged > 0 {
+                // Further faults would only hide the cause.
+                self.lasted = self.zero.elapsed();
+                return Ok(());
+            }
             self.begin_what_is_due().await?;
             if self.is_done() {
                 self.settle().await?;

@@ -24,6 +24,8 @@ pub(super) struct Sequence {
     applied: u64,
     /// When the event of the next step was seen.
     event: Option<Instant>,
+    /// When a fault ends without which the further steps would test nothing.
+    deadline: Option<Instant>,
 }
 
 /// The state of the next step.
@@ -38,9 +40,15 @@ pub(super) enum NextStep {
 impl Sequence {
     /// The steps that follow a step which has just begun. `None` if there are none.
     pub(super) fn of(steps: VecDeque<Draw>, faults: &FaultInjector) -> Option<Self> {
-        let (term, syncs) = (leader_term(faults), syncs(faults));
-        let (since, applied) = (Instant::now(), applied(faults));
-        (!steps.is_empty()).then_some(Self { steps, since, term, syncs, applied, event: None })
+        (!steps.is_empty()).then(|| Self {
+            steps,
+            since: Instant::now(),
+            term: leader_term(faults),
+            syncs: syncs(faults),
+            applied: applied(faults),
+            event: None,
+            deadline: faults.sequence_deadline(),
+        })
     }
 
     /// Looks for the event of the next step.
@@ -49,6 +57,11 @@ impl Sequence {
         if let Some(trigger) = draw.after.filter(|_| self.event.is_none()) {
             if trigger != Trigger::Sync && !faults.capabilities.system.file.reports_leader() {
                 return NextStep::Skipped(draw, "the client has no `status`".to_owned());
+            }
+            if self.deadline.is_some_and(|deadline| deadline <= Instant::now()) {
+                let why =
+                    format!("{} did not come while the earlier faults lasted", trigger.words());
+                return NextStep::Skipped(draw, why);
             }
             if !self.has_happened(trigger, &draw, faults).await {
                 let most = faults.capabilities.system.file.own_timeout().unwrap_or(EVENT_MAX);

@@ -33,8 +33,10 @@ const NEXT: [&str; 8] = [
     "pause-leader",
 ];
 
-/// The limits of a run without sequences. A violation shows only at its end.
+/// The number of faults in a run without sequences. Most violations show only at its end.
 const ROUNDS_MAX: u32 = 4;
+
+/// The time budget of a run: no random fault begins after this time, and none is planned to last longer.
 const DURATION_MAX: Duration = Duration::from_secs(20);
 
 const SKIPPED: &str = "--skip names it, or its fault";
@@ -121,14 +123,28 @@ fn short_form(
     if scenario.nodes < 3 && needs_peers || scenario.check_changed().is_err() {
         return Err("the system has fewer than three nodes");
     }
-    if !has_sequence(&scenario) {
-        scenario.rounds = scenario.rounds.map(|rounds| rounds.min(ROUNDS_MAX));
-    }
-    scenario.duration = scenario.duration.map(|it| HumanDuration(it.0.min(DURATION_MAX)));
+    shorten(&mut scenario);
     // A slow cluster is no violation.
     scenario.expect = Expect::default();
     fit_load(system, &mut scenario);
     Ok(scenario)
+}
+
+fn shorten(scenario: &mut Scenario) {
+    if !has_sequence(scenario) {
+        scenario.rounds = scenario.rounds.map(|rounds| rounds.min(ROUNDS_MAX));
+    }
+    let Some(random) = &mut scenario.random else { return };
+    random.faults.iter_mut().for_each(shorten_step);
+    let duration = scenario.duration.map_or(DURATION_MAX, |it| it.0.min(DURATION_MAX));
+    scenario.duration = Some(HumanDuration(duration));
+}
+
+fn shorten_step(step: &mut Step) {
+    if step.fault.lasts().is_some_and(|lasts| DURATION_MAX < lasts.max()) {
+        step.fault = step.fault.clone().lasting(DURATION_MAX);
+    }
+    step.then.iter_mut().for_each(shorten_step);
 }
 
 fn has_sequence(scenario: &Scenario) -> bool {
@@ -149,6 +165,8 @@ pub(super) fn order(scenarios: &[Scenario]) -> impl Iterator<Item = &Scenario> {
 mod tests {
     use std::path::Path;
 
+    use raft_console::units::DurationRange;
+
     use super::*;
 
     const STATUS: &str = "operations: [put, get, status]";
@@ -168,6 +186,16 @@ mod tests {
     #[test]
     fn every_scenario_suits_our_server() {
         assert_eq!(suitable(&SystemFile::default(), &[], 1).0.len(), BUILTINS.len());
+    }
+
+    #[test]
+    fn each_run_with_random_faults_has_a_time_budget() {
+        let (scenarios, _) = suitable(&SystemFile::default(), &[], 1);
+        for scenario in scenarios.iter().filter(|it| it.random.is_some()) {
+            let lengths = scenario.faults().filter_map(Fault::lasts).map(DurationRange::max);
+            let longest = lengths.chain([scenario.duration.unwrap().0]).max();
+            assert!(longest <= Some(DURATION_MAX), "{}", scenario.name);
+        }
     }
 
     #[test]
