@@ -14,6 +14,16 @@ pub const EVENTS_VARIABLE: &str = "RAFT_BENCH_EVENTS";
 /// A bench with this variable writes each [`GapLine`] to its standard error.
 pub const GAPS_VARIABLE: &str = "RAFT_BENCH_LIVE_GAPS";
 
+/// A load with rests sends no writes for [`REST_US`] of each such period.
+const REST_PERIOD_US: u64 = 4_000_000;
+const REST_US: u64 = 1_200_000;
+
+/// Whether a load with rests sends no writes at this time of the monotonic clock. The clock lets all processes of a run
+/// rest together.
+pub fn is_rest(mono_us: u64) -> bool {
+    mono_us % REST_PERIOD_US < REST_US
+}
+
 /// The results of a bench in a short interval. Times are on the monotonic clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BenchProgress {

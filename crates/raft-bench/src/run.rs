@@ -15,7 +15,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 
+use chaos_files::clock::monotonic_us;
 use chaos_files::load_report::Cluster;
+use chaos_files::progress::is_rest;
 use futures_util::FutureExt as _;
 use hdrhistogram::Histogram;
 use parking_lot::{Mutex, MutexGuard};
@@ -254,7 +256,8 @@ impl RunState {
                 return;
             }
         }
-        match phase.queues.get(usize::from(self.workload.is_reader(worker.id))) {
+        let is_reader = self.workload.is_reader(worker.id);
+        match phase.queues.get(usize::from(is_reader)) {
             None => {
                 while let Some(now) = self.claim(phase) {
                     self.operate(phase, worker, now, now).await;
@@ -266,11 +269,17 @@ impl RunState {
                     async || queue.take(longest_gap).await.expect("a timer can be waited for");
                 while let Some(Taken { wanted, dropped }) = wait().await {
                     self.recorder().dropped += dropped;
-                    self.operate(phase, worker, wanted, Instant::now()).await;
+                    if is_reader || !self.is_resting() {
+                        self.operate(phase, worker, wanted, Instant::now()).await;
+                    }
                 }
             }
         }
         phase.ending.cancel();
+    }
+
+    fn is_resting(&self) -> bool {
+        self.extras.has_rests && is_rest(monotonic_us())
     }
 
     /// The times of a request and its answer, for the history.

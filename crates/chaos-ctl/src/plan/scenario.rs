@@ -166,6 +166,10 @@ pub(crate) struct LoadPlan {
     #[serde(default = "linearizable")]
     #[cfg_attr(test, schemars(extend("enum" = ["linearizable", "stale"])))]
     pub(crate) consistency: String,
+    /// Whether the writes stop for about a second in every four, while the reads go on. This applies only to a client
+    /// script.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) rests: bool,
 }
 
 impl Default for LoadPlan {
@@ -178,6 +182,7 @@ impl Default for LoadPlan {
             mix: mix(),
             read_from: leader(),
             consistency: linearizable(),
+            rests: false,
         }
     }
 }

@@ -150,12 +150,13 @@ impl ClientSetup {
         vec!["--history".into(), history, "--out".into(), out]
     }
 
-    /// The seed of the bench with this number, and its half of the rate.
+    /// The seed of the bench with this number, its half of the rate, and the rests.
     fn pace(&self, bench: u64) -> Vec<OsString> {
         let seed = ("--seed", self.seed.wrapping_add(bench));
         let rate = self.plan.rate.map(|rate| ("--rate", (rate.0 / 2).max(1)));
         let options = [seed].into_iter().chain(rate);
-        options.flat_map(|(option, value)| [option.into(), value.to_string().into()]).collect()
+        let args = options.flat_map(|(option, value)| [option.into(), value.to_string().into()]);
+        args.chain(self.plan.rests.then(|| "--rests".into())).collect()
     }
 }
 

@@ -106,6 +106,9 @@ impl Engine {
     /// Lets the load run without faults for a while, and then executes the plan. It ends early if the
     /// states of two nodes differ.
     pub(crate) async fn act(&mut self) -> Result<(), Failure> {
+        if self.scenario.load.rests {
+            self.faults.supervisor.poller().observer.notify(Change::LoadRests);
+        }
         self.warm_up().await?;
         if self.faults.capabilities.system.features().has_user_client {
             // A bench first starts its clients. Its findings and the faults should use one clock.

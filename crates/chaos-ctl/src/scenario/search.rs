@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use raft_console::units::HumanDuration;
-use rand::SeedableRng as _;
 use rand::rngs::ChaCha8Rng;
 use rand::seq::IndexedRandom as _;
+use rand::{RngExt as _, SeedableRng as _};
 
 use self::findings::Findings;
 use self::table::Table;
@@ -136,8 +136,10 @@ impl RunningSearch {
         let seed = self.search.seed.wrapping_add(self.table.runs());
         let mut scenario = Scenario { seed: Some(seed), strict_names, ..scenario.clone() };
         if self.search.system.features().has_user_client {
-            let entries = SNAPSHOT_ENTRIES.choose(&mut ChaCha8Rng::seed_from_u64(seed))?;
+            let mut random = ChaCha8Rng::seed_from_u64(seed);
+            let entries = SNAPSHOT_ENTRIES.choose(&mut random)?;
             scenario.snapshot.0 = scenario.snapshot.0.min(*entries);
+            scenario.load.rests = random.random();
         }
         Some(scenario)
     }

@@ -174,6 +174,8 @@ pub(crate) enum Change {
     FaultEnded,
     /// Whether a fault waits for the next election, and must follow it closely.
     AwaitsElection(bool),
+    /// The load has rests from now on.
+    LoadRests,
     /// The states of the nodes must come to rest.
     LoadEnded,
     Stopping,

@@ -30,6 +30,7 @@ pub(crate) fn fit_load(file: &SystemFile, scenario: &mut Scenario) {
         load.rate = Some(Count(load.rate.map_or(most, |rate| rate.0.min(most))));
     }
     load.value.0 = file.value_bytes(load.value.0);
+    load.rests &= is_script;
     if is_script {
         // The search of the checker needs a key for every two clients.
         load.keys.0 = load.keys.0.min(KEYS_MAX).max(u64::from(load.concurrency / 4));

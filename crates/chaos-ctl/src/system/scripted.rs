@@ -93,6 +93,7 @@ impl Observer for Probes {
             // A probe shows nothing but its own write, and the fault may have cut off other nodes.
             Change::FaultEnded => self.state().forget_writes(Instant::now()),
             Change::AwaitsElection(is_awaited) => self.hurry(is_awaited),
+            Change::LoadRests => self.enter(ProbePhase::WithRests),
             Change::LoadEnded => self.enter(ProbePhase::StatusOnly),
             Change::Stopping => self.enter(ProbePhase::Ended),
         }

@@ -7,6 +7,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use chaos_files::clock::monotonic_us;
+use chaos_files::progress::is_rest;
 use chaos_protocol::{Client, ClientError, Request};
 use parking_lot::{Mutex, MutexGuard};
 use raft_api::cluster::ClusterSpec;
@@ -47,10 +49,18 @@ pub(crate) enum ProbePhase {
     /// Nothing, because the nodes have not been started.
     Waiting,
     StatusAndWrites,
+    /// The same, but no writes while the load rests.
+    WithRests,
     /// No writes, so that the states of the nodes come to rest.
     StatusOnly,
     /// Nothing. The client processes end.
     Ended,
+}
+
+impl ProbePhase {
+    fn writes_now(self) -> bool {
+        self == Self::StatusAndWrites || self == Self::WithRests && !is_rest(monotonic_us())
+    }
 }
 
 impl Probes {
@@ -138,7 +148,7 @@ impl NodeProbe {
                 if self.shared.is_hurried.load(Ordering::Relaxed) {
                     interval = HURRIED_INTERVAL;
                 }
-            } else if phase == ProbePhase::StatusAndWrites {
+            } else if phase.writes_now() {
                 let write = match self.operation {
                     Operation::Append => Request::Append { value },
                     _ => Request::Put { key: "probe".to_owned(), value },

@@ -142,6 +142,10 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = LOAD, hide_short_help = true)]
     readers: u16,
 
+    /// For chaos-ctl: from time to time, only the readers work.
+    #[arg(long, hide = true, requires = "rate")]
+    rests: bool,
+
     /// Open operations of each client. With more than one, writes of more than 4 KiB share
     /// streams, as smaller writes always do.
     #[arg(long, default_value_t = 1, value_name = "N",
@@ -581,6 +585,7 @@ impl BenchArguments {
             workers_min: self.has_clients_as_needed().then_some(CLIENTS),
             readers: usize::from(self.readers),
             write_once: self.write_once,
+            has_rests: self.rests,
             written: self.clean.then(WrittenKeys::default),
         };
         extras.check(plan).map_err(|error| Failure::usage(error, None))?;
