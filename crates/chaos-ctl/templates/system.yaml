@@ -32,7 +32,8 @@ start: exec python3 "$HERE/{name}_server.py" "$HOST" "$CLIENT" "$DATA" "$SYNC" "
 # A script that talks to one node, and gets the variables of this node.
 client: exec python3 "$HERE/{name}_client.py"
 
-# What the client can do: put and get, optionally with cas, or append and list. With status, faults can hit the leader.
+# What the client can do: put and get, optionally with cas and delete, or append and list. With status, faults can hit the
+# leader.
 operations: [put, get]
 
 # A failed check that the system does not promise is shown, but does not fail the run.

@@ -29,6 +29,7 @@ def get(key: str) -> dict[str, object]:
 
 # Further operations, for `operations` in the system file:
 #   cas(key, expected, value)  returns {"swapped": True or False}
+#   delete(key)                returns {}
 #   status()                   returns {"leader": True or False}, optionally with "term", "applied" and "hash"
 #   append(value)              returns {}
 #   list()                     returns {"values": [the values that this node has applied, in order]}

@@ -37,6 +37,11 @@ pub enum Request {
         /// Its new value.
         value: String,
     },
+    /// Removes a key, if it exists.
+    Delete {
+        /// The key.
+        key: String,
+    },
     /// Appends to the only list of the system.
     Append {
         /// The new element.
@@ -63,7 +68,7 @@ pub enum Answer {
 /// The result of a successful operation. It is always the variant that fits the request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
-    /// Answers `put` and `append`.
+    /// Answers `put`, `delete` and `append`.
     Done,
     /// Answers `get`.
     Value(Option<String>),
@@ -198,7 +203,7 @@ impl Call {
     fn reply(&self, fields: &mut Map<String, Value>) -> Result<Reply, WrongField> {
         let (flag, number) = (|it: Value| it.as_bool(), |it: Value| it.as_u64());
         Ok(match self.request {
-            Request::Put { .. } | Request::Append { .. } => Reply::Done,
+            Request::Put { .. } | Request::Delete { .. } | Request::Append { .. } => Reply::Done,
             Request::Get { .. } => {
                 let value = |it: Value| if it.is_null() { Some(None) } else { text(it).map(Some) };
                 Reply::Value(required(

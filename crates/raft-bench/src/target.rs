@@ -207,6 +207,7 @@ impl Raft {
                 return Box::pin(self.get(client, Query::Get { key }, within, abandoned)).await;
             }
             Operation::Put { key, value } => Command::Put { key, value },
+            Operation::Delete { key } => Command::Delete { key },
             Operation::Cas { key, expected, value } => {
                 Command::Cas { key, expected, value: Some(value) }
             }

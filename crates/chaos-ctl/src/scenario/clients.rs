@@ -116,6 +116,8 @@ impl ClientSetup {
             start("registers", shared, self.registers(system, members.len())).await?;
         let writes: &[&str] = if system.features().has_sessions {
             &["--append", "--verify"]
+        } else if system.offers(Operation::Delete) {
+            &["--write-once", "--deletions", "--final-reads"]
         } else {
             &["--write-once", "--final-reads"]
         };

@@ -164,6 +164,10 @@ async fn try_once(
         );
         steps.extend([(put(&as_in_load), Reply::Done), holds(&as_in_load)]);
     }
+    if system.offers(Operation::Delete) {
+        let delete = Request::Delete { key: name.to_owned() };
+        steps.extend([(delete, Reply::Done), (get(), Reply::Value(None))]);
+    }
     for (request, expected) in steps {
         let mut answer = ask(client, &request, name).await?;
         // A read may lag behind the write before it.
@@ -197,6 +201,7 @@ fn request_words(request: &Request) -> String {
     match request {
         Request::Put { value, .. } => format!("a `put` of {} bytes", value.len()),
         Request::Get { .. } => "a `get`".to_owned(),
+        Request::Delete { .. } => "a `delete`".to_owned(),
         Request::Cas { expected, .. } => format!("a `cas` that expects {expected:?}"),
         Request::Append { .. } => "an `append`".to_owned(),
         Request::List => "a `list`".to_owned(),

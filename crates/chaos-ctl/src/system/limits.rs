@@ -61,6 +61,7 @@ impl SystemFile {
     pub(crate) fn blind_spots(&self) -> Vec<(&'static str, &'static str)> {
         let spots = [
             (Operation::Get, "stale reads", "the client has no `put` and `get`"),
+            (Operation::Delete, "deletions", "the client has no `delete`"),
             (Operation::Cas, "compare-and-swap", "the client has no `cas`"),
             (
                 Operation::Append,

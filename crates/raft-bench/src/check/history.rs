@@ -165,6 +165,7 @@ fn asked(workload: &Workload, operation: &Operation) -> Option<(String, Input)> 
     let (key, input) = match operation {
         Operation::Put { key, value } => (key, Input::Put { value: name(value) }),
         Operation::Get { key } => (key, Input::Get),
+        Operation::Delete { key } => (key, Input::Delete),
         Operation::Cas { key, expected, value } => {
             let (expected, value) = (expected.as_ref().map(name), Some(name(value)));
             (key, Input::Cas { expected, value })

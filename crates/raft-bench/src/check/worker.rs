@@ -32,6 +32,8 @@ pub(crate) struct Worker {
     latest: Option<(u64, Bytes)>,
     /// With keys that are written once: number and time of each acknowledged write.
     pub(crate) acknowledged: Vec<(u64, Instant)>,
+    /// The same for the keys that were deleted afterwards. A key whose deletion has no certain outcome is in neither list.
+    pub(crate) deleted: Vec<(u64, Instant)>,
     /// The results of the reads that were checked so far.
     pub(crate) verdict: VerifyResult,
     /// Numbers of appends and of other writes that were started in the warm-up.
@@ -90,6 +92,7 @@ impl Worker {
             seen: BTreeMap::new(),
             latest: None,
             acknowledged: Vec::new(),
+            deleted: Vec::new(),
             verdict: VerifyResult::default(),
             warmup: (0, 0),
         }
@@ -134,6 +137,11 @@ impl Worker {
             let operation = Operation::Get { key: workload.list_key(worker, list) };
             return Task { operation, key: list, number: 0 };
         }
+        if let Some(place) = workload.key_to_delete(worker, turn, self.acknowledged.len()) {
+            let (number, _) = self.acknowledged.swap_remove(place);
+            let operation = Operation::Delete { key: workload.key(worker, number) };
+            return Task { operation, key: number, number };
+        }
         let number = self.writes;
         self.writes += u64::from(!kind.is_read());
         let latest = self.latest.take().filter(|_| kind == Kind::Cas);
@@ -174,6 +182,9 @@ impl Worker {
     /// Records a successful operation, and checks its result.
     pub(crate) fn done(&mut self, workload: &Workload, task: &Task, outcome: &OpResult) {
         match (task.kind(), outcome) {
+            _ if matches!(task.operation, Operation::Delete { .. }) => {
+                self.deleted.push((task.number, Instant::now()));
+            }
             _ if workload.writes_once() => self.acknowledged.push((task.number, Instant::now())),
             _ if workload.is_text => self.latest = task.value_after(outcome),
             (Kind::Get, OpResult::Value(found)) if workload.is_owned() => {

@@ -3,9 +3,12 @@
 //! A node may answer from a state that is out of date. So a key is lost only if three reads miss
 //! it, a second apart, and through different nodes if these answer. A key that cannot be read is
 //! neither present nor lost. With final reads, each miss of a key that exists is a wrong read.
+//!
+//! The deletion of a key is a write, too. A read misses it if it finds the key.
 
 use std::time::Duration;
 
+use bytes::Bytes;
 use chaos_files::load_report::{Verification, VerifyResult};
 use futures_util::future::join_all;
 use futures_util::stream::{self, StreamExt as _};
@@ -36,8 +39,28 @@ struct Wanted {
     worker: usize,
     number: u64,
     acknowledged: Instant,
-    /// The nodes that did not have the key.
+    is_deletion: bool,
+    /// The nodes that did not show the write.
     missed_by: Vec<u64>,
+}
+
+impl Wanted {
+    fn all_of(worker: &Worker) -> impl Iterator<Item = Self> {
+        let puts = worker.acknowledged.iter().map(|write| (write, false));
+        let deletions = worker.deleted.iter().map(|write| (write, true));
+        puts.chain(deletions).map(|(&(number, acknowledged), is_deletion)| Self {
+            worker: worker.id,
+            number,
+            acknowledged,
+            is_deletion,
+            missed_by: Vec::new(),
+        })
+    }
+
+    /// What a read of the key must return.
+    fn content(&self, workload: &Workload) -> Option<Bytes> {
+        (!self.is_deletion).then(|| workload.payload(self.worker, self.number))
+    }
 }
 
 /// Reads back the acknowledged writes of a run.
@@ -66,15 +89,8 @@ struct Found {
 
 impl KeyCheck<'_> {
     pub(crate) async fn verify(&self, workers: &[Worker]) -> (Verification, Losses) {
-        let all: u64 = workers.iter().map(|worker| worker.acknowledged.len() as u64).sum();
-        let wanted = workers.iter().flat_map(|worker| {
-            worker.acknowledged.iter().map(|&(number, acknowledged)| Wanted {
-                worker: worker.id,
-                number,
-                acknowledged,
-                missed_by: Vec::new(),
-            })
-        });
+        let all = workers.iter().flat_map(Wanted::all_of).count() as u64;
+        let wanted = workers.iter().flat_map(Wanted::all_of);
         let parallel = self.target.scripts().map_or(PARALLEL_READS, Scripts::running);
         let mut found = Found::default();
         let mut missing = self.round(wanted, parallel, &mut found).await;
@@ -128,16 +144,21 @@ impl KeyCheck<'_> {
         let mut missing = Vec::new();
         while let Some((ended, mut wanted)) = answers.next().await {
             match ended {
-                Ok(Answered { outcome: OpResult::Value(Some(value)), .. }) => {
+                Ok(Answered { outcome: OpResult::Value(value), .. })
+                    if value == wanted.content(self.workload) =>
+                {
                     found.result.checked += 1;
-                    if value != self.workload.payload(wanted.worker, wanted.number) {
-                        found.result.unexpected += 1;
-                        let shown = value[..value.len().min(40)].escape_ascii();
-                        let what = || format!("{} holds \"{shown}\"", self.describe(&wanted));
-                        found.result.find(what);
-                    } else if self.has_final_reads {
+                    if self.has_final_reads {
                         found.present.push(wanted);
                     }
+                }
+                Ok(Answered { outcome: OpResult::Value(Some(value)), .. })
+                    if !wanted.is_deletion =>
+                {
+                    found.result.checked += 1;
+                    found.result.unexpected += 1;
+                    let shown = value[..value.len().min(40)].escape_ascii();
+                    found.result.find(|| format!("{} holds \"{shown}\"", self.describe(&wanted)));
                 }
                 Ok(Answered { node, .. }) => {
                     wanted.missed_by.extend(node);
@@ -166,8 +187,7 @@ impl KeyCheck<'_> {
                 let Ok(answer) = self.target.execute(client, &get, within, self.leave).await else {
                     break;
                 };
-                let written = self.workload.payload(key.worker, key.number);
-                if !matches!(answer.outcome, OpResult::Value(Some(value)) if value == written) {
+                if answer.outcome != OpResult::Value(key.content(self.workload)) {
                     missed.push((place, node));
                 }
             }
@@ -186,6 +206,7 @@ impl KeyCheck<'_> {
             Some(since) => format!("at {:.2} s", since.as_secs_f64()),
             None => "in the warm-up".to_owned(),
         };
-        format!("key {}, acknowledged{by} {when},", key.escape_ascii())
+        let what = if wanted.is_deletion { "the deletion of key" } else { "key" };
+        format!("{what} {}, acknowledged{by} {when},", key.escape_ascii())
     }
 }

@@ -46,6 +46,7 @@ impl Kind {
 pub(crate) enum Operation {
     Put { key: Bytes, value: Bytes },
     Get { key: Bytes },
+    Delete { key: Bytes },
     Cas { key: Bytes, expected: Option<Bytes>, value: Bytes },
     Append { key: Bytes, data: Bytes },
     Propose { data: Bytes },
@@ -54,7 +55,8 @@ pub(crate) enum Operation {
 impl Operation {
     pub(crate) fn kind(&self) -> Kind {
         match self {
-            Self::Put { .. } => Kind::Put,
+            // A deletion takes the place of a put.
+            Self::Put { .. } | Self::Delete { .. } => Kind::Put,
             Self::Get { .. } => Kind::Get,
             Self::Cas { .. } => Kind::Cas,
             Self::Append { .. } => Kind::Append,

@@ -66,6 +66,8 @@ pub(crate) struct Workload {
     pub(crate) first_reader: usize,
     /// Whether keys and values consist of letters, digits and `-`, which every system accepts.
     pub(crate) is_text: bool,
+    /// Whether keys that are written once may be deleted.
+    pub(crate) has_deletions: bool,
 }
 
 /// The workers that use the same keys.
@@ -80,6 +82,9 @@ pub(crate) enum Sharing {
     /// Only a single write, whose number is that of the key.
     Once,
 }
+
+/// In a load with deletions, one of this many operations is a deletion.
+const DELETION_TURNS: u64 = 5;
 
 /// Size of the number and the length in a frame.
 const FRAME_HEAD: usize = 12;
@@ -104,12 +109,31 @@ impl Workload {
         };
         let space = KeySpace::new(keys, shape.choice);
         let chosen = Default::default();
-        Self { shape, space, chosen, workers, sharing, run, first_reader: workers, is_text: false }
+        Self {
+            shape,
+            space,
+            chosen,
+            workers,
+            sharing,
+            run,
+            first_reader: workers,
+            is_text: false,
+            has_deletions: false,
+        }
     }
 
     /// Whether each write has its own key.
     pub(crate) fn writes_once(&self) -> bool {
         self.sharing == Sharing::Once
+    }
+
+    /// Which of a worker's `present` keys it deletes in this turn, if any.
+    pub(crate) fn key_to_delete(&self, worker: usize, turn: u64, present: usize) -> Option<usize> {
+        if !self.has_deletions || !turn.is_multiple_of(DELETION_TURNS) {
+            return None;
+        }
+        let place = mixed(self.shape.seed, worker, turn).checked_rem(present as u64)?;
+        usize::try_from(place).ok()
     }
 
     /// Number of the keys that a worker uses.

@@ -195,6 +195,7 @@ fn workload(plan: &Plan, extras: &Extras) -> Workload {
     };
     let mut workload = Workload::new(plan.shape.clone(), plan.workers(), sharing, rand::random());
     workload.first_reader = extras.first_reader(plan);
+    workload.has_deletions = extras.has_deletions;
     workload.is_text = !extras.clients.is_empty();
     workload
 }

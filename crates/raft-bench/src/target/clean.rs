@@ -77,6 +77,6 @@ fn written_key(operation: &Operation) -> Option<&Bytes> {
         Operation::Put { key, .. } | Operation::Cas { key, .. } | Operation::Append { key, .. } => {
             Some(key)
         }
-        Operation::Get { .. } | Operation::Propose { .. } => None,
+        Operation::Get { .. } | Operation::Delete { .. } | Operation::Propose { .. } => None,
     }
 }

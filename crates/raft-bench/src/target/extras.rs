@@ -21,6 +21,8 @@ pub struct Extras {
     pub readers: usize,
     /// Whether each put has its own key, which is read back after the run.
     pub write_once: bool,
+    /// Whether some of these puts delete an earlier key instead, which must then stay absent.
+    pub has_deletions: bool,
     /// Whether only the readers work during [rests](chaos_files::progress::is_rest). This needs a rate.
     pub has_rests: bool,
     /// Notes the keys that the warm-up and the run write.

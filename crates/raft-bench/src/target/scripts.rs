@@ -224,6 +224,7 @@ fn request(operation: &Operation) -> Request {
     match operation {
         Operation::Put { key, value } => Request::Put { key: text(key), value: text(value) },
         Operation::Get { key } => Request::Get { key: text(key) },
+        Operation::Delete { key } => Request::Delete { key: text(key) },
         Operation::Cas { key, expected, value } => {
             let expected = text(expected.as_ref().expect("a worker swaps only a known value"));
             Request::Cas { key: text(key), expected, value: text(value) }

@@ -30,7 +30,10 @@ def execute(op: str, key: str = "", value: str = "", expected: str = "") -> dict
         return {"swapped": False}
     if is_affected and "lose" in BEHAVIOUR:
         return {}
-    if op == "append":
+    if op == "delete":
+        if "keep" not in BEHAVIOUR:
+            (STORE / key).unlink()
+    elif op == "append":
         with LIST.open("a") as file:
             file.write(f"{value}\n" * (2 if is_affected and "repeat" in BEHAVIOUR else 1))
     else:

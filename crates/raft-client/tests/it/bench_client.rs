@@ -201,6 +201,17 @@ fn write_once_names_the_lost_key() {
     );
 }
 
+/// Of 20 operations, 3 are deletions, so 14 keys remain.
+#[test]
+fn deleted_key_must_stay_absent() {
+    let load = "-c 1 -n 20 --write-once --deletions --final-reads";
+    let verify = &Store::new().report(&[""], load, 0)["verify"];
+    assert_eq!((&verify["checked"], &verify["lost"]), (&17.into(), &0.into()));
+    let verify = &Store::new().report(&["keep"], load, 5)["verify"];
+    assert_eq!(verify["lost"], 3);
+    assert!(verify["findings"][0].as_str().unwrap().starts_with("the deletion of key bench-"));
+}
+
 #[test]
 fn key_that_only_some_nodes_miss_is_not_lost() {
     let nodes = ["empty", "refuse", "empty", ""];

@@ -64,7 +64,7 @@ pub(crate) struct Document {
     /// library needs only the templates `append` and `list`.
     #[cfg_attr(test, schemars(with = "schema::Client"))]
     pub(crate) client: ClientKind,
-    /// The requests that the client answers: put and get, optionally with cas, or append and list. You may add status to
+    /// The requests that the client answers: put and get, optionally with cas and delete, or append and list. You may add status to
     /// either set. Default: `[put, get]`.
     pub(crate) operations: Option<BTreeSet<Operation>>,
     /// The guarantees that decide the verdict. `durable` means that no acknowledged write is lost. A run shows a failed
@@ -191,6 +191,8 @@ pub(crate) enum Operation {
     Get,
     /// Writes the value of a key if the key has the expected value.
     Cas,
+    /// Removes a key.
+    Delete,
     /// Adds a value to the end of the replicated list.
     Append,
     /// Reads the values that the node has applied, in order.

@@ -38,6 +38,9 @@ impl Endpoint {
                 let done: wire::PutResponse = self.call(client, &PUT, &request, ends).await?;
                 Ok((OpResult::Written, done.header))
             }
+            Operation::Delete { key } => {
+                self.delete(key, ends).await.map(|()| (OpResult::Written, None))
+            }
             Operation::Cas { key, expected, value } => {
                 let request = swap(key, expected, value);
                 let done: wire::TxnResponse = self.call(client, &TXN, &request, ends).await?;

@@ -281,6 +281,10 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     write_once: bool,
 
+    /// For chaos-ctl: delete some of these keys again, and check that they stay absent.
+    #[arg(long, hide = true, requires = "write_once")]
+    deletions: bool,
+
     /// Record every operation in this file, as JSON lines for lin-check. Supports put, get and cas,
     /// and append with --client. With --verify, each client still uses its own keys.
     #[arg(long, group = "read_back", value_name = "FILE")]
@@ -585,6 +589,7 @@ impl BenchArguments {
             workers_min: self.has_clients_as_needed().then_some(CLIENTS),
             readers: usize::from(self.readers),
             write_once: self.write_once,
+            has_deletions: self.deletions,
             has_rests: self.rests,
             written: self.clean.then(WrittenKeys::default),
         };

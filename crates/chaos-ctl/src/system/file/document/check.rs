@@ -1,6 +1,6 @@
 //! Checks that a system file makes sense, and names the place of an error.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use raft_console::yaml::Part::{Item, Key};
@@ -178,17 +178,20 @@ impl Document {
     }
 
     fn check_operations(&self, source: &Source) -> Result<(), ConfigError> {
-        use Operation::{Append, Cas, Get, Put, Status};
+        use Operation::{Append, Cas, Delete, Get, Put, Status};
         let Some(operations) = &self.operations else { return Ok(()) };
-        let data: BTreeSet<_> = operations.iter().copied().filter(|it| *it != Status).collect();
-        let sets: [BTreeSet<_>; 3] =
-            [[Put, Get].into(), [Put, Get, Cas].into(), [Append, Operation::List].into()];
-        if sets.contains(&data) {
+        let is_set = |needed: [Operation; 2], optional: &[Operation]| {
+            needed.iter().all(|it| operations.contains(it))
+                && operations.iter().all(|it| needed.contains(it) || optional.contains(it))
+        };
+        if is_set([Put, Get], &[Cas, Delete, Status])
+            || is_set([Append, Operation::List], &[Status])
+        {
             return Ok(());
         }
         let error = source.error_at(&[Key("operations")], "no load has this set of operations");
         Err(error.with_hint(
-            "use [put, get], [put, get, cas] or [append, list]; each set may also have status",
+            "use [put, get], optionally with cas and delete, or [append, list]; each set may also have status",
         ))
     }
 
