@@ -97,7 +97,13 @@ impl SystemFile {
 
 /// The number of node ids whose ports the nodes of a system need.
 pub(crate) fn ids_for_ports(file: &SystemFile, nodes: u16) -> u16 {
-    nodes * u16::try_from(file.ports.len().div_ceil(PORTS_PER_ID)).expect("a file has few ports")
+    let rounds = file.ports.names.len().div_ceil(PORTS_PER_ID);
+    nodes * u16::try_from(rounds).expect("a file has few ports") * port_distance(file)
+}
+
+/// The distance between the free ports of two nodes. It leaves room for ports such as `CLIENT + 1`.
+fn port_distance(file: &SystemFile) -> u16 {
+    if file.ports.formulas.is_empty() { 1 } else { 5 }
 }
 
 impl System {
@@ -153,7 +159,7 @@ impl System {
 
     /// The address of each node for a client that is no script of the user.
     fn client_addresses(&self) -> BTreeMap<u64, SocketAddr> {
-        let port = self.file.ports.iter().position(|name| name == CLIENT_PORT);
+        let port = self.file.ports.names.iter().position(|name| name == CLIENT_PORT);
         self.addresses(port.expect("a file with such a client has this port"))
     }
 
@@ -229,15 +235,17 @@ fn find_program(file: &mut SystemFile, bin: Option<&Path>) -> Result<(), Failure
 /// file. If three ports are not enough, the node also gets those of a higher id.
 fn ports_of(file: &SystemFile, config: &ClusterSpec, id: NodeId) -> Result<Vec<u16>, Failure> {
     let mut ports = Vec::new();
-    for round in 0..file.ports.len().div_ceil(PORTS_PER_ID) {
-        let node = node_of(config, NodeId(id.0 + (round * config.nodes.len()) as u64))?;
+    for round in 0..file.ports.names.len().div_ceil(PORTS_PER_ID) {
+        let place = id.0 - 1 + (round * config.nodes.len()) as u64;
+        let node = node_of(config, NodeId(1 + place * u64::from(port_distance(file))))?;
         let port = |address: &String| address.rsplit(':').next()?.parse::<u16>().ok();
         let all = [&node.client, &node.peer, &node.http].map(port);
         ports.extend(all.map(|port| port.expect("an address ends with its port")));
     }
-    ports.truncate(file.ports.len());
-    ports.swap(0, file.ports.iter().position(|name| name == CLIENT_PORT).unwrap_or(0));
-    Ok(ports)
+    ports.truncate(file.ports.names.len());
+    ports.swap(0, file.ports.names.iter().position(|name| name == CLIENT_PORT).unwrap_or(0));
+    let numbers = file.ports.numbers(id.0, &ports);
+    numbers.map_err(|(name, what)| Failure::usage(format!("the port {name}: {what}")))
 }
 
 /// The configuration of a node. A node that is not in the cluster file has the addresses and the

@@ -10,7 +10,7 @@ name: {name}
 nodes: 1
 
 # A name for each TCP port of a node, as in [CLIENT, PEER]. $CLIENT is the node's own port, and $CLIENT_2 that of node 2.
-# Partitions cut only connections to these ports.
+# Partitions cut only connections to these ports. If the numbers are related, write {CLIENT: any, PEER: CLIENT + 1}.
 ports: [CLIENT]
 
 # Variables that `--set NAME=VALUE` can change. With `--set SYNC=no`, the small server fails the scenario power-loss.

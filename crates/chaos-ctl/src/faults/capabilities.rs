@@ -146,7 +146,7 @@ impl Capabilities {
         if self.forbidden.is_some() {
             return Ok(());
         }
-        for port in (0..self.system.file.ports.len()).filter(|_| needs_net) {
+        for port in (0..self.system.file.ports.names.len()).filter(|_| needs_net) {
             let net = Net::without_idle_connections(seed.wrapping_add(port as u64));
             let targets = self.system.addresses(port);
             for link in chaos_net::partition::all(ids) {

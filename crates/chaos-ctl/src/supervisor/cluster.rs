@@ -91,6 +91,7 @@ impl Cluster {
         let lock = run_dir.lock()?;
         end_previous(&run_dir).await?;
         check_ports(&config.nodes, setup.other_ports)?;
+        check_system_ports(&setup.system)?;
         if setup.fresh {
             for node in &config.nodes {
                 wipe(&node.data_dir)?;
@@ -380,6 +381,19 @@ pub(crate) fn check_ports<'a>(
                 let failure = format!("{}'s {what} address {address} {problem}", node.id);
                 let failure = Failure::usage(failure);
                 Failure { hint, ..failure }
+            })?;
+        }
+    }
+    Ok(())
+}
+
+/// Checks that the ports of a system file are free. Its formulas may name ports that the cluster file lacks.
+fn check_system_ports(system: &System) -> Result<(), Failure> {
+    for (place, name) in system.file.ports.names.iter().enumerate() {
+        for (id, address) in system.addresses(place) {
+            check_port(&address.to_string(), "change `ports`").map_err(|(problem, hint)| {
+                Failure::usage(format!("n{id}'s {name} address {address} {problem}"))
+                    .maybe_hint(hint)
             })?;
         }
     }

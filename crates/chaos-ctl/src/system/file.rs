@@ -12,7 +12,7 @@ use raft_console::exit::Failure;
 use raft_console::yaml::{ConfigError, Source};
 
 pub(crate) use self::document::{Builtin, ClientKind, Operation, Promise, Templates, check_name};
-use self::document::{Document, List, LoadLimits};
+use self::document::{Document, List, LoadLimits, Ports};
 pub(crate) use self::variables::Place;
 
 /// The name and the file of each built-in system.
@@ -34,8 +34,7 @@ pub(crate) struct SystemFile {
     pub(crate) host: IpAddr,
     /// The time until the cluster must be healthy, at the start and after a fault.
     pub(crate) timeout: Duration,
-    /// The names of a node's ports.
-    pub(crate) ports: Vec<String>,
+    pub(crate) ports: Ports,
     /// The settings, with the changes of the command line.
     pub(crate) settings: BTreeMap<String, String>,
     /// The script that runs a node.

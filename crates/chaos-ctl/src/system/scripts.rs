@@ -101,7 +101,7 @@ impl System {
         let variables = self.file.variables(id, &self.places);
         let is_of_a_node = |name: &str| {
             let port = name.rsplit_once('_').filter(|(_, id)| id.parse::<u64>().is_ok());
-            port.is_some_and(|(port, _)| self.file.ports.iter().any(|it| it == port))
+            port.is_some_and(|(port, _)| self.file.ports.names.iter().any(|it| it == port))
         };
         let names = variables.iter().map(|(name, _)| name.as_str());
         let names: Vec<&str> = names.filter(|name| !is_of_a_node(name)).collect();

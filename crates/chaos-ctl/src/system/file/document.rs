@@ -1,6 +1,7 @@
 //! The format of system files. The comments of the fields are the texts of the published schema.
 
 mod check;
+mod ports;
 #[cfg(test)]
 mod schema;
 mod templates;
@@ -16,6 +17,7 @@ use serde::de::{Error as _, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
 pub(crate) use self::check::check_name;
+pub(crate) use self::ports::Ports;
 pub(crate) use self::templates::Templates;
 
 /// How chaos-ctl starts the nodes of a system, and how it talks to them.
@@ -43,11 +45,12 @@ pub(crate) struct Document {
     /// a restart sends it SIGTERM. Default: `1m`.
     #[serde(default = "minute")]
     pub(crate) timeout: HumanDuration,
-    /// A name for each TCP port of a node, at most six. chaos-ctl chooses the numbers. Default: CLIENT, PEER and HTTP, but
-    /// only for a server on this project's library.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[cfg_attr(test, schemars(length(min = 1, max = 6)))]
-    pub(crate) ports: Vec<String>,
+    /// A name for each TCP port of a node, at most six. With a list, chaos-ctl chooses the numbers. A mapping relates or
+    /// fixes them: `{CLIENT: any, PEER: CLIENT + 1}`, or `{CLIENT: 9000 + 10 * ID}`. Default: CLIENT, PEER and HTTP, but only
+    /// for a server on this project's library.
+    #[serde(default)]
+    #[cfg_attr(test, schemars(with = "schema::Ports"))]
+    pub(crate) ports: Ports,
     /// Variables that `--set NAME=VALUE` can change. PROGRAM is the server program, which `--bin`
     /// sets.
     #[serde(default)]

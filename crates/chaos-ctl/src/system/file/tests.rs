@@ -115,6 +115,24 @@ fn wrong_value_is_refused_with_its_line() {
         ("mine", &"x".repeat(41), 2, "invalid name"),
         ("ports:", "port:", 3, "unknown key `port`; did you mean `ports`?"),
         ("[CLIENT, PEER]", "[]", 3, "1 to 6 ports"),
+        (
+            "[CLIENT, PEER]",
+            "{CLIENT: PEER + 1, PEER: any}",
+            3,
+            "`PEER` is no number, ID or earlier port",
+        ),
+        (
+            "[CLIENT, PEER]",
+            "{CLIENT: any, PEER: 20000 * ID}",
+            3,
+            "is 80000 for node 4, which is no port",
+        ),
+        (
+            "[CLIENT, PEER]",
+            "{CLIENT: any, PEER: 9000}",
+            3,
+            "node 2 is the same port as PEER of node 1",
+        ),
         ("CLIENT,", "A, B, C, D, E, F,", 3, "1 to 6 ports"),
         ("CLIENT", "6379", 3, "`6379` is no name of a variable"),
         ("CLIENT", "PEER", 3, "`PEER` is already a port"),
@@ -169,6 +187,13 @@ fn wrong_optional_key_is_refused_with_its_line() {
 }
 
 #[test]
+fn ports_follow_their_formulas() {
+    let ports = "{CLIENT: any, PEER: CLIENT + 1, ADMIN: 9000 + 10 * ID - 1}";
+    let system = parse(&FILE.replace("[CLIENT, PEER]", ports)).unwrap();
+    assert_eq!(system.ports.numbers(2, &[100, 200, 300]), Ok(vec![100, 101, 9019]));
+}
+
+#[test]
 fn builtin_client_needs_its_ports_and_flags() {
     let [etcd, raft] =
         ["etcd", "raft"].map(|name| FILE.replace("exec client", &format!("{{builtin: {name}}}")));
@@ -198,7 +223,10 @@ fn templates_bring_the_defaults_of_the_server() {
     let (_, nodes) = system.variables(1, &[(1, place)].into()).pop().unwrap();
     assert_eq!(nodes, "{id: 1, peer: '[::1]:2', client: '[::1]:1', http: '[::1]:3'}");
     let own = parse(&format!("{BANK}start: exec mine\nports: [CLIENT]")).unwrap();
-    assert_eq!((own.start.as_str(), own.ports.len(), own.settings.len()), ("exec mine", 1, 0));
+    assert_eq!(
+        (own.start.as_str(), own.ports.names.len(), own.settings.len()),
+        ("exec mine", 1, 0)
+    );
 }
 
 #[test]

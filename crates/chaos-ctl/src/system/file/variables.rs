@@ -30,7 +30,7 @@ impl SystemFile {
     ) -> Vec<(String, String)> {
         let mut all = self.own_variables(id, &places[&id]);
         for (node, place) in places {
-            let ports = self.ports.iter().zip(&place.ports);
+            let ports = self.ports.names.iter().zip(&place.ports);
             all.extend(ports.map(|(name, port)| (format!("{name}_{node}"), port.to_string())));
         }
         all.extend(self.settings.clone());
@@ -40,12 +40,16 @@ impl SystemFile {
     }
 
     fn own_variables(&self, id: u64, place: &Place) -> Vec<(String, String)> {
-        assert_eq!(place.ports.len(), self.ports.len(), "node {id} needs a number for each port");
+        assert_eq!(
+            place.ports.len(),
+            self.ports.names.len(),
+            "node {id} needs a number for each port"
+        );
         let here = self.path.as_deref().and_then(Path::parent).unwrap_or(&place.dir);
         let [dir, data, here] =
             [place.dir.as_path(), &place.data, here].map(|path| path.display().to_string());
         let values = [id.to_string(), dir, data, here, self.host.to_string()];
-        let ports = self.ports.iter().cloned().zip(place.ports.iter().map(u16::to_string));
+        let ports = self.ports.names.iter().cloned().zip(place.ports.iter().map(u16::to_string));
         FIXED.map(str::to_owned).into_iter().zip(values).chain(ports).collect()
     }
 

@@ -13,7 +13,10 @@ fn assert_refused(change: (&str, &str), words: &[&str]) {
 
 #[test]
 fn good_file_and_template_pass_the_check() {
-    let lab = Lab::new(&[("ports:", "nodes: 2\nports:")]);
+    let lab = Lab::new(&[
+        ("ports: [CLIENT, PEER]", "nodes: 2\nports: {CLIENT: any, PEER: CLIENT + 1}"),
+        ("start: exec", "start: test $PEER = $((CLIENT + 1)); exec"),
+    ]);
     assert_says(
         &lab.expect(0, &CHECK),
         &["put and get work", "n1 leads", "was killed", "was cut off"],
@@ -21,6 +24,17 @@ fn good_file_and_template_pass_the_check() {
     );
     lab.expect(0, &["init", "--system"]);
     lab.expect(0, &["check-system", "mine.yaml"]);
+}
+
+#[test]
+fn fixed_port_that_is_in_use_is_named() {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let ports = format!(
+        "nodes: 1\nports: {{CLIENT: any, PEER: {}}}",
+        listener.local_addr().unwrap().port()
+    );
+    let said = Lab::new(&[("ports: [CLIENT, PEER]", &ports)]).expect(2, &CHECK);
+    assert_says(&said, &["n1's PEER address", "is used by", "change `ports`"], &[]);
 }
 
 #[test]

@@ -11,6 +11,8 @@ use crate::system::file::variables::{self, FIXED};
 
 const NAME_LENGTH_MAX: usize = 40;
 const NODES_MAX: u16 = 9;
+/// The number of nodes in the largest built-in scenario.
+const SCENARIO_NODES_MAX: u16 = 5;
 const PORTS_MAX: usize = 6;
 const VALUE_BYTES_MIN: u64 = 16;
 const TIMEOUT_MAX: Duration = Duration::from_hours(1);
@@ -45,7 +47,8 @@ impl Document {
             templates.check(source)?;
             document.add_server_defaults(source)?;
         }
-        let empty = [("ports", document.ports.is_empty()), ("start", document.start.is_empty())];
+        let empty =
+            [("ports", document.ports.names.is_empty()), ("start", document.start.is_empty())];
         for (key, is_empty) in empty {
             if is_empty && source.line(&[Step::Key(key)]).is_none() {
                 return Err(source.error_at(&[], format!("missing key `{key}`")));
@@ -53,6 +56,7 @@ impl Document {
         }
         document.check_values(source)?;
         document.check_names(source)?;
+        document.check_port_formulas(source)?;
         document.check_texts(source)?;
         for (name, list) in &document.lists {
             document.check_list(source, name, list)?;
@@ -90,7 +94,7 @@ impl Document {
                 format!("a value needs at least {VALUE_BYTES_MIN} bytes, which identify its write"),
             );
         }
-        if !(1..=PORTS_MAX).contains(&self.ports.len()) {
+        if !(1..=PORTS_MAX).contains(&self.ports.names.len()) {
             let what = format!("a node has 1 to {PORTS_MAX} ports, as in [CLIENT, PEER]");
             return error("ports", what);
         }
@@ -117,7 +121,7 @@ impl Document {
                 "choose another name".to_owned()
             }))
         };
-        for (position, port) in self.ports.iter().enumerate() {
+        for (position, port) in self.ports.names.iter().enumerate() {
             let at = [Key("ports"), Item(position)];
             claim(at, port, "a port".to_owned())?;
             for id in 1..=NODES_MAX {
@@ -129,6 +133,31 @@ impl Document {
         }
         for name in self.lists.keys() {
             claim([Key("lists"), Key(name)], name, "a list".to_owned())?;
+        }
+        Ok(())
+    }
+
+    /// Each node gets valid ports, and no two ports are equal.
+    fn check_port_formulas(&self, source: &Source) -> Result<(), ConfigError> {
+        let error = |name, what| source.error_at(&[Key("ports"), Key(name)], what);
+        let mut owners = BTreeMap::new();
+        for id in 1..=self.nodes.unwrap_or(SCENARIO_NODES_MAX) {
+            // Free numbers lie far apart here, so that only the formulas can make two ports equal.
+            let free: Vec<u16> =
+                (0..).map(|place| 7001 + 300 * id + 47 * place).take(PORTS_MAX).collect();
+            let numbers = self.ports.numbers(id.into(), &free).map_err(|(name, what)| {
+                error(name, what)
+                    .with_hint("write `any`, or a formula such as 9000 + 10 * ID or CLIENT + 1")
+            })?;
+            for (name, number) in self.ports.names.iter().zip(numbers) {
+                if let Some((other_id, other)) = owners.insert(number, (id, name)) {
+                    let what = format!(
+                        "{name} of node {id} is the same port as {other} of node {other_id}"
+                    );
+                    return Err(error(name, what)
+                        .with_hint("all nodes run on this machine, so each needs its own ports"));
+                }
+            }
         }
         Ok(())
     }
@@ -167,7 +196,7 @@ impl Document {
                 return Err(source.error_at(&[Key("lists"), Key(name)], what));
             }
         };
-        let own = self.ports.iter().chain(self.settings.keys()).map(String::as_str);
+        let own = self.ports.names.iter().chain(self.settings.keys()).map(String::as_str);
         let known: Vec<&str> = FIXED.into_iter().chain(own).collect();
         let found = variables::expand(text, |name| known.contains(&name).then_some(""));
         found.map(drop).map_err(|unknown| {
@@ -201,10 +230,10 @@ impl Document {
         if self.operations.is_some() {
             return error("operations", "a built-in client has fixed operations: remove this key");
         }
-        if is_raft && self.ports != RAFT_PORTS {
+        if is_raft && (self.ports.names != RAFT_PORTS || !self.ports.formulas.is_empty()) {
             return error("ports", "with `builtin: raft`, the ports are [CLIENT, PEER, HTTP]");
         }
-        if !self.ports.iter().any(|port| port == "CLIENT") {
+        if !self.ports.names.iter().any(|port| port == "CLIENT") {
             return error("ports", "a built-in client needs a port with the name CLIENT");
         }
         // Faults reach this server through its flags, and signals through the id of the process.

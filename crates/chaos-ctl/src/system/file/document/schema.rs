@@ -1,5 +1,7 @@
 //! Derives the published schema of system files from their types.
 
+use std::collections::BTreeMap;
+
 use raft_console::schema::assert_published;
 use schemars::JsonSchema;
 use schemars::generate::Contract;
@@ -22,6 +24,14 @@ pub(super) enum Client {
     Script(String),
     Builtin { builtin: Builtin },
     Templates(Templates),
+}
+
+#[derive(JsonSchema)]
+#[schemars(untagged, inline)]
+#[expect(dead_code, reason = "only its schema is used")]
+pub(super) enum Ports {
+    Names(#[schemars(length(min = 1, max = 6))] Vec<String>),
+    Formulas(BTreeMap<String, Scalar>),
 }
 
 #[test]

@@ -60,13 +60,13 @@ impl Templates {
 impl Document {
     /// Adds the ports and the script of this project's server, unless the file has its own.
     pub(super) fn add_server_defaults(&mut self, source: &Source) -> Result<(), ConfigError> {
-        if self.ports.is_empty() {
-            self.ports = RAFT_PORTS.map(str::to_owned).into();
+        if self.ports.names.is_empty() {
+            self.ports.names = RAFT_PORTS.map(str::to_owned).into();
         }
         if !self.start.is_empty() {
             return Ok(());
         }
-        if self.ports != RAFT_PORTS {
+        if self.ports.names != RAFT_PORTS {
             let what = "without `start`, the ports are [CLIENT, PEER, HTTP]";
             return Err(source.error_at(&[Key("ports")], what));
         }
