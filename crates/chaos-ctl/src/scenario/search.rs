@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
+use raft_api::discovery::ports;
 use raft_console::units::HumanDuration;
 use rand::rngs::ChaCha8Rng;
 use rand::seq::IndexedRandom as _;
@@ -150,6 +151,8 @@ impl RunningSearch {
         scenario: &Scenario,
         all: &[Scenario],
     ) -> Result<Option<EndedRun>, Failure> {
+        // A long search would otherwise reserve all ports.
+        ports::release_all();
         let run = self.run_of(scenario);
         let is_failed_start =
             |failure: &Failure| matches!(failure.code, ProgramExit::Usage | ProgramExit::NotReady);

@@ -12,6 +12,8 @@ const KIND: u16 = 100;
 /// The message if [`free_base`] finds nothing.
 pub const NONE_FREE: &str = "no free ports from 7400 to 9800";
 
+static RESERVED: Mutex<Vec<UdpSocket>> = Mutex::new(Vec::new());
+
 /// The default base port, if the ports of this many nodes are free above it. Clients find these ports
 /// from every directory.
 pub fn usual_base(ids: u16) -> Option<u16> {
@@ -34,12 +36,16 @@ pub fn free_base(ids: u16) -> Option<u16> {
     bases.find(|base| reserve(*base, ids))
 }
 
-/// Reserves the ports of this many nodes above this base until this process exits, if they are free.
+/// Ends all reservations of this process. None of its clusters may run.
+pub fn release_all() {
+    RESERVED.lock().unwrap_or_else(PoisonError::into_inner).clear();
+}
+
+/// Reserves the ports of this many nodes above this base, if they are free.
 ///
 /// The port of a node that is down or joins later looks free. So this process holds the UDP ports with
 /// the numbers of the peer ports, which other searches see, and which nodes do not need.
 fn reserve(base: u16, ids: u16) -> bool {
-    static RESERVED: Mutex<Vec<UdpSocket>> = Mutex::new(Vec::new());
     let sockets = (1..=ids).map(|id| UdpSocket::bind(("127.0.0.1", base + id)));
     let Ok(sockets) = sockets.collect::<Result<Vec<_>, _>>() else { return false };
     let kinds = [0, KIND, 2 * KIND].into_iter();
