@@ -20,7 +20,7 @@ use chaos_files::cpu_time::CpuTime;
 use chaos_files::results::Results;
 use raft_api::cluster::ClusterSpec;
 
-use self::clients::ClientSetup;
+use self::clients::{ClientSetup, Clients};
 use self::engine::Engine;
 use self::opening::Opening;
 use self::start::StartedRun;
@@ -150,17 +150,9 @@ impl Run {
             self.start(prepared_for).await?;
         let supervisor = &mut faults.supervisor;
         self.announce(supervisor, took);
-        let plan = self.scenario.load.clone();
-        let setup_clients = ClientSetup {
-            program: bench,
-            plan,
-            answers_within: self.scenario.expect.answers_within.map(|it| it.0),
-            seed: self.seed,
-            dir: dir.join("load"),
-        };
         let states = supervisor.record_states(&dir);
         states.context("could not write the states of the nodes")?;
-        let clients = match setup_clients.start(supervisor, &dir).await {
+        let clients = match self.client_setup(bench, &dir).start(supervisor, &dir).await {
             Ok(clients) => clients,
             Err(failure) => {
                 supervisor.stop("the load could not be run").await?;
@@ -173,6 +165,16 @@ impl Run {
         let acted = engine.act().await;
         let ended = Box::pin(self.end(engine, acted, cpu, &dir)).await?;
         Ok(EndedRun { _lock: lock, ..ended })
+    }
+
+    fn client_setup(&self, program: PathBuf, dir: &Path) -> ClientSetup {
+        ClientSetup {
+            program,
+            plan: self.scenario.load.clone(),
+            answers_within: self.scenario.expect.answers_within.map(|it| it.0),
+            seed: self.seed,
+            dir: dir.join("load"),
+        }
     }
 
     /// Ends the run after its faults or after an error. The evidence is evaluated in both cases.
@@ -189,7 +191,8 @@ impl Run {
         let (recovery, unable) = recover(&mut engine.faults, acted.as_ref().err()).await;
         let debug_build =
             engine.faults.supervisor.observe().await.answers().any(|(_, it)| it.debug_build);
-        let (clients, unreported) = end_clients(&mut engine, recovery).await;
+        let (clients, unreported) =
+            end_clients(&mut engine.faults, &mut engine.clients, recovery).await;
         engine.faults.capabilities.note_writes_outside_disks(since);
         let hashes = engine.faults.supervisor.compare(COMPARE_MAX).await;
         let observer = Arc::clone(&engine.faults.supervisor.poller().observer);
@@ -320,8 +323,11 @@ async fn recover(
 
 /// Lets the clients read all keys back, and takes their reports. If this takes too long, the
 /// clients are killed. Reports that are already complete are still used.
-async fn end_clients(engine: &mut Engine, recovery: Recovery) -> (ClientResults, Option<Failure>) {
-    let Engine { faults, clients, .. } = engine;
+async fn end_clients(
+    faults: &mut FaultInjector,
+    clients: &mut Clients,
+    recovery: Recovery,
+) -> (ClientResults, Option<Failure>) {
     clients.set_members(&faults.supervisor.members());
     if recovery != Recovery::Healthy {
         clients.abort_store_load();

@@ -91,6 +91,8 @@ pub struct LoadReport {
     pub stalls: Vec<Stall>,
     pub errors: BTreeMap<String, u64>,
     #[serde(skip_serializing)]
+    pub messages: Vec<String>,
+    #[serde(skip_serializing)]
     pub events: Vec<FaultSummary>,
     #[serde(skip_serializing)]
     pub failovers: Vec<FailoverSummary>,

@@ -38,10 +38,9 @@ pub(super) struct CheckSystemArgs {
 impl CheckSystemArgs {
     pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
         let system = SystemFile::load(&self.system, &self.set)?;
-        let nodes = system.nodes.unwrap_or(3);
         let dir = self.dir.unwrap_or_else(|| format!(".raft/run-check-{}", system.name).into());
         let run =
-            scenario::Run::silent(check_system::scenario(nodes), system, self.bin.clone(), dir);
+            scenario::Run::silent(check_system::scenario(&system), system, self.bin.clone(), dir);
         let verdict = Box::pin(run.check_system()).await?;
         let options = options_text(&self.system, &self.set, self.bin.as_deref());
         Output::stdout().line(&format!("\nnext     {} search{options}", own_name()));

@@ -1,23 +1,24 @@
 //! `chaos-ctl check-system` finds errors in a system file and its client. It starts the cluster,
-//! tries each operation, restarts a node and cuts its links. It does not judge the system.
+//! tries each operation, sends the load, restarts a node and cuts its links. It does not judge the system.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use chaos_files::fault::FaultOutcome;
 use raft_console::units::HumanDuration;
 use tokio::time::sleep;
 
-use super::Run;
 use super::start::StartedRun;
+use super::{Run, end_clients};
 use crate::NodeId;
-use crate::events::{HumanMicros, counted, micros};
+use crate::events::{HumanMicros, counted, micros, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
 use crate::faults::record::FaultRecord;
 use crate::output::{Output, TextWidth};
 use crate::plan::{Draw, Fault, Plan, Scenario};
-use crate::supervisor::EndReason;
-use crate::system::{Operation, Promise, written_files};
+use crate::supervisor::{EndReason, Recovery};
+use crate::system::adapter::Change;
+use crate::system::{Operation, Promise, SystemFile, fit_load, written_files};
 
 /// The faults of the check. The slow disk shows whether the nodes sync below their data directory.
 const FAULTS: &str = "
@@ -31,10 +32,17 @@ schedule:
   - {at: 3s, partition: {target: 1, shape: isolate, for: 1500ms}}
 ";
 
-/// The scenario of the check, for this number of nodes.
-pub(crate) fn scenario(nodes: u16) -> Scenario {
+/// How long the load runs, from its first answers on.
+const LOAD_TIME: Duration = Duration::from_secs(2);
+
+const LOAD_HINT: &str = "a system file can limit the load, as in `load: {rate: 100, value: 64}`";
+
+/// The scenario of the check.
+pub(crate) fn scenario(system: &SystemFile) -> Scenario {
+    let nodes = system.nodes.unwrap_or(3);
     let mut scenario = Scenario::parse(FAULTS).expect("the tests of the command read it");
     scenario.schedule.retain(|step| nodes > 1 || !matches!(step.fault, Fault::Partition(_)));
+    fit_load(system, &mut scenario);
     Scenario { nodes, ..scenario }
 }
 
@@ -51,10 +59,11 @@ impl Run {
     }
 
     async fn check_steps(&self, started: &mut StartedRun) -> Result<(), Failure> {
-        let StartedRun { faults, took, .. } = started;
-        let (nodes, took) = (counted(self.scenario.nodes, "node"), HumanMicros(micros(*took)));
-        say("ok", &format!("{nodes} ready in {took}"));
-        say("ok", &operations(faults));
+        let nodes = counted(self.scenario.nodes, "node");
+        say("ok", &format!("{nodes} ready in {}", HumanMicros(micros(started.took))));
+        say("ok", &operations(&started.faults));
+        self.check_load(started).await?;
+        let faults = &mut started.faults;
         for draw in Plan::new(self.scenario.clone(), self.seed).schedule() {
             let since = SystemTime::now();
             let record = inject(faults, &draw).await?;
@@ -74,6 +83,48 @@ impl Run {
                 _ => say("ok", "n1 was killed, and serves again"),
             }
         }
+        Ok(())
+    }
+
+    /// Sends the load of a scenario, without faults.
+    async fn check_load(&self, started: &mut StartedRun) -> Result<(), Failure> {
+        let StartedRun { faults, dir, bench, .. } = started;
+        let mut clients =
+            self.client_setup(bench.clone(), dir).start(&faults.supervisor, dir).await?;
+        clients.begin_store_load(monotonic_us());
+        let deadline = Instant::now() + faults.capabilities.system.file.timeout;
+        let mut ending = EndReason::Done;
+        while ending == EndReason::Done && clients.are_starting() && Instant::now() < deadline {
+            ending = faults.drive(sleep(Duration::from_millis(20))).await?;
+        }
+        if ending == EndReason::Done {
+            ending = faults.drive(sleep(LOAD_TIME)).await?;
+        }
+        if let EndReason::Stopped(_) = ending {
+            clients.kill().await;
+            return Err(faults.supervisor.stopped_early("interrupted"));
+        }
+        // The nodes must prove that they still serve.
+        faults.supervisor.poller().observer.notify(Change::FaultEnded);
+        if let Some(problem) = await_health(faults).await? {
+            clients.kill().await;
+            let what = format!("under the load, and without any fault, {problem}");
+            return Err(Failure::usage(what).hint(format!("{}; {LOAD_HINT}", logs_hint(faults))));
+        }
+        let (results, failure) = end_clients(faults, &mut clients, Recovery::Healthy).await;
+        failure.map_or(Ok(()), Err)?;
+        let reports: Vec<_> = results.registers.iter().chain(&results.lists).collect();
+        if let Some(report) = reports.iter().find(|report| report.ok == 0) {
+            let error = report.messages.first().map_or("no answer came", String::as_str);
+            return Err(Failure::usage(format!("no operation of the load succeeded: {error}"))
+                .hint(LOAD_HINT));
+        }
+        let rate: f64 = reports.iter().map(|report| report.ops_per_s).sum();
+        let bytes = self.scenario.load.value.0;
+        say(
+            "ok",
+            &format!("the load had {rate:.0} operations per second, with values of {bytes} bytes"),
+        );
         Ok(())
     }
 }
@@ -111,26 +162,39 @@ async fn inject(faults: &mut FaultInjector, draw: &Draw) -> Result<FaultRecord, 
     while ending == EndReason::Done && !faults.is_idle() {
         ending = faults.drive(sleep(Duration::from_millis(20))).await?;
     }
-    let timeout = faults.capabilities.system.file.timeout;
-    let healthy = match ending {
-        EndReason::Done => faults.drive_until_healthy(timeout).await?,
-        ending => Err(ending),
+    if let EndReason::Stopped(_) = ending {
+        return Err(faults.supervisor.stopped_early("interrupted"));
+    }
+    let Some(problem) = await_health(faults).await? else {
+        return Ok(faults.take_records().pop().expect("the fault has ended"));
     };
-    let logs = faults.supervisor.cluster().config().runner.logs_dir.display().to_string();
-    let what = match healthy {
+    let hint = format!("{}; `start` also runs when a node has its data already", logs_hint(faults));
+    Err(Failure::usage(format!("after the fault `{}`, {problem}", draw.fault.kind())).hint(hint))
+}
+
+/// Waits until the cluster is healthy. Returns the problem if it does not become so, or if a node has exited.
+async fn await_health(faults: &mut FaultInjector) -> Result<Option<String>, Failure> {
+    let has_crashed =
+        |faults: &mut FaultInjector| faults.supervisor.journal().summary().crashes > 0;
+    let timeout = faults.capabilities.system.file.timeout;
+    let healthy =
+        if has_crashed(faults) { Ok(false) } else { faults.drive_until_healthy(timeout).await? };
+    Ok(match healthy {
         Err(EndReason::Stopped(_)) => return Err(faults.supervisor.stopped_early("interrupted")),
-        _ if faults.supervisor.journal().summary().crashes > 0 => {
-            "a node exited by itself".to_owned()
-        }
-        Ok(true) => return Ok(faults.take_records().pop().expect("the fault has ended")),
+        _ if has_crashed(faults) => Some("a node exited by itself".to_owned()),
+        Ok(true) => None,
         _ => {
             let problems = faults.supervisor.client_problems().join("; ");
-            format!("the cluster was not healthy within {}: {problems}", HumanDuration(timeout))
+            Some(format!(
+                "the cluster was not healthy within {}: {problems}",
+                HumanDuration(timeout)
+            ))
         }
-    };
-    let hint =
-        format!("the logs are in {logs}; `start` also runs when a node has its data already");
-    Err(Failure::usage(format!("after the fault `{}`, {what}", draw.fault.kind())).hint(hint))
+    })
+}
+
+fn logs_hint(faults: &FaultInjector) -> String {
+    format!("the logs are in {}", faults.supervisor.cluster().config().runner.logs_dir.display())
 }
 
 /// Checks that a power loss would reach the files of the nodes.
@@ -146,7 +210,7 @@ fn check_data(faults: &FaultInjector, has_synced: bool, since: SystemTime) -> Re
         }
         Some(id) => say("note", &format!("{id} wrote no file in $DATA")),
         None if has_synced => say("ok", "the nodes write and sync files in $DATA"),
-        // A built-in client sends no writes here.
+        // A built-in client sends no writes during this fault.
         None if !system.features().has_user_client => say("ok", "the nodes have their files"),
         None => say("note", "the nodes write files in $DATA, but did not sync them meanwhile"),
     }

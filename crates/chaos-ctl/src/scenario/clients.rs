@@ -15,6 +15,7 @@ use crate::events::counted;
 use crate::exit::Failure;
 use crate::plan::LoadPlan;
 use crate::process::bench::{Bench, Load};
+use crate::process::live_gaps::LiveGaps;
 use crate::store_load::StoreLoad;
 use crate::supervisor::Supervisor;
 use crate::system::{Operation, System};
@@ -175,6 +176,13 @@ impl Clients {
     /// The log of the list client, whose pauses decide what a fault cost.
     pub(crate) fn list_log(&self) -> PathBuf {
         self.lists.1.with_extension("log")
+    }
+
+    /// Whether a bench still starts its clients, and has sent no load yet.
+    pub(crate) fn are_starting(&mut self) -> bool {
+        self.each().any(|(bench, files)| {
+            !bench.has_ended() && !LiveGaps::open(&files.with_extension("log")).read()
+        })
     }
 
     /// The pid of the list client.

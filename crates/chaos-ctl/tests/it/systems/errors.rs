@@ -19,7 +19,7 @@ fn good_file_and_template_pass_the_check() {
     ]);
     assert_says(
         &lab.expect(0, &CHECK),
-        &["put and get work", "n1 leads", "was killed", "was cut off"],
+        &["put and get work", "n1 leads", "the load had", "was killed", "was cut off"],
         &["error"],
     );
     lab.expect(0, &["init", "--system"]);
@@ -51,6 +51,12 @@ fn unknown_variable_in_start_lists_the_variables() {
 #[test]
 fn client_that_needs_no_node_is_refused() {
     assert_refused(("BUG: \"\"", "BUG: invent"), &["with `ok`, although no node runs"]);
+}
+
+#[test]
+fn system_that_takes_the_trial_but_not_the_load_is_refused() {
+    let words = ["no operation of the load succeeded: too many keys", "load: {rate"];
+    assert_refused(("BUG: \"\"", "BUG: refuse"), &words);
 }
 
 #[test]

@@ -110,6 +110,9 @@ def client() -> None:
     node = Connection(os.environ["CLIENT_1" if bug == "bypass" else "CLIENT"])
     for number, line in enumerate(sys.stdin):
         request = json.loads(line)
+        if bug == "refuse" and request["op"] == "put" and request["key"].startswith("bench"):
+            print(json.dumps({"id": request["id"], "result": "fail", "error": "too many keys"}), flush=True)
+            continue
         if bug == "exit" and number == 20:
             sys.exit(1)
         answer = {"result": "ok", "value": None} if bug == "invent" else node.ask(request)
