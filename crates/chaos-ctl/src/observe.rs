@@ -17,7 +17,6 @@ use crate::NodeId;
 use crate::exit::Failure;
 use crate::system::System;
 use crate::system::adapter::Observer;
-use crate::system::scripted::probes::Probes;
 
 /// Asks nodes for their status.
 #[derive(Clone, Debug)]
@@ -32,11 +31,6 @@ impl StatusPoller {
     pub(crate) fn new(config: &ClusterSpec, system: &System) -> Result<Self, Failure> {
         let nodes = config.nodes.iter().map(|node| node.id).collect();
         Ok(Self { nodes, observer: system.file.adapter().observer(system, config)? })
-    }
-
-    /// See [`Observer::probes`].
-    pub(crate) fn probes(&self) -> Option<&Probes> {
-        self.observer.probes()
     }
 
     /// Adds a node.

@@ -16,6 +16,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use anyhow::Context as _;
+use chaos_files::check::CheckId;
 use chaos_files::cpu_time::CpuTime;
 use chaos_files::results::Results;
 use raft_api::cluster::ClusterSpec;
@@ -210,8 +211,7 @@ impl Run {
         engine.faults.stop_proxies().await;
         let others_percent = cpu.zip(CpuTime::now()).map(|(then, now)| now.others_since(&then));
         let not_written = not_written.map_err(Failure::from).and(self.write_executed(&engine, dir));
-        let has_known_log = engine.faults.capabilities.system.features().has_known_log;
-        let logs = has_known_log.then(|| read_logs(&engine.faults.supervisor));
+        let logs = read_logs(&engine.faults.supervisor);
         let not_written = not_written.err().map(|it| Failure { code: ProgramExit::Internal, ..it });
         let halts = [acted.err(), unable, unreported, not_written].into_iter().flatten().collect();
         let run = RunDescription {
@@ -286,7 +286,7 @@ impl Run {
             program: supervisor.cluster().program(),
             took_us: micros(took),
             leader: supervisor.leader().map(|(leader, term)| (leader, supervisor.shown_term(term))),
-            load: clients::load_text(&self.scenario.load, system, nodes),
+            load: system.adapter().benches(&system.file, &self.scenario.load, nodes).text,
         };
         let text = opening.text(TextWidth::of_stdout());
         supervisor.journal().say(&text);
@@ -311,7 +311,7 @@ async fn recover(
     let file = &faults.capabilities.system.file;
     let recovery = match halt.map(|halt| halt.code) {
         Some(ProgramExit::Interrupted) => Ok(Recovery::Unknown),
-        _ if file.features().has_known_times => faults.recover().await,
+        _ if file.own_timeout().is_none() => faults.recover().await,
         // With a wrong client or with damaged files, a cluster cannot recover, and is not to blame.
         Some(ProgramExit::Usage | ProgramExit::Internal) => Ok(Recovery::Unknown),
         // The cluster has had its time already.
@@ -338,7 +338,12 @@ async fn end_clients(
             match faults.drive(clients.ended()).await {
                 // Without the Raft logs, only the remaining nodes can show lost writes.
                 Ok(EndReason::GaveUp)
-                    if !faults.capabilities.system.features().has_known_log
+                    if faults
+                        .capabilities
+                        .system
+                        .adapter()
+                        .cannot_check(CheckId::LogsAgree)
+                        .is_some()
                         && faults.supervisor.go_on_without_crashed_nodes() => {}
                 ended => return ended,
             }
@@ -393,11 +398,14 @@ pub(crate) fn plan_lines(scenario: &Scenario, seed: u64, most: usize) -> Vec<Str
     lines
 }
 
-/// Reads the Raft logs of the members. All nodes must have exited.
-fn read_logs(supervisor: &Supervisor) -> (logs::Logs, logs::LogEntries) {
+/// Reads the Raft logs of the members. All nodes must have exited. The error says why the system has none to read.
+fn read_logs(supervisor: &Supervisor) -> Result<(logs::Logs, logs::LogEntries), &'static str> {
+    if let Some(why) = supervisor.cluster().system().adapter().cannot_check(CheckId::LogsAgree) {
+        return Err(why);
+    }
     let config = supervisor.cluster().config();
     let members = supervisor.members().into_iter();
     let dirs = members.filter_map(|id| Some((id, node_of(config, id).ok()?.data_dir)));
     let dirs: Vec<_> = dirs.collect();
-    logs::read(supervisor.cluster().program(), &dirs, supervisor.compared_at().unwrap_or(0))
+    Ok(logs::read(supervisor.cluster().program(), &dirs, supervisor.compared_at().unwrap_or(0)))
 }

@@ -11,7 +11,6 @@ mod fault_timer;
 mod final_hashes;
 mod members;
 mod nodes;
-mod probed;
 mod shutdown;
 mod states;
 
@@ -35,6 +34,7 @@ use crate::observe::{CatchUp, StatusPoller, View, recorded_role};
 use crate::output::Output;
 use crate::process::node_process::Exit;
 use crate::process::signals::Signals;
+use crate::system::adapter::Change;
 
 pub(crate) use expected_exit::ExpectedExit;
 pub(crate) use fault_timer::FaultTimer;
@@ -267,7 +267,7 @@ impl Supervisor {
             pid: std::process::id(),
         });
         let begun = Instant::now();
-        let problems = match self.bring_up(begun, enough).await {
+        let problems = match self.bring_up(enough).await {
             Ok(problems) => problems,
             Err(failure) => {
                 self.stop("it did not become ready").await?;
@@ -288,20 +288,18 @@ impl Supervisor {
     }
 
     /// Returns the problems of single nodes.
-    async fn bring_up(
-        &mut self,
-        begun: Instant,
-        enough: ReadyNodes,
-    ) -> Result<Vec<String>, Failure> {
+    async fn bring_up(&mut self, enough: ReadyNodes) -> Result<Vec<String>, Failure> {
         let mut problems = Vec::new();
-        self.check_no_other_server().await?;
+        let observer = Arc::clone(&self.watch.observer);
+        let system = self.cluster.system().clone();
+        let config = self.cluster.config().clone();
+        self.while_starting(observer.try_client_alone(&system, &config)).await??;
         for id in self.cluster.ids() {
             self.cluster.start(id).await?;
         }
-        if let Some(probes) = self.watch.probes().cloned() {
-            return self.await_probes(&probes).await.map(|()| problems);
-        }
-        let deadline = begun + self.cluster.config().runner.ready_timeout;
+        observer.notify(Change::NodesStarted);
+        let deadline =
+            Instant::now() + system.file.own_timeout().unwrap_or(config.runner.ready_timeout);
         // The leader, its term, and the end of its log when it was first seen. This includes the
         // no-op entry at the start of its term.
         let mut opening: Option<(NodeId, u64, u64)> = None;
@@ -311,26 +309,33 @@ impl Supervisor {
             if self.shows_messages() {
                 self.record(&view, PATIENCE).await;
             }
-            if let Some((leader, claim)) = view.leader() {
+            let leader = view.leader().map(|(leader, claim)| (leader, claim.term));
+            let end = view.leader().map_or(0, |(leader, claim)| {
                 let known = opening.filter(|(id, term, _)| (*id, *term) == (leader, claim.term));
-                let (_, _, end) =
-                    *opening.insert(known.unwrap_or((leader, claim.term, claim.last_index)));
-                if view.is_agreed() && end > 0 && view.short_of(end).is_empty() {
-                    self.leader = Some((leader, claim.term));
-                    self.catch_up.note(&view);
-                    problems.extend(self.mark_removed_nodes(&view));
-                    return Ok(problems);
-                }
-                let late = deadline < Instant::now();
-                if late && enough != ReadyNodes::All && view.serves() {
-                    self.leader = Some((leader, claim.term));
-                    problems.extend(self.mark_removed_nodes(&view));
-                    problems.extend(view.short_of(end));
-                    return Ok(problems);
-                }
+                opening.insert(known.unwrap_or((leader, claim.term, claim.last_index))).2
+            });
+            let has_caught_up = view.is_agreed() && end > 0 && view.short_of(end).is_empty();
+            let has_leader = leader.is_some() || !system.file.reports_leader();
+            if has_leader && observer.has_started(view.at, has_caught_up) {
+                self.leader = leader;
+                self.catch_up.note(&view);
+                problems.extend(self.mark_removed_nodes(&view));
+                self.while_starting(observer.try_client(&system, &config)).await??;
+                return Ok(problems);
+            }
+            if deadline < Instant::now() && enough != ReadyNodes::All && view.serves() {
+                self.leader = leader;
+                problems.extend(self.mark_removed_nodes(&view));
+                problems.extend(view.short_of(end));
+                return Ok(problems);
             }
             if deadline < Instant::now() {
-                return Err(self.not_ready(&view));
+                let has_client_problems = !self.client_problems().is_empty();
+                return Err(if has_client_problems {
+                    self.not_serving()
+                } else {
+                    self.not_ready(&view)
+                });
             }
             tokio::select! { biased;
                 signal = self.signals.next() => {
@@ -349,7 +354,46 @@ impl Supervisor {
                 }
                 () = sleep(Duration::from_millis(20)) => (),
             }
+            // A node that has exited explains the errors of its client, so it was looked at first.
+            observer.check_clients()?;
         }
+    }
+
+    /// Waits for a future. A signal, or the exit of a node, ends the start of the cluster.
+    async fn while_starting<T>(&mut self, future: impl Future<Output = T>) -> Result<T, Failure> {
+        let exit = tokio::select! {
+            biased;
+            signal = self.signals.next() => {
+                let what = format!("{signal} before it was ready");
+                return Err(Failure::new(ProgramExit::Interrupted, what));
+            }
+            exit = self.cluster.next_exit() => exit?,
+            done = future => return Ok(done),
+        };
+        Err(self.died_early(&exit))
+    }
+
+    /// The errors of clients that keep the cluster from being healthy.
+    pub(crate) fn client_problems(&self) -> Vec<String> {
+        self.watch.observer.client_problems(&self.members())
+    }
+
+    fn not_serving(&self) -> Failure {
+        let time = HumanDuration(self.cluster.system().file.timeout);
+        let mut lines = vec![format!("the cluster is not ready after {time}")];
+        lines.extend(self.client_problems().iter().map(|line| format!("  {line}")));
+        let now = Instant::now();
+        if let Some(id) =
+            self.members().into_iter().find(|id| !self.watch.observer.serves(*id, now, true))
+        {
+            let tail = self.cluster.process(id).tail();
+            let latest = tail.iter().skip(tail.len().saturating_sub(5));
+            lines.extend(latest.map(|line| format!("  {id} | {line}")));
+        }
+        let logs = self.cluster.config().runner.logs_dir.display();
+        Failure::usage(lines.join("\n")).hint(format!(
+            "the logs are in {logs}; if the nodes need more time, increase `timeout`"
+        ))
     }
 
     /// Records the nodes that were removed from the cluster. They are no longer expected to keep

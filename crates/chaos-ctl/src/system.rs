@@ -2,10 +2,12 @@
 //! ask this one what a system can do, and never which system it is. `adapter.rs` has the questions.
 
 pub(crate) mod adapter;
+pub(crate) mod benches;
 pub(crate) mod channel;
 mod etcd;
 mod file;
 mod limits;
+mod places;
 pub(crate) mod raft;
 pub(crate) mod scripted;
 mod scripts;
@@ -20,16 +22,17 @@ use std::time::{Duration, SystemTime};
 use chaos_files::results::SystemKind;
 use raft_api::cluster::{ClusterSpec, ConfigError, NodeConfig};
 
-use self::adapter::{Adapter, Features};
+use self::adapter::{Adapter, Injection};
 use self::file::Builtin;
 pub(crate) use self::file::{
     BUILTIN, ClientKind, Operation, Place, Promise, SystemFile, Templates, check_name,
 };
 pub(crate) use self::limits::fit_load;
+pub(crate) use self::places::ids_for_ports;
 pub(crate) use self::scripts::{own_program, quoted};
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::process::programs;
+use crate::plan::{Requirement, Scenario};
 
 /// The setting that names the server program.
 pub(crate) const PROGRAM: &str = "PROGRAM";
@@ -42,9 +45,6 @@ const SEARCHED_MAX: u64 = 16 << 20;
 
 /// The port that built-in clients use.
 const CLIENT_PORT: &str = "CLIENT";
-
-/// The number of ports that the cluster file gives to each node.
-const PORTS_PER_ID: usize = 3;
 
 /// A system under test. The default is `raft-server`.
 #[derive(Clone, Debug, Default)]
@@ -66,44 +66,30 @@ impl SystemFile {
         }
     }
 
-    pub(crate) fn features(&self) -> Features {
-        self.adapter().features()
-    }
-
     /// Whether the nodes tell which of them leads.
     pub(crate) fn reports_leader(&self) -> bool {
-        !self.features().has_user_client || self.operations.contains(&Operation::Status)
+        self.operations.contains(&Operation::Status)
     }
 
     /// Whether this is the system of a run without `--system`.
     pub(crate) fn is_default(&self) -> bool {
-        self.features().reads_cluster_file && self.path.is_none()
+        self.adapter().kind(self) == SystemKind::Raft && self.path.is_none()
     }
 
-    /// The time that the cluster gets to start, to recover and to stop. `None` if the times of the
-    /// cluster file and of the scenario apply.
+    /// See [`Adapter::timeout`].
     pub(crate) fn own_timeout(&self) -> Option<Duration> {
-        (!self.features().has_known_times).then_some(self.timeout)
+        self.adapter().timeout(self)
     }
 
-    /// The server program, if the nodes read the cluster file and the setting is not the usual one.
+    /// See [`Adapter::server_program`].
     pub(crate) fn other_server(&self) -> Option<PathBuf> {
-        let program = self.settings.get(PROGRAM).filter(|_| self.features().reads_cluster_file)?;
-        let is_usual = Self::default().settings.get(PROGRAM) == Some(program);
-        let found = || programs::find(Path::new(program), None).unwrap_or_else(|| program.into());
-        (!is_usual).then(found)
+        self.adapter().server_program(self)
     }
-}
 
-/// The number of node ids whose ports the nodes of a system need.
-pub(crate) fn ids_for_ports(file: &SystemFile, nodes: u16) -> u16 {
-    let rounds = file.ports.names.len().div_ceil(PORTS_PER_ID);
-    nodes * u16::try_from(rounds).expect("a file has few ports") * port_distance(file)
-}
-
-/// The distance between the free ports of two nodes. It leaves room for ports such as `CLIENT + 1`.
-fn port_distance(file: &SystemFile) -> u16 {
-    if file.ports.formulas.is_empty() { 1 } else { 5 }
+    /// Whether the nodes of a scenario run below the filter that intercepts their syncs.
+    pub(crate) fn filters_disks(&self, scenario: &Scenario) -> bool {
+        self.adapter().injection() == Injection::Launcher && scenario.requires(Requirement::Disk)
+    }
 }
 
 impl System {
@@ -114,21 +100,12 @@ impl System {
         config: &ClusterSpec,
         bin: Option<&Path>,
     ) -> Result<Self, Failure> {
-        if file.features().reads_cluster_file {
-            return Ok(Self { file, ..Self::default() });
-        }
-        find_program(&mut file, bin)?;
-        let mut places = BTreeMap::new();
-        for node in &config.nodes {
-            let dir = node.data_dir.clone();
-            let ports = ports_of(&file, config, node.id)?;
-            places.insert(node.id.0, Place { data: dir.join("data"), dir, ports });
-        }
+        let places = file.adapter().place(&mut file, config, bin)?;
         Ok(Self { file, places, ..Self::default() })
     }
 
-    pub(crate) fn features(&self) -> Features {
-        self.file.features()
+    pub(crate) fn adapter(&self) -> &'static dyn Adapter {
+        self.file.adapter()
     }
 
     /// Whether the client offers this operation.
@@ -138,11 +115,7 @@ impl System {
 
     /// The system as the results record it.
     pub(crate) fn kind(&self) -> SystemKind {
-        match SystemKind::named(&self.file.name) {
-            _ if self.features().reads_cluster_file => SystemKind::Raft,
-            SystemKind::Raft => SystemKind::named("raft-with-script"),
-            other @ SystemKind::Other(_) => other,
-        }
+        self.adapter().kind(&self.file)
     }
 
     /// The server program that launchers run, or else the system file. `None` without launchers.
@@ -209,43 +182,6 @@ impl System {
     pub(crate) fn places(&self) -> &BTreeMap<u64, Place> {
         &self.places
     }
-}
-
-/// Replaces the setting [`PROGRAM`], if the file has it, with the path of the program.
-fn find_program(file: &mut SystemFile, bin: Option<&Path>) -> Result<(), Failure> {
-    let Some(setting) = file.settings.get_mut(PROGRAM) else {
-        let what = format!("--bin needs a setting {PROGRAM}, and {} has none", file.name);
-        return bin.map_or(Ok(()), |_| Err(Failure::usage(what)));
-    };
-    let name = bin.unwrap_or(Path::new(setting));
-    let found = if bin.is_none() && name.components().count() == 1 {
-        programs::find(name, programs::own_dir())
-    } else {
-        std::path::absolute(name).ok().filter(|path| path.is_file())
-    };
-    let found = found.ok_or_else(|| {
-        Failure::usage(format!("the program {} was not found", name.display()))
-            .hint("install it, or name it with --bin")
-    })?;
-    *setting = found.display().to_string();
-    Ok(())
-}
-
-/// The ports of a node, in the order of the file. [`CLIENT_PORT`] is the client port of the cluster
-/// file. If three ports are not enough, the node also gets those of a higher id.
-fn ports_of(file: &SystemFile, config: &ClusterSpec, id: NodeId) -> Result<Vec<u16>, Failure> {
-    let mut ports = Vec::new();
-    for round in 0..file.ports.names.len().div_ceil(PORTS_PER_ID) {
-        let place = id.0 - 1 + (round * config.nodes.len()) as u64;
-        let node = node_of(config, NodeId(1 + place * u64::from(port_distance(file))))?;
-        let port = |address: &String| address.rsplit(':').next()?.parse::<u16>().ok();
-        let all = [&node.client, &node.peer, &node.http].map(port);
-        ports.extend(all.map(|port| port.expect("an address ends with its port")));
-    }
-    ports.truncate(file.ports.names.len());
-    ports.swap(0, file.ports.names.iter().position(|name| name == CLIENT_PORT).unwrap_or(0));
-    let numbers = file.ports.numbers(id.0, &ports);
-    numbers.map_err(|(name, what)| Failure::usage(format!("the port {name}: {what}")))
 }
 
 /// The configuration of a node. A node that is not in the cluster file has the addresses and the

@@ -18,7 +18,7 @@ use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, TextWidth, own_name};
 use crate::plan::{BUILTINS, Scenario, builtin};
 use crate::scenario;
-use crate::system::{self, ClientKind, SystemFile, quoted};
+use crate::system::{self, SystemFile, quoted};
 use crate::verdict::check_text::ResultDetail;
 
 /// Run a scenario: start a cluster, inject faults under load, and check the result
@@ -296,8 +296,8 @@ impl RunArgs {
     /// Reads the system file, and checks that the other options suit it.
     fn system(&self) -> Result<SystemFile, Failure> {
         let system = SystemFile::load(&self.system, &self.set)?;
-        if self.tls && !system.features().reads_cluster_file {
-            return Err(Failure::usage("--tls works only with the servers of this project"));
+        if let Some(why) = system.adapter().cannot_use_tls().filter(|_| self.tls) {
+            return Err(Failure::usage(why));
         }
         if let Some((name, _)) =
             self.env.iter().find(|(name, _)| system.settings.contains_key(name))
@@ -306,11 +306,8 @@ impl RunArgs {
             let what = format!("--env cannot change {name}, which is a setting of the system file");
             return Err(Failure::usage(what).hint("use --set"));
         }
-        if self.which.consistency.is_some() && system.features().has_user_client {
-            let hint = matches!(system.client, ClientKind::Script(_))
-                .then(|| "give the client a setting, and change it with --set".to_owned());
-            let what = "--consistency works only with `client: {builtin: ...}`";
-            return Err(Failure::usage(what).maybe_hint(hint));
+        if self.which.consistency.is_some() {
+            system.adapter().check_consistency_option(&system)?;
         }
         Ok(system)
     }

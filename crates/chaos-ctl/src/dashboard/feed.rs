@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use chaos_files::messages::MessageLine;
 use chaos_files::progress::BenchProgress;
-use chaos_files::results::system_title;
+use chaos_files::results::{SystemKind, system_title};
 use chaos_files::states::{NodeState, StateLine};
 use parking_lot::Mutex;
 use raft_api::cluster::ClusterSpec;
@@ -179,7 +179,7 @@ impl Feed {
         let title = system_title(&system.file.name, &system.file.settings);
         let mut shared = self.shared.lock();
         shared.board.cluster.has_proxies = !faults.capabilities.nets.is_empty();
-        shared.board.cluster.foreign = (!system.features().has_full_status).then_some(title);
+        shared.board.cluster.foreign = (system.kind() != SystemKind::Raft).then_some(title);
         shared.board.cluster.hides_leader = !system.file.reports_leader();
         shared.board.fault.hides_leader = !system.file.reports_leader();
         drop(shared);

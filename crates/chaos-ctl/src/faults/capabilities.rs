@@ -16,6 +16,7 @@ use crate::NodeId;
 use crate::exit::Failure;
 use crate::plan::{Requirement, Scenario};
 use crate::supervisor::cluster::ExtraLaunchOptions;
+use crate::system::adapter::Injection;
 use crate::system::{System, node_of, own_program};
 
 /// The prepared means of injecting faults.
@@ -56,7 +57,7 @@ impl Capabilities {
     ) -> Result<Self, Failure> {
         let mut capabilities = Self { system, ..Self::default() };
         let ids: BTreeSet<u64> = (1..=u64::from(ids)).collect();
-        if !capabilities.system.features().reads_cluster_file {
+        if capabilities.system.adapter().injection() == Injection::Launcher {
             capabilities.add_interception(scenario, &ids, seed, dir).await?;
             return Ok(capabilities);
         }

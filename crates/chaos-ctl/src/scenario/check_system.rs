@@ -18,7 +18,7 @@ use crate::output::{Output, TextWidth};
 use crate::plan::{Draw, Fault, Plan, Scenario};
 use crate::supervisor::{EndReason, Recovery};
 use crate::system::adapter::Change;
-use crate::system::{Operation, Promise, SystemFile, fit_load, written_files};
+use crate::system::{Promise, SystemFile, fit_load, written_files};
 
 /// The faults of the check. The slow disk shows whether the nodes sync below their data directory.
 const FAULTS: &str = "
@@ -135,17 +135,8 @@ fn say(result: &str, text: &str) {
 
 /// Describes the operations that the start of the cluster has tried.
 fn operations(faults: &FaultInjector) -> String {
-    let (system, supervisor) = (&faults.capabilities.system, &faults.supervisor);
-    let mut text = match (system.offers(Operation::Append), system.offers(Operation::Cas)) {
-        _ if !system.features().has_user_client => "the built-in client reaches the nodes",
-        (true, _) => "append and list work",
-        (false, true) => "put, get and cas work",
-        (false, false) => "put and get work",
-    }
-    .to_owned();
-    if supervisor.poller().probes().is_some_and(|it| it.state().only_leader_writes) {
-        text += "; only one node accepts writes";
-    }
+    let supervisor = &faults.supervisor;
+    let text = supervisor.poller().observer.client_text(&faults.capabilities.system);
     match supervisor.leader() {
         Some((leader, _)) => format!("{text}; {leader} leads"),
         None if supervisor.members().len() == 1 => text,
@@ -211,7 +202,7 @@ fn check_data(faults: &FaultInjector, has_synced: bool, since: SystemTime) -> Re
         Some(id) => say("note", &format!("{id} wrote no file in $DATA")),
         None if has_synced => say("ok", "the nodes write and sync files in $DATA"),
         // A built-in client sends no writes during this fault.
-        None if !system.features().has_user_client => say("ok", "the nodes have their files"),
+        None if !system.file.client.is_from_user() => say("ok", "the nodes have their files"),
         None => say("note", "the nodes write files in $DATA, but did not sync them meanwhile"),
     }
     system.write_outside_data(since).inspect(|text| say("note", text));

@@ -11,14 +11,14 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::NodeId;
-use crate::events::counted;
 use crate::exit::Failure;
 use crate::plan::LoadPlan;
 use crate::process::bench::{Bench, Load};
 use crate::process::live_gaps::LiveGaps;
 use crate::store_load::StoreLoad;
 use crate::supervisor::Supervisor;
-use crate::system::{Operation, System};
+use crate::system::Operation;
+use crate::system::benches::Benches;
 use crate::verdict::findings::ClientResults;
 
 /// The running clients.
@@ -47,32 +47,6 @@ pub(crate) struct ClientSetup {
 /// The clients report times without an acknowledged write only from this length on.
 pub(crate) const GAPS_FROM: Duration = Duration::from_millis(2);
 
-/// The numbers of workers on the shared keys, and of the others. The process of a client script uses
-/// a single node. So each node gets a worker of the second kind, and a writer and a reader of the first.
-fn workers(plan: &LoadPlan, system: &System, nodes: usize) -> [usize; 2] {
-    let all = usize::from(plan.concurrency);
-    let least = if system.features().has_user_client { nodes } else { 0 };
-    let half = (all / 2).max(1);
-    [all.saturating_sub(half).max(1).max(2 * least), half.max(least)]
-}
-
-/// Describes what the clients do.
-pub(super) fn load_text(plan: &LoadPlan, system: &System, nodes: usize) -> String {
-    let (keys, mix) = (counted(plan.keys.0, "key"), plan.mix_text());
-    let [shared, others] = workers(plan, system, nodes);
-    let writes =
-        if system.features().has_sessions { "append to lists" } else { "write each key once" };
-    if system.offers(Operation::Append) {
-        format!("{} append to one list", counted(shared, "client"))
-    } else if system.features().has_user_client {
-        let clients = counted(shared + others, "client");
-        format!("{clients}: {shared} use {keys} ({mix}), {others} {writes}")
-    } else {
-        let clients = counted(plan.concurrency, "client");
-        format!("{clients}: half use {keys} ({mix}), half {writes}")
-    }
-}
-
 impl ClientSetup {
     /// Starts all clients. `run_dir` is the directory of the run.
     pub(crate) async fn start(
@@ -86,7 +60,7 @@ impl ClientSetup {
         })?;
         let (cluster, members) = (supervisor.cluster(), supervisor.members());
         let (config, system) = (cluster.config(), cluster.system());
-        let store = system.features().store;
+        let store = system.adapter().store();
         let store = store.map(|it| {
             StoreLoad::start(it, config, &members, self.seed, run_dir, self.answers_within)
         });
@@ -104,26 +78,19 @@ impl ClientSetup {
             let files = dir.join(name);
             Ok::<_, Failure>((load.start(cluster.spawner(), None, &files).await?, files))
         };
-        let [shared, others] = workers(&self.plan, system, members.len());
+        let benches = system.adapter().benches(&system.file, &self.plan, members.len());
         if system.offers(Operation::Append) {
             let args = [vec!["--append".into()], self.history(), self.pace(0)].concat();
             return Ok(Clients {
                 registers: None,
-                lists: start("lists", shared, args).await?,
+                lists: start("lists", benches.shared_workers, args).await?,
                 store,
             });
         }
         let mut registers =
-            start("registers", shared, self.registers(system, members.len())).await?;
-        let writes: &[&str] = if system.features().has_sessions {
-            &["--append", "--verify"]
-        } else if system.offers(Operation::Delete) {
-            &["--write-once", "--deletions", "--final-reads"]
-        } else {
-            &["--write-once", "--final-reads"]
-        };
-        let args = writes.iter().chain(&["--no-files"]).map(Into::into).chain(self.pace(1));
-        match start("lists", others, args.collect()).await {
+            start("registers", benches.shared_workers, self.registers(&benches)).await?;
+        let args = benches.traced.args.iter().chain(&["--no-files"]).map(Into::into);
+        match start("lists", benches.traced_workers, args.chain(self.pace(1)).collect()).await {
             Ok(lists) => Ok(Clients { registers: Some(registers), lists, store }),
             Err(failure) => {
                 registers.0.kill().await;
@@ -132,19 +99,13 @@ impl ClientSetup {
         }
     }
 
-    fn registers(&self, system: &System, nodes: usize) -> Vec<OsString> {
+    fn registers(&self, benches: &Benches) -> Vec<OsString> {
         let plan = &self.plan;
         let mut args: Vec<OsString> = vec!["--final-reads".into()];
         let mut add = |option: &str, value: &str| args.extend([option.into(), value.into()]);
         add("--mix", &plan.mix_text());
         add("--keys", &plan.keys.0.to_string());
-        if !system.features().has_user_client {
-            add("--read-from", &plan.read_from);
-            add("--consistency", &plan.consistency);
-        } else if plan.mix.get("get").is_some_and(|share| *share > 0) {
-            // The writers of a node that is cut off wait for their timeouts, and would not read.
-            add("--readers", &nodes.to_string());
-        }
+        args.extend(benches.read_args.iter().map(Into::into));
         [args, self.history(), self.pace(0)].concat()
     }
 

@@ -17,7 +17,7 @@ use crate::faults::record::{FaultRecord, RecoveryTime, note_next_fault, note_rec
 use crate::output::TextWidth;
 use crate::plan::{Condition, Draw, Plan, Scenario, Step, Target};
 use crate::supervisor::EndReason;
-use crate::system::adapter::Change;
+use crate::system::adapter::{Change, WarmUp};
 use crate::verdict::fault_text;
 use crate::verdict::narrator::Narrator;
 
@@ -80,8 +80,8 @@ impl Engine {
     ) -> Self {
         let mut plan = Plan::new(scenario.clone(), seed);
         let scheduled = plan.schedule().into();
-        let has_known_times = faults.capabilities.system.features().has_known_times;
-        faults.awaits_effects = !has_known_times && scenario.guards.healthy_first;
+        let has_own_times = faults.capabilities.system.file.own_timeout().is_some();
+        faults.awaits_effects = has_own_times && scenario.guards.healthy_first;
         let list_log = clients.list_log();
         Self {
             faults,
@@ -110,7 +110,7 @@ impl Engine {
             self.faults.supervisor.poller().observer.notify(Change::LoadRests);
         }
         self.warm_up().await?;
-        if self.faults.capabilities.system.features().has_user_client {
+        if self.faults.capabilities.system.adapter().warm_up() == WarmUp::Answers {
             // A bench first starts its clients. Its findings and the faults should use one clock.
             self.begun_us = self.narrator.load_begun_us().unwrap_or(self.begun_us);
             let since = Duration::from_micros(monotonic_us().saturating_sub(self.begun_us));
@@ -158,11 +158,13 @@ impl Engine {
 
     /// Whether the load has done enough since the commit index was `before`.
     async fn is_warm(&mut self, before: u64) -> bool {
-        if self.faults.capabilities.system.features().has_user_client {
-            let costs = &self.faults.supervisor.journal().costs;
-            return self.clients.benches() <= costs.benches_with(WARM_ANSWERS);
+        match self.faults.capabilities.system.adapter().warm_up() {
+            WarmUp::Commits => before + WARM_ENTRIES <= self.committed().await,
+            WarmUp::Answers => {
+                let costs = &self.faults.supervisor.journal().costs;
+                self.clients.benches() <= costs.benches_with(WARM_ANSWERS)
+            }
         }
-        before + WARM_ENTRIES <= self.committed().await
     }
 
     /// How long the cluster may take to recover from a fault.

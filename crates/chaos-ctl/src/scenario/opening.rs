@@ -47,11 +47,12 @@ mod tests {
     use super::*;
     use crate::output::expect_view;
     use crate::plan::builtin;
-    use crate::system::System;
+    use crate::system::SystemFile;
 
     #[test]
     fn the_opening_fits_the_terminal() {
         let scenario = builtin("kill-leader").unwrap();
+        let system = SystemFile::default();
         let opening = Opening {
             scenario: &scenario,
             seed: 7,
@@ -59,7 +60,7 @@ mod tests {
             program: Path::new("target/release/raft-server"),
             took_us: 563_000,
             leader: Some((NodeId(1), 1)),
-            load: super::super::clients::load_text(&scenario.load, &System::default(), 3),
+            load: system.adapter().benches(&system, &scenario.load, 3).text,
         };
         expect_view("run-opening.txt", |width| opening.text(width));
     }

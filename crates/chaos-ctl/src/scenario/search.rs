@@ -10,9 +10,8 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use raft_api::discovery::ports;
 use raft_console::units::HumanDuration;
+use rand::SeedableRng as _;
 use rand::rngs::ChaCha8Rng;
-use rand::seq::IndexedRandom as _;
-use rand::{RngExt as _, SeedableRng as _};
 
 use self::findings::Findings;
 use self::table::Table;
@@ -27,9 +26,6 @@ use crate::verdict::text::finding_text;
 
 /// After this part of its time, a search tries losses that only POSIX allows.
 const STRICT_FROM: f64 = 0.8;
-
-/// The load of a client script is low, so only such thresholds let faults meet snapshots.
-const SNAPSHOT_ENTRIES: [u64; 3] = [20, 50, 200];
 
 /// The options of a search.
 #[derive(Debug)]
@@ -97,7 +93,7 @@ impl Search {
     /// Whether `strict_names` makes a difference for a scenario.
     fn has_strict_form(&self, scenario: &Scenario) -> bool {
         let loses_power = scenario.faults().any(|it| matches!(it, Fault::PowerLoss(_)));
-        loses_power && !self.system.strict_names && !self.system.features().reads_cluster_file
+        loses_power && !self.system.strict_names && self.system.filters_disks(scenario)
     }
 }
 
@@ -136,12 +132,7 @@ impl RunningSearch {
         self.has_tried_strict_names |= strict_names;
         let seed = self.search.seed.wrapping_add(self.table.runs());
         let mut scenario = Scenario { seed: Some(seed), strict_names, ..scenario.clone() };
-        if self.search.system.features().has_user_client {
-            let mut random = ChaCha8Rng::seed_from_u64(seed);
-            let entries = SNAPSHOT_ENTRIES.choose(&mut random)?;
-            scenario.snapshot.0 = scenario.snapshot.0.min(*entries);
-            scenario.load.rests = random.random();
-        }
+        self.search.system.adapter().vary(&mut scenario, &mut ChaCha8Rng::seed_from_u64(seed));
         Some(scenario)
     }
 
@@ -163,9 +154,7 @@ impl RunningSearch {
             self.say(&table::timed(self.begun.elapsed(), &text, self.width));
             ended = Box::pin(run.execute(scenario)).await;
         }
-        let needs_filter = |it: &&Scenario| {
-            it.requires(Requirement::Disk) && !self.search.system.features().reads_cluster_file
-        };
+        let needs_filter = |it: &&Scenario| self.search.system.filters_disks(it);
         let has_others = !all.iter().all(|it| needs_filter(&it));
         match ended {
             Ok(mut ended) => {

@@ -21,6 +21,7 @@ use crate::store_load;
 use crate::supervisor::certificates::secure;
 use crate::supervisor::cluster::{ClusterSetup, find_program};
 use crate::supervisor::{ReadyNodes, Supervisor};
+use crate::system::adapter::WarmUp;
 use crate::system::{self, System, SystemFile};
 use crate::verdict::results::write;
 
@@ -78,7 +79,7 @@ impl Run {
         if let Some(feed) = &self.feed {
             feed.attach(&mut faults);
             faults.accept_commands();
-        } else if setup.system.features().has_user_client {
+        } else if setup.system.adapter().warm_up() == WarmUp::Answers {
             faults.listen_to_benches();
         }
         let cpu = CpuTime::now();

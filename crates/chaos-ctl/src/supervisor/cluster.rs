@@ -23,6 +23,7 @@ use crate::process::programs;
 use crate::process::run_dir::{Lock, NodeProcess, RunDir, RunState};
 use crate::process::spawner::Spawner;
 use crate::system::System;
+use crate::system::adapter::{NodeCommand, NodeStart};
 
 /// A cluster whose processes belong to this program.
 #[derive(Debug)]
@@ -299,13 +300,10 @@ fn process(
     node: &NodeConfig,
     extra: Option<&ExtraLaunchOptions>,
 ) -> Result<Process, Failure> {
-    let reads_cluster_file = system.features().reads_cluster_file;
-    let (program, mut args) = if reads_cluster_file {
-        system.server_command(program, config, node)?
-    } else {
-        let launcher = extra.map(|extra| extra.launcher.clone()).unwrap_or_default();
-        system.launcher_command(node.id.0, &launcher)?
-    };
+    let launcher = &extra.map(|extra| extra.launcher.clone()).unwrap_or_default();
+    let start = NodeStart { program, config, node, launcher };
+    let NodeCommand { program, mut args, process } =
+        system.adapter().node_command(system, start)?;
     args.extend(node.args.iter().map(OsString::from));
     let env = node.env.iter().map(|(name, value)| (name.clone(), value.clone()));
     let mut env: Vec<(String, String)> = env.collect();
@@ -319,7 +317,6 @@ fn process(
     }
     let piped = extra.is_some_and(|extra| extra.piped);
     let launch_spec = LaunchSpec { program, args, env, log, piped, ends_by_signal: false };
-    let process = if reads_cluster_file { Process::new } else { Process::of_launcher };
     Ok(process(node.id, launch_spec))
 }
 

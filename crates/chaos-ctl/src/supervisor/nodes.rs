@@ -412,12 +412,14 @@ impl Supervisor {
             self.election = None;
         }
         let known = self.leader.map_or(0, |(_, term)| term);
-        // Another system may lose its terms with its data, and then uses them again.
-        let terms_rise = self.cluster.system().features().has_full_status;
-        if self.leader == Some(seen) && self.election.is_none() || terms_rise && seen.1 < known {
+        let observer = &self.watch.observer;
+        if self.leader == Some(seen) && self.election.is_none()
+            || !observer.can_be_current(seen.1, known)
+        {
             return;
         }
-        let election = self.election.take_if(|election| !terms_rise || election.term < seen.1);
+        let election =
+            self.election.take_if(|election| observer.can_be_current(seen.1, election.term + 1));
         let cut_off = self.leader.and_then(|(former, _)| self.nodes.get(&former)?.cut_off);
         let loss = election.map(|election| (election.cause, election.since));
         let (cause, since) = loss.or(cut_off.map(|since| (LeaderLoss::Partition, since))).unzip();

@@ -212,9 +212,7 @@ impl Supervisor {
         self.journal.record(&Event::Stop { reason: reason.to_owned() });
         self.watch.observer.notify(Change::Stopping);
         let names = self.nodes_with_process();
-        // How long another system takes to shut down is its own choice, and no part of the verdict.
-        let is_judged = self.cluster.system().features().has_known_times;
-        self.cluster.signal_all(if is_judged { Signal::SIGTERM } else { Signal::SIGKILL });
+        self.cluster.signal_all(self.cluster.system().adapter().stop_signal());
         // A suspended node cannot handle SIGTERM before it is resumed.
         self.cluster.signal_all(Signal::SIGCONT);
         let grace = begun + self.cluster.config().runner.stop_grace;

@@ -3,35 +3,151 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fmt::Debug;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
+use chaos_files::check::CheckId;
+use chaos_files::results::SystemKind;
+use chaos_intercept::Launcher;
 use futures_util::future::BoxFuture;
+use nix::sys::signal::Signal;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_api::pb::{GetMessageTraceResponse, StatusResponse};
+use rand::rngs::ChaCha8Rng;
 
-use super::System;
+use super::benches::{Benches, WRITE_ONCE};
 use super::raft::contents::Contents;
-use super::scripted::probes::Probes;
+use super::{Place, System, SystemFile, places};
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::plan::Fault;
+use crate::plan::{Fault, LoadPlan, Scenario};
+use crate::process::node_process::{LaunchSpec, Process};
 
-/// A kind of system. The defaults describe a server about which the laboratory knows nothing.
+/// A kind of system. The defaults describe a server about which the laboratory knows nothing, with a built-in client.
 pub(crate) trait Adapter: Sync {
-    fn features(&self) -> Features;
+    // How the nodes run.
+
+    /// The system as the results record it.
+    fn kind(&self, file: &SystemFile) -> SystemKind {
+        match SystemKind::named(&file.name) {
+            SystemKind::Raft => SystemKind::named("raft-with-script"),
+            other @ SystemKind::Other(_) => other,
+        }
+    }
+
+    /// Gives each node of a cluster file its directories and ports, and finds the server program, which `bin` replaces.
+    fn place(
+        &self,
+        file: &mut SystemFile,
+        config: &ClusterSpec,
+        bin: Option<&Path>,
+    ) -> Result<BTreeMap<u64, Place>, Failure> {
+        places::find_program(file, bin)?;
+        places::of_nodes(file, config)
+    }
+
+    /// The server program that the file names, if the supervisor must look for it.
+    fn server_program(&self, _file: &SystemFile) -> Option<PathBuf> {
+        None
+    }
+
+    /// The command that starts a node.
+    fn node_command(&self, system: &System, start: NodeStart<'_>) -> Result<NodeCommand, Failure> {
+        system.launcher_command(start.node.id.0, start.launcher)
+    }
+
+    /// The signal that ends the nodes after a run. How long another system takes to shut down is its own choice.
+    fn stop_signal(&self) -> Signal {
+        Signal::SIGKILL
+    }
+
+    /// The time that the cluster gets to start, to recover and to stop. `None` if the times of the cluster file and of the
+    /// scenario apply.
+    fn timeout(&self, file: &SystemFile) -> Option<Duration> {
+        Some(file.timeout)
+    }
+
+    /// The reason why the nodes cannot run with `--tls`. `None` if they can.
+    fn cannot_use_tls(&self) -> Option<&'static str> {
+        Some("--tls works only with the servers of this project")
+    }
+
+    // The faults.
+
+    /// What brings the faults of links and disks to the nodes.
+    fn injection(&self) -> Injection {
+        Injection::Launcher
+    }
 
     /// The reason why this fault cannot be injected. `None` if it can be.
     fn cannot(&self, fault: &Fault) -> Option<&'static str> {
         needs_raft_server(fault)
     }
 
+    /// The reason why a fault cannot last until its node needs a snapshot. `None` if it can.
+    fn cannot_await_snapshot(&self) -> Option<&'static str> {
+        Some("the nodes do not report whether one needs a snapshot")
+    }
+
+    /// The reason why a search must not choose this fault for so many nodes. `None` if it may.
+    fn cannot_search(&self, _fault: &Fault, _nodes: u16) -> Option<&'static str> {
+        None
+    }
+
+    /// Changes what a search varies from run to run, besides the faults.
+    fn vary(&self, _scenario: &mut Scenario, _random: &mut ChaCha8Rng) {}
+
+    // The load.
+
+    /// Adapts the load of a scenario to the client.
+    fn fit_load(&self, _file: &SystemFile, load: &mut LoadPlan) {
+        load.rests = false;
+    }
+
+    /// Refuses `--consistency`, if the client cannot follow it.
+    fn check_consistency_option(&self, _file: &SystemFile) -> Result<(), Failure> {
+        Ok(())
+    }
+
+    /// The benches that send this load.
+    fn benches(&self, _file: &SystemFile, load: &LoadPlan, _nodes: usize) -> Benches {
+        Benches::built_in(load, WRITE_ONCE)
+    }
+
+    /// The arguments with which `raft-client bench` reaches the nodes.
+    fn bench_args(&self, system: &System, config: &ClusterSpec) -> Result<Vec<OsString>, Failure>;
+
+    /// What the nodes promise for etcd's transactions, watches, leases and locks. `None` if they lack them.
+    fn store(&self) -> Option<StorePromises> {
+        None
+    }
+
+    /// What shows that the load has warmed up.
+    fn warm_up(&self) -> WarmUp {
+        WarmUp::Commits
+    }
+
+    // The evidence.
+
     /// Prepares to ask the nodes of a cluster. It makes a connection when it needs one.
     fn observer(&self, system: &System, config: &ClusterSpec)
     -> Result<Arc<dyn Observer>, Failure>;
 
-    /// The arguments with which `raft-client bench` reaches the nodes.
-    fn bench_args(&self, system: &System, config: &ClusterSpec) -> Result<Vec<OsString>, Failure>;
+    /// The reason why a check has no evidence in this system. `None` if it may have some.
+    fn cannot_check(&self, check: CheckId) -> Option<&'static str> {
+        match check {
+            CheckId::NoWriteTwice => Some("clients do not repeat writes with an unknown outcome"),
+            CheckId::LogsAgree => Some("the format of the system's log is unknown"),
+            CheckId::ShortOutages => Some("the limits for these times apply only to raft-server"),
+            _ => None,
+        }
+    }
+
+    /// The errors that the operations of the client cannot show, each with the reason.
+    fn blind_spots(&self, _file: &SystemFile) -> Vec<(&'static str, &'static str)> {
+        Vec::new()
+    }
 
     /// The elections that the log files of the nodes report. `None` if the status shows all leaders.
     fn logged_leaders(&self, _config: &ClusterSpec) -> Option<Result<Leaders, String>> {
@@ -42,26 +158,40 @@ pub(crate) trait Adapter: Sync {
 /// The nodes that have led each term.
 pub(crate) type Leaders = BTreeMap<u64, BTreeSet<u64>>;
 
-/// What the nodes and the clients of a system can do.
-#[derive(Clone, Copy, Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "the features are independent")]
-pub(crate) struct Features {
-    /// Whether a node reads the cluster file, and brings its own means for TLS and for faults. Otherwise
-    /// a launcher runs the node, and intercepts its connections and syncs.
-    pub(crate) reads_cluster_file: bool,
-    /// Whether the times that scenarios expect apply. Otherwise only the `timeout` of the file does.
-    pub(crate) has_known_times: bool,
-    /// Whether `raft-server inspect` reads the Raft logs.
-    pub(crate) has_known_log: bool,
-    /// Whether clients may repeat a write whose outcome is unknown, because the nodes apply it once.
-    pub(crate) has_sessions: bool,
-    /// Whether the status has the first index of the log, and a term that never falls.
-    pub(crate) has_full_status: bool,
-    /// Whether the user provides the client. Each process of it uses one node, and its answers may be
-    /// wrong.
-    pub(crate) has_user_client: bool,
-    /// Whether the nodes serve etcd's transactions, watches, leases and locks.
-    pub(crate) store: Option<StorePromises>,
+/// What an adapter needs to start a node.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct NodeStart<'a> {
+    pub(crate) program: &'a Path,
+    pub(crate) config: &'a ClusterSpec,
+    pub(crate) node: &'a NodeConfig,
+    pub(crate) launcher: &'a Launcher,
+}
+
+/// The command that starts a node. Further flags may follow its arguments.
+#[derive(Debug)]
+pub(crate) struct NodeCommand {
+    pub(crate) program: PathBuf,
+    pub(crate) args: Vec<OsString>,
+    /// Makes the process of the command: a server, or a launcher with the server below it.
+    pub(crate) process: fn(NodeId, LaunchSpec) -> Process,
+}
+
+/// What brings the faults of links and disks to the nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Injection {
+    /// The server has flags for proxies, and a simulated disk.
+    Server,
+    /// A launcher intercepts the connections and syncs of the server.
+    Launcher,
+}
+
+/// What shows that a load has warmed up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum WarmUp {
+    /// The commit index has grown.
+    Commits,
+    /// The benches have started their clients, and report answers to the supervisor.
+    Answers,
 }
 
 /// Which rules for leases and locks the nodes promise.
@@ -81,6 +211,12 @@ pub(crate) trait Observer: Debug + Send + Sync {
 
     /// Whether the status has terms.
     fn has_terms(&self) -> bool {
+        true
+    }
+
+    /// Whether a leader of this term can be the current one, if the cluster has reached the term `least`. Another system
+    /// may lose its terms with its data, and then uses them again.
+    fn can_be_current(&self, _term: u64, _least: u64) -> bool {
         true
     }
 
@@ -154,9 +290,32 @@ pub(crate) trait Observer: Debug + Send + Sync {
     /// Tells an observer that asks by itself what has changed.
     fn notify(&self, _change: Change) {}
 
-    /// The probes, if only a write shows that the cluster has started.
-    fn probes(&self) -> Option<&Probes> {
-        None
+    /// Tries the client while no node runs.
+    fn try_client_alone<'a>(
+        &'a self,
+        _system: &'a System,
+        _config: &'a ClusterSpec,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async { Ok(()) })
+    }
+
+    /// Whether a new cluster is ready. `has_caught_up` is what the indexes of its nodes say.
+    fn has_started(&self, _now: Instant, has_caught_up: bool) -> bool {
+        has_caught_up
+    }
+
+    /// Tries each operation of the client on a cluster that has started.
+    fn try_client<'a>(
+        &'a self,
+        _system: &'a System,
+        _config: &'a ClusterSpec,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async { Ok(()) })
+    }
+
+    /// Describes what the start has shown about the client.
+    fn client_text(&self, _system: &System) -> String {
+        "the built-in client reaches the nodes".to_owned()
     }
 
     /// The version that the nodes have reported, if it is not the version of this program.
@@ -168,6 +327,7 @@ pub(crate) trait Observer: Debug + Send + Sync {
 /// What an observer must know if it asks the nodes by itself.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Change {
+    NodesStarted,
     /// The earlier answers of this node no longer count, because it has exited, started or been suspended.
     Gone(NodeId, Instant),
     /// All nodes must prove again that they serve.

@@ -15,7 +15,7 @@ use raft_api::etcd::{HashKvRequest, StatusRequest};
 use raft_api::pb;
 use tonic::transport::Channel;
 
-use super::adapter::{Adapter, Features, Hashes, Leaders, Observer, StorePromises};
+use super::adapter::{Adapter, Hashes, Leaders, Observer, StorePromises};
 use super::{System, channel, logs_of};
 use crate::NodeId;
 use crate::exit::Failure;
@@ -23,8 +23,8 @@ use crate::exit::Failure;
 pub(super) struct Etcd;
 
 impl Adapter for Etcd {
-    fn features(&self) -> Features {
-        Features { store: Some(StorePromises::Documented), ..Features::default() }
+    fn store(&self) -> Option<StorePromises> {
+        Some(StorePromises::Documented)
     }
 
     fn observer(&self, system: &System, _: &ClusterSpec) -> Result<Arc<dyn Observer>, Failure> {

@@ -5,37 +5,29 @@ use std::time::Duration;
 use chaos_files::check::CheckId;
 use raft_console::units::Count;
 
-use super::System;
-use crate::plan::{Condition, Draw, Fault, Requirement, Scenario, Step, Target, Trigger};
-use crate::system::{Operation, SystemFile};
+use super::{System, SystemFile};
+use crate::plan::{Condition, Draw, Fault, LoadPlan, Scenario, Step, Target, Trigger};
 
 /// The maximum number of operations per second if client scripts send them, or if each sync is
 /// intercepted. With more, the laboratory would take the processors from the nodes.
 const RATE_MAX: u64 = 400;
-
-/// The maximum number of shared keys at this rate. With more, a read would seldom meet a recent write.
-const KEYS_MAX: u64 = 8;
 
 /// The length of a fault that should last until its node needs a snapshot, if nodes do not tell that.
 const WITHOUT_CONDITION: Duration = Duration::from_secs(5);
 
 /// Adapts the load of a scenario to a system.
 pub(crate) fn fit_load(file: &SystemFile, scenario: &mut Scenario) {
-    let is_script = file.features().has_user_client;
-    let has_slow_syncs =
-        !file.features().reads_cluster_file && scenario.requires(Requirement::Disk);
-    let load = &mut scenario.load;
-    let usual_max = (is_script || has_slow_syncs).then_some(RATE_MAX);
-    if let Some(most) = file.load.rate.map(|rate| rate.0).or(usual_max) {
-        load.rate = Some(Count(load.rate.map_or(most, |rate| rate.0.min(most))));
+    if file.load.rate.is_some() || file.filters_disks(scenario) {
+        limit_rate(file, &mut scenario.load);
     }
-    load.value.0 = file.value_bytes(load.value.0);
-    load.rests &= is_script;
-    if is_script {
-        // The search of the checker needs a key for every two clients.
-        load.keys.0 = load.keys.0.min(KEYS_MAX).max(u64::from(load.concurrency / 4));
-        load.mix.retain(|kind, _| kind != "cas" || file.operations.contains(&Operation::Cas));
-    }
+    scenario.load.value.0 = file.value_bytes(scenario.load.value.0);
+    file.adapter().fit_load(file, &mut scenario.load);
+}
+
+/// Limits the rate of a load to that of the file, or else to [`RATE_MAX`].
+pub(super) fn limit_rate(file: &SystemFile, load: &mut LoadPlan) {
+    let most = file.load.rate.map_or(RATE_MAX, |rate| rate.0);
+    load.rate = Some(Count(load.rate.map_or(most, |rate| rate.0.min(most))));
 }
 
 impl SystemFile {
@@ -47,33 +39,16 @@ impl SystemFile {
     /// Why a step or its sequence cannot have its meaning for this system. `None` if it can.
     pub(crate) fn cannot_take(&self, step: &Step) -> Option<&'static str> {
         step.sequence().find_map(|step| match (step.until, step.after) {
-            (Some(Condition::SnapshotNeeded), _) if !self.features().has_full_status => {
-                Some("the nodes do not report whether one needs a snapshot")
+            (Some(Condition::SnapshotNeeded), _)
+                if let Some(why) = self.adapter().cannot_await_snapshot() =>
+            {
+                Some(why)
             }
             (_, Some(Trigger::NewLeader | Trigger::FirstCommit)) if !self.reports_leader() => {
                 Some("the client has no `status`")
             }
             _ => self.adapter().cannot(&step.fault),
         })
-    }
-
-    /// The errors that the operations of the client cannot show, each with the reason.
-    pub(crate) fn blind_spots(&self) -> Vec<(&'static str, &'static str)> {
-        let spots = [
-            (Operation::Get, "stale reads", "the client has no `put` and `get`"),
-            (Operation::Delete, "deletions", "the client has no `delete`"),
-            (Operation::Cas, "compare-and-swap", "the client has no `cas`"),
-            (
-                Operation::Append,
-                CheckId::NoWriteTwice.title(),
-                "the client has no `append` and `list`",
-            ),
-        ];
-        let lacks = |it| self.features().has_user_client && !self.operations.contains(&it);
-        let spots = spots.into_iter().filter(|(it, ..)| lacks(*it));
-        let watches = (CheckId::Watches.title(), "only a built-in client has this load");
-        let watches = self.features().store.is_none().then_some(watches);
-        spots.map(|(_, what, why)| (what, why)).chain(watches).collect()
     }
 }
 
@@ -89,7 +64,7 @@ impl System {
 
     fn reports(&self, condition: Condition) -> bool {
         match condition {
-            Condition::SnapshotNeeded => self.features().has_full_status,
+            Condition::SnapshotNeeded => self.adapter().cannot_await_snapshot().is_none(),
             Condition::NewLeader => self.file.reports_leader(),
             Condition::NextStep | Condition::LastStep => true,
         }
@@ -102,7 +77,7 @@ impl System {
             targets.any(|it| it.may_be(&Target::Leader) || it.may_be(&Target::Follower));
         let parts = [
             (
-                !self.features().has_sessions,
+                self.adapter().cannot_check(CheckId::NoWriteTwice).is_some(),
                 "retries of writes: clients do not repeat a write whose outcome is unknown",
             ),
             (

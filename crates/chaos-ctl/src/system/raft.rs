@@ -4,10 +4,14 @@ pub(crate) mod contents;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use chaos_files::check::CheckId;
+use chaos_files::results::SystemKind;
 use futures_util::future::BoxFuture;
+use nix::sys::signal::Signal;
 use parking_lot::Mutex;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
@@ -19,11 +23,13 @@ use raft_sdk::ClientCertificate;
 use tonic::transport::Channel;
 
 use self::contents::Contents;
-use super::adapter::{Adapter, Features, Hashes, Observer, StorePromises};
-use super::{System, channel};
+use super::adapter::{Adapter, Hashes, Injection, NodeCommand, NodeStart, Observer, StorePromises};
+use super::benches::{APPEND_TO_LISTS, Benches};
+use super::{PROGRAM, Place, System, SystemFile, channel};
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::plan::Fault;
+use crate::plan::{Fault, LoadPlan};
+use crate::process::programs;
 
 /// The management client of a node.
 pub(crate) type ManagementClient = ManagementRpcClient<Channel>;
@@ -31,19 +37,64 @@ pub(crate) type ManagementClient = ManagementRpcClient<Channel>;
 pub(super) struct Raft;
 
 impl Adapter for Raft {
-    fn features(&self) -> Features {
-        Features {
-            reads_cluster_file: true,
-            has_known_times: true,
-            has_known_log: true,
-            has_sessions: true,
-            has_full_status: true,
-            has_user_client: false,
-            store: Some(StorePromises::Strict),
-        }
+    fn kind(&self, _file: &SystemFile) -> SystemKind {
+        SystemKind::Raft
+    }
+
+    /// The cluster file has the places of the nodes.
+    fn place(
+        &self,
+        _: &mut SystemFile,
+        _: &ClusterSpec,
+        _: Option<&Path>,
+    ) -> Result<BTreeMap<u64, Place>, Failure> {
+        Ok(BTreeMap::new())
+    }
+
+    fn server_program(&self, file: &SystemFile) -> Option<PathBuf> {
+        let program = file.settings.get(PROGRAM)?;
+        let is_usual = SystemFile::default().settings.get(PROGRAM) == Some(program);
+        let found = || programs::find(Path::new(program), None).unwrap_or_else(|| program.into());
+        (!is_usual).then(found)
+    }
+
+    fn node_command(&self, system: &System, start: NodeStart<'_>) -> Result<NodeCommand, Failure> {
+        system.server_command(start.program, start.config, start.node)
+    }
+
+    fn stop_signal(&self) -> Signal {
+        Signal::SIGTERM
+    }
+
+    fn timeout(&self, _file: &SystemFile) -> Option<Duration> {
+        None
+    }
+
+    fn cannot_use_tls(&self) -> Option<&'static str> {
+        None
+    }
+
+    fn injection(&self) -> Injection {
+        Injection::Server
     }
 
     fn cannot(&self, _fault: &Fault) -> Option<&'static str> {
+        None
+    }
+
+    fn cannot_await_snapshot(&self) -> Option<&'static str> {
+        None
+    }
+
+    fn benches(&self, _file: &SystemFile, load: &LoadPlan, _nodes: usize) -> Benches {
+        Benches::built_in(load, APPEND_TO_LISTS)
+    }
+
+    fn store(&self) -> Option<StorePromises> {
+        Some(StorePromises::Strict)
+    }
+
+    fn cannot_check(&self, _check: CheckId) -> Option<&'static str> {
         None
     }
 
@@ -85,6 +136,10 @@ impl Observer for RaftObserver {
     fn status(&self, id: NodeId) -> BoxFuture<'_, Result<StatusResponse, tonic::Status>> {
         let mut client = ManagementRpcClient::new(self.channels.lock()[&id].clone());
         Box::pin(async move { Ok(client.status(StatusRequest::default()).await?.into_inner()) })
+    }
+
+    fn can_be_current(&self, term: u64, least: u64) -> bool {
+        least <= term
     }
 
     fn hashes(&self) -> Hashes {

@@ -1,35 +1,118 @@
 //! A system whose client comes from its file: a script, or templates for a state machine.
 
 mod probe_state;
-pub(crate) mod probes;
+mod probes;
 pub(crate) mod template_client;
+mod trial;
 
 use std::ffi::OsString;
 use std::sync::Arc;
 use std::time::Instant;
 
+use chaos_files::check::CheckId;
 use futures_util::future::BoxFuture;
 use raft_api::cluster::ClusterSpec;
 use raft_api::pb::StatusResponse;
+use raft_console::numbers::counted;
+use rand::RngExt as _;
+use rand::rngs::ChaCha8Rng;
+use rand::seq::IndexedRandom as _;
 
 use self::probes::{ProbePhase, Probes};
-use super::adapter::{Adapter, Change, Features, Hashes, Observer, needs_raft_server};
-use super::{System, client_log};
+use super::adapter::{Adapter, Change, Hashes, Observer, WarmUp, needs_raft_server};
+use super::benches::{Benches, WRITE_ONCE, WRITE_ONCE_AND_DELETE, shared_text};
+use super::limits::limit_rate;
+use super::{ClientKind, Operation, System, SystemFile, client_log};
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::plan::Fault;
+use crate::plan::{Fault, LoadPlan, Scenario};
+
+/// The load of a client script is low, so only such thresholds let faults meet snapshots.
+const SNAPSHOT_ENTRIES: [u64; 3] = [20, 50, 200];
+
+/// The maximum number of shared keys. With more, a read would seldom meet a recent write.
+const KEYS_MAX: u64 = 8;
 
 pub(super) struct Scripted;
 
 impl Adapter for Scripted {
-    fn features(&self) -> Features {
-        Features { has_user_client: true, ..Features::default() }
-    }
-
     fn cannot(&self, fault: &Fault) -> Option<&'static str> {
         let limits_files = matches!(fault, Fault::FileDescriptors(_));
         let why = limits_files.then_some("the server among the node's processes is unknown");
         why.or_else(|| needs_raft_server(fault))
+    }
+
+    fn cannot_search(&self, fault: &Fault, nodes: u16) -> Option<&'static str> {
+        let fails_syncs = matches!(fault, Fault::DiskError(_)) && nodes > 1;
+        fails_syncs.then_some("Raft assumes that syncs succeed, so run it by name")
+    }
+
+    fn vary(&self, scenario: &mut Scenario, random: &mut ChaCha8Rng) {
+        let entries = SNAPSHOT_ENTRIES.choose(random).expect("the list is not empty");
+        scenario.snapshot.0 = scenario.snapshot.0.min(*entries);
+        scenario.load.rests = random.random();
+    }
+
+    fn fit_load(&self, file: &SystemFile, load: &mut LoadPlan) {
+        limit_rate(file, load);
+        // The search of the checker needs a key for every two clients.
+        load.keys.0 = load.keys.0.min(KEYS_MAX).max(u64::from(load.concurrency / 4));
+        load.mix.retain(|kind, _| kind != "cas" || file.operations.contains(&Operation::Cas));
+    }
+
+    fn check_consistency_option(&self, file: &SystemFile) -> Result<(), Failure> {
+        let hint = matches!(file.client, ClientKind::Script(_))
+            .then(|| "give the client a setting, and change it with --set".to_owned());
+        Err(Failure::usage("--consistency works only with `client: {builtin: ...}`")
+            .maybe_hint(hint))
+    }
+
+    /// The process of a client uses a single node. So each node gets a worker whose writes are read back, and a writer and
+    /// a reader of the shared keys.
+    fn benches(&self, file: &SystemFile, load: &LoadPlan, nodes: usize) -> Benches {
+        let has = |operation| file.operations.contains(&operation);
+        let traced = if has(Operation::Delete) { WRITE_ONCE_AND_DELETE } else { WRITE_ONCE };
+        let halves = Benches::built_in(load, traced);
+        let shared_workers = halves.shared_workers.max(2 * nodes);
+        let traced_workers = halves.traced_workers.max(nodes);
+
+        // The writers of a node that is cut off wait for their timeouts, and would not read.
+        let has_reads = load.mix.get("get").is_some_and(|share| *share > 0);
+        let read_args =
+            if has_reads { vec!["--readers".to_owned(), nodes.to_string()] } else { Vec::new() };
+
+        let text = if has(Operation::Append) {
+            format!("{} append to one list", counted(shared_workers, "client"))
+        } else {
+            let clients = counted(shared_workers + traced_workers, "client");
+            format!(
+                "{clients}: {shared_workers} use {}, {traced_workers} {}",
+                shared_text(load),
+                traced.text
+            )
+        };
+        Benches { shared_workers, read_args, traced_workers, traced, text }
+    }
+
+    fn warm_up(&self) -> WarmUp {
+        WarmUp::Answers
+    }
+
+    fn blind_spots(&self, file: &SystemFile) -> Vec<(&'static str, &'static str)> {
+        let spots = [
+            (Operation::Get, "stale reads", "the client has no `put` and `get`"),
+            (Operation::Delete, "deletions", "the client has no `delete`"),
+            (Operation::Cas, "compare-and-swap", "the client has no `cas`"),
+            (
+                Operation::Append,
+                CheckId::NoWriteTwice.title(),
+                "the client has no `append` and `list`",
+            ),
+        ];
+        let lacking =
+            spots.into_iter().filter(|(operation, ..)| !file.operations.contains(operation));
+        let watches = (CheckId::Watches.title(), "only a built-in client has this load");
+        lacking.map(|(_, what, why)| (what, why)).chain([watches]).collect()
     }
 
     fn observer(
@@ -89,6 +172,7 @@ impl Observer for Probes {
 
     fn notify(&self, change: Change) {
         match change {
+            Change::NodesStarted => self.enter(ProbePhase::StatusAndWrites),
             Change::Gone(id, since) => self.state().forget(id, since),
             // A probe shows nothing but its own write, and the fault may have cut off other nodes.
             Change::FaultEnded => self.state().forget_writes(Instant::now()),
@@ -99,7 +183,40 @@ impl Observer for Probes {
         }
     }
 
-    fn probes(&self) -> Option<&Probes> {
-        Some(self)
+    fn try_client_alone<'a>(
+        &'a self,
+        system: &'a System,
+        config: &'a ClusterSpec,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(trial::check_no_other_server(system, config))
+    }
+
+    fn has_started(&self, now: Instant, _has_caught_up: bool) -> bool {
+        self.state().is_ready(now)
+    }
+
+    fn try_client<'a>(
+        &'a self,
+        system: &'a System,
+        config: &'a ClusterSpec,
+    ) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(trial::try_operations(system, config, self))
+    }
+
+    fn client_text(&self, system: &System) -> String {
+        let names = [
+            (Operation::Put, "put"),
+            (Operation::Get, "get"),
+            (Operation::Cas, "cas"),
+            (Operation::Delete, "delete"),
+            (Operation::Append, "append"),
+            (Operation::List, "list"),
+        ];
+        let mut tried: Vec<&str> =
+            names.iter().filter(|(it, _)| system.offers(*it)).map(|(_, name)| *name).collect();
+        let last = tried.pop().expect("a client has two operations or more");
+        let remark =
+            if self.state().only_leader_writes { "; only one node accepts writes" } else { "" };
+        format!("{} and {last} work{remark}", tried.join(", "))
     }
 }

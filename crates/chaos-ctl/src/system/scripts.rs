@@ -2,7 +2,6 @@
 //! directory, so that a user can run them by hand.
 
 use std::collections::BTreeMap;
-use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -10,17 +9,17 @@ use anyhow::Context as _;
 use chaos_intercept::Launcher;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 
+use super::adapter::NodeCommand;
+use super::places::ports_of;
 use super::scripted::template_client;
-use super::{PROGRAM, System, ports_of};
+use super::{PROGRAM, System};
 use crate::exit::Failure;
+use crate::process::node_process::Process;
 use crate::system::{ClientKind, Place, Templates};
 
 const SHELL: &str = "/bin/sh";
 const START: &str = "start.sh";
 const CLIENT: &str = "client.sh";
-
-/// A program and its arguments.
-pub(crate) type CommandLine = (PathBuf, Vec<OsString>);
 
 impl System {
     /// Creates the directories of the nodes, with their scripts.
@@ -55,27 +54,29 @@ impl System {
 
     /// The command that starts a node below a launcher, which ends all processes of the node when this
     /// program ends.
-    pub(crate) fn launcher_command(
+    pub(super) fn launcher_command(
         &self,
         id: u64,
         launcher: &Launcher,
-    ) -> Result<CommandLine, Failure> {
+    ) -> Result<NodeCommand, Failure> {
         let script = self.places[&id].dir.join(START);
-        Ok((own_program()?, launcher.args(&[SHELL.into(), script.into()])))
+        let args = launcher.args(&[SHELL.into(), script.into()]);
+        Ok(NodeCommand { program: own_program()?, args, process: Process::of_launcher })
     }
 
-    /// The command that starts a node that reads the cluster file. Further flags may follow.
-    pub(crate) fn server_command(
+    /// The command that starts a node that reads the cluster file.
+    pub(super) fn server_command(
         &self,
         program: &Path,
         config: &ClusterSpec,
         node: &NodeConfig,
-    ) -> Result<CommandLine, Failure> {
+    ) -> Result<NodeCommand, Failure> {
         let id = node.id.0;
         // The script of the built-in file only executes this command, which needs no shell.
         if self.file.path.is_none() {
             let args = ["--id".into(), id.to_string().into(), "--config".into()];
-            return Ok((program.to_owned(), [&args[..], &[config.path.clone().into()]].concat()));
+            let args = [&args[..], &[config.path.clone().into()]].concat();
+            return Ok(NodeCommand { program: program.to_owned(), args, process: Process::new });
         }
         let dir = config.path.parent().unwrap_or(Path::new("."));
         let mut places = BTreeMap::new();
@@ -87,7 +88,8 @@ impl System {
         let paths = [(PROGRAM, program), ("CLUSTER_FILE", &config.path)];
         variables.extend(paths.map(|(name, path)| (name.to_owned(), path.display().to_string())));
         let script = script(&variables, dir, &self.file.start);
-        Ok((SHELL.into(), vec!["-c".into(), script.into(), START.into()]))
+        let args = vec!["-c".into(), script.into(), START.into()];
+        Ok(NodeCommand { program: SHELL.into(), args, process: Process::new })
     }
 
     /// Advice for a node whose `start` script has ended too early.
@@ -109,10 +111,9 @@ impl System {
         Some(format!("the variables are {}; see {}", names.join(", "), script.display()))
     }
 
-    /// The shell command that starts a client of each node. Empty for a built-in client.
-    pub(crate) fn client_commands(&self) -> Result<BTreeMap<u64, String>, Failure> {
-        let places = self.places.iter().filter(|_| self.features().has_user_client);
-        let commands = places.map(|(id, place)| {
+    /// The shell command that starts a client of each node.
+    pub(super) fn client_commands(&self) -> Result<BTreeMap<u64, String>, Failure> {
+        let commands = self.places.iter().map(|(id, place)| {
             let args = Launcher::default().args(&[SHELL.into(), place.dir.join(CLIENT).into()]);
             let words = [own_program()?.into_os_string()].into_iter().chain(args);
             let words: Vec<String> = words.map(|word| quoted(&word.to_string_lossy())).collect();
@@ -177,7 +178,7 @@ mod tests {
             let file = SystemFile { path, ..SystemFile::default() };
             let system = System::new(file, &config, None).unwrap();
             let command = system.server_command(Path::new("/bin/echo"), &config, &config.nodes[1]);
-            let (program, args) = command.unwrap();
+            let NodeCommand { program, args, .. } = command.unwrap();
             Command::new(program).args(args).arg("--join").output().unwrap().stdout
         });
         assert!(printed[0].starts_with(b"--id 2 --config /"));

@@ -9,7 +9,7 @@ use chaos_files::outage::Spread;
 use chaos_files::states::{Role, StateLine};
 use raft_console::units::HumanDuration;
 
-use super::findings::{Evidence, NO_FAULTS, WRITES_MIN};
+use super::findings::{Evidence, NO_FAULTS, RunDescription, WRITES_MIN};
 use super::history::CheckedHistory;
 use super::logs::Logs;
 use super::{coverage, load, served};
@@ -17,6 +17,7 @@ use crate::events::{HumanMicros, Summary, counted, grouped, micros};
 use crate::exit::ProgramExit;
 use crate::supervisor::HashComparison;
 use crate::system::adapter::Leaders;
+use crate::system::benches::APPEND_TO_LISTS;
 
 /// All checks, the most important first.
 pub(super) fn all(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) -> Vec<Check> {
@@ -62,11 +63,9 @@ fn linearizable(evidence: &Evidence<'_>) -> Check {
 
 fn nothing_lost(evidence: &Evidence<'_>) -> Check {
     let check = lost_of(evidence.findings.clients.lists.as_ref().and_then(|it| it.verify.as_ref()));
-    if evidence.findings.run.system.features().has_sessions {
-        return check;
-    }
-    let how = "writes keys once each; after the last fault, a key whose write was acknowledged is lost \
-               if three reads miss it";
+    let RunDescription { system, scenario, .. } = &evidence.findings.run;
+    let benches = system.adapter().benches(&system.file, &scenario.load, scenario.nodes.into());
+    let how = benches.traced.method;
     Check { how: how.to_owned(), ..check }
 }
 
@@ -79,7 +78,7 @@ pub(super) fn writes_lost(evidence: &Evidence<'_>) -> Option<u64> {
 /// The check for lost writes, from the report of the list client, which read all lists back.
 pub(super) fn lost_of(verify: Option<&Verification>) -> Check {
     let id = CheckId::NoWriteLost;
-    let how = "after the last fault, every list must contain all its acknowledged writes";
+    let how = APPEND_TO_LISTS.method;
     let (verdict, evidence) = match verify {
         Some(Verification::Done(found)) => {
             let VerifyResult { checked, lost, applied_twice, unexpected, findings, .. } = found;
@@ -107,8 +106,7 @@ pub(super) fn lost_of(verify: Option<&Verification>) -> Check {
 }
 
 fn nothing_twice(evidence: &Evidence<'_>) -> Check {
-    if !evidence.findings.run.system.features().has_sessions {
-        let why = "clients do not repeat writes with an unknown outcome";
+    if let Some(why) = evidence.findings.run.system.adapter().cannot_check(CheckId::NoWriteTwice) {
         return not_exercised(CheckId::NoWriteTwice, why);
     }
     let lists = evidence.findings.clients.lists.as_ref();
@@ -283,8 +281,8 @@ fn alike(cluster: ProgramExit, compared: bool, read: ContentComparison) -> Check
 
 fn logs_agree(evidence: &Evidence<'_>) -> Check {
     match &evidence.findings.logs {
-        Some((logs, _)) => logs_agree_of(logs),
-        None => not_exercised(CheckId::LogsAgree, "the format of the system's log is unknown"),
+        Ok((logs, _)) => logs_agree_of(logs),
+        Err(why) => not_exercised(CheckId::LogsAgree, why),
     }
 }
 
@@ -340,7 +338,7 @@ fn recovered(evidence: &Evidence<'_>) -> Check {
     let times: Vec<u64> = evidence.lines.iter().filter_map(|line| line.whole_us).collect();
     let run = &evidence.findings.run;
     let bound =
-        run.scenario.expect.recovered_within.filter(|_| run.system.features().has_known_times);
+        run.scenario.expect.recovered_within.filter(|_| run.system.file.own_timeout().is_none());
     let check = recovered_of(late, &times, bound);
     if halted(ProgramExit::Crashed) && check.verdict == CheckResult::Pass {
         let evidence = "the run ended early, because a node exited by itself".to_owned();

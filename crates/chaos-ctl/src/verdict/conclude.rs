@@ -24,7 +24,7 @@ impl Findings {
         let (judged, of_lists) = self.judge_history(dir);
         self.halts.extend(judged.wrong_client());
         if let CheckedHistory::Checked(_, history) = &judged
-            && let Some((logs, entries)) = &mut self.logs
+            && let Ok((logs, entries)) = &mut self.logs
         {
             entries.look_up(history, logs);
         }
@@ -59,7 +59,8 @@ impl Findings {
             found.unwrap_or_else(|| (ProgramExit::Done, self.passed(&lines, &checks)));
         let (code, why) = interfered(exit, why, self.summary.orders);
         let coverage = coverage::of(&self);
-        let logs = self.until.zip(self.logs.as_ref()).map(|(until, (logs, _))| logs.summary(until));
+        let logs =
+            self.until.zip(self.logs.as_ref().ok()).map(|(until, (logs, _))| logs.summary(until));
         let described = self.description();
         let mut results = Results {
             hint,
@@ -121,7 +122,7 @@ impl Findings {
             let started_us = self.clients.registers.as_ref().map(|it| it.started_mono_us);
             let offset_us = started_us.and_then(|it| it.checked_signed_diff(self.run.begun_us));
             return (
-                history::judge(dir, missing, system.features().has_user_client, offset_us),
+                history::judge(dir, missing, system.file.client.is_from_user(), offset_us),
                 None,
             );
         }
@@ -135,7 +136,7 @@ impl Findings {
         let system = &self.run.system;
         promises::apply_promises(system, checks);
         let mut wrong = self.halts.iter().filter(|halt| halt.code == ProgramExit::Usage);
-        let wrong = wrong.next().filter(|_| system.features().has_user_client)?;
+        let wrong = wrong.next().filter(|_| system.file.client.is_from_user())?;
         promises::distrust_client(checks);
         wrong.hint.clone()
     }

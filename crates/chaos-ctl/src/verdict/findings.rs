@@ -92,8 +92,8 @@ pub(crate) struct Findings {
     pub(crate) nodes: Vec<NodeId>,
     /// The content of every member at the end, if the system lets a client read it.
     pub(crate) contents: Option<Contents>,
-    /// The result of reading the Raft logs, if their format is known.
-    pub(crate) logs: Option<(Logs, LogEntries)>,
+    /// The result of reading the Raft logs, or the reason why the system has none to read.
+    pub(crate) logs: Result<(Logs, LogEntries), &'static str>,
     /// The highest index up to which the logs were read. `None` if the logs are not in the
     /// directory of the run.
     pub(crate) until: Option<u64>,

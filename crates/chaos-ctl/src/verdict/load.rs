@@ -96,7 +96,7 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) 
     let how = "the longest times without an acknowledged write, during each fault and between \
                faults, and without an answered read since the first fault";
     let [during, leader, later] = pauses;
-    if !findings.run.system.features().has_known_times {
+    if let Some(why) = findings.run.system.adapter().cannot_check(id) {
         let words = during.map_or_else(String::new, |gaps| {
             format!(
                 "; median {}, longest {}",
@@ -104,8 +104,7 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) 
                 HumanMicros(gaps.max_us)
             )
         });
-        let why = format!("the limits for these times apply only to raft-server{words}");
-        return Some(not_exercised(id, &why));
+        return Some(not_exercised(id, &format!("{why}{words}")));
     }
     let (registers, lists) = (&findings.clients.registers, &findings.clients.lists);
     let unmeasured = || {

@@ -77,8 +77,7 @@ fn short_form(
         return Err(SKIPPED);
     }
     scenario.nodes = system.nodes.unwrap_or(scenario.nodes);
-    // Raft assumes that a sync succeeds, and few implementations promise more.
-    let spares_syncs = system.features().has_user_client && scenario.nodes > 1;
+    let nodes = scenario.nodes;
     let is_durable = system.promises.contains(&Promise::Durable);
     let restarts_majority = scenario.guards.max_down == MaxDown::All || scenario.nodes < 3;
     let loses_data = |fault: &Fault| match fault {
@@ -87,9 +86,7 @@ fn short_form(
         _ => false,
     };
     let cannot_take = |step: &Step| match step.fault {
-        Fault::DiskError(_) if spares_syncs => {
-            Some("Raft assumes that syncs succeed, so run it by name")
-        }
+        _ if let Some(why) = system.adapter().cannot_search(&step.fault, nodes) => Some(why),
         _ if step
             .sequence()
             .any(|it| skipped.iter().any(|name| name == it.fault.kind().name())) =>
@@ -111,7 +108,7 @@ fn short_form(
     if let Some(why) = scenario.steps().find_map(cannot_take) {
         return Err(why);
     }
-    let mut blind_spots = system.blind_spots().into_iter();
+    let mut blind_spots = system.adapter().blind_spots(system).into_iter();
     let is_needed = |what| scenario.needs.checks.iter().any(|check| check.title() == what);
     if let Some((_, why)) = blind_spots.find(|(what, _)| is_needed(*what)) {
         return Err(why);

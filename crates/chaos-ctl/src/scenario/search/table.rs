@@ -43,7 +43,11 @@ struct Row {
 
 impl Table {
     pub(super) fn new(system: &SystemFile) -> Self {
-        let untested = system.blind_spots().into_iter().map(|(what, why)| (what, why.to_owned()));
+        let untested = system
+            .adapter()
+            .blind_spots(system)
+            .into_iter()
+            .map(|(what, why)| (what, why.to_owned()));
         let waiting = BUILTINS.map(|(name, _)| name).into();
         Self {
             untested: untested.collect(),

@@ -132,6 +132,13 @@ pub(crate) enum ClientKind {
     Templates(Templates),
 }
 
+impl ClientKind {
+    /// Whether the client comes from the user, so that its answers may be wrong.
+    pub(crate) fn is_from_user(&self) -> bool {
+        !matches!(self, Self::Builtin(_))
+    }
+}
+
 /// A client that is compiled in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]

@@ -21,7 +21,7 @@ const NO_ROLE: i32 = -1;
 
 /// The answers of the clients of all nodes.
 #[derive(Debug)]
-pub(crate) struct ProbeState {
+pub(super) struct ProbeState {
     nodes: BTreeMap<NodeId, NodeAnswers>,
     has_status: bool,
     /// The first status. It shows which optional fields the client has.
@@ -31,7 +31,7 @@ pub(crate) struct ProbeState {
     /// The number of the latest claim to lead. It replaces the term if the client has none.
     claims: u64,
     /// Whether the other nodes refuse writes instead of passing them on to the leader.
-    pub(crate) only_leader_writes: bool,
+    pub(super) only_leader_writes: bool,
 }
 
 /// The answers of one node. Each time is that of the request.
@@ -127,26 +127,26 @@ impl ProbeState {
     }
 
     /// Forgets the answers of a node that has exited or is suspended.
-    pub(crate) fn forget(&mut self, id: NodeId, now: Instant) {
+    pub(super) fn forget(&mut self, id: NodeId, now: Instant) {
         let node = self.node(id);
         (node.status, node.status_since, node.claim) = (None, now, 0);
         node.forget_writes(now);
     }
 
     /// Requires that all nodes prove again that they serve.
-    pub(crate) fn forget_writes(&mut self, now: Instant) {
+    pub(super) fn forget_writes(&mut self, now: Instant) {
         self.nodes.values_mut().for_each(|node| node.forget_writes(now));
     }
 
     /// The nodes that call themselves leader.
-    pub(crate) fn claimants(&self, now: Instant) -> impl Iterator<Item = NodeId> {
+    pub(super) fn claimants(&self, now: Instant) -> impl Iterator<Item = NodeId> {
         let claims = move |node: &NodeAnswers| node.status(now).is_some_and(|it| it.leader);
         self.nodes.iter().filter(move |(_, node)| claims(node)).map(|(id, _)| *id)
     }
 
     /// Whether a node takes part in the cluster: a write through it has succeeded. If only the leader
     /// accepts writes, it is enough that the node answers, and that another node accepts writes.
-    pub(crate) fn serves(&self, id: NodeId, now: Instant) -> bool {
+    pub(super) fn serves(&self, id: NodeId, now: Instant) -> bool {
         let node = &self.nodes[&id];
         let refuses = node.refused.is_some_and(|(_, last)| now.duration_since(last) < FRESH);
         let answers = refuses && (!self.has_status || node.status(now).is_some());
@@ -155,7 +155,7 @@ impl ProbeState {
     }
 
     /// Whether a new cluster is ready. This also finds out whether only the leader accepts writes.
-    pub(crate) fn is_ready(&mut self, now: Instant) -> bool {
+    pub(super) fn is_ready(&mut self, now: Instant) -> bool {
         let first_write = self.first_write.unwrap_or(now);
         let refuses = |node: &&NodeAnswers| {
             let length = node.refused.map(|(first, last)| last - first.max(first_write));
@@ -168,13 +168,13 @@ impl ProbeState {
     }
 
     /// The node that has acknowledged the latest write.
-    pub(crate) fn latest_writer(&self) -> Option<NodeId> {
+    pub(super) fn latest_writer(&self) -> Option<NodeId> {
         let writers = self.nodes.iter().filter_map(|(id, node)| Some((node.acknowledged?, *id)));
         writers.max().map(|(_, id)| id)
     }
 
     /// The number of acknowledged writes through a node.
-    pub(crate) fn writes(&self, id: NodeId) -> u64 {
+    pub(super) fn writes(&self, id: NodeId) -> u64 {
         self.nodes[&id].writes
     }
 
@@ -196,12 +196,12 @@ impl ProbeState {
     }
 
     /// Whether the client reports terms.
-    pub(crate) fn has_terms(&self) -> bool {
+    pub(super) fn has_terms(&self) -> bool {
         self.first_status.as_ref().is_some_and(|status| status.term.is_some())
     }
 
     /// Whether the client reports hashes of the state, with their positions.
-    pub(crate) fn has_hashes(&self) -> bool {
+    pub(super) fn has_hashes(&self) -> bool {
         self.first_status.as_ref().is_some_and(|it| it.applied.is_some() && it.hash.is_some())
     }
 

@@ -29,7 +29,7 @@ const HURRIED_INTERVAL: Duration = Duration::from_millis(5);
 
 /// The probes of all nodes. Dropping the last clone ends the client processes.
 #[derive(Clone, Debug)]
-pub(crate) struct Probes {
+pub(super) struct Probes {
     shared: Arc<SharedProbes>,
     _tasks: Arc<JoinSet<()>>,
 }
@@ -45,7 +45,7 @@ struct SharedProbes {
 
 /// What the probes send.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ProbePhase {
+pub(super) enum ProbePhase {
     /// Nothing, because the nodes have not been started.
     Waiting,
     StatusAndWrites,
@@ -85,7 +85,7 @@ impl Probes {
         Ok(Self { shared, _tasks: Arc::new(tasks) })
     }
 
-    pub(crate) fn enter(&self, phase: ProbePhase) {
+    pub(super) fn enter(&self, phase: ProbePhase) {
         self.shared.phase.send_replace(phase);
     }
 
@@ -94,7 +94,7 @@ impl Probes {
         self.shared.is_hurried.store(is_hurried, Ordering::Relaxed);
     }
 
-    pub(crate) fn state(&self) -> MutexGuard<'_, ProbeState> {
+    pub(super) fn state(&self) -> MutexGuard<'_, ProbeState> {
         self.shared.state.lock()
     }
 
@@ -105,7 +105,7 @@ impl Probes {
 }
 
 /// A new client for each node of a system with a client script.
-pub(crate) fn clients(
+pub(super) fn clients(
     system: &System,
     config: &ClusterSpec,
 ) -> Result<BTreeMap<NodeId, Client>, Failure> {
@@ -113,7 +113,7 @@ pub(crate) fn clients(
     Ok(commands.map(|(id, command)| (NodeId(id), Client::new(&command, Some(&log)))).collect())
 }
 
-pub(crate) fn wrong_client(error: ClientError) -> Failure {
+pub(super) fn wrong_client(error: ClientError) -> Failure {
     Failure::usage(error.error).maybe_hint(error.hint)
 }
 

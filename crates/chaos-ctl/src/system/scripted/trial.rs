@@ -1,18 +1,15 @@
-//! Starts a cluster that is watched through a client script, and tries the operations of the client.
-//! A wrong client must be found here, or its answers would look like faults of the nodes.
+//! Tries the client of a system before and after the nodes start. A wrong client must be found here, or its answers would
+//! look like faults of the nodes.
 
-use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use chaos_protocol::{Answer, Client, Reply, Request};
-use raft_console::units::HumanDuration;
+use raft_api::cluster::ClusterSpec;
 use tokio::time::{sleep, timeout};
 
-use super::{Supervisor, TIME_LIMIT};
-use crate::NodeId;
-use crate::exit::{Failure, ProgramExit};
+use super::probes::{self, Probes, wrong_client};
+use crate::exit::Failure;
 use crate::plan::LoadPlan;
-use crate::system::scripted::probes::{self, ProbePhase, Probes, wrong_client};
 use crate::system::{Operation, System, TRIAL_PREFIX};
 
 /// How long a request is repeated until its answer is right. The reads of a system may lag.
@@ -21,94 +18,37 @@ const TRYING_MAX: Duration = Duration::from_secs(10);
 /// How long a client gets to reach a server before the nodes start.
 const OTHER_SERVER_MAX: Duration = Duration::from_secs(2);
 
-impl Supervisor {
-    /// Checks that a client script reaches nothing while no node runs. Otherwise the run would write to
-    /// another server, and its faults would never reach that server.
-    pub(super) async fn check_no_other_server(&mut self) -> Result<(), Failure> {
-        let system = self.cluster.system();
-        let has_list = system.offers(Operation::Append);
-        let read = if has_list { Request::List } else { Request::Get { key: "probe".to_owned() } };
-        let clients = probes::clients(system, self.cluster.config())?;
-        let Some(mut client) = clients.into_values().next() else { return Ok(()) };
-        match self.while_starting(timeout(OTHER_SERVER_MAX, client.ask(&read))).await? {
-            Ok(Ok(Answer::Ok(_))) => {
-                let what = format!("the client answered {} with `ok`", request_words(&read));
-                Err(Failure::usage(format!("{what}, although no node runs")).hint(
-                    "the client must use the ports of its variables, and answer `fail` or `unknown` \
+/// Checks that the client reaches nothing while no node runs. Otherwise the run would write to another server, and its
+/// faults would never reach that server.
+pub(super) async fn check_no_other_server(
+    system: &System,
+    config: &ClusterSpec,
+) -> Result<(), Failure> {
+    let has_list = system.offers(Operation::Append);
+    let read = if has_list { Request::List } else { Request::Get { key: "probe".to_owned() } };
+    let (_, mut client) =
+        probes::clients(system, config)?.pop_first().expect("a cluster has a node");
+    match timeout(OTHER_SERVER_MAX, client.ask(&read)).await {
+        Ok(Ok(Answer::Ok(_))) => {
+            let what = format!("the client answered {} with `ok`", request_words(&read));
+            Err(Failure::usage(format!("{what}, although no node runs")).hint(
+                "the client must use the ports of its variables, and answer `fail` or `unknown` \
                      after an error",
-                ))
-            }
-            Ok(Err(error)) => Err(wrong_client(error)),
-            Ok(Ok(_)) | Err(_) => Ok(()),
+            ))
         }
-    }
-
-    /// Waits until writes succeed, and then tries the other operations. The nodes have been started.
-    pub(super) async fn await_probes(&mut self, probes: &Probes) -> Result<(), Failure> {
-        probes.enter(ProbePhase::StatusAndWrites);
-        let deadline = Instant::now() + self.cluster.system().file.timeout;
-        loop {
-            let view = self.watch.poll(TIME_LIMIT).await;
-            self.leader = view.leader().map(|(leader, claim)| (leader, claim.term));
-            let has_leader = self.leader.is_some() || !self.cluster.system().file.reports_leader();
-            if has_leader && probes.state().is_ready(view.at) {
-                break;
-            }
-            // A node that has exited explains the errors of its client, so it is looked at first.
-            self.while_starting(sleep(Duration::from_millis(20))).await?;
-            self.watch.observer.check_clients()?;
-            if deadline < Instant::now() {
-                return Err(self.not_serving(probes));
-            }
-        }
-        let system = self.cluster.system().clone();
-        let clients = probes::clients(&system, self.cluster.config())?;
-        self.while_starting(try_operations(&system, probes, clients)).await?
-    }
-
-    /// Waits for a future. A signal, or the exit of a node, ends the start of the cluster.
-    async fn while_starting<T>(&mut self, future: impl Future<Output = T>) -> Result<T, Failure> {
-        let exit = tokio::select! {
-            biased;
-            signal = self.signals.next() => {
-                let what = format!("{signal} before it was ready");
-                return Err(Failure::new(ProgramExit::Interrupted, what));
-            }
-            exit = self.cluster.next_exit() => exit?,
-            done = future => return Ok(done),
-        };
-        Err(self.died_early(&exit))
-    }
-
-    /// The errors of clients that keep the cluster from being healthy.
-    pub(crate) fn client_problems(&self) -> Vec<String> {
-        self.watch.observer.client_problems(&self.members())
-    }
-
-    fn not_serving(&self, probes: &Probes) -> Failure {
-        let time = HumanDuration(self.cluster.system().file.timeout);
-        let mut lines = vec![format!("the cluster is not ready after {time}")];
-        lines.extend(self.client_problems().iter().map(|line| format!("  {line}")));
-        let now = Instant::now();
-        if let Some(id) = self.members().into_iter().find(|id| !probes.state().serves(*id, now)) {
-            let tail = self.cluster.process(id).tail();
-            let latest = tail.iter().skip(tail.len().saturating_sub(5));
-            lines.extend(latest.map(|line| format!("  {id} | {line}")));
-        }
-        let logs = self.cluster.config().runner.logs_dir.display();
-        Failure::usage(lines.join("\n")).hint(format!(
-            "the logs are in {logs}; if the nodes need more time, increase `timeout`"
-        ))
+        Ok(Err(error)) => Err(wrong_client(error)),
+        Ok(Ok(_)) | Err(_) => Ok(()),
     }
 }
 
 /// Checks that each operation has the effect and the answer that the protocol describes. The leader may change
 /// meanwhile.
-async fn try_operations(
+pub(super) async fn try_operations(
     system: &System,
+    config: &ClusterSpec,
     probes: &Probes,
-    mut clients: BTreeMap<NodeId, Client>,
 ) -> Result<(), Failure> {
+    let mut clients = probes::clients(system, config)?;
     let deadline = Instant::now() + TRYING_MAX;
     for attempt in 1.. {
         let id = probes.state().latest_writer().expect("a ready cluster has acknowledged a write");

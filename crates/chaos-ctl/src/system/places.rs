@@ -1,0 +1,79 @@
+//! Finds the server program of a system file, and the directories and ports of its nodes.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use raft_api::cluster::ClusterSpec;
+
+use super::{CLIENT_PORT, PROGRAM, Place, SystemFile, node_of};
+use crate::NodeId;
+use crate::exit::Failure;
+use crate::process::programs;
+
+/// The number of ports that the cluster file gives to each node.
+const PORTS_PER_ID: usize = 3;
+
+/// The number of node ids whose ports the nodes of a system need.
+pub(crate) fn ids_for_ports(file: &SystemFile, nodes: u16) -> u16 {
+    let rounds = file.ports.names.len().div_ceil(PORTS_PER_ID);
+    nodes * u16::try_from(rounds).expect("a file has few ports") * port_distance(file)
+}
+
+/// The distance between the free ports of two nodes. It leaves room for ports such as `CLIENT + 1`.
+fn port_distance(file: &SystemFile) -> u16 {
+    if file.ports.formulas.is_empty() { 1 } else { 5 }
+}
+
+/// Replaces the setting [`PROGRAM`], if the file has it, with the path of the program.
+pub(super) fn find_program(file: &mut SystemFile, bin: Option<&Path>) -> Result<(), Failure> {
+    let Some(setting) = file.settings.get_mut(PROGRAM) else {
+        let what = format!("--bin needs a setting {PROGRAM}, and {} has none", file.name);
+        return bin.map_or(Ok(()), |_| Err(Failure::usage(what)));
+    };
+    let name = bin.unwrap_or(Path::new(setting));
+    let found = if bin.is_none() && name.components().count() == 1 {
+        programs::find(name, programs::own_dir())
+    } else {
+        std::path::absolute(name).ok().filter(|path| path.is_file())
+    };
+    let found = found.ok_or_else(|| {
+        Failure::usage(format!("the program {} was not found", name.display()))
+            .hint("install it, or name it with --bin")
+    })?;
+    *setting = found.display().to_string();
+    Ok(())
+}
+
+pub(super) fn of_nodes(
+    file: &SystemFile,
+    config: &ClusterSpec,
+) -> Result<BTreeMap<u64, Place>, Failure> {
+    let mut places = BTreeMap::new();
+    for node in &config.nodes {
+        let dir = node.data_dir.clone();
+        let ports = ports_of(file, config, node.id)?;
+        places.insert(node.id.0, Place { data: dir.join("data"), dir, ports });
+    }
+    Ok(places)
+}
+
+/// The ports of a node, in the order of the file. [`CLIENT_PORT`] is the client port of the cluster
+/// file. If three ports are not enough, the node also gets those of a higher id.
+pub(super) fn ports_of(
+    file: &SystemFile,
+    config: &ClusterSpec,
+    id: NodeId,
+) -> Result<Vec<u16>, Failure> {
+    let mut ports = Vec::new();
+    for round in 0..file.ports.names.len().div_ceil(PORTS_PER_ID) {
+        let place = id.0 - 1 + (round * config.nodes.len()) as u64;
+        let node = node_of(config, NodeId(1 + place * u64::from(port_distance(file))))?;
+        let port = |address: &String| address.rsplit(':').next()?.parse::<u16>().ok();
+        let all = [&node.client, &node.peer, &node.http].map(port);
+        ports.extend(all.map(|port| port.expect("an address ends with its port")));
+    }
+    ports.truncate(file.ports.names.len());
+    ports.swap(0, file.ports.names.iter().position(|name| name == CLIENT_PORT).unwrap_or(0));
+    let numbers = file.ports.numbers(id.0, &ports);
+    numbers.map_err(|(name, what)| Failure::usage(format!("the port {name}: {what}")))
+}
