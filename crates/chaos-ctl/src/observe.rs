@@ -4,11 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use chaos_files::states;
+use chaos_files::states::Role;
 use futures_util::future::join_all;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
-use raft_api::pb::GetMessageTraceResponse;
-use raft_api::pb::{Role, StatusResponse};
+use raft_api::pb::{GetMessageTraceResponse, StatusResponse};
 use raft_api::status_warnings;
 use raft_sdk::health;
 use tokio::time::timeout;
@@ -17,6 +16,7 @@ use crate::NodeId;
 use crate::exit::Failure;
 use crate::system::System;
 use crate::system::adapter::Observer;
+use crate::system::status::NodeReport;
 
 /// Asks nodes for their status.
 #[derive(Clone, Debug)]
@@ -118,7 +118,7 @@ impl StatusPoller {
         View { at: Instant::now(), nodes }
     }
 
-    async fn ask(&self, id: NodeId, time_limit: Duration) -> Result<StatusResponse, String> {
+    async fn ask(&self, id: NodeId, time_limit: Duration) -> Result<NodeReport, String> {
         match timeout(time_limit, self.observer.status(id)).await {
             Ok(Ok(answer)) => Ok(answer),
             Ok(Err(status)) if status.code() == tonic::Code::Unavailable => {
@@ -136,50 +136,55 @@ pub(crate) struct View {
     /// When the last answer arrived.
     pub(crate) at: Instant,
     /// The status of each node, or the reason why there is none.
-    pub(crate) nodes: BTreeMap<NodeId, Result<StatusResponse, String>>,
+    pub(crate) nodes: BTreeMap<NodeId, Result<NodeReport, String>>,
 }
 
 impl View {
     /// The status of a node. `None` if the node did not answer.
-    pub(crate) fn of(&self, id: NodeId) -> Option<&StatusResponse> {
+    pub(crate) fn of(&self, id: NodeId) -> Option<&NodeReport> {
         self.nodes.get(&id)?.as_ref().ok()
     }
 
     /// The role of a node, for events.
-    pub(crate) fn role_of(&self, id: NodeId) -> states::Role {
-        match self.of(id).map(recorded_role) {
-            Some(states::Role::Leader) if self.leader().is_some_and(|(leader, _)| leader == id) => {
-                states::Role::Leader
+    pub(crate) fn role_of(&self, id: NodeId) -> Role {
+        match self.of(id).map(|status| status.role) {
+            Some(Role::Leader) if self.leader().is_some_and(|(leader, _)| leader == id) => {
+                Role::Leader
             }
-            Some(states::Role::Leader) => states::Role::FormerLeader,
+            Some(Role::Leader) => Role::FormerLeader,
             Some(role) => role,
-            None => states::Role::Silent,
+            None => Role::Silent,
         }
     }
 
     /// The nodes that answered, with their status.
-    pub(crate) fn answers(&self) -> impl Iterator<Item = (NodeId, &StatusResponse)> {
+    pub(crate) fn answers(&self) -> impl Iterator<Item = (NodeId, &NodeReport)> {
         self.nodes.iter().filter_map(|(id, answer)| Some((*id, answer.as_ref().ok()?)))
+    }
+
+    /// The whole answers of the nodes that are a `raft-server`.
+    pub(crate) fn details(&self) -> impl Iterator<Item = (NodeId, &StatusResponse)> {
+        self.answers().filter_map(|(id, status)| Some((id, status.details.as_ref()?)))
     }
 
     /// The leader. If several nodes call themselves leader, it is the node with the highest term.
     /// The others have been replaced and do not know it yet.
-    pub(crate) fn leader(&self) -> Option<(NodeId, &StatusResponse)> {
-        let claims = self.answers().filter(|(_, status)| status.role() == Role::Leader);
+    pub(crate) fn leader(&self) -> Option<(NodeId, &NodeReport)> {
+        let claims = self.answers().filter(|(_, status)| status.role == Role::Leader);
         claims.max_by_key(|(_, status)| status.term)
     }
 
     /// Whether a node says that it was removed from the cluster. Such a node need not follow the
     /// leader.
     pub(crate) fn is_removed(&self, id: NodeId) -> bool {
-        self.of(id).is_some_and(|status| status.removed)
+        self.of(id).is_some_and(NodeReport::is_removed)
     }
 
     /// Whether more than half of the nodes follow a leader that has committed an entry.
     pub(crate) fn serves(&self) -> bool {
         let Some((leader, claim)) = self.leader() else { return false };
         let follows =
-            |status: &StatusResponse| status.leader_id == leader.0 && status.term == claim.term;
+            |status: &NodeReport| status.leader_id == leader.0 && status.term == claim.term;
         let voices = self.answers().filter(|(_, status)| follows(status)).count();
         let nodes = self.nodes.keys().filter(|id| !self.is_removed(**id)).count();
         claim.commit_index > 0 && nodes < 2 * voices
@@ -192,18 +197,20 @@ impl View {
             return false;
         };
         let follows =
-            |status: &StatusResponse| status.leader_id == leader.0 && status.term == claim.term;
-        let agrees = |status: &StatusResponse| status.removed || follows(status);
+            |status: &NodeReport| status.leader_id == leader.0 && status.term == claim.term;
+        let agrees = |status: &NodeReport| status.is_removed() || follows(status);
         self.nodes.values().all(|answer| answer.as_ref().is_ok_and(agrees))
     }
 
     /// Describes the nodes that have not applied this index.
     pub(crate) fn short_of(&self, index: u64) -> Vec<String> {
         let short = self.nodes.iter().filter_map(|(id, answer)| match answer {
-            Ok(status) => {
+            Ok(NodeReport { details: Some(status), .. }) => {
                 let behind = health::behind(status, index)?;
                 Some(status_warnings::full_disk(status).unwrap_or_else(|| behind.to_string()))
             }
+            Ok(NodeReport { applied_index, .. }) => (*applied_index < index)
+                .then(|| format!("{id} answers, but is at index {applied_index} of {index}")),
             Err(reason) => Some(format!("{id} does not answer: {reason}")),
         });
         short.collect()
@@ -260,20 +267,10 @@ impl CatchUp {
     }
 }
 
-/// The role in a status, as the files of a run record it.
-pub(crate) fn recorded_role(status: &StatusResponse) -> states::Role {
-    let Ok(role) = Role::try_from(status.role) else { return states::Role::Unknown };
-    match role {
-        Role::Follower => states::Role::Follower,
-        Role::PreCandidate => states::Role::PreCandidate,
-        Role::Candidate => states::Role::Candidate,
-        Role::Leader => states::Role::Leader,
-        Role::Learner => states::Role::Learner,
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use raft_api::pb::Role;
+
     use super::*;
 
     fn status(role: Role, term: u64, leader_id: u64) -> StatusResponse {
@@ -281,7 +278,7 @@ mod tests {
     }
 
     fn view(nodes: impl IntoIterator<Item = StatusResponse>) -> View {
-        let nodes = (1..).map(NodeId).zip(nodes.into_iter().map(Ok)).collect();
+        let nodes = (1..).map(NodeId).zip(nodes.into_iter().map(|it| Ok(it.into()))).collect();
         View { at: Instant::now(), nodes }
     }
 

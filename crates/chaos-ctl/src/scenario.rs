@@ -191,7 +191,7 @@ impl Run {
         let since = SystemTime::now();
         let (recovery, unable) = recover(&mut engine.faults, acted.as_ref().err()).await;
         let debug_build =
-            engine.faults.supervisor.observe().await.answers().any(|(_, it)| it.debug_build);
+            engine.faults.supervisor.observe().await.details().any(|(_, it)| it.debug_build);
         let (clients, unreported) =
             end_clients(&mut engine.faults, &mut engine.clients, recovery).await;
         engine.faults.capabilities.note_writes_outside_disks(since);

@@ -30,7 +30,7 @@ use self::cluster::{Cluster, ClusterSetup};
 use crate::NodeId;
 use crate::events::{Event, EventSink, Format, Journal, micros};
 use crate::exit::{Failure, ProgramExit};
-use crate::observe::{CatchUp, StatusPoller, View, recorded_role};
+use crate::observe::{CatchUp, StatusPoller, View};
 use crate::output::Output;
 use crate::process::node_process::Exit;
 use crate::process::signals::Signals;
@@ -411,7 +411,7 @@ impl Supervisor {
     /// Checks that every answer comes from a node of this cluster. Another server at the same
     /// address would hide that a node is down.
     fn check_identities(&self, view: &View) -> Result<(), Failure> {
-        for (id, status) in view.answers() {
+        for (id, status) in view.details() {
             let ours = self.cluster.pid(id).and_then(|pid| u64::try_from(pid).ok());
             let right_pid = status.pid == 0 || Some(status.pid) == ours;
             if status.node_id != id.0 || !right_pid {
@@ -430,7 +430,7 @@ impl Supervisor {
         for (id, answer) in &view.nodes {
             lines.push(match answer {
                 Ok(status) => {
-                    let (role, term) = (recorded_role(status), status.term);
+                    let (role, term) = (status.role, status.term);
                     let (leader, commit) = (status.leader_id, status.commit_index);
                     format!("  {id}  {role}, term {term}, leader n{leader}, commit {commit}")
                 }

@@ -11,6 +11,7 @@ mod places;
 pub(crate) mod raft;
 pub(crate) mod scripted;
 mod scripts;
+pub(crate) mod status;
 
 use std::collections::BTreeMap;
 use std::fs::File;

@@ -76,7 +76,7 @@ impl DownArgs {
 /// but does not end them.
 async fn strangers(config: &ClusterSpec) -> Result<Option<String>, Failure> {
     let view = StatusPoller::new(config, &System::default())?.poll(Duration::from_secs(1)).await;
-    let of_this = view.answers().filter(|(id, status)| {
+    let of_this = view.details().filter(|(id, status)| {
         status.node_id == id.0 && (status.cluster.is_empty() || status.cluster == config.name)
     });
     let pids: Vec<String> = of_this.map(|(id, status)| format!("{id} {}", status.pid)).collect();

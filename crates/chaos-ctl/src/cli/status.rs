@@ -21,10 +21,10 @@ use super::status_text;
 use crate::NodeId;
 use crate::events::monotonic_us;
 use crate::exit::{Failure, ProgramExit};
-use crate::observe::recorded_role;
 use crate::output::{Output, TextWidth, with_own_name};
 use crate::process::run_dir::RunDir;
 use crate::system::channel;
+use crate::system::status::recorded_role;
 
 /// Show the state of all nodes
 ///

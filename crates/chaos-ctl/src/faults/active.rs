@@ -287,7 +287,7 @@ impl FaultInjector {
                 let view = self.supervisor.observe().await;
                 let applied = nodes.iter().map(|id| self.supervisor.applied(*id)).min();
                 let applied = applied.unwrap_or(0);
-                let mut others = view.answers().filter(|(id, _)| !nodes.contains(id)).peekable();
+                let mut others = view.details().filter(|(id, _)| !nodes.contains(id)).peekable();
                 others.peek().is_some() && others.all(|(_, it)| applied + 1 < it.first_index)
             }
         }

@@ -20,7 +20,7 @@ use crate::NodeId;
 use crate::control::{Answer, CommandSocket, ControlCommand, PendingCommand};
 use crate::events::{Event, HumanMicros, micros};
 use crate::exit::Failure;
-use crate::observe::{View, recorded_role};
+use crate::observe::View;
 use crate::plan::{Choice, Target};
 use crate::supervisor::{EndedNode, ExitCause, PATIENCE, Shutdown, Supervisor};
 
@@ -191,7 +191,7 @@ impl FaultInjector {
             return Ok(view);
         }
         let answers = self.supervisor.members().into_iter().map(|id| match view.nodes.get(&id) {
-            Some(Ok(status)) => format!("{id}: {} in term {}", recorded_role(status), status.term),
+            Some(Ok(status)) => format!("{id}: {} in term {}", status.role, status.term),
             Some(Err(why)) => format!("{id}: {why}"),
             None => format!("{id}: down"),
         });

@@ -77,7 +77,7 @@ impl FaultInjector {
                 self.removed.remove(place);
                 continue;
             }
-            let status = view.of(removed.node);
+            let status = view.of(removed.node).and_then(|status| status.details.as_ref());
             match (removed.informed, status) {
                 (None, Some(status)) if self.knows(&removed, status).await => {
                     let after_us = micros(removed.since.elapsed());

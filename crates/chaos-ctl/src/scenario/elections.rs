@@ -17,7 +17,7 @@ const CAUSES: [&str; 3] = ["timeout", "leader lost", "hand-over"];
 impl ElectionCounts {
     /// The counters in a view.
     pub(crate) fn of(view: &View) -> Self {
-        let counts = view.answers().map(|(id, status)| {
+        let counts = view.details().map(|(id, status)| {
             let counts =
                 [status.campaigns_timeout, status.campaigns_leader_lost, status.campaigns_transfer];
             ((id, status.pid), counts)
@@ -61,7 +61,7 @@ mod tests {
                 campaigns_transfer: transfer,
                 ..Default::default()
             };
-            (NodeId(id), Ok(status))
+            (NodeId(id), Ok(status.into()))
         });
         View { at: Instant::now(), nodes: nodes.collect() }
     }

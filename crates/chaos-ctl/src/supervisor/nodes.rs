@@ -380,8 +380,9 @@ impl Supervisor {
             self.watch.observer.hashes(),
             Hashes::Always | Hashes::AtRest { is_in_status: true, .. }
         );
-        for (_, status) in view.answers().filter(|_| reports) {
-            let Some(found) = self.hashes.record(status) else { continue };
+        for (id, status) in view.answers().filter(|_| reports) {
+            let found = self.hashes.record_hash(id.0, status.applied_index, status.state_hash);
+            let Some(found) = found else { continue };
             self.note_divergence(found.index, found.one, found.other);
         }
     }

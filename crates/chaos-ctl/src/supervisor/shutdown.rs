@@ -97,7 +97,7 @@ impl StateComparison {
             self.floor = commits.max().filter(|commit| *commit > 0);
         }
         for (id, status) in view.answers() {
-            self.hashes.record(status);
+            self.hashes.record_hash(id.0, status.applied_index, status.state_hash);
             let applied = self.applied.entry(id).or_default();
             *applied = status.applied_index.max(*applied);
         }
@@ -333,7 +333,7 @@ mod tests {
                 state_hash,
                 ..Default::default()
             };
-            (NodeId(id), Ok(status))
+            (NodeId(id), Ok(status.into()))
         });
         View { at: Instant::now(), nodes: nodes.collect() }
     }

@@ -16,7 +16,7 @@ use raft_api::pb::{TraceMessage, TraceStep};
 use super::{MemberStatus, Node, Phase, Supervisor};
 use crate::NodeId;
 use crate::events::{Event, EventSink, Traces, monotonic_us};
-use crate::observe::{View, recorded_role};
+use crate::observe::View;
 
 /// The files with the states and the messages, as lines of JSON.
 #[derive(Debug)]
@@ -192,16 +192,17 @@ fn state_of(id: NodeId, node: &Node, view: &View, mono_us: u64) -> StateLine {
         (_, None, None) => NodeState::Silent,
     };
     let answer = answer.filter(|_| state == NodeState::Up);
+    let details = answer.and_then(|status| status.details.as_ref());
     StateLine {
         mono_us,
         node: id.0,
         state,
-        role: answer.map_or(Role::Unknown, recorded_role),
+        role: answer.map_or(Role::Unknown, |status| status.role),
         term: answer.map_or(0, |status| status.term),
         commit: answer.map_or(0, |status| status.commit_index),
         applied: answer.map_or(0, |status| status.applied_index),
         last: answer.map_or(0, |status| status.last_index),
-        snapshot_bytes: answer.map_or(0, |status| status.snapshot_bytes_received),
+        snapshot_bytes: details.map_or(0, |status| status.snapshot_bytes_received),
         is_cut_off: node.cut_off.is_some(),
     }
 }

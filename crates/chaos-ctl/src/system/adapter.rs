@@ -13,11 +13,12 @@ use chaos_intercept::Launcher;
 use futures_util::future::BoxFuture;
 use nix::sys::signal::Signal;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
-use raft_api::pb::{GetMessageTraceResponse, StatusResponse};
+use raft_api::pb::GetMessageTraceResponse;
 use rand::rngs::ChaCha8Rng;
 
 use super::benches::{Benches, WRITE_ONCE};
 use super::raft::contents::Contents;
+use super::status::NodeReport;
 use super::{Place, System, SystemFile, places};
 use crate::NodeId;
 use crate::exit::Failure;
@@ -206,8 +207,8 @@ pub(crate) enum StorePromises {
 
 /// Asks the nodes of a running cluster.
 pub(crate) trait Observer: Debug + Send + Sync {
-    /// The status of a node. A field that the system does not report is 0.
-    fn status(&self, id: NodeId) -> BoxFuture<'_, Result<StatusResponse, tonic::Status>>;
+    /// The status of a node.
+    fn status(&self, id: NodeId) -> BoxFuture<'_, Result<NodeReport, tonic::Status>>;
 
     /// Whether the status has terms.
     fn has_terms(&self) -> bool {

@@ -7,15 +7,16 @@ use std::io::{BufRead as _, BufReader};
 use std::sync::Arc;
 use std::time::Duration;
 
+use chaos_files::states::Role;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use raft_api::cluster::ClusterSpec;
 use raft_api::etcd::maintenance_client::MaintenanceClient;
 use raft_api::etcd::{HashKvRequest, StatusRequest};
-use raft_api::pb;
 use tonic::transport::Channel;
 
 use super::adapter::{Adapter, Hashes, Leaders, Observer, StorePromises};
+use super::status::NodeReport;
 use super::{System, channel, logs_of};
 use crate::NodeId;
 use crate::exit::Failure;
@@ -65,23 +66,21 @@ struct Members {
 }
 
 impl Observer for EtcdObserver {
-    fn status(&self, id: NodeId) -> BoxFuture<'_, Result<pb::StatusResponse, tonic::Status>> {
+    fn status(&self, id: NodeId) -> BoxFuture<'_, Result<NodeReport, tonic::Status>> {
         Box::pin(async move {
             let status = self.nodes[&id].clone().status(StatusRequest {}).await?.into_inner();
             let member = status.header.as_ref().map_or(0, |header| header.member_id);
             let mut members = self.members.lock();
             members.nodes.insert(member, id.0);
             members.version = status.version;
-            let role = if member == status.leader { pb::Role::Leader } else { pb::Role::Follower };
-            Ok(pb::StatusResponse {
-                node_id: id.0,
-                role: role.into(),
+            let role = if member == status.leader { Role::Leader } else { Role::Follower };
+            Ok(NodeReport {
                 term: status.raft_term,
                 leader_id: members.nodes.get(&status.leader).copied().unwrap_or(0),
                 commit_index: status.raft_index,
                 applied_index: status.raft_applied_index,
                 last_index: status.raft_index,
-                ..pb::StatusResponse::default()
+                ..NodeReport::of(role)
             })
         })
     }

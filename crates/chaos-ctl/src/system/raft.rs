@@ -17,7 +17,7 @@ use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
 use raft_api::pb::{
-    GetMessageTraceRequest, GetMessageTraceResponse, GetTraceRequest, StatusRequest, StatusResponse,
+    GetMessageTraceRequest, GetMessageTraceResponse, GetTraceRequest, StatusRequest,
 };
 use raft_sdk::ClientCertificate;
 use tonic::transport::Channel;
@@ -25,6 +25,7 @@ use tonic::transport::Channel;
 use self::contents::Contents;
 use super::adapter::{Adapter, Hashes, Injection, NodeCommand, NodeStart, Observer, StorePromises};
 use super::benches::{APPEND_TO_LISTS, Benches};
+use super::status::NodeReport;
 use super::{PROGRAM, Place, System, SystemFile, channel};
 use crate::NodeId;
 use crate::exit::Failure;
@@ -133,9 +134,11 @@ struct RaftObserver {
 }
 
 impl Observer for RaftObserver {
-    fn status(&self, id: NodeId) -> BoxFuture<'_, Result<StatusResponse, tonic::Status>> {
+    fn status(&self, id: NodeId) -> BoxFuture<'_, Result<NodeReport, tonic::Status>> {
         let mut client = ManagementRpcClient::new(self.channels.lock()[&id].clone());
-        Box::pin(async move { Ok(client.status(StatusRequest::default()).await?.into_inner()) })
+        Box::pin(
+            async move { Ok(client.status(StatusRequest::default()).await?.into_inner().into()) },
+        )
     }
 
     fn can_be_current(&self, term: u64, least: u64) -> bool {

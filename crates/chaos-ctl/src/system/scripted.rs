@@ -12,7 +12,6 @@ use std::time::Instant;
 use chaos_files::check::CheckId;
 use futures_util::future::BoxFuture;
 use raft_api::cluster::ClusterSpec;
-use raft_api::pb::StatusResponse;
 use raft_console::numbers::counted;
 use rand::RngExt as _;
 use rand::rngs::ChaCha8Rng;
@@ -22,6 +21,7 @@ use self::probes::{ProbePhase, Probes};
 use super::adapter::{Adapter, Change, Hashes, Observer, WarmUp, needs_raft_server};
 use super::benches::{Benches, WRITE_ONCE, WRITE_ONCE_AND_DELETE, shared_text};
 use super::limits::limit_rate;
+use super::status::NodeReport;
 use super::{ClientKind, Operation, System, SystemFile, client_log};
 use crate::NodeId;
 use crate::exit::Failure;
@@ -132,8 +132,8 @@ impl Adapter for Scripted {
 
 /// The probes ask all the time, and the observer gives their latest answers.
 impl Observer for Probes {
-    fn status(&self, id: NodeId) -> BoxFuture<'_, Result<StatusResponse, tonic::Status>> {
-        let status = self.state().response(id, Instant::now()).map_err(tonic::Status::unknown);
+    fn status(&self, id: NodeId) -> BoxFuture<'_, Result<NodeReport, tonic::Status>> {
+        let status = self.state().report(id, Instant::now()).map_err(tonic::Status::unknown);
         Box::pin(async { status })
     }
 

@@ -30,7 +30,12 @@ impl StateHashes {
 
     /// Stores the hash of a node's state. Returns a difference from an earlier report, if any.
     pub fn record(&mut self, report: &StatusResponse) -> Option<Divergence> {
-        let (node, index, hash) = (report.node_id, report.applied_index, report.state_hash);
+        self.record_hash(report.node_id, report.applied_index, report.state_hash)
+    }
+
+    /// Internal to the project. The same for a node of another system.
+    #[doc(hidden)]
+    pub fn record_hash(&mut self, node: u64, index: u64, hash: u64) -> Option<Divergence> {
         let at_index = self.hashes.entry(index).or_default();
         let different = at_index.iter().find(|(_, other)| **other != hash);
         let divergence = different.map(|(other, other_hash)| Divergence {

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::time::{Duration, Instant};
 
+use chaos_files::states::Role;
 use chaos_protocol::{Answer, Reply, Status};
-use raft_api::pb::{Role, StatusResponse};
 
 use crate::NodeId;
+use crate::system::status::NodeReport;
 
 /// An older answer says nothing about the present.
 const FRESH: Duration = Duration::from_secs(3);
@@ -15,9 +16,6 @@ const FRESH: Duration = Duration::from_secs(3);
 /// If a single node accepts writes and all others refuse them for this long, only
 /// the leader of this system accepts writes.
 const REFUSING_MIN: Duration = Duration::from_secs(5);
-
-/// The role of a node whose client has no `status`.
-const NO_ROLE: i32 = -1;
 
 /// The answers of the clients of all nodes.
 #[derive(Debug)]
@@ -205,25 +203,24 @@ impl ProbeState {
         self.first_status.as_ref().is_some_and(|it| it.applied.is_some() && it.hash.is_some())
     }
 
-    /// The latest status of a node, in the form that our servers use. A hash without its position,
+    /// The latest status of a node. A hash without its position,
     /// and a position without its hash, would be compared wrongly, so the status has both or none.
-    pub(super) fn response(&self, id: NodeId, now: Instant) -> Result<StatusResponse, String> {
+    pub(super) fn report(&self, id: NodeId, now: Instant) -> Result<NodeReport, String> {
         let node = &self.nodes[&id];
-        let response = StatusResponse { node_id: id.0, role: NO_ROLE, ..StatusResponse::default() };
         if !self.has_status && self.serves(id, now) {
-            return Ok(response);
+            return Ok(NodeReport::of(Role::Unknown));
         }
         let status = node
             .status(now)
             .ok_or_else(|| node.status_error.as_ref().unwrap_or(&node.error).clone())?;
         let (applied_index, state_hash) =
             status.applied.zip(status.hash.as_deref().map(number)).unwrap_or_default();
-        Ok(StatusResponse {
-            role: if status.leader { Role::Leader } else { Role::Follower }.into(),
+        let role = if status.leader { Role::Leader } else { Role::Follower };
+        Ok(NodeReport {
             term: if self.has_terms() { status.term.unwrap_or(0) } else { node.claim },
             applied_index,
             state_hash,
-            ..response
+            ..NodeReport::of(role)
         })
     }
 }
@@ -267,7 +264,7 @@ mod tests {
         let mut state = ProbeState::new(IDS.into_iter(), true, now);
         let mut terms = |id: usize, leader| {
             state.note_status(IDS[id], now, status(leader));
-            [0, 1].map(|id| state.response(IDS[id], now).map_or(0, |it| it.term))
+            [0, 1].map(|id| state.report(IDS[id], now).map_or(0, |it| it.term))
         };
         assert_eq!(terms(0, true), [1, 0]);
         assert_eq!(terms(1, true), [1, 2]);
@@ -284,7 +281,7 @@ mod tests {
         state.forget(IDS[0], exited);
         state.note_status(IDS[0], asked, status(true));
         state.note_write(IDS[0], asked, DONE);
-        assert!(state.response(IDS[0], exited).is_err());
+        assert!(state.report(IDS[0], exited).is_err());
         assert!(!state.serves(IDS[0], exited));
         state.note_write(IDS[0], exited, DONE);
         assert!(state.serves(IDS[0], exited));

@@ -1,0 +1,67 @@
+//! The status of a node, in the terms that all systems share.
+
+use chaos_files::states::Role;
+use raft_api::pb::{self, StatusResponse};
+
+/// What a node reports about itself. A number that its system does not report is 0.
+#[derive(Clone, Debug)]
+pub(crate) struct NodeReport {
+    pub(crate) role: Role,
+    pub(crate) term: u64,
+    pub(crate) leader_id: u64,
+    pub(crate) commit_index: u64,
+    pub(crate) applied_index: u64,
+    pub(crate) last_index: u64,
+    /// The hash of the state at `applied_index`.
+    pub(crate) state_hash: u64,
+    /// The whole answer, if the node is a `raft-server`.
+    pub(crate) details: Option<StatusResponse>,
+}
+
+impl NodeReport {
+    /// The report of a node that tells only its role.
+    pub(crate) fn of(role: Role) -> Self {
+        Self {
+            role,
+            term: 0,
+            leader_id: 0,
+            commit_index: 0,
+            applied_index: 0,
+            last_index: 0,
+            state_hash: 0,
+            details: None,
+        }
+    }
+
+    /// Whether the node says that it was removed from the cluster.
+    pub(crate) fn is_removed(&self) -> bool {
+        self.details.as_ref().is_some_and(|details| details.removed)
+    }
+}
+
+impl From<StatusResponse> for NodeReport {
+    fn from(status: StatusResponse) -> Self {
+        Self {
+            role: recorded_role(&status),
+            term: status.term,
+            leader_id: status.leader_id,
+            commit_index: status.commit_index,
+            applied_index: status.applied_index,
+            last_index: status.last_index,
+            state_hash: status.state_hash,
+            details: Some(status),
+        }
+    }
+}
+
+/// The role in a status, as the files of a run record it.
+pub(crate) fn recorded_role(status: &StatusResponse) -> Role {
+    match pb::Role::try_from(status.role) {
+        Ok(pb::Role::Follower) => Role::Follower,
+        Ok(pb::Role::PreCandidate) => Role::PreCandidate,
+        Ok(pb::Role::Candidate) => Role::Candidate,
+        Ok(pb::Role::Leader) => Role::Leader,
+        Ok(pb::Role::Learner) => Role::Learner,
+        Err(_unknown) => Role::Unknown,
+    }
+}
