@@ -18,6 +18,7 @@ mod named;
 pub mod outage;
 pub mod progress;
 pub mod results;
+pub mod sentences;
 pub mod states;
 pub mod statistics;
 pub mod step;

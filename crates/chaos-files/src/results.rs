@@ -12,6 +12,7 @@ use crate::fault::{FaultKind, FaultResult, OutcomeCounts};
 use crate::load_report::LoadReport;
 use crate::named::named_enum;
 use crate::outage::Spread;
+use crate::sentences;
 
 /// The name of the file in the directory of a run.
 pub const FILE_NAME: &str = "results.json";
@@ -42,6 +43,8 @@ named_enum! {
 pub struct Results {
     /// [`SCHEMA`].
     pub schema: String,
+    /// The version of `chaos-ctl` that wrote the file. `None` up to version 0.1.2.
+    pub version: Option<String>,
     /// The name of the scenario.
     pub scenario: String,
     /// The purpose of the scenario.
@@ -170,6 +173,9 @@ pub struct HistoryResult {
     pub took_effect: Option<u64>,
     /// A sentence for users. For a violation, it names the operations and their answers.
     pub words: String,
+    /// The same in parts, for a violation.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub violation: Option<Violation>,
     /// An error in the log indexes of the servers, although all answers were right.
     pub wrong_hint: Option<String>,
     /// Why the history or its proof is incomplete. Then the result cannot be a pass.
@@ -190,6 +196,30 @@ pub struct HistoryResult {
     pub violation_us: Option<u64>,
 }
 
+/// Operations whose answers contradict each other.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Violation {
+    /// Each operation with its answer and its time.
+    pub operations: Vec<String>,
+    /// Why no order explains them.
+    pub conclusion: String,
+}
+
+impl Violation {
+    /// A line for each operation, followed by the conclusion. The middle of a long list is left out.
+    pub fn lines(&self) -> Vec<String> {
+        const SHOWN_MAX: usize = 12;
+        const FIRST: usize = 3;
+        let mut lines = self.operations.clone();
+        if let hidden @ 1.. = lines.len().saturating_sub(SHOWN_MAX) {
+            let gap = format!("… {hidden} more operations, in history.jsonl …");
+            lines.splice(FIRST..FIRST + hidden, [gap]);
+        }
+        lines.extend((!self.conclusion.is_empty()).then(|| self.conclusion.clone()));
+        lines
+    }
+}
+
 impl HistoryResult {
     /// The result of the check. It covers the answers of the servers and the log indexes in them.
     pub fn result(&self) -> CheckResult {
@@ -200,8 +230,13 @@ impl HistoryResult {
         }
     }
 
-    /// The result as a sentence, including the reason if something is missing.
+    /// The result as a sentence, including the reason if something is missing. Of a long violation, it has only the
+    /// conclusion.
     pub fn sentence(&self) -> String {
+        const LINE_MAX: usize = 200;
+        if let Some(violation) = self.violation.as_ref().filter(|_| LINE_MAX < self.words.len()) {
+            return violation.conclusion.clone();
+        }
         match &self.incomplete {
             Some(why) if self.result() == CheckResult::Unknown => {
                 format!("{}; but {why}", self.words)
@@ -295,8 +330,8 @@ impl Results {
     fn complete(&mut self) {
         self.faults.sort_by_key(|fault| (fault.at_mono_us, fault.number));
         self.writes_lost = self.writes_lost.or_else(|| self.lists.as_ref()?.writes_lost());
-        if self.not_recovered.is_none() {
-            self.convert_sentences();
+        if self.version.is_none() {
+            sentences::convert(self);
         }
         self.exit = match (self.verdict, self.code) {
             (VerdictWord::Pass, _) => ProgramExit::Done,
@@ -311,22 +346,6 @@ impl Results {
         };
         if let Some(calm) = &mut self.calm {
             calm.complete();
-        }
-    }
-
-    /// Files without the field `not_recovered` have it and `busy` only in sentences.
-    fn convert_sentences(&mut self) {
-        let mut failed = self.checks.iter().filter(|check| check.verdict == CheckResult::Fail);
-        self.not_recovered = Some(failed.any(|check| match check.id {
-            CheckId::Recovered => check.evidence.starts_with("the cluster did not become healthy"),
-            // A calm run has no expected times.
-            other => other == CheckId::Calm,
-        }));
-        let number = |name: &str| {
-            value_text(self.environment.get(name)?).split(' ').next()?.parse::<u32>().ok()
-        };
-        if let (Some(others), Some(cores)) = (number("other_programs"), number("cores")) {
-            self.busy = BusyMachine::of(others, cores as usize, self.nodes.len());
         }
     }
 

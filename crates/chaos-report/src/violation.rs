@@ -1,42 +1,18 @@
-//! Shortens and formats the description of a violation, with one line for each operation.
+//! Formats the sentences in the results of versions up to 0.1.2, for programs that read these files themselves.
 
 use chaos_files::check::CheckId;
-
-/// Descriptions of more operations are shortened to the first `FIRST` operations and the last ones.
-const SHOWN_MAX: usize = 12;
-const FIRST: usize = 3;
+use chaos_files::sentences;
 
 /// Splits a description into one line for each operation, followed by the conclusion. Leaves out
 /// the middle of a long description.
 pub fn account(words: &str) -> Vec<String> {
-    let (operations, conclusion) = words.rsplit_once(": ").unwrap_or((words, ""));
-    let operations: Vec<&str> = operations.split("; ").collect();
-    let mut lines: Vec<String> = Vec::new();
-    if operations.len() <= SHOWN_MAX {
-        lines.extend(operations.iter().map(ToString::to_string));
-    } else {
-        let last = operations.len() - (SHOWN_MAX - FIRST);
-        lines.extend(operations[..FIRST].iter().map(ToString::to_string));
-        lines.push(format!("… {} more operations, in history.jsonl …", last - FIRST));
-        lines.extend(operations[last..].iter().map(ToString::to_string));
-    }
-    if !conclusion.is_empty() {
-        lines.push(conclusion.to_owned());
-    }
-    lines
+    sentences::violation(words).lines()
 }
-
-/// Maximum length, in bytes, of a text that a table cell shows in full.
-const LINE_MAX: usize = 200;
 
 /// Reduces a long list of operations to its conclusion, which says why no order explains them.
 /// Returns any other text unchanged.
 pub fn in_short(words: &str) -> &str {
-    if words.len() <= LINE_MAX || !words.contains("; client ") {
-        return words;
-    }
-    let conclusion = words.rsplit_once(": ").map(|(_, conclusion)| conclusion);
-    conclusion.filter(|it| it.len() <= LINE_MAX).unwrap_or("see the violations")
+    sentences::in_short(words)
 }
 
 /// The evidence of a check, without the name of the check, and in short.
@@ -46,7 +22,7 @@ pub fn found<'a>(claim: &str, words: &'a str) -> &'a str {
 
 /// The evidence of a check, without the name of the check.
 pub fn without_name<'a>(claim: &str, words: &'a str) -> &'a str {
-    words.strip_prefix(claim).and_then(|it| it.strip_prefix(": ")).unwrap_or(words)
+    sentences::without_name(claim, words)
 }
 
 /// The name of a check for readers. In the files of a run, a check keeps the name of earlier
@@ -75,9 +51,9 @@ mod tests {
         let many: Vec<String> = (0..700).map(|it| format!("client 1 wrote k={it}")).collect();
         let many = format!("{}: no order", many.join("; "));
         let lines = account(&many);
-        assert_eq!(lines.len(), SHOWN_MAX + 2);
-        assert_eq!(lines[FIRST], "… 688 more operations, in history.jsonl …");
-        assert_eq!(lines[SHOWN_MAX], "client 1 wrote k=699");
+        assert_eq!(lines.len(), 14);
+        assert_eq!(lines[3], "… 688 more operations, in history.jsonl …");
+        assert_eq!(lines[12], "client 1 wrote k=699");
         assert_eq!(in_short(&many), "no order");
         assert_eq!(in_short(two), two);
         let proven = "linearizable: 9 operations on 2 keys, proven by certificate";

@@ -17,11 +17,17 @@ impl Violation {
     /// Describes the contradicting operations, and why they contradict each other, in one sentence.
     /// Readers do not need to know the term "linearizable".
     pub fn in_words(&self) -> String {
+        let (operations, conclusion) = self.in_parts();
+        format!("{}: {conclusion}", operations.join("; "))
+    }
+
+    /// Internal. The description of each operation, and why they contradict each other.
+    #[doc(hidden)]
+    pub fn in_parts(&self) -> (Vec<String>, String) {
         let clock = Clock::fitting(self.operations());
-        let text =
-            self.origins().chain(&self.conflict).map(|(_, operation)| clock.describe(operation));
-        let text: Vec<String> = text.collect();
-        format!("{}: {}", text.join("; "), self.conclusion(&clock))
+        let operations = self.origins().chain(&self.conflict);
+        let texts = operations.map(|(_, operation)| clock.describe(operation));
+        (texts.collect(), self.conclusion(&clock))
     }
 
     /// The writes whose values the reads returned. The description needs them only if reads

@@ -111,26 +111,33 @@ impl Judgement {
         let is_reported = |refusal: &&Refusal| !matches!(refusal, Refusal::NoIndex(_));
         self.refusal.as_ref().filter(|_| self.verdict.is_pass()).filter(is_reported)
     }
+
+    /// Internal. What was checked and how, without the verdict.
+    #[doc(hidden)]
+    pub fn details(&self) -> String {
+        let Counts { operations, keys, unknown_writes, .. } = self.counts;
+        let proof = self.verdict.is_pass().then(|| format!(", proven by {}", self.method));
+        let mut parts =
+            vec![format!("{operations} operations on {keys} keys{}", proof.unwrap_or_default())];
+        if let Some(took_effect) = self.counts.took_effect.filter(|_| unknown_writes > 0) {
+            let others = unknown_writes - took_effect;
+            parts.push(format!(
+                "{unknown_writes} writes with unknown outcome: {took_effect} took effect, {others} had no effect that a \
+                 client saw"
+            ));
+        }
+        if let Some(refusal) = self.wrong_hint() {
+            parts.push(format!("but the log indexes of the answers are wrong: {refusal}"));
+        }
+        parts.join("; ")
+    }
 }
 
 impl fmt::Display for Judgement {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Counts { operations, keys, unknown_writes, .. } = self.counts;
         match &self.verdict {
-            Verdict::Violation(violation) => return write!(f, "{}", violation.in_words()),
-            verdict => write!(f, "{verdict}: {operations} operations on {keys} keys")?,
-        }
-        if self.verdict.is_pass() {
-            write!(f, ", proven by {}", self.method)?;
-        }
-        if let Some(took_effect) = self.counts.took_effect.filter(|_| unknown_writes > 0) {
-            let others = unknown_writes - took_effect;
-            write!(f, "; {unknown_writes} writes with unknown outcome: ")?;
-            write!(f, "{took_effect} took effect, {others} had no effect that a client saw")?;
-        }
-        match self.wrong_hint() {
-            Some(refusal) => write!(f, "; but the log indexes of the answers are wrong: {refusal}"),
-            None => Ok(()),
+            Verdict::Violation(violation) => f.write_str(&violation.in_words()),
+            verdict => write!(f, "{verdict}: {}", self.details()),
         }
     }
 }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::results::{self, Results, SCHEMA, StoreResult};
-use chaos_report::{CALM_DIR, found, in_short};
+use chaos_report::CALM_DIR;
 use clap::Args;
 
 use super::report::refuse_bench;
@@ -245,12 +245,12 @@ fn recheck_store(results: &Results, run: &Path) -> Option<StoreVerdict> {
 /// The most serious finding. If the run found an error, it counts even if the remaining files do
 /// not show it. `None` if there is no problem.
 fn gravest(results: &Results, parts: &[CheckedPart]) -> Option<(ProgramExit, String)> {
-    let before = (results.exit, in_short(&results.why).to_owned());
+    let before = (results.exit, results.why.clone());
     let (then, now): (Vec<&CheckedPart>, Vec<&CheckedPart>) =
         parts.iter().partition(|it| it.is_recorded);
     let words = |it: &CheckedPart| {
         let subject = if it.id == Some(CheckId::Calm) { "calm run" } else { it.title };
-        (it.code, format!("{subject}: {}", in_short(&it.words)))
+        (it.code, format!("{subject}: {}", it.words))
     };
     // Among equal findings, a new one comes first. The run has summed up those that it recorded.
     let (now, then) = (now.into_iter().map(words), then.into_iter().map(words));
@@ -263,8 +263,7 @@ fn opening(results: &Results, width: TextWidth) -> String {
         ProgramExit::Inconclusive => results.verdict.to_string(),
         verdict => headline(verdict),
     };
-    let (scenario, seed, why) =
-        (&results.scenario, results.seed.unwrap_or_default(), in_short(&results.why));
+    let (scenario, seed, why) = (&results.scenario, results.seed.unwrap_or_default(), &results.why);
     let text = format!("{scenario}, seed {seed}; the run ended with {verdict}: {why}");
     format!("{}\n", width.fold(&text, 2))
 }
@@ -290,7 +289,7 @@ fn other_checks(results: &Results, again: &[Check]) -> Vec<CheckedPart> {
 
 /// The results of checking the history again.
 fn history(judged: &RecheckedHistory) -> Vec<CheckedPart> {
-    let words = found(CheckId::Linearizable.name(), &judged.words);
+    let words = &judged.words;
     let mut parts = vec![CheckedPart::of_check(judged.history, CheckId::Linearizable, words)];
     if let Some(damage) = &judged.damage {
         parts.push(CheckedPart::new(ProgramExit::Damaged, "the history is intact", damage.clone()));
@@ -316,8 +315,8 @@ fn shown(
         is_problem: it.code != ProgramExit::Done,
     });
     let mut lines = vec![check_lines(&checks.collect::<Vec<_>>(), detail, width)];
-    if let Some(judged) = judged.filter(|it| it.history == ProgramExit::Unsafe) {
-        lines.push(format!("\nviolations\n{}", violation_lines(&judged.words, width)));
+    if let Some(violation) = judged.and_then(|it| it.violation.as_ref()) {
+        lines.push(format!("\nviolations\n{}", violation_lines(violation, width)));
     }
     if let Some(Failure { error, hint, .. }) = judged.and_then(|it| it.doubt.as_ref()) {
         lines.push(format!("\n{}", width.fold(error, 2)));

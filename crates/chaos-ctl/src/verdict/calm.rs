@@ -2,7 +2,6 @@
 
 use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::results::Results;
-use chaos_report::in_short;
 
 use crate::exit::{Failure, ProgramExit};
 
@@ -10,7 +9,7 @@ use crate::exit::{Failure, ProgramExit};
 /// verdicts counts.
 pub(crate) fn add_calm(results: &mut Results, calm: Result<Results, Failure>) {
     let (code, evidence) = match &calm {
-        Ok(calm) => (calm.exit, in_short(&calm.why).to_owned()),
+        Ok(calm) => (calm.exit, calm.why.clone()),
         Err(failure) => (failure.code, failure.error.clone()),
     };
     // Any other doubt says more than a doubt about the speed.

@@ -51,7 +51,11 @@ fn linearizable(evidence: &Evidence<'_>) -> Check {
     let (verdict, evidence) = match (evidence.judged, lists.and_then(|it| it.verify.as_ref())) {
         (_, Some(Verification::Done(found))) if found.wrong_reads > 0 => {
             let reads = counted(found.wrong_reads, "final read");
-            let example = found.findings.iter().find(|it| it.contains(" is missing at "));
+            // The findings begin with the writes that are lost or wrong, which another check shows.
+            let example = found
+                .findings
+                .first()
+                .filter(|_| found.lost + found.unexpected + found.applied_twice == 0);
             let example = example.map(|it| format!(": {it}")).unwrap_or_default();
             (CheckResult::Fail, format!("{reads} missed an acknowledged write{example}"))
         }

@@ -7,7 +7,6 @@ use chaos_files::check::{BusyMachine, Check, CheckId, CheckResult, passed_text};
 use chaos_files::fault::{FaultOutcome, FaultResult};
 use chaos_files::outage::{Pauses, Spread};
 use chaos_files::results::{Results, SCHEMA};
-use chaos_report::without_name;
 use serde_json::Value;
 
 use super::findings::{Evidence, Findings, RunDescription};
@@ -96,6 +95,7 @@ impl Findings {
         let is_usual = system.file.is_default();
         Results {
             schema: SCHEMA.to_owned(),
+            version: Some(env!("CARGO_PKG_VERSION").to_owned()),
             scenario: scenario.name.clone(),
             shows: scenario.shows.clone(),
             system: system.kind(),
@@ -283,7 +283,7 @@ fn verdict(
         {
             it.evidence.clone()
         }
-        _ => format!("{}: {}", it.id.title(), without_name(it.id.name(), &it.evidence)),
+        _ => format!("{}: {}", it.id.title(), it.evidence),
     };
     let mut checks: Vec<&Check> = checks.iter().collect();
     checks.sort_by_key(|it| if it.has_failed() { suspects::rank(it.id) } else { u8::MAX });
@@ -328,7 +328,7 @@ mod tests {
     /// The evidence of the linearizability check may begin with the name of the check.
     #[test]
     fn a_failed_check_is_named_once() {
-        let evidence = "linearizable: 9 operations, but an index is wrong".to_owned();
+        let evidence = "9 operations, but an index is wrong".to_owned();
         let check = Check::new(CheckId::Linearizable, CheckResult::Fail, "", evidence);
         let (_, why) = verdict(&[], &[check], ProgramExit::Done).unwrap();
         assert_eq!(why, "linearizable: 9 operations, but an index is wrong");

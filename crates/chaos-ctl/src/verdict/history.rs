@@ -7,7 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use chaos_files::check::{Check, CheckResult};
-use chaos_files::results::{HistoryResult, HistoryVerdict};
+use chaos_files::results::{HistoryResult, HistoryVerdict, Violation};
 use lin_check::list::ListHistory;
 use lin_check::{Budget, Certificate, History, Judgement};
 
@@ -99,10 +99,13 @@ fn judge_history(
     match is_script.then(|| SecondCheck::of(&history, &judged, judge)).flatten() {
         None => (),
         Some(SecondCheck { judged, doubt: None }) => {
-            (result.words, result.violation_us) = (judged.to_string(), violation_us(&judged));
+            result.words = words(&judged);
+            result.violation = violation(&judged);
+            result.violation_us = violation_us(&judged);
         }
         Some(SecondCheck { doubt: Some((finding, hint)), .. }) => {
             result.verdict = HistoryVerdict::Undecided;
+            result.violation = None;
             (result.words, result.client_hint) = (finding.to_owned(), Some(hint));
         }
     }
@@ -122,6 +125,17 @@ fn shifted(mut judged: Judgement, offset_us: i64) -> Judgement {
         }
     }
     judged
+}
+
+/// The result as a sentence. For a pass, the name of the check is the verdict.
+fn words(judged: &Judgement) -> String {
+    if judged.verdict.is_pass() { judged.details() } else { judged.to_string() }
+}
+
+fn violation(judged: &Judgement) -> Option<Violation> {
+    let lin_check::Verdict::Violation(violation) = &judged.verdict else { return None };
+    let (operations, conclusion) = violation.in_parts();
+    Some(Violation { operations, conclusion })
 }
 
 fn violation_us(judged: &Judgement) -> Option<u64> {
@@ -144,7 +158,8 @@ fn result_of(history: &History, judged: &Judgement) -> HistoryResult {
         failed: counts.failed as u64,
         unknown_writes: counts.unknown_writes as u64,
         took_effect: counts.took_effect.map(|count| count as u64),
-        words: judged.to_string(),
+        words: words(judged),
+        violation: violation(judged),
         violation_us: violation_us(judged),
         wrong_hint: judged.wrong_hint().map(ToString::to_string),
         ..HistoryResult::default()
@@ -164,6 +179,7 @@ pub(crate) struct RecheckedHistory {
     pub(crate) history: ProgramExit,
     /// The result as a sentence.
     pub(crate) words: String,
+    pub(crate) violation: Option<Violation>,
     /// How the history differs from the history that the run checked. `None` if it does not.
     pub(crate) damage: Option<String>,
     /// The result of verifying the saved proof. `None` if there was nothing to verify.
@@ -263,7 +279,8 @@ impl RecheckedHistory {
                 (verdict, judgement.sentence())
             }
         };
-        Self { history, words, ..Self::default() }
+        let violation = judged.shown().and_then(|it| it.violation);
+        Self { history, words, violation, ..Self::default() }
     }
 }
 

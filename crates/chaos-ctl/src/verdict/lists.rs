@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use chaos_files::check::{Check, CheckId, CheckResult};
-use chaos_files::results::{HistoryResult, HistoryVerdict};
+use chaos_files::results::{HistoryResult, HistoryVerdict, Violation};
 use lin_check::list::{Anomaly, ListFindings, ListHistory, ListOutcome};
 use lin_check::{Certificate, Outcome};
 
@@ -175,7 +175,7 @@ fn history_result(history: &ListHistory, found: &ListFindings, gap: Option<&str>
         (None, None, Some(gap)) => (HistoryVerdict::Undecided, gap.to_owned()),
         (None, None, None) => {
             let appends = counted(found.acknowledged, "acknowledged append");
-            let words = format!("linearizable: {appends}, proven by the order of the lists");
+            let words = format!("{appends}, proven by the order of the lists");
             (HistoryVerdict::Linearizable, words)
         }
     };
@@ -188,6 +188,9 @@ fn history_result(history: &ListHistory, found: &ListFindings, gap: Option<&str>
         answered: answered.count() as u64,
         took_effect: (verdict == HistoryVerdict::Linearizable).then_some(found.took_effect as u64),
         words,
+        violation: found
+            .violation()
+            .map(|why| Violation { operations: Vec::new(), conclusion: why.to_owned() }),
         is_script: true,
         client_hint: suspect.map(|op| hint(operations[op.0].error.as_deref())),
         ..HistoryResult::default()

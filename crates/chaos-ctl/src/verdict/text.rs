@@ -7,10 +7,10 @@ use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::fault::{FaultOutcome, FaultResult};
 use chaos_files::load_report::LoadReport;
 use chaos_files::outage::Spread;
-use chaos_files::results::{HistoryVerdict, Results, StoreResult};
+use chaos_files::results::{Results, StoreResult, Violation};
 use chaos_report::{
-    CALM_NAMES, LAG_US_MIN, account, calm_figures, calm_note, client_findings, client_groups,
-    costs, found, in_short, run_name,
+    CALM_NAMES, LAG_US_MIN, calm_figures, calm_note, client_findings, client_groups, costs,
+    run_name,
 };
 
 use super::check_text::{NOT_EXERCISED, NOT_PROMISED, ResultDetail, ShownCheck, check_lines};
@@ -33,8 +33,8 @@ const NAMES_MAX: usize = 6;
 const VALUES: usize = 15;
 
 /// The operations of a violation, one per line.
-pub(crate) fn violation_lines(words: &str, width: TextWidth) -> String {
-    let lines = account(words).into_iter().map(|line| width.fold(&format!("  {line}"), 4));
+pub(crate) fn violation_lines(violation: &Violation, width: TextWidth) -> String {
+    let lines = violation.lines().into_iter().map(|line| width.fold(&format!("  {line}"), 4));
     lines.collect::<Vec<_>>().join("\n")
 }
 
@@ -87,7 +87,7 @@ pub(crate) fn finding_text(results: &Results, dir: &Path, width: TextWidth) -> S
         Some(CheckId::Linearizable) => violation(results, width),
         _ => store_violations(results.store.as_ref(), width),
     };
-    let others: Vec<&str> = failed.iter().skip(1).map(|check| in_short(&check.evidence)).collect();
+    let others: Vec<&str> = failed.iter().skip(1).map(|check| check.evidence.as_str()).collect();
     let (report, command) = (dir.join(chaos_report::FILE_NAME), &results.command);
     let report = report.exists().then(|| format!("report     {}\n", report.display()));
     let busy =
@@ -111,7 +111,7 @@ fn joined(blocks: &[String]) -> String {
 }
 
 fn verdict_line(results: &Results, width: TextWidth) -> String {
-    let (word, why) = (headline(results.exit), in_short(&results.why));
+    let (word, why) = (headline(results.exit), &results.why);
     width.fold(&format!("{word}  {}  {why}", run_name(results)), 2)
 }
 
@@ -257,18 +257,17 @@ fn checks_text(results: &Results, detail: ResultDetail, width: TextWidth) -> Str
             CheckResult::NotPromised => NOT_PROMISED,
         },
         title: check.id.title(),
-        evidence: found(check.id.name(), &check.evidence),
+        evidence: &check.evidence,
         is_problem: check.exit() != ProgramExit::Done,
     });
     check_lines(&checks.collect::<Vec<_>>(), detail, width)
 }
 
 fn violation(results: &Results, width: TextWidth) -> String {
-    let broken = results.judgement.as_ref().filter(|it| it.verdict == HistoryVerdict::Violation);
+    let broken = results.judgement.as_ref().and_then(|it| it.violation.as_ref());
     let is_promised = results.not_promised().all(|check| check.id != CheckId::Linearizable);
     let remark = if is_promised { "" } else { " (not promised)" };
-    let text =
-        broken.map(|it| format!("violations{remark}\n{}", violation_lines(&it.words, width)));
+    let text = broken.map(|it| format!("violations{remark}\n{}", violation_lines(it, width)));
     text.unwrap_or_default()
 }
 
@@ -513,15 +512,16 @@ pub(super) mod tests {
                      read X=3:21 from 1.310 to 1.311 s, node 3, term 2, index 790: the read began after \
                      the write of 4:40 was acknowledged, but does not show it";
         let judgement = HistoryResult {
-            verdict: HistoryVerdict::Violation,
             words: words.to_owned(),
+            violation: Some(chaos_files::sentences::violation(words)),
             ..HistoryResult::default()
         };
+        let evidence = judgement.sentence();
         let broken = Results {
-            checks: vec![check(CheckId::Linearizable, CheckResult::Fail, words)],
+            checks: vec![check(CheckId::Linearizable, CheckResult::Fail, &evidence)],
             faults: vec![fault(0, FaultKind::Kill, 1, 37)],
             judgement: Some(judgement),
-            why: format!("linearizable: {words}"),
+            why: format!("linearizable: {evidence}"),
             exit: ProgramExit::Unsafe,
             ..results()
         };

@@ -89,7 +89,7 @@ fn stale_reads_of_etcd_are_caught_during_a_partition() {
     assert_eq!(output.status.code(), Some(5), "{results:#}{}", text(&output.stderr));
     assert_eq!(results["verdict"], "FAIL");
     let caught = claim(&results, "linearizable");
-    let words = caught["evidence"].as_str().unwrap();
+    let words = results["judgement"]["words"].as_str().unwrap();
     assert_eq!(caught["verdict"], "fail", "{results:#}");
     for part in ["client ", "read ", " node ", "(acknowledged at "] {
         assert!(words.contains(part), "{words}");

@@ -90,7 +90,9 @@ fn written_files_keep_the_released_fields() {
         let [old, new] = [old, new].map(|json| serde_json::from_str(json).unwrap());
         assert_extends(&old, &new, "");
     };
-    compare(&read("results.json"), &Results::of_run(&released()).unwrap().json());
+    // Reading removes the name of a check from its evidence.
+    let results = read("results.json").replace("\"linearizable: ", "\"");
+    compare(&results, &Results::of_run(&released()).unwrap().json());
     for line in read("events.jsonl").lines() {
         let event: EventLine = serde_json::from_str(line).unwrap();
         compare(line, &serde_json::to_string(&event).unwrap());

@@ -5,7 +5,6 @@ use super::{legend, timeline};
 use crate::page::{CHART, DARK, LIGHT};
 use crate::run::Run;
 use crate::text::{Escaped, put, px, real, shortened};
-use crate::violation::in_short;
 
 /// Width of the plots. The whole picture fits into a README without being scaled down.
 const WIDE: f64 = 740.0;
@@ -35,7 +34,7 @@ pub(crate) fn draw(run: &Run, scheme: Scheme) -> String {
     let room = wide - 2.0 * MARGIN - 8.5 * real(name.chars().count() as u64) - 10.0;
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most hundreds")]
     let room = (room / 6.8) as usize;
-    let verdict = shortened(&format!("{}: {}", results.verdict, in_short(&results.why)), room);
+    let verdict = shortened(&format!("{}: {}", results.verdict, results.why), room);
     let mut out = String::new();
     put!(
         out,

@@ -9,7 +9,6 @@ use super::{cell, close, open};
 use crate::run::Run;
 use crate::run::span::Span;
 use crate::text::{self, Escaped, count, micros, put};
-use crate::violation::{found, in_short};
 
 /// How the page names and colours the result of a run.
 pub(super) struct Headline {
@@ -47,7 +46,7 @@ pub(super) fn strip(out: &mut String, run: &Run) {
          <div class=\"words\">\n<h1><strong>{}</strong> {}</h1>\n<p class=\"why\">{}</p>\n",
         Escaped(word),
         Escaped(crate::run_name(results)),
-        Escaped(in_short(&results.why))
+        Escaped(&results.why)
     );
     if let Some(hint) = &results.hint {
         put!(out, "<p class=\"why\">hint: {}</p>\n", Escaped(hint));
@@ -137,7 +136,7 @@ pub(super) fn claims(out: &mut String, results: &Results) {
         };
         put!(out, "<tr><th scope=\"row\">{}</th>", Escaped(check.id.title()));
         cell(out, "Result", "", format!("<span class=\"mark {class}\">{sign}</span>"));
-        cell(out, "Evidence", "said", Escaped(found(check.id.name(), &check.evidence)));
+        cell(out, "Evidence", "said", Escaped(&check.evidence));
         out.push_str("</tr>\n");
     }
     out.push_str(

@@ -3,13 +3,12 @@
 
 use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::fault::{FaultResult, ordinal};
-use chaos_files::results::Results;
+use chaos_files::results::{Results, Violation};
 use raft_console::exit::ProgramExit;
 
 use super::verdict::Headline;
 use crate::run::clients::{client_findings, clock_note, lost_mono_us};
 use crate::text::{self, Escaped, put};
-use crate::violation::{account, found};
 
 /// Maximum number of faults that the list of lost writes names.
 const FAULTS_MAX: usize = 20;
@@ -42,20 +41,20 @@ pub(super) fn section(out: &mut String, results: &Results) {
         if results.not_promised().any(|check| check.id == CheckId::Linearizable) {
             out.push_str("<p><b>linearizable</b> (not promised):</p>\n");
         }
-        preformatted(out, &account(&judgement.words).join("\n"));
+        let lines = judgement.violation.as_ref().map(Violation::lines);
+        preformatted(out, &lines.map_or_else(|| judgement.words.clone(), |it| it.join("\n")));
         if let Some(hint) = &judgement.wrong_hint {
             preformatted(out, hint);
         }
     }
-    for check in
-        failed.into_iter().filter(|check| judgement.is_none_or(|it| it.words != check.evidence))
-    {
+    let is_shown = |check: &Check| broken.is_some() && check.id == CheckId::Linearizable;
+    for check in failed.into_iter().filter(|check| !is_shown(check)) {
         put!(
             out,
             "<p><b>{}</b>{}: {}</p>\n",
             Escaped(check.id.title()),
             if is_promised(check) { "" } else { " (not promised)" },
-            Escaped(found(check.id.name(), &check.evidence))
+            Escaped(&check.evidence)
         );
     }
     if let Some(store) = results.store.as_ref().filter(|it| !it.violations.is_empty()) {

@@ -4,7 +4,6 @@ use std::path::PathBuf;
 
 use chaos_files::check::{CheckId, CheckResult};
 use chaos_files::results::Results;
-use chaos_report::in_short;
 use serde::Serialize;
 
 use crate::events::counted;
@@ -46,7 +45,7 @@ impl Findings {
         self.0.push(Finding {
             scenario: results.scenario.clone(),
             verdict: results.verdict.to_string(),
-            why: in_short(&results.why).to_owned(),
+            why: results.why.clone(),
             dir,
             again: results.command.clone(),
             runs: 1,

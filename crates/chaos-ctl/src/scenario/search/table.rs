@@ -6,7 +6,6 @@ use std::time::Duration;
 use chaos_files::check::{CheckId, CheckResult};
 use chaos_files::fault::FaultKind;
 use chaos_files::results::Results;
-use chaos_report::in_short;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -206,7 +205,7 @@ pub(super) fn progress(
 ) -> String {
     let strict = if is_strict { " with strict_names" } else { "" };
     let why = match results.exit {
-        ProgramExit::Inconclusive => format!(": {}", in_short(&results.why)),
+        ProgramExit::Inconclusive => format!(": {}", results.why),
         _ => String::new(),
     };
     let (scenario, verdict) = (&results.scenario, headline(results.exit));

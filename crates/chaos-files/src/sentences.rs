@@ -1,0 +1,60 @@
+//! Reads the data that the files of versions up to 0.1.2 have only in sentences. No other code may parse a sentence.
+
+use crate::check::{BusyMachine, CheckId, CheckResult};
+use crate::results::{HistoryVerdict, Results, Violation, value_text};
+
+/// A longer list of operations does not fit a line.
+const LINE_MAX: usize = 200;
+
+/// Fills the fields that such a file lacks.
+pub(crate) fn convert(results: &mut Results) {
+    if results.not_recovered.is_none() {
+        convert_recovery_and_machine(results);
+    }
+    if let Some(judgement) = &mut results.judgement {
+        if judgement.verdict == HistoryVerdict::Violation {
+            judgement.violation.get_or_insert(violation(&judgement.words));
+        }
+        judgement.words = without_name(CheckId::Linearizable.name(), &judgement.words).to_owned();
+    }
+    results.why = in_short(&results.why).to_owned();
+    for check in &mut results.checks {
+        check.evidence = in_short(without_name(check.id.name(), &check.evidence)).to_owned();
+    }
+}
+
+fn convert_recovery_and_machine(results: &mut Results) {
+    let mut failed = results.checks.iter().filter(|check| check.verdict == CheckResult::Fail);
+    results.not_recovered = Some(failed.any(|check| match check.id {
+        CheckId::Recovered => check.evidence.starts_with("the cluster did not become healthy"),
+        // A calm run has no expected times.
+        other => other == CheckId::Calm,
+    }));
+    let number = |name: &str| {
+        value_text(results.environment.get(name)?).split(' ').next()?.parse::<u32>().ok()
+    };
+    if let (Some(others), Some(cores)) = (number("other_programs"), number("cores")) {
+        results.busy = BusyMachine::of(others, cores as usize, results.nodes.len());
+    }
+}
+
+/// Splits the description of a violation into its operations and its conclusion.
+pub fn violation(words: &str) -> Violation {
+    let (operations, conclusion) = words.rsplit_once(": ").unwrap_or((words, ""));
+    let operations = operations.split("; ").map(str::to_owned).collect();
+    Violation { operations, conclusion: conclusion.to_owned() }
+}
+
+/// Reduces a long list of operations to its conclusion. Returns any other text unchanged.
+pub fn in_short(words: &str) -> &str {
+    if words.len() <= LINE_MAX || !words.contains("; client ") {
+        return words;
+    }
+    let conclusion = words.rsplit_once(": ").map(|(_, conclusion)| conclusion);
+    conclusion.filter(|it| it.len() <= LINE_MAX).unwrap_or("see the violations")
+}
+
+/// The evidence of a check, without the name of the check.
+pub fn without_name<'a>(claim: &str, words: &'a str) -> &'a str {
+    words.strip_prefix(claim).and_then(|it| it.strip_prefix(": ")).unwrap_or(words)
+}
