@@ -222,7 +222,12 @@ impl FaultInjector {
     /// Records the start of a fault that has no event of its own.
     fn announce(&mut self, record: &FaultRecord) {
         let Some(number) = record.number else { return };
-        let event = Event::Fault { number, fault: record.kind, what: record.what.clone() };
+        let event = Event::Fault {
+            number,
+            fault: record.kind,
+            what: record.description(),
+            title: record.what.clone(),
+        };
         self.supervisor.journal().record(&event);
     }
 

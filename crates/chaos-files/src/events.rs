@@ -146,6 +146,9 @@ events! {
             fault: FaultKind,
             /// A description of the fault.
             what: String,
+            /// The same without its length, for the live page. The file does not have it.
+            #[serde(skip)]
+            title: String,
         },
         /// A fault ended.
         Over {

@@ -80,7 +80,7 @@ fn last_run(events: &Path) -> (Vec<String>, Option<u64>) {
         }
         // A leader that was paused briefly still leads.
         Event::Resume { node, .. } if leader == Some(node) => lost_us = None,
-        Event::Fault { number, fault, what } => {
+        Event::Fault { number, fault, what, .. } => {
             faults.insert(number, format!("{fault} {number}: {what}"));
         }
         Event::Over { number, .. } => drop(faults.remove(&number)),

@@ -7,7 +7,6 @@ use raft_api::leaderless::VoterCount;
 use serde::Serialize;
 
 use super::request::Action;
-use super::words;
 use crate::events::{Event, HumanMicros, counted, leads};
 
 /// A node that does not answer a single request may only be slow. It counts as up, and a leader as
@@ -83,8 +82,8 @@ impl ClusterPicture {
     /// Takes an event into account.
     pub(super) fn note(&mut self, event: &Event) {
         match event {
-            Event::Fault { number, fault, what } => {
-                self.faults.insert(*number, words::fault(*fault, what));
+            Event::Fault { number, title, .. } => {
+                self.faults.insert(*number, title.clone());
             }
             Event::Over { number, .. } => {
                 self.faults.remove(number);
@@ -351,8 +350,13 @@ mod tests {
     #[test]
     fn a_node_is_cut_off_whatever_the_roles_are() {
         let mut picture = ClusterPicture { has_proxies: true, ..Default::default() };
-        let what = "n1 cut off from all others".to_owned();
-        picture.note(&Event::Fault { number: 1, fault: FaultKind::Partition, what });
+        let title = "n1 cut off from all others".to_owned();
+        picture.note(&Event::Fault {
+            number: 1,
+            fault: FaultKind::Partition,
+            what: String::new(),
+            title,
+        });
         let (leader, down) = (("up", "leader", 4), ("down", "", 0));
         for (nodes, tone, text, row) in [
             ([THIRD, leader, THIRD], Tone::Degraded, "n2 leads (term 4)", "follower"),

@@ -119,8 +119,8 @@ impl FaultHeadline {
 
     fn note_other(&mut self, now_us: u64, event: &Event, leader: Option<LeaderTerm>) {
         match event {
-            Event::Fault { number, fault: kind, what } => {
-                let what = words::fault(*kind, what);
+            Event::Fault { number, title, .. } => {
+                let what = title.clone();
                 if let Some(fault) = self.current(leader) {
                     fault.causes.push(Cause::Other { number: *number, what, is_over: false });
                 }
@@ -315,7 +315,16 @@ mod tests {
         let over = |number| Event::Over { number, fault, outcome, evidence: String::new() };
         let pause = |node| Event::Pause { node, role: Role::Follower, pid: 7 };
         let table = [
-            (1000, Event::Fault { number: 7, fault, what: "n1 cut off".to_owned() }, false),
+            (
+                1000,
+                Event::Fault {
+                    number: 7,
+                    fault,
+                    what: String::new(),
+                    title: "n1 cut off".to_owned(),
+                },
+                false,
+            ),
             (2000, over(6), false),
             (2000, over(7), true),
             (5000, pause(1), false),

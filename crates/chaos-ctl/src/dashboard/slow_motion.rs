@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use chaos_files::fault::FaultOutcome;
 use chaos_files::states::{NodeState, Role, StateLine};
 use chaos_files::step::StepKind;
 use raft_api::pb::{GetTraceResponse, TraceEntry};
@@ -99,7 +100,13 @@ impl SlowMotion {
             }
         };
         if let Some(words) = words.filter(|_| is_news) {
-            self.news = format!("{}.", words.replacen("this fault", "This fault", 1));
+            self.news = format!("{words}.");
+            // The other sentences begin with the name of a node.
+            if let (Event::Over { outcome: FaultOutcome::Installed, .. }, Some(first)) =
+                (event, self.news.get_mut(..1))
+            {
+                first.make_ascii_uppercase();
+            }
         }
     }
 

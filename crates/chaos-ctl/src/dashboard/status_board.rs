@@ -101,8 +101,9 @@ mod tests {
     fn the_end_of_a_fault_names_the_fault() {
         let mut board = StatusBoard::default();
         let what = "n3 cut off from all others, until `chaos-ctl heal`".to_owned();
+        let title = "n3 cut off from all others".to_owned();
         let fault = FaultKind::Partition;
-        let text = board.note(1, &Event::Fault { number: 1, fault, what });
+        let text = board.note(1, &Event::Fault { number: 1, fault, what, title });
         assert_eq!(text.unwrap(), "n3 cut off from all others");
         let mut over = |number, outcome| {
             let evidence = "8 bytes held back".to_owned();

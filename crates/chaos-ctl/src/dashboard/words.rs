@@ -1,6 +1,5 @@
 //! Describes events in sentences for the page.
 
-use chaos_files::fault::FaultKind;
 use chaos_files::states::Role;
 
 use crate::events::{Event, HumanMicros, counted, leads};
@@ -12,17 +11,6 @@ pub(super) fn nodes(ids: &[u64]) -> String {
         Some((last, [])) => last.clone(),
         Some((last, others)) => format!("{} and {last}", others.join(", ")),
         None => "no node".to_owned(),
-    }
-}
-
-/// The description of a fault, without the remark when it ends.
-pub(super) fn fault(kind: FaultKind, what: &str) -> String {
-    let end = [", until `", ", for "].iter().find_map(|remark| what.rfind(remark));
-    let what = &what[..end.unwrap_or(what.len())];
-    match kind {
-        FaultKind::Partition if what.contains('|') => format!("network split: {what}"),
-        FaultKind::Link if !what.contains("links") => format!("links {what}"),
-        _ => what.to_owned(),
     }
 }
 
@@ -53,7 +41,7 @@ pub(super) fn event(event: &Event) -> Option<String> {
         Event::Resume { node, paused_us } => {
             format!("n{node} resumed after {}", HumanMicros(*paused_us))
         }
-        Event::Fault { fault: kind, what, .. } => fault(*kind, what),
+        Event::Fault { title, .. } => title.clone(),
         Event::Leader { node, term, after_us: Some(after_us), cause: Some(cause) } => {
             format!("{}, {} after the {cause}", leads(*node, *term), HumanMicros(*after_us))
         }
@@ -103,18 +91,6 @@ mod tests {
             [&[1][..], &[1, 2], &[1, 2, 3]].map(nodes),
             ["n1", "n1 and n2", "n1, n2 and n3"]
         );
-    }
-
-    #[test]
-    fn faults_lose_their_remarks() {
-        let cut = "n2 cut off from all others, until `chaos-ctl heal`";
-        assert_eq!(fault(FaultKind::Partition, cut), "n2 cut off from all others");
-        assert_eq!(
-            fault(FaultKind::Partition, "n1 | n2 n3, for 5.00 s"),
-            "network split: n1 | n2 n3"
-        );
-        assert_eq!(fault(FaultKind::Link, "1>2 delayed by 80ms"), "links 1>2 delayed by 80ms");
-        assert_eq!(fault(FaultKind::Link, "all links delayed"), "all links delayed");
     }
 
     #[test]

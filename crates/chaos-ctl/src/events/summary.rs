@@ -172,7 +172,12 @@ mod tests {
     fn summary_counts_every_fault_and_every_new_leader() {
         let mut summary = Summary::default();
         for fault in [FaultKind::Partition, FaultKind::Link, FaultKind::Partition] {
-            summary.note(&Event::Fault { number: 1, fault, what: String::new() });
+            summary.note(&Event::Fault {
+                number: 1,
+                fault,
+                what: String::new(),
+                title: String::new(),
+            });
         }
         summary.note(&Event::Leader { node: 2, term: 2, after_us: None, cause: None });
         let text = "0 kills, 1 link fault, 2 partitions, 1 failover\n0 unexpected exits";

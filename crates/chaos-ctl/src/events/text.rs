@@ -119,7 +119,7 @@ fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> 
 /// the remaining events in another form, or not at all.
 fn describe_order(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> {
     match event {
-        Event::Fault { number, fault, what } => {
+        Event::Fault { number, fault, what, .. } => {
             let what = format!("{} {number}: {what}", fault.title());
             Some(("FAULT", AnsiColor::Magenta, what, String::new()))
         }
@@ -194,6 +194,7 @@ mod tests {
             Event::Fault {
                 number: 4,
                 fault: FaultKind::SlowDisk,
+                title: String::new(),
                 what: "each sync on the disks of n1 leader and n2 follower takes 20-80ms longer"
                     .to_owned(),
             },

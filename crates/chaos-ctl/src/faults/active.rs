@@ -14,7 +14,7 @@ use super::links::LinkFaults;
 use super::membership::{ClusterRequest, TRANSFER_MAX};
 use super::record::FaultRecord;
 use crate::NodeId;
-use crate::events::{HumanMicros, micros, monotonic_us};
+use crate::events::{HumanMicros, monotonic_us};
 use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::{Condition, Draw, Fault, Requirement, Shape};
@@ -29,8 +29,6 @@ pub(super) struct ActiveFault {
     pub(super) record: FaultRecord,
     /// The planned end. The fault may end earlier. `None` if only a command ends it.
     pub(super) ends: Option<Instant>,
-    /// The length that the description in the record names.
-    planned: Duration,
     until: Option<Condition>,
     /// The fault lasts beyond its planned end until it has had this effect.
     pub(super) effect: Option<AwaitedEffect>,
@@ -71,22 +69,29 @@ impl ActiveFault {
         };
         let misses = if draw.fault.takes_down() { record.nodes.clone() } else { BTreeSet::new() };
         let ends = Instant::now().checked_add(lasts);
-        let (planned, until) = (lasts, draw.until);
-        Self { record, ends, planned, until, effect: None, misses, undo, of_scenario: false }
+        Self { record, ends, until: draw.until, effect: None, misses, undo, of_scenario: false }
     }
 
     /// A fault that a user injected. Without a time, it lasts until a command ends it.
     pub(super) fn manual(record: FaultRecord, lasts: Option<Duration>, undo: Undo) -> Self {
         let ends = lasts.and_then(|lasts| Instant::now().checked_add(lasts));
-        let (misses, planned) = (BTreeSet::new(), lasts.unwrap_or_default());
-        Self { record, ends, planned, until: None, effect: None, misses, undo, of_scenario: false }
+        Self {
+            record,
+            ends,
+            until: None,
+            effect: None,
+            misses: BTreeSet::new(),
+            undo,
+            of_scenario: false,
+        }
     }
 
     /// Puts the real length of a fault that ends now into its description.
     pub(super) fn note_length(&mut self) {
-        let lengths = [micros(self.planned), monotonic_us().saturating_sub(self.record.at_us)];
-        let [planned, real] = lengths.map(|length| format!("for {}", HumanMicros(length)));
-        self.record.what = self.record.what.replacen(&planned, &real, 1);
+        if !self.record.length.is_empty() {
+            let real_us = monotonic_us().saturating_sub(self.record.at_us);
+            self.record.set_length(Duration::from_micros(real_us));
+        }
     }
 
     /// Whether another fault must wait until this one has ended.

@@ -16,7 +16,6 @@ use super::active::Undo;
 use super::processes::with_roles;
 use super::record::FaultRecord;
 use crate::NodeId;
-use crate::events::{HumanMicros, micros};
 use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::Clock;
@@ -32,14 +31,13 @@ impl FaultInjector {
         clock: &Clock,
         view: &View,
     ) -> Result<Undo, Failure> {
-        let time = HumanMicros(micros(clock.lasts.max()));
         let jump = clock.jump_s.map(|jump| format!("jumps by {jump:+} s"));
         let rate = clock.rate_percent;
         let faster = rate.map(|rate| format!("runs {} times as fast", f64::from(rate) / 100.0));
         let words: Vec<String> = jump.into_iter().chain(faster).collect();
         let words = words.join(" and ");
-        record.what =
-            format!("the wall clock of {} {words} for {time}", with_roles(&record.nodes, view));
+        record.what = format!("the wall clock of {} {words}", with_roles(&record.nodes, view));
+        record.set_length(clock.lasts.max());
         self.announce(record);
         let jump_s = clock.jump_s.unwrap_or(0);
         for &id in &record.nodes {

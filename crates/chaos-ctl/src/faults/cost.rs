@@ -146,10 +146,8 @@ impl FaultInjector {
             Ok(lines) => lines,
             failed => return self.answer(pending, Answer::of(failed)).await,
         };
-        // The record of a fault names its nodes, and then says when it ends.
         let begun = self.active.last().filter(|active| before.at_us <= active.record.at_us);
-        let what =
-            begun.and_then(|active| Some(active.record.what.rsplit_once(", ")?.0.to_owned()));
+        let what = begun.map(|active| active.record.what.clone());
         match self.measure(before, verb, what.unwrap_or_else(|| format!("`{command}` began"))) {
             Some(fault) => fault.command = Some((pending, lines)),
             None => self.answer(pending, Answer::Done { lines }).await,

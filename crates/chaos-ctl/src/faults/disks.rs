@@ -13,7 +13,6 @@ use super::record::FaultRecord;
 use super::simulated_disks::{HANG_MAX, SimulatedDisks};
 use crate::NodeId;
 use crate::control::DiskEffect;
-use crate::events::{HumanMicros, micros};
 use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::Fault;
@@ -131,13 +130,14 @@ impl FaultInjector {
             _ => DiskEffect::Full,
         };
         let time = lasts(fault);
-        let what = describe(&effect, &with_roles(&record.nodes, view));
-        let (is_full, lasts) = (effect == DiskEffect::Full, HumanMicros(micros(time)));
-        record.what = match effect {
-            DiskEffect::IoError => what,
-            DiskEffect::Full => format!("{what}, for {lasts} from the first refused write"),
-            DiskEffect::SlowFsync(_) => format!("{what}, for {lasts}"),
-        };
+        record.what = describe(&effect, &with_roles(&record.nodes, view));
+        let is_full = effect == DiskEffect::Full;
+        if effect != DiskEffect::IoError {
+            record.set_length(time);
+        }
+        if is_full {
+            record.length.push_str(" from the first refused write");
+        }
         self.announce(record);
         let mut faults = self.break_disks(&record.nodes, effect, time)?;
         let gives_up = Instant::now() + NEEDS_SPACE_MAX.max(time);

@@ -12,7 +12,7 @@ use super::active::{Undo, lasts};
 use super::processes::with_roles;
 use super::record::FaultRecord;
 use crate::NodeId;
-use crate::events::{HumanMicros, id_list, micros};
+use crate::events::id_list;
 use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::{self, Draw, Fault, Links, LinksOf, Mode, Partition, down_max};
@@ -42,7 +42,8 @@ impl FaultInjector {
         draw: &Draw,
         view: &View,
     ) -> Result<Undo, Failure> {
-        let time = HumanMicros(micros(lasts(&draw.fault)));
+        let time = lasts(&draw.fault);
+        record.set_length(time);
         let nodes = self.member_numbers();
         let mut faults = LinkFaults::default();
         record.what = match &draw.fault {
@@ -55,7 +56,7 @@ impl FaultInjector {
                     Mode::Refuse => (Shape::refuse(), ", connections refused"),
                 };
                 faults.shapes = links.into_iter().map(|link| (link, cut)).collect();
-                format!("{words} for {time}{how}")
+                format!("{words}{how}")
             }
             Fault::Link(links) => {
                 let shape = shape_of(links);
@@ -72,11 +73,11 @@ impl FaultInjector {
                     let hold = Hold { min: range.min(), max: range.max() };
                     faults.holds = chosen.iter().map(|link| (*link, hold)).collect();
                 }
-                format!("{whose} {} for {time}", in_words(links))
+                format!("{whose} {}", in_words(links))
             }
             _ => {
-                faults.steps = swizzle(&nodes, draw.random_bits, lasts(&draw.fault));
-                format!("cut and repair links one by one within {time}")
+                faults.steps = swizzle(&nodes, draw.random_bits, time);
+                "links cut and repaired one by one".to_owned()
             }
         };
         self.announce(record);
@@ -252,10 +253,10 @@ pub(super) fn links_cut_by(
     }
 }
 
-/// The links between groups of nodes, and a description: `n1 | n2 n3`.
+/// The links between groups of nodes, and a description: `network split: n1 | n2 n3`.
 pub(super) fn between(nodes: &BTreeSet<u64>, groups: &[BTreeSet<u64>]) -> (BTreeSet<Link>, String) {
     let words = groups.iter().map(id_list).collect::<Vec<_>>().join(" | ");
-    (partition::between(nodes, groups), words)
+    (partition::between(nodes, groups), format!("network split: {words}"))
 }
 
 fn reverse(link: Link) -> Link {

@@ -139,7 +139,7 @@ impl FaultInjector {
         };
         let names: Vec<String> =
             links.iter().map(|link| format!("{}>{}", link.from, link.to)).collect();
-        let what = format!("{} {words}", names.join(" "));
+        let what = format!("links {} {words}", names.join(" "));
         self.shape_links_by_command(FaultKind::Link, what, links, shape, lasts).await
     }
 
@@ -171,7 +171,8 @@ impl FaultInjector {
     ) -> FaultRecord {
         self.manual.last_number += 1;
         let mut record = FaultRecord::new(Some(self.manual.last_number), kind, nodes);
-        record.what = format!("{what}, {}", until(lasts, "heal"));
+        what.clone_into(&mut record.what);
+        record.length = until(lasts, "heal");
         self.announce(&record);
         record
     }
@@ -197,7 +198,7 @@ impl FaultInjector {
         so_far.conclude("no evidence of an effect");
         let after = HumanMicros(monotonic_us().saturating_sub(so_far.at_us));
         Ok(vec![
-            format!("{}: {}", so_far.name(), so_far.what),
+            format!("{}: {}", so_far.name(), so_far.description()),
             reach,
             format!("its effect after {after}: {}", so_far.shown()),
         ])

@@ -9,7 +9,6 @@ use super::active::Undo;
 use super::processes::with_roles;
 use super::record::FaultRecord;
 use crate::NodeId;
-use crate::events::{HumanMicros, micros};
 use crate::observe::View;
 use crate::process::exit_report::ExitKind;
 use crate::process::procfs;
@@ -35,8 +34,9 @@ impl FaultInjector {
         time: Duration,
         view: &View,
     ) -> Undo {
-        let (who, time) = (with_roles(&record.nodes, view), HumanMicros(micros(time)));
-        record.what = format!("{who} cannot open files or sockets, for {time}");
+        let who = with_roles(&record.nodes, view);
+        record.what = format!("{who} cannot open files or sockets");
+        record.set_length(time);
         self.announce(record);
         let mut before = BTreeMap::new();
         for &id in &record.nodes {
@@ -87,8 +87,9 @@ impl FaultInjector {
         time: Duration,
         view: &View,
     ) -> Undo {
-        let (who, time) = (with_roles(&record.nodes, view), HumanMicros(micros(time)));
-        record.what = format!("the log output of {who} is not read, for {time}");
+        let who = with_roles(&record.nodes, view);
+        record.what = format!("the log output of {who} is not read");
+        record.set_length(time);
         self.announce(record);
         for &id in &record.nodes {
             self.supervisor.cluster().process(id).block_log(true);

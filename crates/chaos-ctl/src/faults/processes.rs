@@ -159,8 +159,8 @@ impl FaultInjector {
         time: Duration,
         view: &View,
     ) -> Result<Undo, Failure> {
-        let time = HumanMicros(micros(time));
-        record.what = format!("SIGSTOP {} for {time}", with_roles(&record.nodes, view));
+        record.what = format!("SIGSTOP {}", with_roles(&record.nodes, view));
+        record.set_length(time);
         self.suspend(&record.nodes, view).await?;
         let seen = record.nodes.iter().filter(|id| self.supervisor.is_seen_paused(**id)).count();
         record.count("nodes seen stopped", u64::try_from(seen).unwrap_or(0));

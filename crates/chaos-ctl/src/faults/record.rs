@@ -1,11 +1,12 @@
 //! The record of each fault: its kind, its nodes, and the evidence that it took effect.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use chaos_files::fault::{FaultKind, FaultOutcome};
 
 use crate::NodeId;
-use crate::events::{Event, grouped, monotonic_us};
+use crate::events::{Event, HumanMicros, grouped, micros, monotonic_us};
 
 /// The counter in the evidence of a power loss.
 pub(crate) const BYTES_DROPPED: &str = "unsynced bytes dropped";
@@ -37,6 +38,8 @@ pub(crate) struct FaultRecord {
     pub(crate) kind: FaultKind,
     /// A description of the fault and its nodes.
     pub(crate) what: String,
+    /// The words for its length, such as `for 2.00 s`. Empty if the description needs none.
+    pub(crate) length: String,
     pub(crate) nodes: BTreeSet<NodeId>,
     /// The start and the end of the fault, on the monotonic clock in microseconds. The end is
     /// `None` while the fault is active.
@@ -79,6 +82,7 @@ impl FaultRecord {
             number,
             kind,
             what: String::new(),
+            length: String::new(),
             nodes,
             at_us: monotonic_us(),
             until_us: None,
@@ -97,6 +101,20 @@ impl FaultRecord {
             has_terms: true,
             evidence: BTreeMap::new(),
             took_us: None,
+        }
+    }
+
+    /// Says that the fault lasts for this time.
+    pub(crate) fn set_length(&mut self, time: Duration) {
+        self.length = format!("for {}", HumanMicros(micros(time)));
+    }
+
+    /// The description with the length.
+    pub(crate) fn description(&self) -> String {
+        if self.length.is_empty() {
+            self.what.clone()
+        } else {
+            format!("{}, {}", self.what, self.length)
         }
     }
 

@@ -56,7 +56,7 @@ fn without_outages(record: &FaultRecord) -> FaultResult {
     FaultResult {
         number: record.number.expect("every fault of a scenario has a number"),
         kind: record.kind,
-        what: record.what.clone(),
+        what: record.description(),
         nodes: record.nodes.iter().map(|id| id.0).collect(),
         at_mono_us: record.at_us,
         until_mono_us: record.until_us,
