@@ -1,10 +1,9 @@
 # Runs a program that was written for Maelstrom's workload lin-kv, unchanged:
 #
-#   chaos-ctl search --system configs/systems/maelstrom.yaml --set NODE="python3 $PWD/raft.py"
+#   chaos-ctl search --system configs/systems/maelstrom.yaml --set NODE="python3 $PWD/raft.py" --skip kill,restart
 #
 # It needs Python 3.11. The program starts in $DATA, so name it by an absolute path. If it stores its log there, add `durable` to the
-# promises. Otherwise a killed node forgets its votes and entries, which Raft does not allow. With --skip kill,restart, the
-# search tests only links and pauses.
+# promises, and leave out --skip. A node without files forgets its votes and entries when it is killed, which Raft does not allow.
 version: 1
 name: maelstrom
 ports: [CLIENT, PEER]
