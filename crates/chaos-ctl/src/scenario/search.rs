@@ -132,7 +132,11 @@ impl RunningSearch {
         self.has_tried_strict_names |= strict_names;
         let seed = self.search.seed.wrapping_add(self.table.runs());
         let mut scenario = Scenario { seed: Some(seed), strict_names, ..scenario.clone() };
-        self.search.system.adapter().vary(&mut scenario, &mut ChaCha8Rng::seed_from_u64(seed));
+        let mut random = ChaCha8Rng::seed_from_u64(seed);
+        self.search.system.adapter().vary(&mut scenario, &mut random);
+        if self.search.system.nodes.is_none() && self.table.has_run(&scenario.name) {
+            order::resize(&mut scenario, &mut random);
+        }
         Some(scenario)
     }
 

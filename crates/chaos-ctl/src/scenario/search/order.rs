@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_console::units::HumanDuration;
 use rand::SeedableRng as _;
 use rand::rngs::ChaCha8Rng;
-use rand::seq::SliceRandom as _;
+use rand::seq::{IndexedRandom as _, SliceRandom as _};
 
 use super::table::Table;
 use crate::plan::{BUILTINS, Expect, Fault, MaxDown, Requirement, Scenario, Step, Target, builtin};
@@ -33,11 +33,11 @@ const NEXT: [&str; 8] = [
     "pause-leader",
 ];
 
-/// The number of faults in a run without sequences. Most violations show only at its end.
-const ROUNDS_MAX: u32 = 4;
-
 /// The time budget of a run: no random fault begins after this time, and none is planned to last longer.
 const DURATION_MAX: Duration = Duration::from_secs(20);
+
+/// The sizes of the cluster for a scenario that runs again. Among three nodes, a single wrong vote decides an election.
+const SIZES: [u16; 4] = [3, 3, 4, 5];
 
 const SKIPPED: &str = "--skip names it, or its fault";
 
@@ -128,9 +128,6 @@ fn short_form(
 }
 
 fn shorten(scenario: &mut Scenario) {
-    if !has_sequence(scenario) {
-        scenario.rounds = scenario.rounds.map(|rounds| rounds.min(ROUNDS_MAX));
-    }
     let Some(random) = &mut scenario.random else { return };
     random.faults.iter_mut().for_each(shorten_step);
     let duration = scenario.duration.map_or(DURATION_MAX, |it| it.0.min(DURATION_MAX));
@@ -148,10 +145,23 @@ fn has_sequence(scenario: &Scenario) -> bool {
     scenario.steps().any(|step| !step.then.is_empty())
 }
 
-/// The endless order of the runs. After the promising scenarios, every second run has sequences, because
-/// their faults must meet a short moment.
+/// Whether the faults of a scenario reveal a bug only if they meet a short moment.
+fn aims_at_moment(scenario: &Scenario) -> bool {
+    let holds = |fault: &Fault| matches!(fault, Fault::Link(links) if links.hold.is_some());
+    has_sequence(scenario) || scenario.faults().any(holds)
+}
+
+/// Chooses another size of the cluster for a scenario that runs again. The steps of a sequence aim at one size.
+pub(super) fn resize(scenario: &mut Scenario, random: &mut ChaCha8Rng) {
+    if scenario.nodes >= 3 && !has_sequence(scenario) {
+        scenario.nodes = *SIZES.choose(random).expect("the list is not empty");
+    }
+}
+
+/// The endless order of the runs. After the promising scenarios, every second run is one whose faults must meet
+/// a short moment.
 pub(super) fn order(scenarios: &[Scenario]) -> impl Iterator<Item = &Scenario> {
-    let mut repeated = scenarios.iter().filter(|it| has_sequence(it)).cycle();
+    let mut repeated = scenarios.iter().filter(|it| aims_at_moment(it)).cycle();
     scenarios.iter().cycle().enumerate().flat_map(move |(place, scenario)| {
         let before = if place < FIRST.len() + NEXT.len() { None } else { repeated.next() };
         before.into_iter().chain([scenario])
@@ -201,7 +211,7 @@ mod tests {
         assert_eq!((&order[..6], &other[..6]), (&FIRST.map(String::from)[..], &order[..6]));
         assert_eq!(has(&order[6..14], NEXT), [true; 8]);
         assert_ne!(order[6..14], other[6..14]);
-        assert_eq!(order[14], "forgotten-votes", "sequences return");
+        assert_eq!(order[14], "late-answers", "short moments get more runs");
         assert_eq!(has(&order, ["overlap"]), [true], "{order:?}");
         assert_eq!(
             has(&order, ["replace-nodes", "failed-syncs", "lone-node", "snapshot-storm"]),

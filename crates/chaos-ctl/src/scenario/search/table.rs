@@ -67,6 +67,10 @@ impl Table {
         self.rows.iter().map(|row| row.runs).sum()
     }
 
+    pub(super) fn has_run(&self, scenario: &str) -> bool {
+        self.rows.iter().any(|row| row.scenario == scenario)
+    }
+
     pub(super) fn lacks_proof_of(&self, promise: Promise) -> bool {
         self.unproven.contains(&promise)
     }

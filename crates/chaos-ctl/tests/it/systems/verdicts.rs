@@ -135,10 +135,7 @@ fn search_without_a_violation_says_what_it_has_not_tested() {
     assert_says(&said, &untested, &[]);
     assert_says(
         &said,
-        &[
-            "power-loss-all 1 0 4 ",
-            "PASS star no violation in 1 run; 36 of 37 scenarios did not run",
-        ],
+        &["power-loss-all 1 0 ", "PASS star no violation in 1 run; 36 of 37 scenarios did not run"],
         &[],
     );
 }
