@@ -12,6 +12,7 @@ mod final_hashes;
 mod members;
 mod nodes;
 mod shutdown;
+mod start;
 mod states;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -22,19 +23,16 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use chaos_files::events::LeaderLoss;
 use raft_api::cluster::ClusterSpec;
-use raft_console::units::HumanDuration;
 use raft_sdk::health::StateHashes;
 use tokio::time::{sleep, sleep_until};
 
 use self::cluster::{Cluster, ClusterSetup};
 use crate::NodeId;
-use crate::events::{Event, EventSink, Format, Journal, micros};
+use crate::events::{Event, EventSink, Format, Journal};
 use crate::exit::{Failure, ProgramExit};
 use crate::observe::{CatchUp, StatusPoller, View};
 use crate::output::Output;
-use crate::process::node_process::Exit;
 use crate::process::signals::Signals;
-use crate::system::adapter::Change;
 
 pub(crate) use expected_exit::ExpectedExit;
 pub(crate) use fault_timer::FaultTimer;
@@ -246,224 +244,6 @@ impl Supervisor {
     /// The last known leader and its term.
     pub(crate) fn leader(&self) -> Option<(NodeId, u64)> {
         self.leader
-    }
-
-    /// Starts all nodes and waits until the cluster is ready: all nodes answer, agree on a leader,
-    /// and have applied all entries that its log contained when it was first seen. `enough` may allow
-    /// less. If the start fails, all nodes are ended.
-    pub(crate) async fn start(
-        &mut self,
-        seed: Option<u64>,
-        enough: ReadyNodes,
-    ) -> Result<Duration, Failure> {
-        let config = self.cluster.config();
-        let (cluster, nodes) = (config.name.clone(), config.nodes.len());
-        let config = config.path.display().to_string();
-        self.journal.record(&Event::Begin {
-            cluster,
-            config,
-            nodes,
-            seed,
-            pid: std::process::id(),
-        });
-        let begun = Instant::now();
-        let problems = match self.bring_up(enough).await {
-            Ok(problems) => problems,
-            Err(failure) => {
-                self.stop("it did not become ready").await?;
-                return Err(failure);
-            }
-        };
-        for text in &problems {
-            self.journal.record(&Event::note(text.clone()));
-        }
-        // Node 0 stands for the leader of a system that does not report it.
-        let (leader, term) = self.leader.unwrap_or((NodeId(0), 0));
-        let term = self.shown_term(term);
-        self.cluster.set_ready((leader, term), problems)?;
-        self.journal.restart_clock(Duration::ZERO);
-        let took_us = micros(begun.elapsed());
-        self.journal.record(&Event::Ready { took_us, node: leader.0, term });
-        Ok(begun.elapsed())
-    }
-
-    /// Returns the problems of single nodes.
-    async fn bring_up(&mut self, enough: ReadyNodes) -> Result<Vec<String>, Failure> {
-        let mut problems = Vec::new();
-        let observer = Arc::clone(&self.watch.observer);
-        let system = self.cluster.system().clone();
-        let config = self.cluster.config().clone();
-        self.while_starting(observer.try_client_alone(&system, &config)).await??;
-        for id in self.cluster.ids() {
-            self.cluster.start(id).await?;
-        }
-        observer.notify(Change::NodesStarted);
-        let deadline =
-            Instant::now() + system.file.own_timeout().unwrap_or(config.runner.ready_timeout);
-        // The leader, its term, and the end of its log when it was first seen. This includes the
-        // no-op entry at the start of its term.
-        let mut opening: Option<(NodeId, u64, u64)> = None;
-        loop {
-            let view = self.watch.poll(PATIENCE).await;
-            self.check_identities(&view)?;
-            if self.shows_messages() {
-                self.record(&view, PATIENCE).await;
-            }
-            let leader = view.leader().map(|(leader, claim)| (leader, claim.term));
-            let end = view.leader().map_or(0, |(leader, claim)| {
-                let known = opening.filter(|(id, term, _)| (*id, *term) == (leader, claim.term));
-                opening.insert(known.unwrap_or((leader, claim.term, claim.last_index))).2
-            });
-            let has_caught_up = view.is_agreed() && end > 0 && view.short_of(end).is_empty();
-            let has_leader = leader.is_some() || !system.file.reports_leader();
-            if has_leader && observer.has_started(view.at, has_caught_up) {
-                self.leader = leader;
-                self.catch_up.note(&view);
-                problems.extend(self.mark_removed_nodes(&view));
-                self.while_starting(observer.try_client(&system, &config)).await??;
-                return Ok(problems);
-            }
-            if deadline < Instant::now() && enough != ReadyNodes::All && view.serves() {
-                self.leader = leader;
-                problems.extend(self.mark_removed_nodes(&view));
-                problems.extend(view.short_of(end));
-                return Ok(problems);
-            }
-            if deadline < Instant::now() {
-                let has_client_problems = !self.client_problems().is_empty();
-                return Err(if has_client_problems {
-                    self.not_serving()
-                } else {
-                    self.not_ready(&view)
-                });
-            }
-            tokio::select! { biased;
-                signal = self.signals.next() => {
-                    return Err(Failure::new(ProgramExit::Interrupted, format!("{signal} before it was ready")));
-                }
-                exit = self.cluster.next_exit() => {
-                    let exit = exit?;
-                    let failure = self.died_early(&exit);
-                    let down = |node: &&Node| matches!(node.phase, Phase::Down { .. });
-                    let left = self.nodes.len() - self.nodes.values().filter(down).count() - 1;
-                    if enough != ReadyNodes::Majority || 2 * left <= self.nodes.len() {
-                        return Err(failure);
-                    }
-                    self.set_phase(exit.id, Phase::Down { since: Instant::now(), restart: None });
-                    problems.push(failure.error);
-                }
-                () = sleep(Duration::from_millis(20)) => (),
-            }
-            // A node that has exited explains the errors of its client, so it was looked at first.
-            observer.check_clients()?;
-        }
-    }
-
-    /// Waits for a future. A signal, or the exit of a node, ends the start of the cluster.
-    async fn while_starting<T>(&mut self, future: impl Future<Output = T>) -> Result<T, Failure> {
-        let exit = tokio::select! {
-            biased;
-            signal = self.signals.next() => {
-                let what = format!("{signal} before it was ready");
-                return Err(Failure::new(ProgramExit::Interrupted, what));
-            }
-            exit = self.cluster.next_exit() => exit?,
-            done = future => return Ok(done),
-        };
-        Err(self.died_early(&exit))
-    }
-
-    /// The errors of clients that keep the cluster from being healthy.
-    pub(crate) fn client_problems(&self) -> Vec<String> {
-        self.watch.observer.client_problems(&self.members())
-    }
-
-    fn not_serving(&self) -> Failure {
-        let time = HumanDuration(self.cluster.system().file.timeout);
-        let mut lines = vec![format!("the cluster is not ready after {time}")];
-        lines.extend(self.client_problems().iter().map(|line| format!("  {line}")));
-        let now = Instant::now();
-        if let Some(id) =
-            self.members().into_iter().find(|id| !self.watch.observer.serves(*id, now, true))
-        {
-            let tail = self.cluster.process(id).tail();
-            let latest = tail.iter().skip(tail.len().saturating_sub(5));
-            lines.extend(latest.map(|line| format!("  {id} | {line}")));
-        }
-        let logs = self.cluster.config().runner.logs_dir.display();
-        Failure::usage(lines.join("\n")).hint(format!(
-            "the logs are in {logs}; if the nodes need more time, increase `timeout`"
-        ))
-    }
-
-    /// Records the nodes that were removed from the cluster. They are no longer expected to keep
-    /// up.
-    fn mark_removed_nodes(&mut self, view: &View) -> Vec<String> {
-        let removed = |id: &NodeId| view.is_removed(*id);
-        let removed: Vec<NodeId> = self.nodes.keys().copied().filter(removed).collect();
-        for id in &removed {
-            self.nodes.entry(*id).and_modify(|node| node.membership = MemberStatus::Former);
-        }
-        let what = "was removed from the cluster; remove it from the cluster file too";
-        removed.into_iter().map(|id| format!("{id} {what}")).collect()
-    }
-
-    /// Checks that every answer comes from a node of this cluster. Another server at the same
-    /// address would hide that a node is down.
-    fn check_identities(&self, view: &View) -> Result<(), Failure> {
-        for (id, status) in view.details() {
-            let ours = self.cluster.pid(id).and_then(|pid| u64::try_from(pid).ok());
-            let right_pid = status.pid == 0 || Some(status.pid) == ours;
-            if status.node_id != id.0 || !right_pid {
-                let (node, pid) = (status.node_id, status.pid);
-                let what = format!("process {pid} answers as n{node} at the address of {id}");
-                return Err(Failure::new(ProgramExit::NotReady, what).hint("stop that process"));
-            }
-        }
-        Ok(())
-    }
-
-    fn not_ready(&self, view: &View) -> Failure {
-        let timeout = self.cluster.config().runner.ready_timeout;
-        let timeout = HumanDuration(timeout);
-        let mut lines = vec![format!("the cluster is not ready after {timeout}")];
-        for (id, answer) in &view.nodes {
-            lines.push(match answer {
-                Ok(status) => {
-                    let (role, term) = (status.role, status.term);
-                    let (leader, commit) = (status.leader_id, status.commit_index);
-                    format!("  {id}  {role}, term {term}, leader n{leader}, commit {commit}")
-                }
-                Err(reason) => format!("  {id}  {reason}"),
-            });
-            let tail = self.cluster.process(*id).tail();
-            let latest = tail.iter().skip(tail.len().saturating_sub(5));
-            lines.extend(latest.map(|line| format!("      | {line}")));
-        }
-        if let Some((_, claim)) = view.leader() {
-            lines.extend(view.short_of(claim.commit_index));
-        }
-        let file = self.cluster.config().path.display();
-        let hint = format!("if it needs more time, increase runner.ready_timeout in {file}");
-        let hint = self.cluster.system().file.own_timeout().is_none().then_some(hint);
-        Failure::new(self.failed_start(), lines.join("\n")).maybe_hint(hint)
-    }
-
-    /// The error for a node that exits during the start of the cluster.
-    fn died_early(&self, exit: &Exit) -> Failure {
-        let mut lines = vec![format!("{} exited before it was ready: {}", exit.id, exit.cause())];
-        lines.extend(exit.tail.iter().map(|line| format!("  | {line}")));
-        let hint = self.cluster.system().start_hint(exit.id.0, exit.status.success());
-        Failure::new(self.failed_start(), lines.join("\n")).maybe_hint(hint)
-    }
-
-    /// The verdict if the cluster does not start. The cause is usually in the user's system file.
-    fn failed_start(&self) -> ProgramExit {
-        if self.cluster.system().file.path.is_some() {
-            ProgramExit::Usage
-        } else {
-            ProgramExit::NotReady
-        }
     }
 
     /// Does what is due, and waits until `event` is ready, something else happens, or it is `due`.
