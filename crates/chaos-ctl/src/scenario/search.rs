@@ -186,7 +186,7 @@ impl RunningSearch {
         let Search { system, bin, dir, options, .. } = &self.search;
         let mut dir = dir.components().collect::<PathBuf>().into_os_string();
         if self.findings.count() > 0 {
-            dir.push(format!("-{}", self.findings.count() + 1));
+            dir.push(format!("-{}", self.findings.kept_runs() + 1));
         }
         let dir = PathBuf::from(dir);
         // A replay would use the run's copy of the system file, without the user's repair.
@@ -199,7 +199,7 @@ impl RunningSearch {
         self.say(&table::progress(results, is_strict, self.begun.elapsed(), self.width));
         self.table.add(results);
         // These verdicts are worse than a run that proves nothing.
-        if ProgramExit::Interrupted < results.exit && self.findings.add(results, dir.clone()) {
+        if ProgramExit::Interrupted < results.exit && self.findings.add(results, dir) {
             let end = if self.is_over() { "" } else { "\n" };
             self.say(&(finding_text(results, dir, self.width) + end));
         }

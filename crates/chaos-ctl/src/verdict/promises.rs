@@ -1,19 +1,18 @@
 //! Limits the verdict to what a system promises, and to what its client can prove.
 
-use chaos_files::check::{Check, CheckId, CheckResult};
+use chaos_files::check::{Check, CheckResult};
 
 use crate::exit::ProgramExit;
 use crate::system::{Promise, System};
 
 /// Marks the failed checks that the system does not promise.
 pub(super) fn apply_promises(system: &System, checks: &mut [Check]) {
-    for check in checks.iter_mut().filter(|check| check.verdict == CheckResult::Fail) {
-        let promise = match check.id {
-            CheckId::NoWriteLost => Promise::Durable,
-            CheckId::Linearizable => Promise::Linearizable,
-            _ => continue,
-        };
-        if !system.file.promises.contains(&promise) {
+    let all = [Promise::Durable, Promise::Linearizable].into_iter();
+    for promise in all.filter(|it| !system.file.promises.contains(it)) {
+        for check in checks
+            .iter_mut()
+            .filter(|it| it.id == promise.check() && it.verdict == CheckResult::Fail)
+        {
             check.verdict = CheckResult::NotPromised;
         }
     }

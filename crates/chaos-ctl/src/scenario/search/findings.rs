@@ -1,8 +1,8 @@
 //! The distinct violations that a search has found.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use chaos_files::check::{CheckId, CheckResult};
+use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::results::Results;
 use serde::Serialize;
 
@@ -24,7 +24,7 @@ pub(super) struct Finding {
     runs: u64,
     #[serde(skip)]
     exit: ProgramExit,
-    /// The most concrete of the failed checks.
+    /// The failed check. `None` if the run ended for another reason.
     check: Option<CheckId>,
 }
 
@@ -32,27 +32,30 @@ pub(super) struct Finding {
 pub(super) struct Findings(Vec<Finding>);
 
 impl Findings {
-    /// Counts a failed run. Returns whether its kind of violation is new.
-    pub(super) fn add(&mut self, results: &Results, dir: PathBuf) -> bool {
-        let failed = results.checks.iter().filter(|check| check.verdict == CheckResult::Fail);
-        let check = failed.map(|check| check.id).min_by_key(|id| rank(*id));
-        if let Some(known) =
-            self.0.iter_mut().find(|it| it.exit == results.exit && it.check == check)
-        {
-            known.runs += 1;
-            return false;
+    /// Counts a failed run for each of its failed checks. Returns whether one of them is new.
+    pub(super) fn add(&mut self, results: &Results, dir: &Path) -> bool {
+        let count_before = self.count();
+        for (check, exit, why) in violations(results) {
+            match self.0.iter_mut().find(|it| it.exit == exit && it.check == check) {
+                Some(known) => known.runs += 1,
+                None => self.0.push(Finding {
+                    scenario: results.scenario.clone(),
+                    verdict: results.verdict.to_string(),
+                    why: why.to_owned(),
+                    dir: dir.to_owned(),
+                    again: results.command.clone(),
+                    runs: 1,
+                    exit,
+                    check,
+                }),
+            }
         }
-        self.0.push(Finding {
-            scenario: results.scenario.clone(),
-            verdict: results.verdict.to_string(),
-            why: results.why.clone(),
-            dir,
-            again: results.command.clone(),
-            runs: 1,
-            exit: results.exit,
-            check,
-        });
-        true
+        count_before < self.count()
+    }
+
+    /// The number of runs whose directories must stay.
+    pub(super) fn kept_runs(&self) -> usize {
+        self.0.chunk_by(|one, other| one.dir == other.dir).count()
     }
 
     pub(super) fn count(&self) -> usize {
@@ -82,23 +85,38 @@ impl Findings {
     }
 }
 
+/// The reason for the verdict of a run, and then each further safety check that has failed.
+fn violations(results: &Results) -> Vec<(Option<CheckId>, ProgramExit, &str)> {
+    let mut failed: Vec<&Check> =
+        results.checks.iter().filter(|it| it.verdict == CheckResult::Fail).collect();
+    failed.sort_by_key(|check| rank(check.id));
+    let first = (failed.first().map(|check| check.id), results.exit, results.why.as_str());
+    let further = failed.iter().skip(1).filter(|check| check.code == ProgramExit::Unsafe);
+    let further = further.map(|check| (Some(check.id), check.code, check.evidence.as_str()));
+    [first].into_iter().chain(further).collect()
+}
+
 #[cfg(test)]
 mod tests {
-    use chaos_files::check::Check;
-
     use super::*;
 
     #[test]
     fn runs_with_the_same_failed_check_are_one_finding() {
         let mut findings = Findings::default();
-        let mut add = |exit, id| {
-            let checks = vec![Check::new(id, CheckResult::Fail, "", String::new())];
-            findings.add(&Results { exit, checks, ..Results::default() }, PathBuf::new())
+        let mut add = |exit, ids: &[CheckId]| {
+            let checks = ids
+                .iter()
+                .map(|id| Check::new(*id, CheckResult::Fail, "", String::new()))
+                .collect();
+            findings.add(&Results { exit, checks, ..Results::default() }, Path::new(""))
         };
-        assert!(add(ProgramExit::Crashed, CheckId::NoCrash));
-        assert!(add(ProgramExit::Unsafe, CheckId::NoWriteLost));
-        assert!(!add(ProgramExit::Unsafe, CheckId::NoWriteLost));
-        assert!(add(ProgramExit::Unsafe, CheckId::OneLeader));
+        assert!(add(ProgramExit::Crashed, &[CheckId::NoCrash, CheckId::Recovered]));
+        assert!(add(ProgramExit::Unsafe, &[CheckId::NoWriteLost]));
+        assert!(!add(ProgramExit::Unsafe, &[CheckId::NoWriteLost]));
+        assert!(
+            add(ProgramExit::Unsafe, &[CheckId::NoWriteLost, CheckId::OneLeader]),
+            "a loss hides nothing"
+        );
         assert_eq!((findings.count(), findings.exit()), (3, Some(ProgramExit::Unsafe)));
     }
 }

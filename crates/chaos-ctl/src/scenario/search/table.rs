@@ -22,10 +22,12 @@ pub(super) struct Table {
     rows: Vec<Row>,
     /// The scenarios that suit the system, and have not run yet.
     waiting: Vec<&'static str>,
-    /// The promises of the system that no run has proved yet.
+    /// The promises of the system that no run has proved or refuted yet.
     unproven: BTreeSet<Promise>,
     /// The checks that have passed in a conclusive run.
     passed: BTreeSet<&'static str>,
+    /// The checks that have failed in some run.
+    failed: BTreeSet<&'static str>,
     /// The other checks, and the scenarios that do not suit the system, each with the reason.
     untested: BTreeMap<&'static str, String>,
 }
@@ -91,6 +93,11 @@ impl Table {
         row.faults += results.faults.iter().filter(|fault| fault.took_effect()).count();
         row.operations +=
             results.registers.iter().chain(&results.lists).map(|it| it.ok).sum::<u64>();
+        let failed = results.checks.iter().filter(|check| check.verdict == CheckResult::Fail);
+        for check in failed.filter(|_| ProgramExit::Interrupted < results.exit) {
+            self.failed.insert(check.id.title());
+            self.unproven.retain(|promise| promise.check() != check.id);
+        }
         if results.exit != ProgramExit::Done {
             return;
         }
@@ -129,7 +136,8 @@ impl Table {
     }
 
     fn checked(&self) -> Vec<&str> {
-        self.passed.iter().filter(|title| !self.untested.contains_key(*title)).copied().collect()
+        let never_failed = self.passed.difference(&self.failed);
+        never_failed.filter(|title| !self.untested.contains_key(*title)).copied().collect()
     }
 
     pub(super) fn text(&self, width: TextWidth) -> String {
@@ -223,6 +231,7 @@ pub(super) fn timed(at: Duration, text: &str, width: TextWidth) -> String {
 
 #[cfg(test)]
 mod tests {
+    use chaos_files::check::Check;
     use chaos_files::fault::{FaultOutcome, FaultResult};
 
     use super::*;
@@ -237,6 +246,18 @@ mod tests {
             exit,
             ..Results::default()
         }
+    }
+
+    #[test]
+    fn a_check_that_has_failed_once_is_neither_checked_nor_untested() {
+        let mut table = Table::new(&SystemFile::default());
+        for (exit, verdict) in
+            [(ProgramExit::Done, CheckResult::Pass), (ProgramExit::Unsafe, CheckResult::Fail)]
+        {
+            let checks = vec![Check::new(CheckId::NoWriteLost, verdict, "", String::new())];
+            table.add(&Results { checks, ..run(FaultKind::Kill, exit) });
+        }
+        assert!(table.checked().is_empty() && !table.lacks_proof_of(Promise::Durable));
     }
 
     #[test]

@@ -11,6 +11,7 @@ use std::fmt;
 use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
+use chaos_files::check::CheckId;
 use raft_console::units::{ByteSize, Count, HumanDuration};
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Error as _, MapAccess, Visitor};
@@ -220,4 +221,14 @@ pub(crate) enum Promise {
     Durable,
     /// Each operation takes effect at one moment between its call and its answer.
     Linearizable,
+}
+
+impl Promise {
+    /// The check that fails if a system breaks the promise.
+    pub(crate) fn check(self) -> CheckId {
+        match self {
+            Self::Durable => CheckId::NoWriteLost,
+            Self::Linearizable => CheckId::Linearizable,
+        }
+    }
 }
