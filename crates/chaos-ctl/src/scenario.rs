@@ -31,7 +31,7 @@ use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
 use crate::output::TextWidth;
 use crate::plan::{Plan, Scenario};
-use crate::process::run_dir::Lock;
+use crate::process::run_dir::{Lock, check_space};
 use crate::process::scratch_cluster::check_dir;
 use crate::process::signals::Signals;
 use crate::supervisor::{COMPARE_MAX, EndReason, Recovery, Supervisor};
@@ -206,6 +206,7 @@ impl Run {
             .flush_states()
             .context("could not write the states of the nodes");
         let ended_us = monotonic_us();
+        let full_disk = check_space(dir).err();
         let leftovers = engine.faults.supervisor.stop("the scenario is over").await?;
         let cluster = engine.faults.supervisor.verdict(recovery, leftovers);
         engine.faults.stop_proxies().await;
@@ -233,6 +234,7 @@ impl Run {
             run,
             cluster,
             halts,
+            full_disk,
             hashes,
             summary: engine.faults.supervisor.journal().summary().clone(),
             records: engine.faults.take_records(),

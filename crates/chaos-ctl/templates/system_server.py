@@ -21,8 +21,9 @@ def sync(descriptor: int) -> None:
 
 def take_snapshot() -> None:
     """The log may be emptied only when the snapshot and its name are durable."""
-    with open(SNAPSHOT + ".new", "wb", buffering=0) as file:
+    with open(SNAPSHOT + ".new", "wb") as file:
         file.write(json.dumps(values).encode())
+        file.flush()
         sync(file.fileno())
     os.rename(SNAPSHOT + ".new", SNAPSHOT)
     sync(directory)
@@ -44,6 +45,7 @@ class Handler(socketserver.StreamRequestHandler):
         with lock:
             if operation == "put":
                 log.write(line)
+                log.flush()
                 sync(log.fileno())
                 values[key] = value[0]
                 if next(writes) % int(SNAPSHOT_ENTRIES) == 0:
@@ -56,7 +58,7 @@ directory = os.open(DATA, os.O_RDONLY)
 if os.path.exists(SNAPSHOT):
     with open(SNAPSHOT, "rb") as saved:
         values.update(json.load(saved))
-with open(os.path.join(DATA, "log"), "ab+", buffering=0) as log:
+with open(os.path.join(DATA, "log"), "ab+") as log:
     log.seek(0)
     *records, torn = log.read().split(b"\n")
     values.update(json.loads(record)[1:] for record in records)

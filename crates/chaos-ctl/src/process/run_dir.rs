@@ -6,11 +6,12 @@ use std::io::{self, Read as _, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use nix::sys::statvfs::statvfs;
 use raft_api::cluster::ClusterSpec;
 use serde::{Deserialize, Serialize};
 
 use super::procfs::ProcessIdentity;
-use crate::exit::Failure;
+use crate::exit::{Failure, ProgramExit};
 
 /// The run directory of one cluster.
 #[derive(Clone, Debug)]
@@ -160,4 +161,19 @@ pub(crate) struct NodeProcess {
     pub(crate) id: u64,
     /// The process of the node.
     pub(crate) process: ProcessIdentity,
+}
+
+/// Returns an error if the disk of this directory is full. Nodes that fail there are not to blame.
+pub(crate) fn check_space(dir: &Path) -> Result<(), Failure> {
+    // A node may have removed the file that it could not finish.
+    const FREE_MIN: u64 = 1 << 20;
+    let is_full =
+        statvfs(dir).is_ok_and(|disk| disk.blocks_available() * disk.fragment_size() < FREE_MIN);
+    if is_full {
+        return Err(Failure::new(
+            ProgramExit::Internal,
+            format!("the disk of {} is full", dir.display()),
+        ));
+    }
+    Ok(())
 }

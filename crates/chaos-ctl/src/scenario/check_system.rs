@@ -16,6 +16,7 @@ use crate::faults::FaultInjector;
 use crate::faults::record::FaultRecord;
 use crate::output::{Output, TextWidth};
 use crate::plan::{Draw, Fault, Plan, Scenario};
+use crate::process::run_dir::check_space;
 use crate::supervisor::{EndReason, Recovery};
 use crate::system::adapter::Change;
 use crate::system::{Promise, SystemFile, fit_load, written_files};
@@ -51,6 +52,7 @@ impl Run {
     pub(crate) async fn check_system(self) -> Result<ProgramExit, Failure> {
         let mut started = Box::pin(self.start(&self.scenario)).await?;
         let checked = self.check_steps(&mut started).await;
+        let checked = checked.map_err(|failure| check_space(&started.dir).err().unwrap_or(failure));
         let faults = &mut started.faults;
         let healed = faults.end_all_faults().await;
         faults.supervisor.stop("the check is over").await?;

@@ -141,22 +141,25 @@ impl Findings {
         wrong.hint.clone()
     }
 
-    /// If the filter may have made the nodes exit, the consequences of these exits accuse nobody.
+    /// If a full disk or the filter may have made the nodes fail, these failures accuse nobody.
     fn excuse_exits(&mut self, checks: &mut [Check]) {
-        if !self.summary.blames_filter() {
-            return;
-        }
         let follows = |code| matches!(code, ProgramExit::Crashed | ProgramExit::NotRecovered);
+        let has_failed = follows(self.cluster) || checks.iter().any(|check| follows(check.exit()));
+        let exits = checks.iter().find(|check| check.id == CheckId::NoCrash);
+        let cause = match self.full_disk.take() {
+            Some(full_disk) if has_failed => full_disk,
+            _ if let Some(exits) = exits.filter(|_| self.summary.blames_filter()) => {
+                Failure::new(ProgramExit::Inconclusive, &exits.evidence)
+            }
+            _ => return,
+        };
         self.halts.retain(|halt| !follows(halt.code));
+        self.halts.insert(0, cause);
         if follows(self.cluster) {
             self.cluster = ProgramExit::Inconclusive;
         }
-        for check in checks {
-            if follows(check.exit()) {
-                check.verdict = CheckResult::Unknown;
-            } else if check.id == CheckId::NoCrash {
-                self.halts.insert(0, Failure::new(ProgramExit::Inconclusive, &check.evidence));
-            }
+        for check in checks.iter_mut().filter(|check| follows(check.exit())) {
+            check.verdict = CheckResult::Unknown;
         }
     }
 

@@ -83,6 +83,8 @@ pub(crate) struct Findings {
     pub(crate) cluster: ProgramExit,
     /// Errors that ended the run early or made its evidence incomplete.
     pub(crate) halts: Vec<Failure>,
+    /// The error if the real disk below the run has no space left.
+    pub(crate) full_disk: Option<Failure>,
     pub(crate) hashes: HashComparison,
     pub(crate) summary: Summary,
     pub(crate) records: Vec<FaultRecord>,

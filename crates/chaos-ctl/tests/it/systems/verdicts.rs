@@ -161,6 +161,35 @@ fn search_skips_scenarios_and_lists_its_findings_as_json() {
 }
 
 #[test]
+fn a_node_that_fails_on_a_full_disk_is_not_accused() {
+    let mount = "mkdir -p small && mount -t tmpfs -o size=16m tmpfs small";
+    let fills = "start: test ! -e made || cat /dev/zero > $DATA/fill; touch made; exec";
+    let lab = Lab::new(&[("start: exec", fills)]);
+    if !lab
+        .command("unshare", &["--mount", "sh", "-c", mount])
+        .output()
+        .is_ok_and(|it| it.status.success())
+    {
+        return test_support::skip("it needs the right to mount");
+    }
+    lab.scenario(1, "kill: {target: 1, downtime: 100ms}");
+    let script = format!("{mount} && exec \"$@\" --dir small/run");
+    let run = [
+        "--mount",
+        "sh",
+        "-c",
+        &script,
+        "sh",
+        CHAOS_CTL,
+        "run",
+        "short.yaml",
+        "--system",
+        "star.yaml",
+    ];
+    assert_says(&lab.expect_of(1, "unshare", &run), &["HARNESS ERROR", "small/run is full"], &[]);
+}
+
+#[test]
 fn a_program_for_maelstrom_runs_unchanged() {
     let lab = Lab::new(&[]);
     let node = lab.test_dir.path("lin_kv.py");
