@@ -24,7 +24,7 @@ use raft_api::cluster::ClusterSpec;
 use self::clients::{ClientSetup, Clients};
 use self::engine::Engine;
 use self::opening::Opening;
-use self::start::StartedRun;
+use self::start::{StartError, StartedRun};
 use crate::dashboard::Feed;
 use crate::events::{Format, HumanMicros, micros, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
@@ -146,9 +146,13 @@ impl Run {
 
     /// Runs the cluster, the load and the faults. The cluster gets the proxies, disks and clocks that
     /// the faults of `prepared_for` need.
-    async fn execute(&self, prepared_for: &Scenario) -> Result<EndedRun, Failure> {
-        let StartedRun { mut faults, dir, bench, took, cpu, lock } =
-            self.start(prepared_for).await?;
+    async fn execute(&self, prepared_for: &Scenario) -> Result<EndedRun, StartError> {
+        let started = Box::pin(self.start(prepared_for)).await?;
+        Ok(Box::pin(self.run_started(started)).await?)
+    }
+
+    async fn run_started(&self, started: StartedRun) -> Result<EndedRun, Failure> {
+        let StartedRun { mut faults, dir, bench, took, cpu, lock } = started;
         let supervisor = &mut faults.supervisor;
         self.announce(supervisor, took);
         let states = supervisor.record_states(&dir);

@@ -26,7 +26,7 @@ use raft_api::cluster::{ClusterSpec, ConfigError, NodeConfig};
 use self::adapter::{Adapter, Injection};
 use self::file::Builtin;
 pub(crate) use self::file::{
-    BUILTIN, ClientKind, Operation, Place, Promise, SystemFile, Templates, check_name,
+    BUILTIN, ClientKind, NODES_MAX, Operation, Place, Promise, SystemFile, Templates, check_name,
 };
 pub(crate) use self::limits::fit_load;
 pub(crate) use self::places::ids_for_ports;
@@ -174,9 +174,13 @@ impl System {
     /// Removes the log files that the launchers and clients of an earlier run have left, because the run
     /// reads these files at the end.
     pub(crate) fn clear_logs(&self, config: &ClusterSpec) -> Result<(), Failure> {
-        let logs = self.places.keys().flat_map(|id| logs_of(config, NodeId(*id)));
-        let of_clients = self.places.first_key_value().map(|_| client_log(config));
-        logs.chain(of_clients).try_for_each(|path| remove(&path))
+        if self.places.is_empty() {
+            return Ok(());
+        }
+        // The earlier run may have had more nodes.
+        let ids = self.places.keys().copied().chain(1..=NODES_MAX.into());
+        let logs = ids.flat_map(|id| logs_of(config, NodeId(id)));
+        logs.chain([client_log(config)]).try_for_each(|path| remove(&path))
     }
 
     /// The directories and ports of the nodes that launchers run.

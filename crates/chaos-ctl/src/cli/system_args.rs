@@ -63,7 +63,7 @@ pub(super) struct SearchArgs {
     /// Change a setting of the system file; can be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value)]
     set: Vec<(String, String)>,
-    /// Leave out these scenarios, or all with these faults, separated by commas
+    /// Leave out these scenarios or kinds of faults, separated by commas
     #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = scenario_or_fault)]
     skip: Vec<String>,
     /// Go on after a violation, and list the distinct findings at the end

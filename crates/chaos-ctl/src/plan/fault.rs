@@ -528,6 +528,11 @@ impl Fault {
             Self::Link(links) if links.rate.is_some_and(|rate| rate.0 < 1024) => {
                 Err("a rate below 1k lets nothing through; cut the link instead".to_owned())
             }
+            Self::Link(links)
+                if links.hold.is_some_and(|hold| hold.max() < Duration::from_millis(1)) =>
+            {
+                Err("a hold below 1ms holds nothing back".to_owned())
+            }
             Self::Clock(clock) if clock.jump_s.is_none() && clock.rate_percent.is_none() => {
                 Err("a clock fault needs jump_s or rate_percent".to_owned())
             }

@@ -15,6 +15,7 @@ use rand::rngs::ChaCha8Rng;
 
 use self::findings::Findings;
 use self::table::Table;
+use super::start::StartError;
 use super::{EndedRun, Run};
 use crate::events::counted;
 use crate::exit::{Failure, ProgramExit, headline};
@@ -66,7 +67,7 @@ impl Search {
         let count = counted(scenarios.len(), "scenario");
         let lasts = HumanDuration(self.lasts);
         let opening = format!(
-            "searching {} for {lasts} with {count}; seed {}\n",
+            "searching {} for {lasts} with the {count} that it can take; seed {}\n",
             self.system.name, self.seed
         );
         let mut running = RunningSearch {
@@ -152,7 +153,9 @@ impl RunningSearch {
         let is_failed_start =
             |failure: &Failure| matches!(failure.code, ProgramExit::Usage | ProgramExit::NotReady);
         let mut ended = Box::pin(run.execute(scenario)).await;
-        if let Some(failure) = ended.as_ref().err().filter(|it| is_failed_start(it)) {
+        if let Some(failure) =
+            ended.as_ref().err().map(|it| &it.failure).filter(|it| is_failed_start(it))
+        {
             let error = failure.error.lines().next().unwrap_or_default();
             let text = format!("{} did not start, and is repeated: {error}", scenario.name);
             self.say(&table::timed(self.begun.elapsed(), &text, self.width));
@@ -165,7 +168,9 @@ impl RunningSearch {
                 ended.save();
                 Ok(Some(ended))
             }
-            Err(failure) if is_failed_start(&failure) && needs_filter(&scenario) && has_others => {
+            Err(StartError { failure, have_nodes_run: true })
+                if is_failed_start(&failure) && needs_filter(&scenario) && has_others =>
+            {
                 for other in all.iter().filter(needs_filter) {
                     self.table.leave_out(
                         &other.name,
@@ -178,15 +183,16 @@ impl RunningSearch {
                 self.say(&text);
                 Ok(None)
             }
-            Err(failure) => Err(failure),
+            Err(error) => Err(error.into()),
         }
     }
 
     fn run_of(&self, scenario: &Scenario) -> Run {
-        let Search { system, bin, dir, options, .. } = &self.search;
+        let Search { system, bin, dir, options, seed, .. } = &self.search;
         let mut dir = dir.components().collect::<PathBuf>().into_os_string();
         if self.findings.count() > 0 {
-            dir.push(format!("-{}", self.findings.kept_runs() + 1));
+            // The seed keeps a later search from overwriting these findings.
+            dir.push(format!("-{seed}-{}", self.findings.kept_runs() + 1));
         }
         let dir = PathBuf::from(dir);
         // A replay would use the run's copy of the system file, without the user's repair.

@@ -40,9 +40,36 @@ pub(super) struct StartedRun {
     pub(super) lock: Option<Lock>,
 }
 
+/// Why a run could not begin.
+pub(super) struct StartError {
+    pub(super) failure: Failure,
+    /// Whether the nodes were started, and did not become ready.
+    pub(super) have_nodes_run: bool,
+}
+
+impl From<Failure> for StartError {
+    fn from(failure: Failure) -> Self {
+        Self { failure, have_nodes_run: false }
+    }
+}
+
+impl From<StartError> for Failure {
+    fn from(error: StartError) -> Self {
+        error.failure
+    }
+}
+
 impl Run {
     /// Starts the cluster, with the proxies, disks and clocks that the faults of `prepared_for` need.
-    pub(super) async fn start(&self, prepared_for: &Scenario) -> Result<StartedRun, Failure> {
+    pub(super) async fn start(&self, prepared_for: &Scenario) -> Result<StartedRun, StartError> {
+        let mut run = self.prepare(prepared_for).await?;
+        let started = self.start_nodes(&mut run.faults).await;
+        run.took = started.map_err(|failure| StartError { failure, have_nodes_run: true })?;
+        Ok(run)
+    }
+
+    /// Does everything before the start of the nodes.
+    async fn prepare(&self, prepared_for: &Scenario) -> Result<StartedRun, Failure> {
         let (ids, nodes) = (highest_id(prepared_for, &self.system), prepared_for.nodes);
         let dir = std::path::absolute(&self.dir).context("there is no current directory")?;
         self.check_system_is_outside(&dir)?;
@@ -82,7 +109,11 @@ impl Run {
         } else if setup.system.adapter().warm_up() == WarmUp::Answers {
             faults.listen_to_benches();
         }
-        let cpu = CpuTime::now();
+        Ok(StartedRun { faults, dir, bench, took: Duration::ZERO, cpu: CpuTime::now(), lock })
+    }
+
+    /// Returns the time until the cluster was ready.
+    async fn start_nodes(&self, faults: &mut FaultInjector) -> Result<Duration, Failure> {
         let took = faults.supervisor.start(Some(self.seed), ReadyNodes::All).await?;
         if let Some((leader, _)) = faults.supervisor.leader()
             && let Err(failure) = faults.supervisor.poller().observer.check_load(leader).await
@@ -92,12 +123,12 @@ impl Run {
         }
         if let Some(disks) = &faults.capabilities.disks
             && let Err(failure) =
-                setup.system.check_data_is_reached().and_then(|()| disks.keep_all())
+                faults.capabilities.system.check_data_is_reached().and_then(|()| disks.keep_all())
         {
             faults.supervisor.stop("the disks could not be prepared").await?;
             return Err(failure);
         }
-        Ok(StartedRun { faults, dir, bench, took, cpu, lock })
+        Ok(took)
     }
 
     /// Refuses a system file in the directory of the run, whose files the run removes or overwrites.

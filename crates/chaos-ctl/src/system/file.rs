@@ -11,7 +11,9 @@ use std::time::Duration;
 use raft_console::exit::Failure;
 use raft_console::yaml::{ConfigError, Source};
 
-pub(crate) use self::document::{Builtin, ClientKind, Operation, Promise, Templates, check_name};
+pub(crate) use self::document::{
+    Builtin, ClientKind, NODES_MAX, Operation, Promise, Templates, check_name,
+};
 use self::document::{Document, List, LoadLimits, Ports};
 pub(crate) use self::variables::Place;
 

@@ -38,13 +38,15 @@ pub(super) struct Scripted;
 impl Adapter for Scripted {
     fn cannot(&self, fault: &Fault) -> Option<&'static str> {
         let limits_files = matches!(fault, Fault::FileDescriptors(_));
-        let why = limits_files.then_some("the server among the node's processes is unknown");
+        let why =
+            limits_files.then_some("chaos-ctl does not know which process of a node to limit");
         why.or_else(|| needs_raft_server(fault))
     }
 
     fn cannot_search(&self, fault: &Fault, nodes: u16) -> Option<&'static str> {
         let fails_syncs = matches!(fault, Fault::DiskError(_)) && nodes > 1;
-        fails_syncs.then_some("Raft assumes that syncs succeed, so run it by name")
+        fails_syncs
+            .then_some("few replicated systems promise to survive a failed sync, so run it by name")
     }
 
     fn vary(&self, scenario: &mut Scenario, random: &mut ChaCha8Rng) {

@@ -94,6 +94,10 @@ pub(super) fn lost_of(verify: Option<&Verification>) -> Check {
                 let others = others.map(|(count, what)| format!(", {count} {what}"));
                 let lost = counted(*lost, "acknowledged write");
                 format!("{lost} lost{}: {first}", others.collect::<Vec<_>>().concat())
+            } else if *checked < WRITES_MIN {
+                format!(
+                    "0 of {checked} acknowledged writes lost, but a pass needs {WRITES_MIN} writes"
+                )
             } else {
                 format!("0 of {} acknowledged writes lost", grouped(*checked))
             };

@@ -286,6 +286,7 @@ fn verdict(
         {
             it.evidence.clone()
         }
+        CheckId::FaultsTookEffect => it.evidence.clone(),
         _ => format!("{}: {}", it.id.title(), it.evidence),
     };
     let mut checks: Vec<&Check> = checks.iter().collect();

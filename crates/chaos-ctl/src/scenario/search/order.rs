@@ -85,18 +85,15 @@ fn short_form(
         Fault::Kill(_) | Fault::Restart(_) => restarts_majority,
         _ => false,
     };
-    let cannot_take = |step: &Step| match step.fault {
-        _ if let Some(why) = system.adapter().cannot_search(&step.fault, nodes) => Some(why),
-        _ if step
-            .sequence()
-            .any(|it| skipped.iter().any(|name| name == it.fault.kind().name())) =>
-        {
-            Some(SKIPPED)
+    let cannot_take = |step: &Step| {
+        let faults = || step.sequence().map(|it| &it.fault);
+        if faults().any(|fault| skipped.iter().any(|name| name == fault.kind().name())) {
+            return Some(SKIPPED);
         }
-        _ if !is_durable && step.sequence().any(|it| loses_data(&it.fault)) => {
-            Some("the system does not promise `durable`")
+        if !is_durable && faults().any(loses_data) {
+            return Some("the system does not promise `durable`");
         }
-        _ => system.cannot_take(step),
+        system.cannot_take(step).or(system.adapter().cannot_search(&step.fault, nodes))
     };
     let needed = &scenario.needs.faults;
     if let Some(random) = &mut scenario.random {

@@ -17,7 +17,7 @@ use serde::de::value::MapAccessDeserializer;
 use serde::de::{Error as _, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
-pub(crate) use self::check::check_name;
+pub(crate) use self::check::{NODES_MAX, check_name};
 pub(crate) use self::ports::Ports;
 pub(crate) use self::templates::Templates;
 

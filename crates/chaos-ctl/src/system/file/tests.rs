@@ -125,7 +125,7 @@ fn wrong_value_is_refused_with_its_line() {
             "[CLIENT, PEER]",
             "{CLIENT: any, PEER: 20000 * ID}",
             3,
-            "is 80000 for node 4, which is no port",
+            "is no port from 1 to 65535 for node 4",
         ),
         (
             "[CLIENT, PEER]",

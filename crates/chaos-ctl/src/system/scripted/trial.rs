@@ -55,11 +55,9 @@ pub(super) async fn try_operations(
         let client = clients.get_mut(&id).expect("each node has a client");
         match try_once(system, client, &format!("{TRIAL_PREFIX}{attempt}")).await? {
             None => break,
-            Some(what) if deadline < Instant::now() => {
+            Some(WrongAnswer { what, hint }) if deadline < Instant::now() => {
                 let what = format!("without any fault, the client of {id} {what}");
-                return Err(
-                    Failure::usage(what).hint("docs/reference/systems.md describes the answers")
-                );
+                return Err(Failure::usage(what).hint(hint));
             }
             Some(_) => sleep(Duration::from_millis(200)).await,
         }
@@ -67,12 +65,18 @@ pub(super) async fn try_operations(
     Ok(())
 }
 
+/// What a client has answered wrongly, and the likely remedy.
+struct WrongAnswer {
+    what: String,
+    hint: &'static str,
+}
+
 /// Describes the first wrong answer to a series of requests. `name` is a new key, and a new value.
 async fn try_once(
     system: &System,
     client: &mut Client,
     name: &str,
-) -> Result<Option<String>, Failure> {
+) -> Result<Option<WrongAnswer>, Failure> {
     // A sorted list would have another order.
     let [first, second] = ["z", "a"].map(|suffix| format!("{name}-{suffix}"));
     let get = || Request::Get { key: name.to_owned() };
@@ -96,6 +100,11 @@ async fn try_once(
         steps.extend([(cas(&first), Reply::Swapped(false)), holds(&second)]);
         steps.extend([(cas(&second), Reply::Swapped(true)), holds(&first)]);
     }
+    if system.offers(Operation::Delete) {
+        let delete = Request::Delete { key: name.to_owned() };
+        steps.extend([(delete, Reply::Done), (get(), Reply::Value(None))]);
+    }
+    let short_steps = steps.len();
     if system.offers(Operation::Put) {
         let bytes = system.file.value_bytes(LoadPlan::default().value.0);
         let as_in_load = format!(
@@ -104,26 +113,34 @@ async fn try_once(
         );
         steps.extend([(put(&as_in_load), Reply::Done), holds(&as_in_load)]);
     }
-    if system.offers(Operation::Delete) {
-        let delete = Request::Delete { key: name.to_owned() };
-        steps.extend([(delete, Reply::Done), (get(), Reply::Value(None))]);
-    }
-    for (request, expected) in steps {
-        let mut answer = ask(client, &request, name).await?;
+    for (place, (request, expected)) in steps.iter().enumerate() {
+        let mut answer = ask(client, request, name).await?;
         // A read may lag behind the write before it.
         for _ in 0..10 {
-            if answer != Answer::Ok(expected.clone()) && [get(), Request::List].contains(&request) {
+            if answer != Answer::Ok(expected.clone()) && [get(), Request::List].contains(request) {
                 sleep(Duration::from_millis(200)).await;
-                answer = ask(client, &request, name).await?;
+                answer = ask(client, request, name).await?;
             }
         }
         let given = match answer {
-            Answer::Ok(reply) if reply == expected => continue,
-            Answer::Ok(reply) => format!("{} instead of {}", shown(&reply), shown(&expected)),
+            Answer::Ok(reply) if reply == *expected => continue,
+            Answer::Ok(reply) => format!("{} instead of {}", shown(&reply), shown(expected)),
             Answer::Fail(error) => format!("`fail`: {error}"),
             Answer::Unknown(error) => format!("`unknown`: {error}"),
         };
-        return Ok(Some(format!("answered {} with {given}", request_words(&request))));
+        let previous =
+            steps[..place].last().map(|(it, _)| format!(", after {}", request_words(it)));
+        let what = format!(
+            "answered {} with {given}{}",
+            request_words(request),
+            previous.unwrap_or_default()
+        );
+        let hint = if place < short_steps {
+            "docs/reference/systems.md describes the answers"
+        } else {
+            "shorter values have worked; a system file can limit their size, as in `load: {value: 64}`"
+        };
+        return Ok(Some(WrongAnswer { what, hint }));
     }
     Ok(None)
 }

@@ -10,10 +10,11 @@ use super::{Builtin, ClientKind, Document, List, Operation, Templates};
 use crate::system::file::variables::{self, FIXED};
 
 const NAME_LENGTH_MAX: usize = 40;
-const NODES_MAX: u16 = 9;
+pub(crate) const NODES_MAX: u16 = 9;
 /// The number of nodes in the largest built-in scenario.
 const SCENARIO_NODES_MAX: u16 = 5;
 const PORTS_MAX: usize = 6;
+const RATE_MAX: u64 = 10_000_000;
 const VALUE_BYTES_MIN: u64 = 16;
 const TIMEOUT_MAX: Duration = Duration::from_hours(1);
 
@@ -85,8 +86,8 @@ impl Document {
         if self.timeout.0.is_zero() || self.timeout.0 > TIMEOUT_MAX {
             return error("timeout", "the timeout must be above 0s, and at most 1h".to_owned());
         }
-        if self.load.rate.is_some_and(|rate| rate.0 == 0) {
-            return error("load", "the rate must be at least 1".to_owned());
+        if self.load.rate.is_some_and(|rate| !(1..=RATE_MAX).contains(&rate.0)) {
+            return error("load", "the rate must be from 1 to 10 million".to_owned());
         }
         if self.load.value.is_some_and(|value| value.0 < VALUE_BYTES_MIN) {
             return error(

@@ -44,11 +44,14 @@ fn port(formula: &str, known: &BTreeMap<&str, i64>) -> Result<u16, String> {
         }
     }
     let port = u16::try_from(sum).ok().filter(|port| *port > 0);
-    port.ok_or_else(|| format!("`{formula}` is {sum} for node {}, which is no port", known["ID"]))
+    port.ok_or_else(|| format!("`{formula}` is no port from 1 to 65535 for node {}", known["ID"]))
 }
 
 fn product(term: &str, known: &BTreeMap<&str, i64>) -> Result<i64, String> {
     term.split('*').map(str::trim).try_fold(1_i64, |product, factor| {
+        if factor.is_empty() {
+            return Err("a number is missing in the formula".to_owned());
+        }
         let value = factor.parse().ok().or_else(|| known.get(factor).copied());
         let value = value.ok_or_else(|| format!("`{factor}` is no number, ID or earlier port"))?;
         Ok(product.saturating_mul(value))
