@@ -25,7 +25,7 @@ impl Launcher {
         for (port, proxy) in &self.redirects {
             args.extend(["--redirect".into(), format!("{port}={proxy}").into()]);
         }
-        if let Some(Disk { data, dir, strict_names }) = &self.disk {
+        if let Some(Disk { data, dir, strict_names, .. }) = &self.disk {
             args.extend(["--disk".into(), data.into(), dir.into()]);
             args.extend(strict_names.then(|| "--strict-names".into()));
         }
@@ -46,7 +46,8 @@ impl Launcher {
                 }
                 "--disk" => {
                     let (data, dir) = (args.next()?.into(), args.next()?.into());
-                    launcher.disk = Some(Disk { data, dir, strict_names: false });
+                    launcher.disk =
+                        Some(Disk { data, dir, strict_names: false, keeps_new_files: false });
                 }
                 "--strict-names" => launcher.disk.as_mut()?.strict_names = true,
                 "--" => break,
@@ -70,7 +71,7 @@ mod tests {
         let launcher = Launcher {
             redirects: [(1, "127.0.0.1:2".parse().unwrap()), (3, "[::1]:4".parse().unwrap())]
                 .into(),
-            disk: Some(Disk { data, dir: "--".into(), strict_names: true }),
+            disk: Some(Disk { data, dir: "--".into(), strict_names: true, keeps_new_files: false }),
         };
         let command = ["sh", "--", "--disk"].map(OsString::from).to_vec();
         let parsed = Launcher::parse(launcher.args(&command).into_iter().skip(1));

@@ -52,6 +52,9 @@ pub struct Disk {
     pub dir: PathBuf,
     /// Whether the name of a file is durable only after a sync of its directory.
     pub strict_names: bool,
+    /// With strict names: whether a new file keeps a new name once the file itself is synced, as on ext4. Only
+    /// [`Disk::lose_power`] needs this.
+    pub keeps_new_files: bool,
 }
 
 /// What a power loss did to the unsynced data.

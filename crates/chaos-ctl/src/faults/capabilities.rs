@@ -161,8 +161,13 @@ impl Capabilities {
         if needs_disk {
             let mut disks = SimulatedDisks::prepare(&dir.join("disks"), ids, seed)?;
             for (id, place) in self.system.places().clone() {
-                let strict_names = self.system.file.strict_names || scenario.strict_names;
-                let disk = Disk { data: place.data, dir: disks.place(NodeId(id)), strict_names };
+                let is_strict = self.system.file.strict_names || scenario.strict_names;
+                let disk = Disk {
+                    data: place.data,
+                    dir: disks.place(NodeId(id)),
+                    strict_names: is_strict || scenario.strict_renames,
+                    keeps_new_files: !is_strict,
+                };
                 disks.intercept(NodeId(id), disk.clone());
                 self.extra(id).launcher.disk = Some(disk);
             }

@@ -54,6 +54,9 @@ pub(crate) struct Scenario {
     /// Whether a power loss also undoes unsynced changes of directories, whatever the system file says.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) strict_names: bool,
+    /// The same, but a new file keeps its name once the file itself is synced, as on ext4.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) strict_renames: bool,
     #[serde(default)]
     pub(crate) guards: Guards,
     #[serde(default, skip_serializing_if = "Option::is_none")]

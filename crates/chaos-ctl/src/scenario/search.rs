@@ -55,7 +55,7 @@ struct RunningSearch {
     findings: Findings,
     output: Output,
     width: TextWidth,
-    has_tried_strict_names: bool,
+    has_tried_strict_renames: bool,
     /// Whether the nodes start only without the filter for faults of the disk.
     refuses_disk_filter: bool,
 }
@@ -77,7 +77,7 @@ impl Search {
             findings: Findings::default(),
             output: Output::stdout(),
             width: TextWidth::of_stdout(),
-            has_tried_strict_names: false,
+            has_tried_strict_renames: false,
             refuses_disk_filter: false,
         };
         running.say(&opening);
@@ -85,13 +85,13 @@ impl Search {
         while !running.is_over() && !signals.has_arrived() {
             let Some(scenario) = running.next(&scenarios, &mut order) else { break };
             if let Some(ended) = Box::pin(running.execute(&scenario, &scenarios)).await? {
-                running.note(&ended, scenario.strict_names);
+                running.note(&ended, scenario.strict_renames);
             }
         }
         Ok(running.end(signals.has_arrived()))
     }
 
-    /// Whether `strict_names` makes a difference for a scenario.
+    /// Whether `strict_renames` makes a difference for a scenario.
     fn has_strict_form(&self, scenario: &Scenario) -> bool {
         let loses_power = scenario.faults().any(|it| matches!(it, Fault::PowerLoss(_)));
         loses_power && !self.system.strict_names && self.system.filters_disks(scenario)
@@ -126,13 +126,13 @@ impl RunningSearch {
         let is_strict = is_late && !self.table.lacks_proof_of(Promise::Durable);
         let first_strict = all.iter().filter(can_run).find(|it| self.search.has_strict_form(it));
         let scenario = match first_strict {
-            Some(scenario) if is_strict && !self.has_tried_strict_names => scenario,
+            Some(scenario) if is_strict && !self.has_tried_strict_renames => scenario,
             _ => order.find(can_run)?,
         };
-        let strict_names = is_strict && self.search.has_strict_form(scenario);
-        self.has_tried_strict_names |= strict_names;
+        let strict_renames = is_strict && self.search.has_strict_form(scenario);
+        self.has_tried_strict_renames |= strict_renames;
         let seed = self.search.seed.wrapping_add(self.table.runs());
-        let mut scenario = Scenario { seed: Some(seed), strict_names, ..scenario.clone() };
+        let mut scenario = Scenario { seed: Some(seed), strict_renames, ..scenario.clone() };
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         self.search.system.adapter().vary(&mut scenario, &mut random);
         if self.search.system.nodes.is_none() && self.table.has_run(&scenario.name) {

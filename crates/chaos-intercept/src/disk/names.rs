@@ -52,6 +52,13 @@ impl Disk {
         sync_directories(&mut names, tree, |dir| self.is_exempt(dir));
         let old = tree.files.iter().filter(|(_, file)| is_old(file.id));
         names.extend(old.map(|(name, file)| (name.clone(), *file)));
+        if self.keeps_new_files {
+            let named: BTreeSet<_> = names.values().map(|file| file.id).collect();
+            let is_new_and_synced = |id| !named.contains(&id) && self.copy_of(id).exists();
+            for (name, file) in tree.files.iter().filter(|(_, file)| is_new_and_synced(file.id)) {
+                names.entry(name.clone()).or_insert(*file);
+            }
+        }
         // A launcher copies such files at its exit, unless it is killed itself.
         let present: BTreeSet<_> = tree.files.values().map(|file| file.id).collect();
         if names.values().any(|file| !present.contains(&file.id) && self.is_exempt(file.id)) {

@@ -124,7 +124,7 @@ impl TestDisk {
         let (data, dir) = (root.path().join("data"), root.path().join("disk"));
         fs::create_dir(&data).unwrap();
         fs::create_dir(&dir).unwrap();
-        Self { disk: Disk { data, dir, strict_names: false }, _root: root }
+        Self { disk: Disk { data, dir, strict_names: false, keeps_new_files: false }, _root: root }
     }
 
     pub(crate) fn strict() -> Self {

@@ -193,6 +193,21 @@ synced('temporary', b'new'); os.rename('temporary', 'replaced')",
 }
 
 #[test]
+fn a_new_file_can_keep_its_name_by_its_own_sync_but_replaces_no_other() {
+    let mut test = TestDisk::strict();
+    test.disk.keeps_new_files = true;
+    test.run(
+        "
+for name in ['replaced', 'renamed']: synced(name, b'old')
+sync_dir('.')
+synced('created', b'new'); file('unsynced', b'new'); os.rename('renamed', 'other')
+synced('temporary', b'new'); os.rename('temporary', 'replaced')",
+    );
+    test.disk.lose_power(None).unwrap();
+    assert_eq!(test.files(), "created=new renamed=old replaced=old");
+}
+
+#[test]
 fn strict_rename_between_directories_is_atomic() {
     let program = "
 for dir in ['a', 'b', 'c', 'd', 'e', 'f', 'g', '../h']: os.mkdir(dir)

@@ -215,7 +215,7 @@ pub(super) fn progress(
     at: Duration,
     width: TextWidth,
 ) -> String {
-    let strict = if is_strict { " with strict_names" } else { "" };
+    let strict = if is_strict { " with strict_renames" } else { "" };
     let why = match results.exit {
         ProgramExit::Inconclusive => format!(": {}", results.why),
         _ => String::new(),
