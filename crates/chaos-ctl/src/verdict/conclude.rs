@@ -329,7 +329,6 @@ mod tests {
         Check { code, ..Check::new(CheckId::NoWriteLost, verdict, "", String::new()) }
     }
 
-    /// The evidence of the linearizability check may begin with the name of the check.
     #[test]
     fn a_failed_check_is_named_once() {
         let evidence = "9 operations, but an index is wrong".to_owned();
