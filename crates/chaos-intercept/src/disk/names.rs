@@ -53,8 +53,8 @@ impl Disk {
         let old = tree.files.iter().filter(|(_, file)| is_old(file.id));
         names.extend(old.map(|(name, file)| (name.clone(), *file)));
         if self.keeps_new_files {
-            let named: BTreeSet<_> = names.values().map(|file| file.id).collect();
-            let is_new_and_synced = |id| !named.contains(&id) && self.copy_of(id).exists();
+            let with_name: BTreeSet<_> = names.values().map(|file| file.id).collect();
+            let is_new_and_synced = |id| !with_name.contains(&id) && self.copy_of(id).exists();
             for (name, file) in tree.files.iter().filter(|(_, file)| is_new_and_synced(file.id)) {
                 names.entry(name.clone()).or_insert(*file);
             }
