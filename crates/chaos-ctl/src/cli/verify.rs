@@ -263,7 +263,8 @@ fn opening(results: &Results, width: TextWidth) -> String {
         ProgramExit::Inconclusive => results.verdict.to_string(),
         verdict => headline(verdict),
     };
-    let (scenario, seed, why) = (&results.scenario, results.seed.unwrap_or_default(), &results.why);
+    let Results { scenario, why, .. } = results;
+    let seed = results.seed.unwrap_or_default();
     let text = format!("{scenario}, seed {seed}; the run ended with {verdict}: {why}");
     format!("{}\n", width.fold(&text, 2))
 }

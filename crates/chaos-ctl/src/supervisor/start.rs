@@ -24,7 +24,8 @@ impl Supervisor {
         enough: ReadyNodes,
     ) -> Result<Duration, Failure> {
         let config = self.cluster.config();
-        let (cluster, nodes) = (config.name.clone(), config.nodes.len());
+        let cluster = config.name.clone();
+        let nodes = config.nodes.len();
         let config = config.path.display().to_string();
         self.journal.record(&Event::Begin {
             cluster,
@@ -182,7 +183,8 @@ impl Supervisor {
             let ours = self.cluster.pid(id).and_then(|pid| u64::try_from(pid).ok());
             let right_pid = status.pid == 0 || Some(status.pid) == ours;
             if status.node_id != id.0 || !right_pid {
-                let (node, pid) = (status.node_id, status.pid);
+                let node = status.node_id;
+                let pid = status.pid;
                 let what = format!("process {pid} answers as n{node} at the address of {id}");
                 return Err(Failure::new(ProgramExit::NotReady, what).hint("stop that process"));
             }
@@ -197,8 +199,10 @@ impl Supervisor {
         for (id, answer) in &view.nodes {
             lines.push(match answer {
                 Ok(status) => {
-                    let (role, term) = (status.role, status.term);
-                    let (leader, commit) = (status.leader_id, status.commit_index);
+                    let role = status.role;
+                    let term = status.term;
+                    let leader = status.leader_id;
+                    let commit = status.commit_index;
                     format!("  {id}  {role}, term {term}, leader n{leader}, commit {commit}")
                 }
                 Err(reason) => format!("  {id}  {reason}"),

@@ -55,7 +55,8 @@ pub(crate) fn results_text(
     if results.is_foreign() && results.exit == ProgramExit::Usage {
         return format!("\n{}\n\n{}", files(results, dir, width), usage_error(results, width));
     }
-    let (is_full, table) = (detail == ResultDetail::Full, calm_table(results, width));
+    let is_full = detail == ResultDetail::Full;
+    let table = calm_table(results, width);
     let costs = if table.is_empty() { Vec::new() } else { costs(results) };
     let blocks = [
         if is_full { fault_lines(results, width) } else { String::new() },
@@ -111,7 +112,8 @@ fn joined(blocks: &[String]) -> String {
 }
 
 fn verdict_line(results: &Results, width: TextWidth) -> String {
-    let (word, why) = (headline(results.exit), &results.why);
+    let word = headline(results.exit);
+    let why = &results.why;
     width.fold(&format!("{word}  {}  {why}", run_name(results)), 2)
 }
 
