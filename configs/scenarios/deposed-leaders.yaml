@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run deposed-leaders`.
 version: 1
 name: deposed-leaders
-shows: A leader that returns right after the next election wins no vote with its old log, and gives no outdated answer.
+shows: A leader that returns right after the next election wins no vote with its old log, and gives no outdated answer. Its late messages erase no entry.
 needs: {faults: [partition]}
 rounds: 10
 guards: {max_down: all}
@@ -22,5 +22,11 @@ random:
       partition: {target: leader, for: 2s}
       then:
         - {until: new_leader, pause: {target: leader, for: 5s}}
+    # The last messages that its followers get are old ones, which later ones have overtaken.
+    - weight: 2
+      until: next_step
+      link: {links: all, hold: 2-3s, for: 3s}
+      then:
+        - {wait: 1-2s, until: new_leader, pause: {target: leader, for: 5s}}
 load: {concurrency: 24, keys: 4, mix: {put: 40, get: 60}, read_from: any}
 expect: {longest_gap: 30s}
