@@ -4,6 +4,8 @@ name: old-entries
 shows: Leaders that are cut off one after another, each with entries that the others lack, lose no committed entry.
 needs: {faults: [partition]}
 rounds: 4
+# Frequent snapshots would overwrite the state of a node that has applied a wrong entry, before a check sees it.
+snapshot: 5000
 guards: {max_down: all}
 random:
   every: 300-600ms

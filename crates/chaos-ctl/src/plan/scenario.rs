@@ -35,7 +35,7 @@ pub(crate) struct Scenario {
     pub(crate) nodes: u16,
     /// The number of entries between two snapshots. It is small, so that nodes recover both from
     /// snapshots and from the log.
-    #[serde(default = "snapshot")]
+    #[serde(default = "default_snapshot")]
     pub(crate) snapshot: Count,
     /// The seed of all random numbers. Without it, each run has a new seed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -217,7 +217,7 @@ fn three() -> u16 {
     3
 }
 
-fn snapshot() -> Count {
+pub(crate) fn default_snapshot() -> Count {
     Count(10_000)
 }
 

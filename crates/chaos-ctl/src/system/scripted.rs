@@ -25,7 +25,7 @@ use super::status::NodeReport;
 use super::{ClientKind, Operation, System, SystemFile, client_log};
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::plan::{Fault, LoadPlan, Scenario};
+use crate::plan::{Fault, LoadPlan, Scenario, default_snapshot};
 
 /// The load of a client script is low, so only such thresholds let faults meet snapshots.
 const SNAPSHOT_ENTRIES: [u64; 3] = [20, 50, 200];
@@ -51,7 +51,10 @@ impl Adapter for Scripted {
 
     fn vary(&self, scenario: &mut Scenario, random: &mut ChaCha8Rng) {
         let entries = SNAPSHOT_ENTRIES.choose(random).expect("the list is not empty");
-        scenario.snapshot.0 = scenario.snapshot.0.min(*entries);
+        // A scenario that sets a threshold depends on it.
+        if scenario.snapshot == default_snapshot() {
+            scenario.snapshot.0 = *entries;
+        }
         scenario.load.rests = random.random();
     }
 

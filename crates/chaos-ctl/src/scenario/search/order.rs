@@ -175,9 +175,13 @@ mod tests {
 
     const STATUS: &str = "operations: [put, get, status]";
 
-    fn names_with(more: &str, skipped: &[&str], seed: u64) -> Vec<String> {
+    fn system_with(more: &str) -> SystemFile {
         let text = format!("version: 1\nname: it\nports: [CLIENT]\nstart: a\nclient: b\n{more}");
-        let system = SystemFile::parse(Path::new("it"), &text).unwrap();
+        SystemFile::parse(Path::new("it"), &text).unwrap()
+    }
+
+    fn names_with(more: &str, skipped: &[&str], seed: u64) -> Vec<String> {
+        let system = system_with(more);
         let skipped: Vec<String> = skipped.iter().map(ToString::to_string).collect();
         let (scenarios, _) = suitable(&system, &skipped, seed);
         order(&scenarios).take(200).map(|it| it.name.clone()).collect()
@@ -214,6 +218,18 @@ mod tests {
             has(&order, ["replace-nodes", "failed-syncs", "lone-node", "snapshot-storm"]),
             [false; 4]
         );
+    }
+
+    #[test]
+    fn a_search_makes_snapshots_frequent_unless_the_scenario_sets_a_threshold() {
+        let system = system_with(STATUS);
+        let threshold = |name| {
+            let mut scenario = builtin(name).unwrap();
+            system.adapter().vary(&mut scenario, &mut ChaCha8Rng::seed_from_u64(1));
+            scenario.snapshot.0
+        };
+        assert!(threshold("kill-leader") <= 200);
+        assert_eq!(threshold("old-entries"), 5000);
     }
 
     #[test]
