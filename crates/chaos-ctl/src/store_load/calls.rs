@@ -526,10 +526,12 @@ impl<'a> Caller<'a> {
     /// Watches at one member until `on_notice` returns false or the stream ends. Cancel-safe.
     pub(super) async fn watch(
         &mut self,
-        watch: Watch,
+        mut watch: Watch,
         asks_for_progress: bool,
         mut on_notice: impl FnMut(&Notice) -> bool,
     ) -> Result<(), Status> {
+        // etcd notes this option only after it has started the watch, so the first events can lack their previous version.
+        watch.prev_kv &= self.state.promises == StorePromises::Strict;
         let (key, range_end) = messages::range(&watch.keys);
         let create = RequestUnion::CreateRequest(etcd::WatchCreateRequest {
             key,
