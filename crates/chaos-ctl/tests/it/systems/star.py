@@ -1,6 +1,7 @@
 """A tiny system for tests: node 1 has the data, and the other nodes forward requests to it.
 
-    star.py server   runs a node; with SYNC=no, it never syncs, and with SYNC=ignore, it ignores failed syncs
+    star.py server   runs a node; with SYNC=no, it never syncs, and with SYNC=ignore, it ignores failed syncs;
+                     with BUG=diverge, it reports another state after a restart
     star.py client   the client of a node; BUG selects an error
 """
 
@@ -43,6 +44,7 @@ class Store:
         self.keys: dict[str, str] = {}
         self.values: list[str] = []
         path = Path(os.environ["DATA"], "log")
+        self.has_restarted = path.exists()
         self.log = path.open("a")
         self.has_failed = False
         # A power loss can leave zeros in place of records.
@@ -84,6 +86,8 @@ def serve(connection: socket.socket, store: Store) -> None:
         for line in connection.makefile("r"):
             request = json.loads(line)
             answer = {"result": "ok", "leader": is_leader} if request["op"] == "status" else ask(request)
+            if request["op"] == "status" and os.environ["BUG"] == "diverge":
+                answer.update(applied=1, hash=str(store.has_restarted))
             connection.sendall(json.dumps(answer).encode() + b"\n")
     except (OSError, ValueError):
         connection.close()

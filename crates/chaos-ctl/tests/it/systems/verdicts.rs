@@ -96,6 +96,24 @@ fn run_without_a_complete_sequence_is_inconclusive() {
     assert_says(&lab.run(10, &[]), &["no sequence reached its last step: "], &[]);
 }
 
+/// The nodes of this system never elect another leader.
+#[test]
+fn sequence_ends_with_the_fault_that_should_cause_its_event() {
+    let lab = Lab::new(&[]);
+    let then = "then: [{after: new_leader, kill: {target: all}}]";
+    lab.scenario(3, &format!("until: next_step, {PARTITION}, {then}"));
+    assert_says(&lab.run(10, &[]), &["did not come while the earlier faults lasted"], &[]);
+}
+
+#[test]
+fn run_ends_at_the_first_divergence() {
+    let lab = Lab::new(&[]);
+    let later = "{at: 50s, pause: {target: 1, for: 100ms}";
+    lab.scenario(2, &format!("kill: {{target: 2, downtime: 100ms}}}}, {later}"));
+    let said = lab.run(5, &["--set", "BUG=diverge"]);
+    assert_says(&said, &["have different states at index 1"], &["n1 paused"]);
+}
+
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn random_fault_without_a_target_is_skipped_in_the_end() {
