@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run resent-writes`.
 version: 1
 name: resent-writes
-shows: A write that is under way while the leader changes does not overwrite later writes, and one that is sent again is applied once.
+shows: A write that is under way while the leader changes does not overwrite later writes.
 needs: {faults: [partition]}
 rounds: 8
 snapshot: 20
