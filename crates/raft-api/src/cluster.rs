@@ -237,6 +237,13 @@ impl ClusterSpec {
         self.nodes.iter().find(|node| node.id == id)
     }
 
+    /// The node that the file lists first. A restored or recovered cluster begins with it. Internal.
+    #[doc(hidden)]
+    pub fn first_node(&self) -> Option<&NodeConfig> {
+        // A program may have changed the list.
+        self.node(self.origin.first_node).or(self.nodes.first())
+    }
+
     /// Returns the name of a node in etcd's list of members. The node need not be in the file.
     pub fn node_name(&self, id: NodeId) -> String {
         let named = self.node_options.get(&id).map(|options| options.name.clone());

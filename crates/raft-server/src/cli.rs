@@ -8,6 +8,7 @@ mod inspect;
 mod probe;
 mod recover;
 mod replay;
+mod reset;
 mod restore;
 mod service_manager;
 
@@ -36,6 +37,7 @@ use self::inspect::Inspect;
 use self::probe::Probe;
 use self::recover::Recover;
 use self::replay::Replay;
+use self::reset::Reset;
 use self::restore::Restore;
 use crate::error::ServerError;
 use crate::logging::{self, Lines, LogFormat, LogLevel};
@@ -114,6 +116,7 @@ enum Command {
     Replay(Replay),
     Recover(Recover),
     Restore(Restore),
+    Reset(Reset),
     Completions(Completions),
     Man(ManPages),
 }
@@ -233,6 +236,7 @@ impl Cli {
             Some(Command::Inspect(inspect)) => inspect.run::<S>(),
             Some(Command::Recover(recover)) => recover.run::<S>(),
             Some(Command::Restore(restore)) => restore.run::<S>(),
+            Some(Command::Reset(reset)) => reset.run(),
             Some(Command::Probe(probe)) => probe.run(),
             Some(Command::Completions(completions)) => {
                 emit(&completions.run(Self::described::<S>())).map(|()| ExitCode::SUCCESS)

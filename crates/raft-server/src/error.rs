@@ -172,7 +172,8 @@ pub(crate) mod hint {
         "correct --id, or add --join if this is a new node of a running cluster";
     pub(crate) const NEWCOMER: &str = "the format is host:port, for example 127.0.0.1:7004";
     pub(crate) const UNPLACED: &str = "set its address with --addr HOST:PORT";
-    pub(crate) const OPEN: &str = "check the permissions of the directory";
+    pub(crate) const OPEN: &str =
+        "the user of the node must own the data directory, and all files in it";
     pub(crate) const RECORD: &str = "use a writable directory for --record";
     pub(crate) const FAULT_INJECTION: &str =
         "docs/dev/laboratory-server.md describes fault injection";
@@ -210,8 +211,8 @@ pub enum RecoveryError {
     /// The old data directory cannot be used, or the new one cannot be written.
     #[error(transparent)]
     Refound(#[from] ForceNewClusterError),
-    /// The cluster file does not describe a new cluster with only the surviving node.
-    #[error("{file} lists nodes {named}, but the new cluster begins with node {node} only")]
+    /// The cluster file does not list the surviving node first.
+    #[error("{file} must list node {node} first, because the new cluster begins with it")]
     Nodes {
         /// The file.
         file: String,
@@ -227,10 +228,12 @@ impl RecoveryError {
     pub fn hint(&self) -> Option<String> {
         let hint = match self {
             Self::Lock(LockError::Held { .. }) => "stop this process first",
-            Self::Lock(LockError::Disk(_)) => "check the permissions of the directory",
+            Self::Lock(LockError::Disk(_)) => {
+                "run this command as the owner of the files, or as root"
+            }
             Self::Nodes { .. } => {
-                "list only this node in the file of the new cluster. The other nodes start with --join, and \
-                 `raft-client set-config --add` adds them"
+                "only one node gets the data. If it is this one, move it to the top of `nodes` on all machines. \
+                 Otherwise run `raft-server reset` here"
             }
             Self::Refound(ForceNewClusterError::SameCluster { .. }) => {
                 "change cluster.name in the new file: nodes of the old cluster must not connect to the new \
@@ -257,6 +260,11 @@ impl RecoveryError {
             {
                 "the disk failed: see the system log, and repeat `raft-server recover` when the disk works. The \
                  old data directory is unchanged"
+            }
+            Self::Refound(ForceNewClusterError::Storage(StorageError::Disk(error)))
+                if error.source.kind() == io::ErrorKind::ResourceBusy =>
+            {
+                "a mount point cannot be renamed: set storage.dir to a new directory inside it"
             }
             Self::Refound(ForceNewClusterError::Storage(error)) => {
                 return error.hint().map(str::to_owned);

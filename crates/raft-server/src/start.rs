@@ -8,7 +8,7 @@ mod connection_threads;
 mod disk_threads;
 mod founder;
 mod joining;
-mod origin;
+pub(crate) mod origin;
 mod preflight;
 mod running;
 
@@ -213,7 +213,7 @@ fn open_error(error: OpenError, config: &ClusterSpec, node: &NodeConfig) -> Serv
 }
 
 /// Returns the error for a node that is not in the cluster file.
-fn unknown_node(config: &ClusterSpec, id: NodeId) -> ServerError {
+pub(crate) fn unknown_node(config: &ClusterSpec, id: NodeId) -> ServerError {
     let known: Vec<_> = config.nodes.iter().map(|node| node.id.0.to_string()).collect();
     let file = config.path.display().to_string();
     let known = match known.as_slice() {

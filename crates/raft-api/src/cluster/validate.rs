@@ -64,6 +64,8 @@ pub(super) struct Origin {
     /// The directory at which relative paths begin.
     pub(super) base: PathBuf,
     pub(super) access: Option<AccessRules>,
+    /// The node that the file lists first.
+    pub(super) first_node: NodeId,
     cluster: ClusterSection,
     /// `storage.dir` and `runner.logs.dir`, with their placeholders.
     data_dir: String,
@@ -153,6 +155,7 @@ fn check(
     let data_dir = storage.dir.as_deref().unwrap_or(default::DATA_DIR).to_owned();
     set_data_dirs(&source, &mut nodes, &base, &cluster.name, &data_dir)?;
     let (tls, access) = security::check(&source, file.tls, file.access, &base, &cluster.name)?;
+    let first_node = nodes[0].id;
     nodes.sort_by_key(|node| node.id);
     let mut settings = file.runner.unwrap_or_default();
     let logs_dir = settings.logs.take().and_then(|logs| logs.dir);
@@ -174,7 +177,16 @@ fn check(
         access: access.clone(),
         memory_limits: MemoryLimits { memory, quota },
         listen_host,
-        origin: Arc::new(Origin { source, is_file, base, access, cluster, data_dir, logs_dir }),
+        origin: Arc::new(Origin {
+            source,
+            is_file,
+            base,
+            access,
+            first_node,
+            cluster,
+            data_dir,
+            logs_dir,
+        }),
     })
 }
 

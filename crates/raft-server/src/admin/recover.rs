@@ -4,6 +4,7 @@
 mod etcd_snapshot;
 mod piped;
 mod place;
+mod reset;
 mod restore;
 
 use std::io;
@@ -11,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use raft_api::cluster::{ClusterSpec, NodeConfig};
-use raft_core::Incarnation;
+use raft_core::{Incarnation, NodeId};
 use raft_replica::{
     Disk, DiskError, ForceNewClusterError, ForcedNewCluster, NewCluster, ReadOnlyDisk, RealDisk,
     StateMachine, StorageError, force_new_cluster, inspect,
@@ -21,7 +22,8 @@ use crate::error::{RecoveryError, ServerError};
 
 pub(crate) use self::etcd_snapshot::{importer, open_etcd_snapshot, read_etcd_snapshot};
 pub(crate) use self::piped::BackupSource;
-pub(crate) use self::place::{missing_dirs, remove_empty};
+pub(crate) use self::place::{has_served, missing_dirs, remove_empty};
+pub(crate) use self::reset::{Found, reset};
 pub(crate) use self::restore::{RestoreError, RestoreOptions, Restored, hint_for, restore};
 
 /// The result of a recovery.
@@ -36,7 +38,7 @@ pub struct Recovered {
 }
 
 /// Makes a new cluster, which `config` describes and whose only member is the node of `data_dir`,
-/// from the data in that directory. `S` is the type of its state machine. If the old and the new
+/// from the data in that directory. `config` must list this node first. `S` is the type of the state machine. If the old and the new
 /// node use the same data directory, the old directory is renamed.
 pub fn recover<S: StateMachine + Default>(
     data_dir: &Path,
@@ -57,11 +59,8 @@ pub(crate) fn from_survivor<S: StateMachine + Default>(
     let Some(node) = owner_node(&data_dir)? else {
         return Err(ForceNewClusterError::Nothing { dir: data_dir }.into());
     };
-    let [member] = config.nodes.as_slice() else { return Err(wrong_nodes(config, node)) };
-    if member.id.0 != node {
-        return Err(wrong_nodes(config, node));
-    }
-    let in_place = member.data_dir.canonicalize().is_ok_and(|dir| dir == data_dir);
+    let member = first_member(config, NodeId(node))?;
+    let in_place = is_same_dir(&member.data_dir, &data_dir);
     let new = new_cluster(config, member);
     let read_only: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
     let fill = |into: &Path| {
@@ -73,6 +72,30 @@ pub(crate) fn from_survivor<S: StateMachine + Default>(
         (place::create(&member.data_dir, Some(&data_dir), fill)?, data_dir.clone())
     };
     Ok(Recovered { state, data_dir: member.data_dir.clone(), backup })
+}
+
+/// Whether `data_dir` is what a recovery in place for `config` makes of it. Its node may have run since.
+pub(crate) fn is_recovered(data_dir: &Path, config: &ClusterSpec) -> bool {
+    let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
+    let Ok(found) = inspect(&disk, data_dir) else { return false };
+    let Some(identity) = &found.identity else { return false };
+    let Ok(member) = first_member(config, identity.node) else { return false };
+    let is_alone = found.membership().is_some_and(|it| it.members() == [member.id].into());
+    is_same_dir(&member.data_dir, data_dir)
+        && identity.cluster == config.cluster_id()
+        && identity.bootstrap.is_empty()
+        && found.problems.is_empty()
+        && is_alone
+}
+
+fn is_same_dir(one: &Path, other: &Path) -> bool {
+    one.canonicalize().is_ok_and(|one| other.canonicalize().is_ok_and(|other| one == other))
+}
+
+/// Returns the node `id`, if the cluster file lists it first. So if all machines have the same file, only one of them
+/// can begin the new cluster.
+fn first_member(config: &ClusterSpec, id: NodeId) -> Result<&NodeConfig, RecoveryError> {
+    config.first_node().filter(|node| node.id == id).ok_or_else(|| wrong_nodes(config, id.0))
 }
 
 /// The settings of the cluster that `config` describes, with its only member.

@@ -14,7 +14,7 @@ use raft_replica::{Disk, Inspection, ReadOnlyDisk, StateMachine, inspect};
 use super::Failure;
 use super::etcd::{identity_in, node_dir_in};
 use super::restore::{EtcdFlags, NEXT_STEPS_WITH_FLAGS, reserve_member_dir};
-use crate::admin::recover::{Recovered, recover};
+use crate::admin::recover::{Recovered, is_recovered, recover};
 use crate::program;
 use crate::service::Services;
 
@@ -27,16 +27,12 @@ Steps:
   1. Inspect the data directory of each survivor. Use the one whose last log
      entry has the highest term, and among these the highest index:
        raft-server inspect DATA_DIR
-  2. Write a cluster file with a new name and only this node:
-       cluster: {name: demo-2}
-       nodes:
-         - {id: 1, addr: 127.0.0.1:7001}
-  3. Create the new cluster, and start its first node:
-       raft-server recover DATA_DIR --config new.yaml --accept-data-loss
-       raft-server --id 1 --config new.yaml
-  4. Add the other nodes, each with an empty data directory:
-       raft-server --id 2 --config new.yaml --join --addr 127.0.0.1:7002
-       raft-client set-config --config new.yaml --add 2=127.0.0.1:7002
+  2. In the cluster file, change `cluster.name`, and list this node first.
+  3. Create the new cluster, and prepare each other node:
+       raft-server recover DATA_DIR --accept-data-loss
+       raft-server reset --id 2
+  4. Start all nodes, and add the others to the new cluster:
+       raft-client set-config --file cluster.yaml --reconcile
 
 Which writes can be lost: writes that this node had not received, even if the old cluster had \
 acknowledged them. Which writes can appear: writes that this node had received, but that the old \
@@ -47,7 +43,7 @@ cluster had not committed. Their clients may have got an error or no answer.";
 /// The old data directory is kept. The new cluster has a new id, so nodes of the old cluster cannot
 /// connect to it.
 ///
-/// Exit code: 0 the new cluster was created, 2 it was not, and the old data directory is unchanged.
+/// Exit code: 0 the new cluster exists, 2 it was not created, and the old data directory is unchanged.
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = AFTER_HELP)]
@@ -56,7 +52,7 @@ pub(super) struct Recover {
     #[arg(value_name = "DATA_DIR")]
     survivor: PathBuf,
 
-    /// The cluster file of the new cluster, which lists only this node [default: ./cluster.yaml or
+    /// The cluster file of the new cluster, which lists this node first [default: ./cluster.yaml or
     /// ./configs/cluster.yaml; env: RAFT_CONFIG]
     #[arg(short = 'f', long, value_name = "FILE")]
     config: Option<PathBuf>,
@@ -81,6 +77,14 @@ impl Recover {
             && config.is_none()
             && Services::of::<S>() == Services::WithKv;
         let file = (!has_etcd_flags).then(|| super::load_config(config.as_deref())).transpose()?;
+        if let Some(config) = file.as_ref().filter(|config| is_recovered(&dir, config)) {
+            print(&format!(
+                "{} has the only member of the cluster `{}` already: nothing was changed.\n",
+                dir.display(),
+                config.name
+            ));
+            return Ok(ExitCode::SUCCESS);
+        }
         if !accept_data_loss {
             print(&preview(&dir)?);
             return Err(Failure::usage("nothing was changed: add --accept-data-loss to create the new cluster").hint("if a majority of the old nodes can still start with their data, start them instead"));
@@ -187,7 +191,8 @@ pub(super) fn id_and_upgrade<S: StateMachine + Default>(data_dir: &Path) -> (Str
 
 /// Describes how to start a new cluster whose only member is `node`.
 pub(super) fn next_steps(node: NodeId, config: &ClusterSpec) -> String {
-    let (program, id, file) = (program::name(), node.0, config.path.display());
+    let program = program::name();
+    let file = config.path.display();
     let security = if config.tls == TlsMode::Unset {
         "The new cluster file has no `tls`. If the old cluster used TLS, first copy `tls` and `access` from its \
          file, and add `name: OLD_CLUSTER` to `tls`.\n"
@@ -195,11 +200,10 @@ pub(super) fn next_steps(node: NodeId, config: &ClusterSpec) -> String {
         ""
     };
     format!(
-        "{security}Next, start this node:\n  \
-         {program} --id {id} --config {file}\n\
-         Then add each other node with an empty data directory:\n  \
-         {program} --id N --config {file} --join --addr HOST:PORT\n  \
-         raft-client set-config --config {file} --add N=HOST:PORT\n"
+        "{security}Next, start {node}. Prepare each other node of the file, and start it:\n  \
+         {program} reset --id N --config {file}\n\
+         Then add these nodes to the cluster:\n  \
+         raft-client set-config --file {file} --reconcile\n"
     )
 }
 

@@ -24,16 +24,12 @@ The new cluster has a new id, so its nodes and the nodes of the old cluster refu
 the old cluster still runs.
 
 Steps:
-  1. Write a cluster file with a new name and only one node:
-       cluster: {name: demo-2}
-       nodes:
-         - {id: 1, addr: 127.0.0.1:7001}
-  2. Create the new cluster, and start its first node:
-       raft-server restore demo.backup --id 1 --config new.yaml
-       raft-server --id 1 --config new.yaml
-  3. Add the other nodes, each with an empty data directory:
-       raft-server --id 2 --config new.yaml --join --addr 127.0.0.1:7002
-       raft-client set-config --config new.yaml --add 2=127.0.0.1:7002";
+  1. In the cluster file, change `cluster.name`.
+  2. Prepare each node, and give the backup to the first node of the file:
+       raft-server reset --id N
+       raft-server restore demo.backup --id 1
+  3. Start all nodes, and add the others to the new cluster:
+       raft-client set-config --file cluster.yaml --reconcile";
 
 const EXAMPLE_WITH_FLAGS: &str = "\
 With etcd's flags:
@@ -48,7 +44,7 @@ Then add each other member with `etcdctl member add`, and start it with an empty
 /// Make a new cluster from a backup, or from a snapshot of etcd
 ///
 /// `raft-client backup` and `etcdctl snapshot save` make these files. A data directory of etcd works too. This command
-/// does not change the file. The data directory of the new node must be missing or empty.
+/// does not change the file. It refuses a data directory in which a member of a cluster has run.
 ///
 /// Exit code: 0 the new cluster was created, 2 it was not. A refused snapshot of etcd leaves nothing behind. After
 /// another failure, the node does not start until the command has succeeded.
@@ -65,7 +61,7 @@ pub(super) struct Restore {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..), conflicts_with = "etcd")]
     id: Option<u64>,
 
-    /// The cluster file of the new cluster, which lists only this node [default: ./cluster.yaml or
+    /// The cluster file of the new cluster, which lists this node first [default: ./cluster.yaml or
     /// ./configs/cluster.yaml; env: RAFT_CONFIG]
     #[arg(short = 'f', long, value_name = "FILE", requires = "id")]
     config: Option<PathBuf>,
@@ -146,8 +142,8 @@ pub(super) fn without_etcd(command: clap::Command) -> clap::Command {
     let about = "Make a new cluster from a backup";
     let long_about = format!(
         "{about}\n\n\
-         `raft-client backup` makes this file. This command does not change it. The data directory of the new node \
-         must be missing or empty.\n\n\
+         `raft-client backup` makes this file. This command does not change it. It refuses a data directory in \
+         which a member of a cluster has run.\n\n\
          Exit code: 0 the new cluster was created, 2 it was not. After a failure, the node does not start until the \
          command has succeeded."
     );

@@ -126,7 +126,7 @@ fn the_documentation_names_the_program() {
     assert_eq!(String::from_utf8_lossy(&store.stdout), format!("{own}\n"));
 
     let mut pages = vec![output(&["--help"]), output(&["completions", "zsh"])];
-    for command in ["certs", "disk-probe", "inspect", "replay", "recover", "restore"] {
+    for command in ["certs", "disk-probe", "inspect", "replay", "recover", "restore", "reset"] {
         pages.push(output(&[command, "--help"]));
         assert!(!pages.last().unwrap().contains("etcd"), "{:?}", pages.last());
     }
@@ -162,6 +162,6 @@ async fn status_and_advice_name_the_program() {
     let recover =
         ["recover", "raft-server data", "-f", "raft-server new.yaml", "--accept-data-loss"];
     let steps = output(dir, &recover);
-    let start = format!("  counter --id 1 --config {}/raft-server new.yaml\n", dir.display());
-    assert!(steps.contains(&start), "{steps}");
+    let reset = format!("  counter reset --id N --config {}/raft-server new.yaml\n", dir.display());
+    assert!(steps.contains(&reset), "{steps}");
 }

@@ -47,6 +47,7 @@ mod rejoin;
 mod released;
 mod requests;
 mod rights;
+mod same_places;
 mod scrape;
 mod single;
 mod slow_disk;

@@ -296,9 +296,6 @@ fn refuse_what_makes_no_sense(cluster: &Cluster, dir: &Path, new: &Path) {
     assert!(outlook.contains(&expected) && !outlook.contains("entry 0"), "{outlook}");
     let (error, _) = refused(dir, new, &[]);
     assert_eq!(error, "nothing was changed: add --accept-data-loss to create the new cluster");
-    let (error, hint) = refused(dir, &cluster.config(), &[YES]);
-    assert!(error.ends_with("lists nodes 1, 2, 3, but the new cluster begins with node 1 only"));
-    assert!(hint.contains("--join"), "{hint}");
     let same = new_file(cluster, "test");
     let (error, hint) = refused(dir, &same, &[YES]);
     assert!(error.ends_with("already belongs to cluster `test`"), "{error}");

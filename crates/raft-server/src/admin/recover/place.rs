@@ -6,15 +6,19 @@ use std::fs::{self, Metadata};
 use std::io;
 use std::os::unix::fs::{MetadataExt as _, lchown};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use nix::errno::Errno;
 use nix::fcntl::{AT_FDCWD, RenameFlags, renameat2};
+use raft_core::Membership;
 use raft_replica::disk::{LOCK_FILE, UNFINISHED_RECOVERY, create_dir_all};
-use raft_replica::{Disk as _, ForceNewClusterError, ReadOnlyDisk, RealDisk, StorageError};
+use raft_replica::{Disk, ForceNewClusterError, ReadOnlyDisk, RealDisk, StorageError, inspect};
 
 use super::{RecoveryError, during};
 use crate::process::private_files;
+use crate::start::origin;
+use crate::transport::address_book::SIGHTINGS_FILE;
 
 /// The file that makes a directory the data directory of a node.
 const IDENTITY: &str = "IDENTITY";
@@ -24,7 +28,10 @@ const ROOT: u32 = 0;
 /// Everything else in a new data directory.
 const CONTENT: [&str; 2] = ["snapshots", "wal"];
 
-/// Creates the data directory `dir`, which must be missing or empty. `fill` writes it at another
+/// What the start of a node adds to its data directory, even if the node only waits.
+const NOTES: [&str; 2] = [origin::FILE, SIGHTINGS_FILE];
+
+/// Creates the data directory `dir`, in which no node may [have served](has_served). `fill` writes it at another
 /// path. After an error, this path remains as an empty directory, because a node would take an empty
 /// `dir` for that of a new cluster. The new directory has the owner
 /// of `old`, unless `dir` exists and belongs to another user than root. Without `old`, it has the owner
@@ -75,14 +82,14 @@ fn create_in<T, E: From<RecoveryError>>(
     fill: impl FnOnce(&Path) -> Result<T, E>,
 ) -> Result<T, E> {
     // A node may be running in a complete directory. The error should not be that it is locked.
-    refuse_complete(dir)?;
+    refuse_served(dir)?;
     // No sync comes before the mark below, because a node would start in an empty directory.
     let is_missing = |dir: &&Path| !dir.exists() && !dir.as_os_str().is_empty();
     let missing: Vec<_> = dir.ancestors().take_while(is_missing).collect();
     let make = |dir: &Path| RealDisk.create_dir(dir).map_err(|error| during("create", dir, error));
     missing.iter().rev().try_for_each(|dir| make(dir))?;
     let _lock = ReadOnlyDisk::hold(dir).map_err(RecoveryError::from)?;
-    refuse_complete(dir)?;
+    refuse_served(dir)?;
     clear(dir)?;
     refuse_other_files(dir)?;
     let unfinished = dir.join(UNFINISHED_RECOVERY);
@@ -94,6 +101,7 @@ fn create_in<T, E: From<RecoveryError>>(
         create_dir_all(&RealDisk, path).map_err(|it| during(it.op, &it.path, it.source))?;
     }
     let done = fill(&unfinished).and_then(|done| {
+        discard_unused(dir)?;
         publish(&unfinished, dir)?;
         Ok(done)
     });
@@ -104,8 +112,46 @@ fn create_in<T, E: From<RecoveryError>>(
     done
 }
 
-fn refuse_complete(dir: &Path) -> Result<(), RecoveryError> {
-    if dir.join(IDENTITY).exists() {
+pub(super) fn has_identity(dir: &Path) -> bool {
+    dir.join(IDENTITY).exists()
+}
+
+/// Whether a cluster may depend on what is in this directory. That is not so if its node has only waited to join, or
+/// has not run since a restoration: the only member of a cluster votes for itself before it does anything else.
+pub(crate) fn has_served(dir: &Path) -> bool {
+    if !has_identity(dir) {
+        return false;
+    }
+    let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
+    let Ok(found) = inspect(&disk, dir) else { return true };
+    let Some(identity) = &found.identity else { return true };
+    let members = found.membership().map(Membership::members).unwrap_or_default();
+    let is_unused = found.problems.is_empty()
+        && identity.bootstrap.is_empty()
+        && found.log.hard_state.vote.is_none()
+        && found.log.entries.is_empty()
+        && members.iter().all(|id| *id == identity.node);
+    !is_unused
+}
+
+/// Removes the data directory of a node that has not served. The new directory must be complete, so that [`clear`]
+/// removes the rest after a crash.
+fn discard_unused(dir: &Path) -> Result<(), RecoveryError> {
+    if !has_identity(dir) {
+        return Ok(());
+    }
+    for name in NOTES.into_iter().chain([IDENTITY]) {
+        let path = dir.join(name);
+        if path.exists() {
+            fs::remove_file(&path).map_err(|error| during("remove", &path, error))?;
+            RealDisk.sync_dir(dir).map_err(|error| during("sync", dir, error))?;
+        }
+    }
+    CONTENT.iter().try_for_each(|name| remove(&dir.join(name)))
+}
+
+fn refuse_served(dir: &Path) -> Result<(), RecoveryError> {
+    if has_served(dir) {
         return Err(ForceNewClusterError::Exists { dir: dir.into() }.into());
     }
     Ok(())
@@ -113,7 +159,10 @@ fn refuse_complete(dir: &Path) -> Result<(), RecoveryError> {
 
 fn refuse_other_files(dir: &Path) -> Result<(), RecoveryError> {
     let names = RealDisk.list(dir).map_err(|error| during("read", dir, error))?;
-    let harmless = [LOCK_FILE, UNFINISHED_RECOVERY, "lost+found"];
+    let mut harmless = vec![LOCK_FILE, UNFINISHED_RECOVERY, "lost+found"];
+    if has_identity(dir) {
+        harmless.extend(CONTENT.into_iter().chain(NOTES).chain([IDENTITY]));
+    }
     match names.into_iter().find(|name| !harmless.contains(&name.as_str())) {
         None => Ok(()),
         Some(found) => {
@@ -125,7 +174,8 @@ fn refuse_other_files(dir: &Path) -> Result<(), RecoveryError> {
 /// Moves the complete content of `unfinished` to `dir`.
 fn publish(unfinished: &Path, dir: &Path) -> Result<(), RecoveryError> {
     let sync = || RealDisk.sync_dir(dir).map_err(|error| during("sync", dir, error));
-    for name in CONTENT {
+    // A node that waits to join has no snapshots.
+    for name in CONTENT.into_iter().filter(|name| unfinished.join(name).exists()) {
         rename(&unfinished.join(name), &dir.join(name))?;
     }
     sync()?;
@@ -143,8 +193,8 @@ fn publish(unfinished: &Path, dir: &Path) -> Result<(), RecoveryError> {
 /// Removes the files of an incomplete recovery from `dir`. The directory that marks it stays.
 fn clear(dir: &Path) -> Result<(), RecoveryError> {
     let unfinished = dir.join(UNFINISHED_RECOVERY);
-    // As long as `IDENTITY` is still there, the content of `dir` can only come from `publish`.
-    if unfinished.join(IDENTITY).exists() {
+    // While only the new directory has an `IDENTITY`, the content of `dir` is discarded, or comes from `publish`.
+    if has_identity(&unfinished) && !has_identity(dir) {
         CONTENT.iter().try_for_each(|name| remove(&dir.join(name)))?;
         RealDisk.sync_dir(dir).map_err(|error| during("sync", dir, error))?;
     }

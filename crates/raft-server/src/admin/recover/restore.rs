@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use raft_api::cluster::{ClusterSpec, NodeConfig};
+use raft_api::cluster::ClusterSpec;
 use raft_core::NodeId;
 use raft_etcd::snapshot::{AuthSummary, Imported, Importer, SnapshotError};
 use raft_replica::disk::UNFINISHED_RECOVERY;
@@ -15,7 +15,7 @@ use raft_replica::{
 };
 
 use super::etcd_snapshot::{importer, open_etcd_snapshot, read_etcd_snapshot};
-use super::{BackupSource, RecoveryError, new_cluster, place, wrong_nodes};
+use super::{BackupSource, RecoveryError, first_member, new_cluster, place, wrong_nodes};
 use crate::memory::budget::MemoryBudget;
 
 /// The choices of the operator that concern etcd.
@@ -63,7 +63,7 @@ pub(crate) fn restore<S: StateMachine>(
     options: RestoreOptions,
 ) -> Result<Restored, RestoreError> {
     let RestoreOptions { skips_checksum, drops_auth, has_etcd_flags, learners } = options;
-    let member = only_member(config, id)?;
+    let member = first_member(config, id).inspect_err(|_| mark_as_failed(config, id))?;
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
     let fill = |into: &Path| {
         let (source, new) = (BackupSource::new(backup, into), new_cluster(config, member));
@@ -93,19 +93,16 @@ pub(crate) fn restore<S: StateMachine>(
     Ok(Restored { state, data_dir: member.data_dir.clone(), from_etcd })
 }
 
-/// Returns the only node of the cluster file, which must be node `id`. Otherwise the restoration has
-/// failed, and the node for which it was meant must not start without data.
-fn only_member(config: &ClusterSpec, id: NodeId) -> Result<&NodeConfig, RecoveryError> {
+/// Keeps the node for which a restoration was meant from starting without data.
+fn mark_as_failed(config: &ClusterSpec, id: NodeId) {
     let meant = match config.nodes.as_slice() {
-        [member] if member.id == id => return Ok(member),
-        [member] => Some(member),
+        [only] => Some(only),
         _ => config.node(id),
     };
     if let Some(node) = meant {
         // A directory with data stays as it is.
         drop(place::create(&node.data_dir, None, |_| Err::<(), _>(wrong_nodes(config, id.0))));
     }
-    Err(wrong_nodes(config, id.0))
 }
 
 impl RestoreError {
@@ -124,7 +121,7 @@ impl RestoreError {
         let hint = match self {
             Self::Place(RecoveryError::Refound(ForceNewClusterError::Exists { .. })) => {
                 "it contains the data of a node. If an earlier restoration succeeded there, start its node. \
-                 Otherwise set storage.dir to a new directory"
+                 Otherwise give the cluster a new name, and run `raft-server reset` first"
             }
             Self::Place(error) => return error.hint(),
             Self::Etcd(_, error) => error.hint()?,

@@ -9,7 +9,7 @@ use raft_core::NodeId;
 use raft_etcd::flags::{self, Environment, Flags, Invocation};
 
 use super::Failure;
-use crate::admin::recover::{missing_dirs, remove_empty};
+use crate::admin::recover::{has_served, missing_dirs, remove_empty};
 
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
 #[derive(Debug, Default, PartialEq, clap::Args)]
@@ -56,8 +56,7 @@ impl EtcdFlags {
     pub(super) fn cluster(self) -> Result<(ClusterSpec, NodeId), Failure> {
         let flags = self.parse()?;
         let node_dir = flags.node_dir();
-        // The cluster file belongs to the member that has this directory.
-        if node_dir.join("IDENTITY").exists() {
+        if has_served(&node_dir) {
             let error = format!("{} already contains the data of a member", node_dir.display());
             return Err(Failure::usage(error).hint("start that member, or use another --data-dir"));
         }

@@ -1,0 +1,50 @@
+//! Prepares a node of an old cluster to join the new cluster.
+
+use std::path::{Path, PathBuf};
+
+use raft_api::cluster::{ClusterSpec, NodeConfig};
+use raft_core::{Incarnation, Membership};
+use raft_replica::{ForceNewClusterError, Identity, ReadOnlyDisk, RealDisk};
+
+use super::{RecoveryError, during, place};
+
+/// What a reset has found in the data directory.
+#[derive(Debug)]
+pub(crate) enum Found {
+    /// The directory was missing or empty.
+    Nothing,
+    /// The directory belongs to the cluster of the file, and is unchanged.
+    OwnCluster,
+    /// The directory of another cluster, which has this path now.
+    OtherCluster(PathBuf),
+}
+
+/// Gives the node a data directory of the cluster that `config` describes. In a new directory, the node waits until the
+/// cluster adds it, even without `--join`.
+pub(crate) fn reset(config: &ClusterSpec, node: &NodeConfig) -> Result<Found, RecoveryError> {
+    let waiting = Identity {
+        cluster_name: config.name.clone(),
+        cluster: config.cluster_id(),
+        node: node.id,
+        incarnation: Incarnation(rand::random()),
+        bootstrap: Membership::default(),
+    };
+    let fill = |into: &Path| {
+        let created = waiting.create(&RealDisk, into, config.storage.segment_bytes);
+        created.map_err(|error| RecoveryError::from(ForceNewClusterError::from(error)))
+    };
+    let dir = &node.data_dir;
+    if !place::has_identity(dir) {
+        place::create(dir, None, fill)?;
+        return Ok(Found::Nothing);
+    }
+    let present = Identity::load(&ReadOnlyDisk, dir).map_err(ForceNewClusterError::from)?;
+    if present.is_some_and(|it| it.cluster == waiting.cluster) {
+        return Ok(Found::OwnCluster);
+    }
+    // The canonical path, so that new directories can be created beside the directory.
+    let dir = dir.canonicalize().map_err(|error| during("read", dir, error))?;
+    let _lock = ReadOnlyDisk::hold(&dir)?;
+    let ((), kept) = place::replace(&dir, fill)?;
+    Ok(Found::OtherCluster(kept))
+}
