@@ -4,6 +4,8 @@ use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
 
+use raft_console::owners::name_owner;
+
 /// No password is longer. The limit ends the reading of a wrong file.
 const FILE_BYTES_MAX: u64 = 1 << 10;
 
@@ -17,7 +19,7 @@ pub fn read(path: &Path) -> Result<String, String> {
     let mut bytes = Vec::new();
     File::open(path)
         .and_then(|file| file.take(FILE_BYTES_MAX).read_to_end(&mut bytes))
-        .map_err(|why| error(&format_args!("cannot be read: {why}")))?;
+        .map_err(|why| error(&format_args!("cannot be read: {}", name_owner(path, why))))?;
     let text = str::from_utf8(&bytes).or(Err(error(&"is not in UTF-8")))?;
     match text.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']) {
         "" => Err(error(&"is empty")),

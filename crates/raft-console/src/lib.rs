@@ -12,6 +12,7 @@ pub mod files;
 #[cfg(feature = "fold")]
 pub mod fold;
 pub mod numbers;
+pub mod owners;
 #[cfg(feature = "command-line")]
 pub mod pages;
 pub mod queued_writer;

@@ -3,6 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use raft_console::owners::name_owner;
 use raft_core::LogId;
 
 use crate::disk::UNFINISHED_RECOVERY;
@@ -94,7 +95,9 @@ pub struct Damage {
 impl DiskError {
     /// Creates an error of the operation `op` on `path`.
     pub fn new(op: &'static str, path: impl Into<PathBuf>, source: io::Error) -> Self {
-        Self { op, path: path.into(), source }
+        let path = path.into();
+        let source = name_owner(&path, source);
+        Self { op, path, source }
     }
 
     /// Whether the disk was full.

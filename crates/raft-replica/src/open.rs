@@ -138,7 +138,9 @@ impl OpenError {
                  cannot be changed, and each node needs its own directory",
             ),
             Self::Storage(error) => error.hint(),
-            Self::Lock(LockError::Disk(_)) => Some("check the permissions of the directory"),
+            Self::Lock(LockError::Disk(_)) => {
+                Some("the user of the node must own the data directory, and all files in it")
+            }
             Self::Inconsistent { .. } => {
                 Some("restore the whole directory as it was when the node stopped")
             }

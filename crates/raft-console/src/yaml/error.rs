@@ -58,6 +58,7 @@ impl ConfigError {
     /// Returns the error for a file that could not be read.
     #[doc(hidden)]
     pub fn unreadable(path: &Path, source: io::Error) -> Self {
+        let source = crate::owners::name_owner(path, source);
         let what = match source.kind() {
             io::ErrorKind::FileTooLarge => {
                 format!("is larger than {MIB_MAX} MiB, so it is not the right file")

@@ -20,7 +20,7 @@ const IMPORTS: [(&str, &[&str]); 22] = [
     ("chaos-files", &["raft-console"]),
     ("chaos-intercept", &["chaos-files"]),
     ("chaos-report", &["chaos-files", "raft-console"]),
-    ("raft-replica", &["raft-core", "raft-kv", "raft-typed"]),
+    ("raft-replica", &["raft-console", "raft-core", "raft-kv", "raft-typed"]),
     ("raft-api", &["raft-console", "raft-core", "raft-kv"]),
     ("workspace-hack", &["raft-api", "raft-console", "raft-kv", "raft-rpc", "raft-sdk"]),
     ("raft-etcd", &["raft-api", "raft-console", "raft-kv", "raft-rpc"]),

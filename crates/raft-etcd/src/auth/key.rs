@@ -5,6 +5,7 @@ use std::path::Path;
 
 use bytes::Bytes;
 use raft_api::cluster::JwtConfig;
+use raft_console::owners::name_owner;
 use raft_rpc::tls::pem::{Blocks, signing_key};
 use ring::hmac;
 use ring::signature::{
@@ -141,7 +142,8 @@ fn pair(method: &str, private: Option<&Path>, public: Option<&Path>) -> Result<K
 }
 
 fn read<T>(path: &Path, parse: impl FnOnce(&[u8]) -> Result<T, String>) -> Result<T, String> {
-    let parsed = std::fs::read(path).map_err(|error| error.to_string()).and_then(|it| parse(&it));
+    let content = std::fs::read(path).map_err(|error| name_owner(path, error).to_string());
+    let parsed = content.and_then(|it| parse(&it));
     parsed.map_err(|why| format!("{}: {why}", path.display()))
 }
 

@@ -12,6 +12,7 @@ use raft_api::cluster::{TlsMode, former_base_directory};
 use raft_api::{ClusterSpec, NodeId};
 use raft_console::exit::Failure;
 use raft_console::files::write_whole;
+use raft_console::owners::name_owner;
 use serde_json::json;
 
 use super::data_dir::{NODE_DIR, is_of_node, refuse_other_stores};
@@ -122,7 +123,7 @@ impl Flags {
         let nodes = self.nodes(member, names)?;
         let text = [FIRST_LINE, SECOND_LINE, &nodes, &settings, &security].concat();
         let created = DirBuilder::new().recursive(true).mode(0o700).create(&dir);
-        created.map_err(|error| self.unwritable(&error))?;
+        created.map_err(|error| self.unwritable(error))?;
         Ok((ClusterSpec::of_text(&dir.join(FILE), &text)?, text))
     }
 
@@ -131,11 +132,12 @@ impl Flags {
         if fs::read(&path).is_ok_and(|present| present == text.as_bytes()) {
             return Ok(());
         }
-        write_whole(&path, text.as_bytes()).map_err(|error| self.unwritable(&error))
+        write_whole(&path, text.as_bytes()).map_err(|error| self.unwritable(error))
     }
 
-    pub(super) fn unwritable(&self, error: &io::Error) -> Failure {
-        Failure::usage(format!("could not write to {}: {error}", self.data_dir().display()))
+    pub(super) fn unwritable(&self, error: io::Error) -> Failure {
+        let dir = self.data_dir();
+        Failure::usage(format!("could not write to {}: {}", dir.display(), name_owner(&dir, error)))
     }
 
     /// The cluster file in the data directory, if it is valid and belongs to this member.

@@ -53,7 +53,7 @@ impl Flags {
             return Ok(());
         }
         let changed = if is_on { File::create(mark).map(drop) } else { fs::remove_file(mark) };
-        changed.and_then(|()| File::open(dir)?.sync_all()).map_err(|error| self.unwritable(&error))
+        changed.and_then(|()| File::open(dir)?.sync_all()).map_err(|error| self.unwritable(error))
     }
 
     /// The settings of a new cluster whose only member has this id. The cluster's name is random, so that

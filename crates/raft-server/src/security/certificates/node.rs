@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use raft_api::certificate_names::{of_any_node, of_node};
 use raft_api::cluster::TlsMode;
+use raft_console::owners::name_owner;
 use raft_core::NodeId;
 use raft_rpc::tls::{Credentials, CredentialsError, few_days_until, lacks_name};
 use time::OffsetDateTime;
@@ -86,8 +87,10 @@ impl NodeFiles {
     }
 
     pub(super) fn content(path: &Path) -> Result<Vec<u8>, CertificatesError> {
-        fs::read(path)
-            .map_err(|error| CertificatesError::Unreadable { path: path.to_owned(), error })
+        fs::read(path).map_err(|error| CertificatesError::Unreadable {
+            path: path.to_owned(),
+            error: name_owner(path, error),
+        })
     }
 
     /// These files, with another content of the file with the authorities.

@@ -1,0 +1,48 @@
+//! Names the owner of a file that a program may not use.
+
+use std::fs;
+use std::io;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, absolute};
+
+/// Adds the owner and the mode of `path` to an error about permissions. If the file is missing or hidden, the
+/// cause is the nearest directory above it that the process can see.
+pub fn name_owner(path: &Path, error: io::Error) -> io::Error {
+    // An error without a code has its own explanation.
+    if error.kind() != io::ErrorKind::PermissionDenied || error.raw_os_error().is_none() {
+        return error;
+    }
+    let Ok(path) = absolute(path) else { return error };
+    let visible = path.ancestors().find_map(|it| Some((it, fs::metadata(it).ok()?)));
+    let Some((file, metadata)) = visible else { return error };
+    let owner = user_name(metadata.uid()).unwrap_or_else(|| format!("user {}", metadata.uid()));
+    let mode = metadata.mode() & 0o777;
+    let text = format!("{error}: {} belongs to {owner}, with mode {mode:03o}", file.display());
+    io::Error::new(error.kind(), text)
+}
+
+/// Reads the file itself, because a statically linked program cannot load the plugins of the C library.
+fn user_name(uid: u32) -> Option<String> {
+    let users = fs::read_to_string("/etc/passwd").ok()?;
+    users.lines().find_map(|line| {
+        let mut fields = line.split(':');
+        let name = fields.next()?;
+        (fields.nth(1)?.parse() == Ok(uid)).then(|| name.to_owned())
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const EACCES: i32 = 13;
+
+    #[test]
+    fn a_missing_file_is_explained_by_its_directory() {
+        let denied = io::Error::from_raw_os_error(EACCES);
+        let error = name_owner(Path::new("/proc/no/such/file"), denied);
+        assert_eq!(error.kind(), io::ErrorKind::PermissionDenied);
+        let text = error.to_string();
+        assert!(text.contains(": /proc belongs to ") && text.ends_with("with mode 555"), "{text}");
+    }
+}
