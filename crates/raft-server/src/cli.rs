@@ -42,6 +42,7 @@ use self::restore::Restore;
 use crate::error::ServerError;
 use crate::logging::{self, Lines, LogFormat, LogLevel};
 use crate::process::fatal;
+use crate::process::file_owner::follow_owner_of;
 use crate::program;
 use crate::service::Services;
 use crate::start::{self, ServerBuilder};
@@ -260,6 +261,12 @@ impl Serve {
         let (dev_config, _dev_lock) = self.dev.then(dev::cluster).transpose()?.unzip();
         let config = dev_config.map_or_else(|| load_config(self.config.as_deref()), Ok)?;
         etcd::warn_of_tls_variables(&config.tls);
+        // The start reports a node that has no place in the file.
+        if let Some(node) =
+            config.node(id).cloned().or_else(|| config.newcomer(id, self.addr.as_deref()).ok())
+        {
+            follow_owner_of(&node.data_dir);
+        }
         let options = ServerBuilder {
             joins: self.join,
             join_address: self.addr,

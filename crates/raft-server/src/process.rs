@@ -3,6 +3,7 @@
 pub(crate) mod background;
 pub(crate) mod clock;
 pub(crate) mod fatal;
+pub(crate) mod file_owner;
 pub(crate) mod limits;
 pub(crate) mod private_files;
 pub(crate) mod recording;

@@ -15,6 +15,7 @@ use raft_replica::{Identity, LockError, ReadOnlyDisk, StateMachine};
 
 use super::{NodeProcess, emit};
 use crate::logging::{LogFormat, LogLevel};
+use crate::process::file_owner::follow_owner_of;
 use crate::security::certificates::ports::write_self_signed;
 use crate::service::Services;
 use crate::start::{self, ServerBuilder};
@@ -59,6 +60,7 @@ fn serve<S: StateMachine + Default>(mut flags: Flags) -> Result<ExitCode, Failur
     for warning in flags.warnings() {
         tracing::warn!("{warning}");
     }
+    follow_owner_of(&flags.node_dir());
     // The cluster file belongs to the running member. The start reports any other trouble with the lock.
     if let Ok(Some(DirUser { pid })) = ReadOnlyDisk::user(&flags.node_dir()) {
         return Err(Failure::usage(LockError::Held { dir: flags.node_dir(), pid }));

@@ -18,6 +18,7 @@ mod etcd_watch;
 mod exits;
 mod exports;
 mod fault_injection;
+mod file_owners;
 mod followers;
 mod guide;
 mod hanging_disk;

@@ -1,0 +1,43 @@
+//! Lets a node that root has started by hand leave files that its service can use.
+
+use std::io;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, absolute};
+
+use nix::unistd::{Gid, Uid, geteuid, setfsgid, setfsuid};
+use rustix::process::{
+    dumpable_behavior, parent_process_death_signal, set_dumpable_behavior,
+    set_parent_process_death_signal,
+};
+use rustix::thread::{CapabilitySet, capabilities, set_capabilities};
+
+/// If the process runs as root, the files that it creates from now on belong to the owner of the node's data. Without
+/// data, that is the owner of the directory, or of the nearest one above it. The process keeps all rights of root.
+///
+/// This applies to the calling thread, and to the threads that it starts later.
+pub(crate) fn follow_owner_of(data_dir: &Path) {
+    if geteuid().is_root()
+        && let Err(error) = follow(data_dir)
+    {
+        tracing::warn!(%error, "new files in {} belong to root", data_dir.display());
+    }
+}
+
+fn follow(data_dir: &Path) -> io::Result<()> {
+    let identity = absolute(data_dir.join("IDENTITY"))?;
+    let Some(owner) = identity.ancestors().find_map(|it| it.metadata().ok()) else { return Ok(()) };
+    let rights = capabilities(None)?;
+    // In a container, root may lack these. It would then lose the use of its own files.
+    let needed = CapabilitySet::SETUID | CapabilitySet::DAC_OVERRIDE | CapabilitySet::FOWNER;
+    if owner.uid() == 0 || !rights.effective.contains(needed) {
+        return Ok(());
+    }
+    let death_signal = parent_process_death_signal()?;
+    let dumps = dumpable_behavior()?;
+    setfsgid(Gid::from_raw(owner.gid()));
+    setfsuid(Uid::from_raw(owner.uid()));
+    // The kernel resets these three when the user for files changes.
+    set_capabilities(None, rights)?;
+    set_parent_process_death_signal(death_signal)?;
+    Ok(set_dumpable_behavior(dumps)?)
+}
