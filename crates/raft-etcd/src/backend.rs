@@ -17,6 +17,7 @@ use tokio_util::task::TaskTracker;
 use tonic::Status;
 use tonic::codegen::http::HeaderMap;
 
+use crate::auth::root::RootState;
 use crate::auth::{KeyPublication, Passwords, StreamRights, Tokens};
 use crate::caller::{Caller, TIME_LIMIT, requires_leader};
 use crate::errors::{CallError, no_memory_for_stream};
@@ -52,7 +53,7 @@ struct Shared {
     passwords: Passwords,
     tokens: Tokens,
     key_publication: KeyPublication,
-    awaited_root: watch::Sender<bool>,
+    root_state: watch::Sender<RootState>,
     snapshots: SnapshotSender,
     lease_clock: SharedClock,
     /// Ends the calls that wait for locks.
@@ -80,7 +81,10 @@ impl Backend {
         let login_bytes_max = settings.call_bytes_max.map(|bytes| bytes / 2);
         let passwords = Passwords::start(settings.bcrypt_cost, &login_bytes_max)?;
         let tokens = Tokens::start(&settings)?;
-        let awaited_root = watch::Sender::new(settings.root_password_file.is_some());
+        let root_state = watch::Sender::new(match settings.root_password_file {
+            Some(_) => RootState::Awaited,
+            None => RootState::Settled,
+        });
         let (is_upgraded, watchers) = Default::default();
         // A single call must always fit.
         let message_max = settings.request_bytes_max + MESSAGE_SLACK;
@@ -97,7 +101,7 @@ impl Backend {
             passwords,
             tokens,
             key_publication: KeyPublication::default(),
-            awaited_root,
+            root_state,
             snapshots: SnapshotSender::new(),
             lease_clock: SharedClock::new(),
             locks_end: CancellationToken::new(),
@@ -151,8 +155,8 @@ impl Backend {
         &self.0.passwords
     }
 
-    pub(crate) fn awaited_root(&self) -> &watch::Sender<bool> {
-        &self.0.awaited_root
+    pub(crate) fn root_state(&self) -> &watch::Sender<RootState> {
+        &self.0.root_state
     }
 
     /// The tokens that this node makes and checks.

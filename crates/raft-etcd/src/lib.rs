@@ -32,7 +32,7 @@ mod watch;
 mod worker;
 
 pub use self::admin::{VERSION, unsupported};
-pub use self::auth::root::read_root_password;
+pub use self::auth::root::{RootState, read_root_password};
 pub use self::auth::{SigningKey, TokenHash, TokenState, Tokens, check_admin, token_of};
 pub use self::backend::Backend;
 pub use self::caller::{Client, time_limit, until_of};

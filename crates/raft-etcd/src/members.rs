@@ -104,6 +104,9 @@ pub struct ClusterMembers {
     /// The members.
     #[prost(message, repeated, tag = "4")]
     pub members: Vec<ClusterMember>,
+    /// Whether the answering node uses TLS without a section `access`.
+    #[prost(bool, tag = "5")]
+    pub lacks_access: bool,
 }
 
 /// A member, as the log describes it.

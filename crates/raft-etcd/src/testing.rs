@@ -252,6 +252,10 @@ impl Node for MemoryNode {
         id == MEMBER_ID
     }
 
+    async fn member_without_access(&self) -> Option<u64> {
+        None
+    }
+
     fn cluster_id(&self) -> u64 {
         self.before_header.run();
         CLUSTER_ID

@@ -19,6 +19,18 @@ use crate::{Backend, Freshness};
 /// The time between two readings of the file.
 const INTERVAL: Duration = Duration::from_secs(1);
 
+/// How far the node has come with its file for the password of root.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RootState {
+    /// The node has not applied the file since its start.
+    Awaited,
+    /// Authentication is off, and another member lacks the section `access`. With authentication, that member would
+    /// refuse the clients that this node's section lists. Meanwhile, the node admits every certificate, as that member does.
+    Postponed,
+    /// The node has applied the file, or has none.
+    Settled,
+}
+
 /// Reads the password of root. The error is a sentence for the operator.
 pub fn read_root_password(path: &Path) -> Result<String, String> {
     let password = raft_api::password::read(path)?;
@@ -39,12 +51,13 @@ pub(crate) async fn run(backend: Backend, file: PathBuf) {
         let problem = match read {
             Ok(password) if password == applied => None,
             Ok(password) => match set_up(&backend, &password).await {
-                Ok(()) => {
+                Ok(RootState::Postponed) => None,
+                Ok(_) => {
                     if let Some(warning) = raft_api::password::warning(&file, &password) {
                         tracing::warn!("{warning}");
                     }
                     applied = password;
-                    backend.awaited_root().send_replace(false);
+                    backend.root_state().send_replace(RootState::Settled);
                     None
                 }
                 // Another node was faster.
@@ -53,7 +66,7 @@ pub(crate) async fn run(backend: Backend, file: PathBuf) {
                 Err(error) => {
                     // Until its upgrade, a cluster must go on without users.
                     if !backend.auth().is_supported() {
-                        backend.awaited_root().send_replace(false);
+                        backend.root_state().send_replace(RootState::Settled);
                     }
                     Some(Status::from(error).message().to_owned())
                 }
@@ -69,19 +82,19 @@ pub(crate) async fn run(backend: Backend, file: PathBuf) {
 }
 
 impl Backend {
-    /// Whether the node has a file with the password of root, and has not applied it since its start.
-    pub fn awaits_root(&self) -> bool {
-        *self.awaited_root().borrow()
+    /// How far the node has come with its file for the password of root.
+    pub fn root(&self) -> RootState {
+        *self.root_state().borrow()
     }
 
-    /// Waits until authentication is enabled, or the node no longer [awaits root](Backend::awaits_root).
+    /// Waits until authentication is enabled, or the node no longer [awaits root](RootState::Awaited).
     pub async fn require_root(&self, until: Instant) -> Result<(), Status> {
         let _memory = self.take_memory(CALL_BYTES)?;
-        let mut awaited = self.awaited_root().subscribe();
+        let mut awaited = self.root_state().subscribe();
         let mut auth = self.node().auth().clone();
         let waiting = async {
             tokio::select! {
-                Ok(_) = awaited.wait_for(|is_awaited| !is_awaited) => (),
+                Ok(_) = awaited.wait_for(|state| *state != RootState::Awaited) => (),
                 Ok(_) = auth.wait_for(|auth| auth.is_enabled()) => (),
             }
         };
@@ -92,22 +105,33 @@ impl Backend {
     }
 }
 
-async fn set_up(backend: &Backend, password: &str) -> Result<(), CallError> {
+async fn set_up(backend: &Backend, password: &str) -> Result<RootState, CallError> {
     let until = Instant::now() + TIME_LIMIT;
     let read = |store: &Store| Arc::clone(store.auth());
     let auth = backend.inspect(Freshness::Linearizable, until, read).await?;
     if !auth.is_supported() {
         return Err(AuthError::NotUpgraded.into());
     }
+    // A node that has closed itself to a client once does not open itself again.
+    let may_postpone = !auth.is_enabled() && backend.root() != RootState::Settled;
+    if may_postpone && let Some(member) = backend.node().member_without_access().await {
+        if backend.root_state().send_replace(RootState::Postponed) != RootState::Postponed {
+            tracing::warn!(
+                "the node enables passwords when n{member} has the section `access`, too. Until then, every \
+                 certificate without an entry there has all rights"
+            );
+        }
+        return Ok(RootState::Postponed);
+    }
     if let Some(root) = auth.user(ROOT).filter(|_| auth.is_enabled())
         && backend.passwords().matches(ROOT, password, root.hash.clone()).await?
     {
-        return Ok(());
+        return Ok(RootState::Settled);
     }
     let hash = Some(backend.passwords().hash(password).await?);
     let change = AuthChange::new(ChangeKind::SetUpRoot, ROOT, ROOT);
     let change = AuthChange { hash, revision: auth.revision(), ..change };
     backend.change_auth(&Identity::Node, &change, until).await?;
     tracing::info!("gave root the password in its file; clients need credentials");
-    Ok(())
+    Ok(RootState::Settled)
 }

@@ -8,7 +8,7 @@ mod tests;
 
 use std::sync::Arc;
 
-use raft_etcd::TokenState;
+use raft_etcd::{RootState, TokenState};
 use raft_kv::auth::{Auth, Identity};
 use raft_kv::request::StoreError;
 
@@ -21,8 +21,7 @@ pub(crate) struct Users<'a> {
     pub(crate) recency: Recency,
     /// Whether the node has tried to catch up for this call, and has reached no leader.
     pub(crate) lacks_leader: bool,
-    /// Whether the node has a file with the password of root, and has not applied it since its start.
-    pub(crate) awaits_root: bool,
+    pub(crate) root: RootState,
     /// Whether a certificate may name a user.
     pub(crate) trusts_certificates: bool,
 }
@@ -73,6 +72,12 @@ pub(crate) fn decide(
 ) -> Decision {
     if matches!(access, Access::None(..)) {
         return Decision::Refuse(Refusal::ByFile);
+    }
+    if let Access::Unlisted(name) = access
+        && users.root == RootState::Postponed
+        && !users.auth.is_enabled()
+    {
+        return decide(&Access::Open(Some(Arc::clone(name))), token, users, need);
     }
     let identity = identify(access, token, users);
     if users.recency == Recency::Outdated && depends_on_users(access, token, need) {
@@ -130,7 +135,7 @@ fn missing(
     if matches!(need, Need::Nothing) {
         return None;
     }
-    if users.awaits_root && !auth.is_enabled() && !identity.is_listed() {
+    if users.root == RootState::Awaited && !auth.is_enabled() && !identity.is_listed() {
         return Some(Missing::RootPassword);
     }
     let token_counts = auth.is_enabled() || token.may_be_newer(auth);

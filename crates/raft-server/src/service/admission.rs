@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, LazyLock};
 
-use raft_etcd::{Backend, TokenState, time_limit, token_of};
+use raft_etcd::{Backend, RootState, TokenState, time_limit, token_of};
 use raft_kv::auth::{Auth, Identity};
 use raft_rpc::server::{Admission, is_ours};
 use tokio::time::Instant;
@@ -104,13 +104,13 @@ impl Calls {
             Some(_) => Recency::Outdated,
             None => Recency::Current,
         };
-        let awaits_root = etcd.is_some_and(Backend::awaits_root);
+        let root = etcd.map_or(RootState::Settled, Backend::root);
         let auth = etcd.map(Backend::auth);
         let users = Users {
             auth: auth.as_deref().map_or(&NO_USERS, Arc::as_ref),
             recency,
             lacks_leader: call.lacks_leader,
-            awaits_root,
+            root,
             trusts_certificates: self.connection.context.node.config.auth.trusts_certificates,
         };
         decide(&self.connection.access, &call.token, &users, &call.need)

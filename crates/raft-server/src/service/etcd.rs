@@ -214,6 +214,10 @@ impl Node for EtcdNode {
         self.context.node.address_book.members().contains(&NodeId(id))
     }
 
+    async fn member_without_access(&self) -> Option<u64> {
+        members::find_without_access(&self.context).await.map(|id| id.0)
+    }
+
     fn cluster_id(&self) -> u64 {
         self.context.node.identity.probable_cluster_id()
     }

@@ -21,8 +21,8 @@ use raft_rpc::BidiStream;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tonic::codegen::http::uri::PathAndQuery;
 
-pub(super) use self::discovery::serve_list;
 pub(crate) use self::discovery::{ask, describe};
+pub(super) use self::discovery::{find_without_access, serve_list};
 pub(crate) use self::plan::published;
 use super::{ServiceContext, Services, leader_channel, peer};
 use crate::handle::{OperationKind, Rejection, SharedInspection};

@@ -64,17 +64,26 @@ fn tokens() -> Vec<TokenState> {
 }
 
 fn users(auth: &Auth, recency: Recency) -> Users<'_> {
-    Users { auth, recency, lacks_leader: false, awaits_root: false, trusts_certificates: true }
+    Users {
+        auth,
+        recency,
+        lacks_leader: false,
+        root: RootState::Settled,
+        trusts_certificates: true,
+    }
 }
 
 /// Every view of these users.
 fn views(auth: &Auth) -> impl Iterator<Item = Users<'_>> {
     RECENCIES.into_iter().flat_map(move |recency| {
-        (0..8).map(move |bits| Users {
-            lacks_leader: bits & 1 != 0,
-            awaits_root: bits & 2 != 0,
-            trusts_certificates: bits & 4 != 0,
-            ..users(auth, recency)
+        let roots = [RootState::Awaited, RootState::Postponed, RootState::Settled];
+        roots.into_iter().flat_map(move |root| {
+            (0..4).map(move |bits| Users {
+                root,
+                lacks_leader: bits & 1 != 0,
+                trusts_certificates: bits & 2 != 0,
+                ..users(auth, recency)
+            })
         })
     })
 }
@@ -141,7 +150,9 @@ fn an_outdated_view_decides_nothing() {
 #[test]
 fn the_gate_asks_for_nothing_that_the_node_has() {
     assert_always(|_, token, users, _, decision| match decision {
-        Decision::CatchUp(Missing::RootPassword) => users.awaits_root && !users.auth.is_enabled(),
+        Decision::CatchUp(Missing::RootPassword) => {
+            users.root == RootState::Awaited && !users.auth.is_enabled()
+        }
         Decision::CatchUp(Missing::Signature) => matches!(token, TokenState::Unchecked { .. }),
         Decision::CatchUp(Missing::ChangesIfPossible) => {
             users.recency != Recency::Current && !users.lacks_leader
@@ -155,8 +166,19 @@ fn the_gate_asks_for_nothing_that_the_node_has() {
 fn only_listed_clients_pass_before_root_has_its_password() {
     assert_always(|_, _, users, need, decision| {
         let Decision::Admit(identity) = decision else { return true };
-        let is_open = users.awaits_root && !users.auth.is_enabled();
+        let is_open = users.root == RootState::Awaited && !users.auth.is_enabled();
         !is_open || identity.is_listed() || matches!(need, Need::Nothing)
+    });
+}
+
+#[test]
+fn postponing_root_concerns_only_unlisted_clients_while_authentication_is_off() {
+    assert_always(|access, token, users, need, decision| {
+        let usual = Users { root: RootState::Settled, ..*users };
+        let may_differ = matches!(access, Access::Unlisted(_)) && !users.auth.is_enabled();
+        users.root != RootState::Postponed
+            || may_differ
+            || decision == decide(access, token, &usual, need)
     });
 }
 

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
+use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use raft_api::cluster::ClusterSpec;
 use raft_api::contact::MemberRecord;
@@ -35,6 +36,7 @@ pub(crate) fn describe(context: &ServiceContext, membership: &Membership) -> Clu
         cluster_id: context.node.identity.probable_cluster_id(),
         is_current: false,
         members: membership.members().into_iter().map(member).collect(),
+        lacks_access: context.node.security.tls().is_some_and(|tls| !tls.has_access()),
     }
 }
 
@@ -80,6 +82,19 @@ pub(crate) async fn ask(
         }
     }
     outdated.ok_or_else(|| errors.join("; "))
+}
+
+/// Returns a member that lacks the section `access`, if this node has one. Members that do not answer do not count.
+pub(in crate::service) async fn find_without_access(context: &ServiceContext) -> Option<NodeId> {
+    let node = &context.node;
+    node.security.tls().filter(|tls| tls.has_access())?;
+    let others = node.address_book.members().into_iter().filter(|id| *id != node.id);
+    let lacks_access = async |id| {
+        let addresses = node.address_book.peer_addresses(id);
+        let answer = ask(&node.config, &node.security, &addresses).await.ok()?;
+        (answer.cluster == node.config.name && answer.lacks_access).then_some(id)
+    };
+    join_all(others.map(lacks_access)).await.into_iter().flatten().next()
 }
 
 async fn ask_at(security: &Security, address: &str) -> Result<ClusterMembers, String> {

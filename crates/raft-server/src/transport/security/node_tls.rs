@@ -31,6 +31,8 @@ pub(crate) struct NodeTls {
     pub(super) naming: Naming,
     /// The file in which the rights can change.
     rights_file: Option<PathBuf>,
+    /// Whether the node has started with a file for the password of root.
+    has_root_password: bool,
     certificates: RwLock<InUse>,
     /// The clients about whose certificates the node has warned since the last reminder.
     expiring: Mutex<BTreeSet<String>>,
@@ -69,6 +71,7 @@ impl NodeTls {
             cluster: config.name.clone(),
             naming,
             rights_file: config.file_with_rights().map(Path::to_owned),
+            has_root_password: config.auth.root_password_file.is_some(),
             certificates: RwLock::new(in_use),
             expiring: Mutex::default(),
             rules: RwLock::new(config.access.clone()),
@@ -255,6 +258,12 @@ impl NodeTls {
         if !is_same {
             return Err(format!("{file} has the rights for another cluster than {cluster}"));
         }
+        // Without authentication, the section would shut out the clients that are to become users.
+        if known.is_none() && !self.has_root_password && read.auth.root_password_file.is_some() {
+            return Err(format!(
+                "the section `access` in {file} belongs to the new password of root: restart the node"
+            ));
+        }
         known.clone_from(&read.access);
         drop(known);
         for warning in read.access_warnings() {
@@ -266,6 +275,11 @@ impl NodeTls {
     /// A number that changes with every new set of certificates or rights.
     pub(crate) fn generation(&self) -> u64 {
         *self.generation.borrow()
+    }
+
+    /// Whether the node uses a section `access`.
+    pub(crate) fn has_access(&self) -> bool {
+        self.rules.read().is_some()
     }
 
     /// A checksum of the rights of the clients, to compare them with those of other nodes.

@@ -80,7 +80,7 @@ async fn certificate_names_no_user_if_the_file_says_so() {
         edit(&cluster, |text| format!("{text}\n{access}"));
         cluster.start(1);
         logged(&cluster, "gave root the password").await;
-        let named = Caller { channel: channel(dial(&cluster, "root").await).await, token: None };
+        let named = with_certificate(&cluster, "root").await;
         assert_eq!(named.put("key").await, Err(refusal), "{access}");
         named.log_in("root", ROOT_PASSWORD).await.unwrap().put("key").await.unwrap();
     }
@@ -96,8 +96,7 @@ async fn certificate_names_a_user_unless_the_file_lists_it() {
         edit(&cluster, |text| format!("{text}\n{access}"));
         cluster.start(1);
         logged(&cluster, "gave root the password").await;
-        let named =
-            async |name| Caller { channel: channel(dial(&cluster, name).await).await, token: None };
+        let named = async |name| with_certificate(&cluster, name).await;
         let (admin, web, reader) =
             (named("admin").await, named("web").await, named("reader").await);
         let (denied, is_listed) = (Err(Code::PermissionDenied), !access.is_empty());
@@ -116,4 +115,45 @@ async fn certificate_names_a_user_unless_the_file_lists_it() {
             watch.message().await.unwrap_err();
         }
     }
+}
+
+/// The nodes get `access` and the password of root in one change of the file, and restart in turn. `admin` has its
+/// rights from the file afterwards, and `web` from its user.
+#[tokio::test]
+async fn nobody_is_locked_out_while_the_nodes_get_a_password_in_turn() {
+    let mut cluster = Cluster::new(3);
+    fs::write(cluster.dir.path().join("root.txt"), ROOT_PASSWORD).unwrap();
+    certs(&cluster, &["web", "stranger"]);
+    cluster.start_all();
+    logged(&cluster, "ready").await;
+    let admin = with_certificate(&cluster, "admin").await;
+    until("a leader", async || admin.put("first").await.is_ok()).await;
+    admin.add_user("web").await;
+
+    edit(&cluster, |text| format!("{text}\n{AUTH}access: {{admin: all}}\n"));
+    logged(&cluster, "belongs to the new password of root").await;
+    assert_eq!(puts_at_node_1(&cluster).await, [Ok(()); 3], "the node has not restarted");
+
+    for id in [3, 1] {
+        cluster.kill(id);
+        cluster.start(id);
+        until("the node to wait", async || cluster.log(id).contains("enables passwords")).await;
+        assert_eq!(puts_at_node_1(&cluster).await, [Ok(()); 3], "n{id} has restarted");
+    }
+
+    cluster.kill(2);
+    cluster.start(2);
+    let stranger = with_certificate(&cluster, "stranger").await;
+    until("passwords", async || stranger.put("key").await == Err(Code::PermissionDenied)).await;
+    assert_eq!(puts_at_node_1(&cluster).await, [Ok(()), Ok(()), Err(Code::PermissionDenied)]);
+}
+
+async fn with_certificate(cluster: &Cluster, name: &str) -> Caller {
+    Caller { channel: channel(dial(cluster, name).await).await, token: None }
+}
+
+/// The results of a write of `admin`, `web` and `stranger`.
+async fn puts_at_node_1(cluster: &Cluster) -> [Result<(), Code>; 3] {
+    let put = async |name| with_certificate(cluster, name).await.put("web/a").await;
+    [put("admin").await, put("web").await, put("stranger").await]
 }
