@@ -12,19 +12,26 @@ fn text(bytes: &[u8]) -> &str {
 
 /// systemd ignores a setting that it does not know, with a warning only.
 #[test]
-fn systemd_accepts_the_unit() {
+fn systemd_accepts_the_units() {
+    for name in ["raft-server@.service", "raft-etcd.service"] {
+        assert_systemd_accepts(name);
+    }
+}
+
+fn assert_systemd_accepts(name: &str) {
     let dir = tempfile::tempdir().unwrap();
-    let unit = std::fs::read_to_string(root().join("deploy/raft-server@.service")).unwrap();
+    let unit = std::fs::read_to_string(root().join("deploy").join(name)).unwrap();
     // The program need not be installed.
     let program = format!("ExecStart={} ", env!("CARGO_BIN_EXE_raft-server"));
     let adapted = unit.replace("ExecStart=raft-server ", &program);
     assert_ne!(unit, adapted);
-    let file = dir.path().join("raft-server@.service");
+    let file = dir.path().join(name);
     std::fs::write(&file, adapted).unwrap();
     let Some(analyze) = installed("systemd-analyze") else { return };
     let output = Command::new(analyze).args(["verify", "--man=no"]).arg(&file).output().unwrap();
     let said = text(&output.stderr);
-    let about_unit: Vec<_> = said.lines().filter(|line| line.contains("raft-server@")).collect();
+    let about_unit: Vec<_> =
+        said.lines().filter(|line| line.contains(name.trim_end_matches(".service"))).collect();
     assert!(output.status.success() && about_unit.is_empty(), "{said}");
 }
 

@@ -17,6 +17,7 @@ use super::{installed, raft_server};
 use crate::support::{Cluster, connect, until};
 
 const PAGE: &str = include_str!("../../../../../docs/guides/replace-etcd.md");
+const UNIT: &str = include_str!("../../../../../deploy/raft-etcd.service");
 
 /// A snapshot of etcd with authentication enabled, 54 keys and two leases, at revision 1012.
 const REAL: &[u8] = include_bytes!("../../../../raft-etcd/src/snapshot/etcd-3.5.30.db");
@@ -30,10 +31,10 @@ struct Hosts {
     bin: PathBuf,
 }
 
-/// The commands in the section of the page with this title.
-fn commands(title: &str) -> Vec<String> {
+/// The command with these words, in the section of the page with this title.
+fn command(title: &str, words: &str) -> String {
     let section = PAGE.split_once(&format!("# {title}\n")).unwrap().1.split("\n#").next().unwrap();
-    test_support::console_commands(section)
+    test_support::console_commands(section).into_iter().find(|it| it.contains(words)).unwrap()
 }
 
 impl Hosts {
@@ -47,16 +48,26 @@ impl Hosts {
         let bin = cluster.dir.path().join("bin");
         std::fs::create_dir(&bin).unwrap();
         std::os::unix::fs::symlink(raft_server(), bin.join("raft-server")).unwrap();
-        for name in ["etcd", "etcdctl", "etcdutl"] {
+        for name in ["env", "etcd", "etcdctl", "etcdutl"] {
             std::os::unix::fs::symlink(installed(name)?, bin.join(name)).unwrap();
         }
         Some(Self { cluster, bin })
     }
 
-    /// Runs a command of the page. One that ends with `&` starts a member.
-    fn run(&mut self, line: &str) -> String {
-        let variables = commands("The example").join("\n");
-        let mut script = format!("{variables}\nexec {}", line.trim_end_matches('&'));
+    /// A shell on a host, with the settings of its member. Each host has a directory of its own for `/var/lib`.
+    fn shell(&self, host: u64, line: &str) -> Command {
+        let settings = test_support::code_blocks(PAGE, "ini")[0];
+        let mut settings = settings.replace(",c=http://10.0.0.3:2380", "");
+        let mut line = line.replace("/var/lib", &format!("host{host}"));
+        if host == 2 {
+            settings = settings.replace("NAME=a", "NAME=b");
+            settings = settings.replace("URLS=http://10.0.0.1", "URLS=http://10.0.0.2");
+        }
+        // Only the members get the settings as their environment.
+        if line.starts_with("exec ") {
+            line = format!("export {}\n{line}", settings.replace('\n', " "));
+        }
+        let mut script = format!("{settings}\n{line}");
         for id in self.cluster.ids() {
             script = script.replace(&format!("10.0.0.{id}:2379"), &self.cluster.client_address(id));
             script = script.replace(&format!("10.0.0.{id}:2380"), &self.cluster.peer_address(id));
@@ -66,30 +77,49 @@ impl Hosts {
         shell.env_clear().env("PATH", &self.bin);
         shell.envs([("ETCD_HEARTBEAT_INTERVAL", "50"), ("ETCD_ELECTION_TIMEOUT", "500")]);
         shell.envs([("ETCDCTL_DIAL_TIMEOUT", "1m"), ("ETCDCTL_COMMAND_TIMEOUT", "1m")]);
-        if line.ends_with('&') {
-            self.cluster.run(if line.contains("$A") { 1 } else { 2 }, shell);
-            return String::new();
-        }
-        let output = shell.output().unwrap();
+        shell
+    }
+
+    fn run(&self, host: u64, line: &str) -> String {
+        let output = self.shell(host, line).output().unwrap();
         assert!(output.status.success(), "{line}: {output:?}\n{}", self.cluster.log(1));
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// Follows a section of the page, and returns the output of its first step.
-    async fn follow(&mut self, title: &str) -> String {
-        let commands = commands(title);
-        let restore = commands.iter().position(|line| line.contains(" restore ")).unwrap();
-        let output = commands[..restore].iter().map(|line| self.run(line)).collect();
+    /// Takes the place of `systemctl`. `scripts/try_guides.py` runs the page with real services.
+    fn start(&mut self, host: u64, line: &str) {
+        let shell = self.shell(host, &format!("exec {line}"));
+        self.cluster.run(host, shell);
+    }
+
+    async fn move_from_etcd(&mut self) {
+        let command = |words| command("Move from etcd", words);
+        let service = "raft-server --data-dir /var/lib/raft/etcd --initial-cluster-state existing";
+        assert!(UNIT.contains(&service.replace("raft-server", "raft-server $DAEMON_ARGS")));
+        self.run(1, &command("snapshot save"));
+        self.run(1, &command("inspect"));
         self.cluster.signal(1, Signal::SIGTERM);
-        self.cluster.kill(2);
-        if title == "Move from etcd" {
-            self.cluster.ended(1).await;
+        self.cluster.ended(1).await;
+        self.run(1, &command("raft-server restore"));
+        self.start(1, service);
+        self.run(2, &command("member add"));
+        self.start(2, service);
+    }
+
+    /// Saves a snapshot, and returns what etcd's tool says about it.
+    fn save_for_etcd(&self) -> String {
+        self.run(1, &command("Move back to etcd", "snapshot save"));
+        self.run(1, &command("Move back to etcd", "snapshot status"))
+    }
+
+    fn restore_etcd(&mut self) {
+        for host in [1, 2] {
+            self.cluster.kill(host);
         }
-        self.cluster.kill(1);
-        for line in &commands[restore..] {
-            self.run(line);
+        for host in [1, 2] {
+            self.run(host, &command("Move back to etcd", "snapshot restore"));
+            self.start(host, "etcd --data-dir /var/lib/etcd/back");
         }
-        output
     }
 }
 
@@ -131,22 +161,23 @@ async fn write(cluster: &Cluster, lease: i64) {
 #[tokio::test]
 async fn procedure_of_the_manual_moves_keys_revisions_and_leases_there_and_back() {
     let Some(mut hosts) = Hosts::new() else { return };
-    hosts.run("etcd $A --data-dir a.etcd &");
+    hosts.start(1, "env -u ETCD_INITIAL_CLUSTER etcd --data-dir a.etcd");
     write(&hosts.cluster, 1).await;
     let (before, revision) = content(&hosts.cluster, 1).await;
     assert_eq!((before.0.len(), before.1.len()), (122, 1));
-    hosts.follow("Move from etcd").await;
+    hosts.move_from_etcd().await;
     for id in [1, 2] {
         assert!(content(&hosts.cluster, id).await == (before.clone(), revision + 1_000_000_000));
     }
     let restored =
-        hosts.run("raft-server restore a.etcd/member/snap/db --skip-hash-check --name c");
+        hosts.run(1, "raft-server restore a.etcd/member/snap/db --skip-hash-check --name c");
     let expected = format!("the 122 keys and 1 lease that etcd had at revision {revision}.");
     assert!(restored.contains(&expected), "{restored}");
 
     write(&hosts.cluster, -2).await;
     let (before, revision) = content(&hosts.cluster, 1).await;
-    let status = hosts.follow("Move back to etcd").await;
+    let status = hosts.save_for_etcd();
+    hosts.restore_etcd();
     assert!(status.contains(&format!(", {revision}, ")), "{status}");
     for id in [1, 2] {
         assert!(content(&hosts.cluster, id).await == (before.clone(), revision + 1_000_000_000));
@@ -158,9 +189,7 @@ async fn procedure_of_the_manual_moves_keys_revisions_and_leases_there_and_back(
         CompactionRequest { revision: content(&hosts.cluster, 1).await.1, physical: true };
     let mut kv = KvClient::new(connect(&hosts.cluster.client_address(1)).await);
     kv.compact(compaction).await.unwrap();
-    for line in &commands("Move back to etcd")[..2] {
-        hosts.run(line);
-    }
+    hosts.save_for_etcd();
 }
 
 /// Runs a shell command in a directory. `$0` is the program.
