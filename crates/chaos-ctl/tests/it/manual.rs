@@ -9,9 +9,8 @@ use super::no_file::usual_ports;
 use super::readme::{commands, root};
 use super::test_dir::{Permit, TestDir, finish, text};
 
-/// Stands for the machines of the guides, and for the steps that the guides describe in words: an operator
-/// adds node 4 to the file, and a node loses its disk before `systemctl start`.
-const MACHINES: &str = r#"
+/// Stands for systemd on the machines of the guides. `scripts/try_guides.py` follows the guides with a real one.
+const SYSTEMD: &str = r#"
 set -eu
 stop() {
     [ -e "pid$1" ] || return 0
@@ -20,23 +19,14 @@ stop() {
     rm "pid$1"
 }
 trap 'for id in 1 2 3 4; do stop $id; done' EXIT
-raft-server() {
-    if [ "$1" != --id ]; then
-        command raft-server "$@"
-        return
-    fi
-    stop "$2"
-    command raft-server "$@" 2>> "log$2" &
-    echo $! > "pid$2"
-}
 systemctl() {
     local id=${!#}
     id=${id#*@}
     stop "$id"
-    [ "$id" != 4 ] || sed -i '/id: 3/{p; s/id: 3/id: 4/; s/3:7001/4:7001/}' cluster.yaml
-    [ "$1" != start ] || rm -r "lib/raft/n$id"
+    [ "$1" = enable ] || [ "$1" = restart ] || return 0
     : > "log$id"
-    raft-server --id "$id" --config cluster.yaml --join
+    raft-server --id "$id" --config cluster.yaml --join 2>> "log$id" &
+    echo $! > "pid$id"
     until grep -q ' ready ' "log$id"; do kill -0 $!; sleep 0.02; done
 }
 "#;
@@ -139,6 +129,15 @@ fn own_network() -> String {
     format!("127.{}.{}.", 1 + process / 250 % 250, process % 250)
 }
 
+/// Returns the commands under a heading as a script. `machines` has the values of `$N` for each command.
+fn follow(pages: &str, heading: &str, machines: &[&str]) -> String {
+    let (_, rest) = pages.split_once(&format!("# {heading}\n")).expect(heading);
+    let commands = console_commands(rest.split("\n#").next().unwrap());
+    assert_eq!(commands.len(), machines.len(), "{commands:?}");
+    let on = |(command, ids)| format!("echo '$ {command}'\nfor N in {ids}; do {command}; done\n");
+    commands.iter().zip(machines).map(on).collect()
+}
+
 #[test]
 fn the_commands_of_the_guides_for_operators_work() {
     let test_dir = TestDir::new();
@@ -151,29 +150,40 @@ fn the_commands_of_the_guides_for_operators_work() {
         .replace("/var/lib/", "lib/")
         .replace("/backup", "backup")
         .replace("prod-8bf585d4-20260101T030000Z", "*");
-    let [cluster, restored] = files(&pages).try_into().expect("the guides have two cluster files");
+    let [cluster, _, recovered] = files(&pages).try_into().expect("three cluster files");
     std::fs::write(test_dir.path("cluster.yaml"), cluster).unwrap();
-    std::fs::write(test_dir.path("new.yaml"), restored).unwrap();
+    std::fs::write(test_dir.path("recovered.yaml"), recovered).unwrap();
 
-    let mut script = vec![
-        MACHINES.to_owned(),
-        "exec 2>&1; mkdir -p lib backup; export RAFT_TIMEOUT=50s".to_owned(),
+    let follow = |heading, machines: &[&str]| follow(&pages, heading, machines);
+    let script: [&str; _] = [
+        SYSTEMD,
+        "exec 2>&1; mkdir -p lib backup; export RAFT_TIMEOUT=50s",
+        &follow("Start the cluster", &["1 2 3", "1", "1", "1"]),
+        "cp cluster.yaml three.yaml; sed -i '/id: 3/{p; s/id: 3/id: 4/; s/3:7001/4:7001/}' cluster.yaml",
+        &follow("Add or remove a node", &["4", "4", "4"]),
+        "cp three.yaml cluster.yaml; raft-client set-config --file cluster.yaml --reconcile",
+        "stop 2; rm -r lib/raft/n2",
+        &follow("Replace a node that lost its disk", &["2", "2"]),
+        &follow("Restart the nodes", &["2"]),
+        &follow("Update to a new version", &["1"]),
+        &follow("Back up a cluster", &["1"; 5]),
+        "raft-client put greeting mistake; sed -i 's/name: prod/name: prod-2/' cluster.yaml",
+        &follow("Restore a backup", &["1 2 3", "1 2 3", "1"]),
+        &follow("Start the new cluster", &["1 2 3", "1"]),
+        "stop 1; stop 2; rm -r lib/raft/n1 lib/raft/n2",
+        "(cat recovered.yaml; grep -A 1 ^storage three.yaml) > cluster.yaml",
+        &follow("Recover from a lost majority", &["3", "3", "3", "1 2"]),
+        &follow("Start the new cluster", &["1 2 3", "3"]),
+        "raft-client get greeting",
     ];
-    let commands = console_commands(&pages);
-    assert_eq!(commands.len(), 18, "{commands:?}");
-    for command in commands {
-        script.push(format!("echo '$ {command}'\n{command}"));
-    }
-    script.push("for id in 1 2 4; do stop $id; done".to_owned());
-    script.push("raft-server --id 3 --config new.yaml".to_owned());
-    script.push("raft-client --config new.yaml get greeting".to_owned());
-    let out = bash(&test_dir, bin.parent().unwrap(), &script);
+    let out = bash(&test_dir, bin.parent().unwrap(), &script.map(str::to_owned));
     for shown in [
         "founded the cluster on n1",
         "the members are n1, n2, n3, n4",
         "removed n2, to replace a lost data directory",
         "n2 can stop: the other voters are a healthy majority",
         "intact: `raft-server restore` makes a new cluster from it",
+        "n1 has an empty data directory of the cluster `prod-2`.",
     ] {
         assert!(pages.contains(shown) && out.contains(shown), "{shown}\n{out}");
     }
@@ -272,10 +282,11 @@ fn the_certificates_of_the_kubernetes_page_fit_the_manifest() {
     }
     std::fs::write(test_dir.path("cluster.yaml"), file).unwrap();
     let create_secret = r#"kubectl() { shift 4; mkdir secret; cp "${@#--from-file=}" secret; }"#;
-    let mut script = vec![MACHINES.to_owned(), create_secret.to_owned()];
+    let mut script = vec![SYSTEMD.to_owned(), create_secret.to_owned()];
     script.extend_from_slice(&commands("docs/guides/helm.md")[1..6]);
     script.push("sed '/^-/d' secret/n1.crt | base64 -d | tr -c 'a-z.*-' ' '".to_owned());
-    script.push("for id in 1 2 3; do raft-server --id $id; done".to_owned());
+    script.push("for id in 1 2 3; do systemctl enable --now raft-server@$id; done".to_owned());
+    script.push("raft-client set-config --file cluster.yaml --found".to_owned());
     script
         .push("raft-client --timeout 50s put greeting hello; raft-client get greeting".to_owned());
     let out = bash(&test_dir, bin.parent().unwrap(), &script);
