@@ -1,0 +1,74 @@
+"""Writes keys with etcdctl, and verifies them at every node."""
+
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from .machines import Failure, Lan, require, run, until
+
+PREFIX = "load/"
+PAUSE_S = 0.2
+
+
+class Load:
+    def __init__(self, lan: Lan, etcdctl: Path, options: list[str]) -> None:
+        self.command = [*lan.enter, str(etcdctl), "--dial-timeout=2s", "--command-timeout=3s", *options]
+        self.endpoints: list[str] = []
+        self.sent = 0
+        # Keys that must exist, and keys that must not.
+        self.acknowledged: set[str] = set()
+        self.discarded: set[str] = set()
+
+    def put(self, endpoint: str) -> None:
+        self.sent += 1
+        key = f"{PREFIX}{self.sent}"
+        run(*self.command, f"--endpoints={endpoint}", "put", key, "value")
+        self.acknowledged.add(key)
+
+    def keys_at(self, endpoint: str) -> set[str]:
+        return set(run(*self.command, f"--endpoints={endpoint}", "get", PREFIX, "--prefix", "--keys-only").split())
+
+    @contextmanager
+    def running(self) -> Iterator[None]:
+        """Writes to the nodes in turn until the block ends. So a second cluster at any of their addresses would get writes."""
+        stop = threading.Event()
+
+        def write() -> None:
+            while not stop.wait(PAUSE_S):
+                endpoints = self.endpoints
+                try:
+                    self.put(endpoints[self.sent % len(endpoints)])
+                except Failure:
+                    continue
+
+        writer = threading.Thread(target=write)
+        writer.start()
+        try:
+            yield
+        finally:
+            stop.set()
+            writer.join()
+
+    def go_back_to(self, keys: set[str]) -> None:
+        """Expects only these of the acknowledged keys from now on."""
+        require(keys < self.acknowledged, "the load has written nothing that a restore could discard")
+        self.discarded |= self.acknowledged - keys
+        self.acknowledged = set(keys)
+
+    def verify(self) -> None:
+        """Each node must take a write, and must then have all acknowledged writes."""
+        for endpoint in self.endpoints:
+            self.wait_for_write(endpoint)
+        for endpoint in self.endpoints:
+            keys = self.keys_at(endpoint)
+            lost = self.acknowledged - keys
+            require(not lost, f"{endpoint} has lost {len(lost)} acknowledged writes, such as {min(lost, default='')}")
+            require(not keys & self.discarded, f"{endpoint} has keys of the cluster before the restore")
+
+    def wait_for_write(self, endpoint: str) -> None:
+        def has_written() -> bool:
+            self.put(endpoint)
+            return True
+
+        until(f"{endpoint} takes a write", has_written)

@@ -1,0 +1,68 @@
+"""The machines of one installation, and the checks after each procedure."""
+
+import re
+import subprocess
+from pathlib import Path
+
+from .load import Load
+from .machines import Lan, Machine, boot, require, run
+
+# The servers of a machine, each with its user and its service.
+SERVERS = "ps --no-headers -C raft-server,etcd -o user,unit || true"
+
+
+class Site:
+    """`work/share` is `/share` on each machine. It has the packages."""
+
+    def __init__(self, lan: Lan, machines: list[Machine], work: Path) -> None:
+        self.lan = lan
+        self.machines = machines
+        self.share = work / "share"
+        self.etcdctl = work / "etcd-client/usr/bin/etcdctl"
+        self.load = Load(lan, self.etcdctl, [])
+        # The service that must run on each machine, with its user. The other machines must run no server.
+        self.services: dict[Machine, tuple[str, str]] = {}
+
+    def renew(self, machines: list[Machine]) -> None:
+        for machine in machines:
+            machine.replace_disk()
+        boot(machines)
+
+    def check(self) -> None:
+        """Checks the services and the data, before and after a reboot of all machines under load."""
+        self.check_state()
+        with self.load.running():
+            boot([machine for machine in self.machines if machine.process])
+        self.check_state()
+        print(f"  after a reboot, {len(self.load.endpoints)} nodes have all {len(self.load.acknowledged)} writes", flush=True)
+
+    def check_state(self) -> None:
+        self.load.verify()
+        for machine in self.machines:
+            if machine.process:
+                running = [tuple(line.split()) for line in machine.run(SERVERS).splitlines()]
+                expected = [self.services[machine]] if machine in self.services else []
+                require(running == expected, f"m{machine.number} runs {running} instead of {expected}")
+
+    def diagnose(self) -> str:
+        journal = "journalctl --no-pager --lines 12 --unit 'raft-*' --unit etcd"
+        return "".join(f"m{it.number}:\n{it.run(journal)}" for it in self.machines if it.process and it.process.poll() is None)
+
+
+def install(machine: Machine, package: str) -> None:
+    machine.run(f"dpkg --install /share/{package}_*.deb")
+
+
+def download_etcd(work: Path) -> None:
+    """Gets Debian's packages of etcd, and unpacks its client for the load."""
+    # apt keeps the environment of the user, which may name a proxy.
+    download = subprocess.run(["apt-get", "download", "etcd-server", "etcd-client"], cwd=work / "share", capture_output=True, text=True, check=False)
+    require(download.returncode == 0, f"could not download etcd: {download.stderr}")
+    run("dpkg-deb", "--extract", next((work / "share").glob("etcd-client_*.deb")), work / "etcd-client")
+
+
+def with_keys(file: str, replacement: str) -> str:
+    """Replaces those top-level keys of a YAML file that `replacement` has."""
+    for key in re.findall(r"^(\w+):", replacement, re.MULTILINE):
+        file = re.sub(rf"^{key}:.*\n(?: .*\n)*", "", file, flags=re.MULTILINE)
+    return replacement + file

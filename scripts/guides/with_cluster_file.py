@@ -1,0 +1,167 @@
+"""The procedures for nodes with a cluster file. Each continues where the one before it has ended."""
+
+import re
+from collections.abc import Callable
+
+from .load import Load
+from .machines import Machine, require, until
+from .pages import Section
+from .site import Site, install, with_keys
+
+FILE = "/etc/raft/cluster.yaml"
+
+
+class Cluster:
+    """The operator keeps the cluster file and the certificates in `/share/own`."""
+
+    def __init__(self, site: Site) -> None:
+        self.site = site
+        self.own = site.share / "own"
+        self.nodes: dict[int, Machine] = {}
+
+    def procedures(self) -> list[Callable[[], None]]:
+        return [self.deploy, self.add, self.remove, self.replace, self.update, self.restore, self.recover, self.move]
+
+    def run(self, node: int, script: str) -> str:
+        return self.nodes[node].run(f"cd /etc/raft; N={node}\n{script}")
+
+    def run_twice(self, node: int, script: str) -> None:
+        """An operator must be able to repeat each command."""
+        self.run(node, "\n".join(f"{line}\n{line}" for line in script.splitlines()))
+
+    def place(self, nodes: dict[int, Machine]) -> None:
+        self.nodes = nodes
+        self.site.services = {machine: ("raft", f"raft-server@{node}.service") for node, machine in nodes.items()}
+        self.site.load.endpoints = [f"https://{machine.address}:7101" for machine in nodes.values()]
+
+    def edit(self, change: Callable[[str], str]) -> None:
+        """Changes the cluster file of the operator, and copies it to the machines."""
+        file = self.own / "cluster.yaml"
+        file.write_text(change(file.read_text()))
+        for machine in self.nodes.values():
+            machine.run(f"if [ -d /etc/raft ]; then cp /share/own/cluster.yaml {FILE}.new; mv {FILE}.new {FILE}; fi")
+
+    def create_certificates(self, machine: Machine) -> None:
+        machine.run("cd /share/own\n" + Section("tls.md", "Create the certificates").scripts()[0])
+
+    def prepare(self, node: int) -> None:
+        machine = self.nodes[node]
+        install(machine, "raft-server")
+        machine.run(f"cp /share/own/cluster.yaml {FILE}; mkdir /etc/raft/certs")
+        machine.write("/etc/raft/options", Section("deploy.md", "Prepare each machine").inline("OPTIONS=") + "\n")
+        machine.run(f"cp /share/own/certs/{{ca.crt,n{node}.crt,n{node}.key,admin.pem}} /etc/raft/certs")
+        machine.run(Section("tls.md", "Create the certificates").blocks("sh")[0])
+
+    def deploy(self) -> None:
+        """deployment with TLS"""
+        site = self.site
+        site.renew(site.machines)
+        self.own.mkdir()
+        (self.own / "cluster.yaml").write_text(Section("deploy.md", "Prepare each machine").blocks("yaml")[0])
+        admin = self.own / "certs/admin.pem"
+        site.load = Load(site.lan, site.etcdctl, [f"--cacert={self.own}/certs/ca.crt", f"--cert={admin}", f"--key={admin}"])
+        self.place(dict(enumerate(site.machines[:3], 1)))
+        install(self.nodes[1], "raft-server")
+        self.create_certificates(self.nodes[1])
+        start, found = Section("deploy.md", "Start the cluster").scripts()
+        for node in self.nodes:
+            self.prepare(node)
+            self.run(node, start)
+        self.run(1, found)
+
+    def add(self) -> None:
+        """a new node"""
+        section = Section("members.md", "Add or remove a node")
+        with self.site.load.running():
+            self.edit(lambda file: file.replace("storage:", f"  {section.inline('- {id: 4')}\nstorage:"))
+            self.create_certificates(self.nodes[1])
+            self.place({**self.nodes, 4: self.site.machines[3]})
+            self.prepare(4)
+            self.run_twice(4, section.scripts()[0])
+
+    def remove(self) -> None:
+        """the removal of a node"""
+        add, disable = Section("members.md", "Add or remove a node").scripts()
+        with self.site.load.running():
+            self.edit(lambda file: re.sub(r".*\{id: 4,.*\n", "", file))
+            self.run_twice(1, add.splitlines()[1])
+            self.run_twice(4, disable)
+            self.place({node: self.nodes[node] for node in (1, 2, 3)})
+
+    def replace(self) -> None:
+        """a new machine for a node that has lost its disk"""
+        with self.site.load.running():
+            self.site.renew([self.nodes[2]])
+            self.prepare(2)
+            self.run_twice(2, Section("members.md", "Replace a node that lost its disk").scripts()[0])
+
+    def update(self) -> None:
+        """an update"""
+        with self.site.load.running():
+            for machine in self.nodes.values():
+                install(machine, "raft-server")
+            for node in self.nodes:
+                self.run(node, Section("members.md", "Restart the nodes").scripts()[0])
+            self.run_twice(1, Section("updating.md", "Update to a new version").scripts()[0])
+
+    def restore(self) -> None:
+        """a backup and its restore"""
+        load = self.site.load
+        section = Section("backups.md", "Restore a backup")
+        back_up = Section("backups.md", "Back up a cluster").scripts()[0]
+        self.run(1, "mkdir /backup\n" + back_up.splitlines()[0])
+        backup = self.run(1, "ls /backup/*.backup").strip()
+        saved = set(load.acknowledged)
+        load.verify()
+
+        reset, restore = section.scripts()
+        changes = f"{section.blocks('yaml')[0]}{section.inline('tls:')}\n"
+        self.edit(lambda file: with_keys(file, changes))
+        for node in self.nodes:
+            self.run_twice(node, reset)
+        self.run_twice(1, re.sub(r"/backup/\S+", backup, restore))
+        load.go_back_to(saved)
+        self.start_new_cluster(first=1)
+
+    def recover(self) -> None:
+        """the recovery after two of three machines are lost"""
+        section = Section("backups.md", "Recover from a lost majority")
+        inspect, recover, reset = section.scripts()
+        self.site.renew([self.nodes[1], self.nodes[2]])
+        self.run_twice(3, inspect)
+        self.edit(lambda file: with_keys(file, section.blocks("yaml")[0]))
+        self.run_twice(3, recover)
+        for node in (1, 2):
+            self.prepare(node)
+            self.run_twice(node, reset)
+        self.start_new_cluster(first=3)
+
+    def start_new_cluster(self, first: int) -> None:
+        start, add = Section("backups.md", "Start the new cluster").scripts()
+        with self.site.load.running():
+            for node in self.nodes:
+                self.run_twice(node, start)
+            self.run_twice(first, add)
+
+    def move(self) -> None:
+        """the move of a node to another machine"""
+        section = Section("members.md", "Move a node")
+        old = self.nodes[2]
+        new = self.site.machines[3]
+        with self.site.load.running():
+            self.site.renew([new])
+            self.run(2, section.inline("systemctl disable"))
+            self.run(2, "mv /var/lib/raft/n2 /share/n2; chown -R root: /share/n2")
+            self.place({**self.nodes, 2: new})
+            self.edit(lambda file: file.replace(old.address, new.address))
+            self.create_certificates(old)
+            self.prepare(2)
+            self.run(2, "mv /share/n2 /var/lib/raft/n2")
+            self.run(2, section.inline("systemctl enable"))
+            self.run(1, section.inline("raft-client set-config"))
+
+    def check(self) -> None:
+        self.site.check()
+        until("all nodes are up", lambda: f"{len(self.nodes)}/{len(self.nodes)} up" in self.run(1, "raft-client status"))
+        voters = self.run(1, "raft-client get-config").count("voter")
+        require(voters == len(self.nodes), f"the cluster has {voters} voters")
