@@ -84,20 +84,20 @@ spec:
   selector: {matchLabels: {app: raft-members}}
   template:
     metadata:
-      labels: {app: raft-members, client-of: raft}
-      # A running pod would get a changed cluster file only after a minute.
-      annotations: {replicas: "3"}
+      labels: {"app":"raft-members","client-of":"raft"}
+      annotations: {"replicas":"3"}
     spec:
       restartPolicy: Always
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: members
           command: ["raft-client","set-config","--file","/etc/raft/cluster.yaml","--watch"]
@@ -105,12 +105,19 @@ spec:
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           env:
             - {name: RAFT_CONFIG, value: /etc/raft/cluster.yaml}
             - {name: RAFT_CERT, value: /etc/raft-admin/admin.pem}
-          resources: {requests: {cpu: 10m, memory: 32Mi}, limits: {memory: 512Mi}}
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 10m
+              memory: 32Mi
           volumeMounts:
             - {name: config, mountPath: /etc/raft, readOnly: true}
             - {name: admin, mountPath: /etc/raft-admin, readOnly: true}
@@ -133,19 +140,20 @@ spec:
   selector: {matchLabels: {app: raft}}
   template:
     metadata:
-      labels: {app: raft}
       # A change of the settings restarts the pods. Running nodes follow changes of the members and of the rights.
-      annotations: {checksum: "35c5120aa503c0a0"}
+      labels: {"app":"raft"}
+      annotations: {"checksum":"35c5120aa503c0a0"}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
       terminationGracePeriodSeconds: 3600
       affinity:
         podAntiAffinity:
@@ -164,8 +172,10 @@ spec:
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           env:
             - {name: RAFT_CONFIG, value: /etc/raft/cluster.yaml}
             - {name: RAFT_CERT, value: /etc/raft-admin/admin.pem}
@@ -219,18 +229,19 @@ spec:
   ttlSecondsAfterFinished: 600
   template:
     metadata:
-      labels: {app: raft-found, client-of: raft}
+      labels: {"app":"raft-found","client-of":"raft"}
     spec:
       restartPolicy: OnFailure
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: found
           command: ["raft-client","set-config","--file","/etc/raft/cluster.yaml","--found","--timeout","24h"]
@@ -238,12 +249,19 @@ spec:
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           env:
             - {name: RAFT_CONFIG, value: /etc/raft/cluster.yaml}
             - {name: RAFT_CERT, value: /etc/raft-admin/admin.pem}
-          resources: {requests: {cpu: 10m, memory: 32Mi}, limits: {memory: 512Mi}}
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 10m
+              memory: 32Mi
           volumeMounts:
             - {name: config, mountPath: /etc/raft, readOnly: true}
             - {name: admin, mountPath: /etc/raft-admin, readOnly: true}

@@ -28,11 +28,33 @@ storage:
   size: 20Gi
   className: ""
 
-# No limit for the processor: a leader that has to pause loses its leadership. The limit of the memory determines how much data the
-# cluster takes, and Kubernetes reserves all of it.
+# The resources of each node, and of the job that recovers or restores its data. The limit of the memory determines how much data the
+# cluster takes, and Kubernetes reserves all of it. Limit the processor only if a quota demands it: a leader that has to pause loses
+# its leadership.
 resources:
   requests: {cpu: "1"}
   limits: {memory: 2Gi}
+
+# The resources of all other jobs, and of the pod NAME-members.
+jobResources:
+  requests: {cpu: 10m, memory: 32Mi}
+  limits: {memory: 512Mi}
+
+# The next four values apply to all pods, including those of jobs.
+podLabels: {}
+podAnnotations: {}
+# If the cluster assigns the ids, as OpenShift does, set runAsUser, runAsGroup and fsGroup to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+containerSecurityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
 
 # Each node needs a machine of its own. Write false for a trial on fewer machines.
 separateMachines: true

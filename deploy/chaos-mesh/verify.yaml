@@ -13,18 +13,19 @@ spec:
   ttlSecondsAfterFinished: 86400
   template:
     metadata:
-      labels: {app: raft-verify, client-of: raft}
+      labels: {"app":"raft-verify","client-of":"raft"}
     spec:
       restartPolicy: Never
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: verify
           command: ["raft-client","bench","--verify","--clean","--no-files","--duration","10m","--rate","100"]
@@ -32,12 +33,19 @@ spec:
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
             readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           env:
             - {name: RAFT_CONFIG, value: /etc/raft/cluster.yaml}
             - {name: RAFT_CERT, value: /etc/raft-admin/admin.pem}
-          resources: {requests: {cpu: 10m, memory: 32Mi}, limits: {memory: 512Mi}}
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 10m
+              memory: 32Mi
           volumeMounts:
             - {name: config, mountPath: /etc/raft, readOnly: true}
             - {name: admin, mountPath: /etc/raft-admin, readOnly: true}

@@ -54,17 +54,46 @@ annotations:
   helm.sh/hook-output-log-policy: hook-failed
 {{- end }}
 
-{{/* What the specs of all pods have in common. */}}
-{{- define "raft.pod" -}}
-automountServiceAccountToken: false
-enableServiceLinks: false
-securityContext:
+{{/* `helm upgrade --reuse-values` ignores values.yaml, so a release of an older chart lacks these values. */}}
+{{- define "raft.newerValues" -}}
+jobResources:
+  requests: {cpu: 10m, memory: 32Mi}
+  limits: {memory: 512Mi}
+podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532
   runAsGroup: 65532
   fsGroup: 65532
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
+containerSecurityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end }}
+
+{{/* One of these values. The arguments are the root and the key. */}}
+{{- define "raft.newerValue" -}}
+{{- $key := last . -}}
+{{- $default := get (include "raft.newerValues" . | fromYaml) $key -}}
+{{ get (first .).Values $key | default $default | toYaml }}
+{{- end }}
+
+{{/* The metadata of a pod. The arguments are the root, and the chart's own labels and annotations. */}}
+{{- define "raft.podMetadata" -}}
+{{- $values := (first .).Values -}}
+labels: {{ merge (index . 1) ($values.podLabels | default dict) | toJson }}
+{{- with merge (index . 2) ($values.podAnnotations | default dict) }}
+annotations: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/* What the specs of all pods have in common. */}}
+{{- define "raft.pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+securityContext:
+  {{- include "raft.newerValue" (list . "podSecurityContext") | nindent 2 }}
 {{- range $key := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
 {{- with get $.Values $key }}
 {{ $key }}: {{ toJson . }}
@@ -77,9 +106,7 @@ securityContext:
 image: {{ .Values.image }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
-  allowPrivilegeEscalation: false
-  readOnlyRootFilesystem: true
-  capabilities: {drop: [ALL]}
+  {{- include "raft.newerValue" (list . "containerSecurityContext") | nindent 2 }}
 env:
   - {name: RAFT_CONFIG, value: /etc/raft/cluster.yaml}
   - {name: RAFT_CERT, value: /etc/raft-admin{{ if not .Values.tls.issuer }}/admin.pem{{ end }}}
@@ -99,22 +126,18 @@ The template of a pod that runs one command. The keys of the argument:
   root, name, command, restartPolicy
   claims    claims to mount, by the name of their directory
   file      for a hook, which runs before Helm writes the ConfigMap: its own cluster file
-  replicas  restarts the pod if the number changes
+  replicas  restarts the pod if the number changes: a running pod would get a changed cluster file only after a minute
   env       one more environment variable
   offline   the command gets an empty directory instead of certificates
 */}}
 {{- define "raft.command" -}}
 {{- $release := .root.Release.Name -}}
+{{- $labels := dict "app" (print $release "-" .name) "client-of" $release -}}
+{{- $annotations := dict -}}
+{{- with .file }}{{ $_ := set $annotations "cluster-file" . }}{{ end -}}
+{{- with .replicas }}{{ $_ := set $annotations "replicas" (toString .) }}{{ end -}}
 metadata:
-  labels: {app: {{ $release }}-{{ .name }}, client-of: {{ $release }}}
-  {{- with .file }}
-  annotations:
-    cluster-file: {{ quote . }}
-  {{- end }}
-  {{- with .replicas }}
-  # A running pod would get a changed cluster file only after a minute.
-  annotations: {replicas: {{ quote . }}}
-  {{- end }}
+  {{- include "raft.podMetadata" (list .root $labels $annotations) | nindent 2 }}
 spec:
   restartPolicy: {{ .restartPolicy }}
   {{- include "raft.pod" .root | nindent 2 }}
@@ -128,7 +151,8 @@ spec:
       {{- if hasKey (default dict .claims) "data" }}
       resources: {{ toJson .root.Values.resources }}
       {{- else }}
-      resources: {requests: {cpu: 10m, memory: 32Mi}, limits: {memory: 512Mi}}
+      resources:
+        {{- include "raft.newerValue" (list .root "jobResources") | nindent 8 }}
       {{- end }}
       volumeMounts:
         - {name: config, mountPath: /etc/raft, readOnly: true}

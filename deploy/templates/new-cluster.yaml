@@ -47,7 +47,7 @@ spec:
   selector: {matchLabels: {app: {{ $name }}}}
   template:
     metadata:
-      labels: {app: {{ $name }}}
+      {{- include "raft.podMetadata" (list . (dict "app" $name) dict) | nindent 6 }}
     spec:
       {{- include "raft.pod" . | nindent 6 }}
       schedulingGates: [{name: never}]

@@ -33,10 +33,10 @@ spec:
   selector: {matchLabels: {app: {{ $name }}}}
   template:
     metadata:
-      labels: {app: {{ $name }}}
       {{- $settings := include "raft.settings" . | fromYaml }}
+      {{- $checksum := list (omit $settings "access") (hasKey $settings "access") | toJson | sha256sum | trunc 16 }}
       # A change of the settings restarts the pods. Running nodes follow changes of the members and of the rights.
-      annotations: {checksum: {{ list (omit $settings "access") (hasKey $settings "access") | toJson | sha256sum | trunc 16 | quote }}}
+      {{- include "raft.podMetadata" (list . (dict "app" $name) (dict "checksum" $checksum)) | nindent 6 }}
     spec:
       {{- include "raft.pod" . | nindent 6 }}
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
