@@ -1,0 +1,73 @@
+"""The steps in which the cluster loses its majority or all its data."""
+
+import json
+import subprocess
+
+from .release import PATIENCE_S, Release, refusal, require, until
+from .routine import delete_installation, lose_volume
+
+
+def lose_majority(release: Release) -> None:
+    lost, survivor = [f"{release.name}-{node}" for node in (1, 3)], f"{release.name}-2"
+    release.client("transfer-leader", "2")
+    release.client("put", "marker/last", "yes")
+    markers = release.read("marker/")
+    release.delete_volumes(*lost, now=True)
+    release.kubectl("wait", *(f"pod/{pod}" for pod in lost), "--for=create", f"--timeout={PATIENCE_S}s")
+    release.kubectl("wait", *(f"pod/{pod}" for pod in lost), "--for=jsonpath={.status.phase}=Running", f"--timeout={PATIENCE_S}s")
+    release.helm("uninstall", "--cascade=foreground", "--wait")
+    error = refusal("an empty survivor", lambda: release.chart("install", config={"cluster": {"name": "recovered"}}, recover={"node": 1}))
+    require("nothing to recover" in error, f"Helm has not explained the empty survivor: {error}")
+    release.helm("uninstall", "--cascade=foreground", "--wait")
+    release.chart("install", recover={"node": 2})
+    until("the survivor serves", lambda: release.kubectl("exec", survivor, "--", "raft-client", "get", "marker/last"))
+    release.delete_volumes(*lost)
+    release.wait_until_healthy()
+    require(release.read("marker/") == markers, "the recovered keys differ from those of the survivor")
+    with release.load("recovery"):
+        release.chart("upgrade", "--wait")
+        release.chart("upgrade", "--wait", recover={"node": 0})
+
+
+def roll_back_without_data(release: Release) -> None:
+    """Begins with a new installation, because only its revision has the job that founds a cluster."""
+    delete_installation(release)
+    release.chart("install", "--wait", restore={"claim": "", "file": ""})
+    release.wait_until_healthy()
+    release.kubectl("wait", f"job/{release.name}-found-1", "--for=condition=Complete", f"--timeout={PATIENCE_S}s")
+    release.chart("upgrade", "--wait")
+    release.delete_volumes(*release.pods(), now=True)
+    release.helm("rollback", "1")
+    release.kubectl("wait", f"job/{release.name}-found-1", "--for=condition=Complete", f"--timeout={PATIENCE_S}s")
+
+    def last_indexes() -> list[int]:
+        command = ["exec", f"{release.name}-1", "--", "raft-client", "status", "--json"]
+        done = subprocess.run(release.kubectl_command(*command), capture_output=True, text=True, check=False)
+        return [node["last"] for node in json.loads(done.stdout or "{}").get("nodes", []) if node["last"] is not None]
+
+    until("all nodes answer", lambda: len(last_indexes()) == release.values["replicas"])
+    require(not any(last_indexes()), "the rollback has founded an empty cluster")
+
+
+def back_up_and_restore(release: Release) -> None:
+    with release.load("backup"):
+        markers, lists = release.read("marker/"), release.read("bench/")
+        release.kubectl("create", "job", "backup", f"--from=cronjob/{release.name}-backup")
+        release.kubectl("wait", "job/backup", "--for=condition=Complete", f"--timeout={PATIENCE_S}s")
+    file = next(word for word in release.kubectl("logs", "job/backup").split() if word.startswith("/backup/"))
+    release.client("put", "marker/late", "yes")
+    release.values.update(config={"cluster": {"name": "restored"}}, restore={"claim": "backups", "file": "typo"})
+    for _ in range(2):
+        delete_installation(release)
+        error = refusal("a mistyped backup", lambda: release.chart("install", "--wait"))
+        require("/backup/typo" in error, f"Helm has not explained the mistyped backup: {error}")
+    release.chart("upgrade", "--install", "--wait", restore={"claim": "backups", "file": file})
+    release.wait_until_healthy()
+    require(release.read("marker/") == markers, "the restored keys differ from those at the backup")
+    restored = release.read("bench/")
+    require(all(restored.get(key, b"").startswith(value) for key, value in lists.items()), "the backup lacks appends")
+    release.client("del", "--prefix", "bench/")
+    with release.load("restore"):
+        # The same values must not restore again, not even for the node that began with the backup.
+        release.chart("upgrade", "--wait")
+        lose_volume(release)
