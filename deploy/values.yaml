@@ -84,7 +84,8 @@ backup:
   schedule: "0 3 * * *"
   keep: 7
 
-# At the installation, makes a new cluster from the claim of this node, after a majority is lost. Has no effect on a running release.
+# At the installation, makes a new cluster from the claim of this node, after a majority is lost. It changes no running cluster.
+# While this value is set, Helm fails unless the cluster has a leader.
 recover:
   node: 0
 

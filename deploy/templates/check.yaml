@@ -1,4 +1,14 @@
 {{- $name := .Release.Name }}
+{{- /* Helm would adopt an object that is being deleted, and report a release whose pods never start. */}}
+{{- $statefulSet := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $deployment := lookup "apps/v1" "Deployment" .Release.Namespace (print $name "-members") }}
+{{- $cronJob := lookup "batch/v1" "CronJob" .Release.Namespace (print $name "-backup") }}
+{{- range list $statefulSet $deployment $cronJob }}
+{{- if dig "metadata" "deletionTimestamp" "" . }}
+{{- $hint := "Repeat the command when its pods are gone. A pod on a dead machine remains until the machine has the taint node.kubernetes.io/out-of-service" }}
+{{- fail (printf "the %s %s is being deleted. %s" .kind .metadata.name $hint) }}
+{{- end }}
+{{- end }}
 {{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}
 {{- $present := index .data "cluster.yaml" | fromYaml | dig "cluster" "name" "" }}
 {{- if ne $present (include "raft.settings" $ | fromYaml).cluster.name }}

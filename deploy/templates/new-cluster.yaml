@@ -69,3 +69,18 @@ spec:
   template:
     {{- include "raft.command" $job | nindent 4 }}
 {{- end }}
+
+{{- if and $survivor (include "raft.seesCluster" .) }}
+{{- $command := list "raft-client" "get-leader" "--wait" "4m" }}
+---
+# Lets Helm fail unless the new cluster has a leader. `helm --wait` cannot do this, because the other pods are not ready yet.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "raft.metadata" (list . "-await-leader") | nindent 2 }}
+  {{- include "raft.hook" "post-install,post-upgrade" | nindent 2 }}
+spec:
+  backoffLimit: 0
+  template:
+    {{- include "raft.command" (dict "root" . "name" "await-leader" "command" $command "restartPolicy" "Never") | nindent 4 }}
+{{- end }}
