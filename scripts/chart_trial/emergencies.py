@@ -3,25 +3,27 @@
 import json
 import subprocess
 
+from . import guide
 from .release import PATIENCE_S, Release, refusal, require, until
 from .routine import delete_installation, lose_volume
 
 
 def lose_majority(release: Release) -> None:
-    lost, survivor = [f"{release.name}-{node}" for node in (1, 3)], f"{release.name}-2"
+    recovery, new_volumes = guide.blocks("Recover from a lost majority")
+    lost = [f"{release.name}-{node}" for node in (1, 3)]
     release.client("transfer-leader", "2")
     release.client("put", "marker/last", "yes")
     markers = release.read("marker/")
-    release.delete_volumes(*lost, now=True)
+    release.destroy_volumes(*lost)
     release.kubectl("wait", *(f"pod/{pod}" for pod in lost), "--for=create", f"--timeout={PATIENCE_S}s")
     release.kubectl("wait", *(f"pod/{pod}" for pod in lost), "--for=jsonpath={.status.phase}=Running", f"--timeout={PATIENCE_S}s")
-    release.helm("uninstall", "--cascade=foreground", "--wait")
-    error = refusal("an empty survivor", lambda: release.chart("install", config={"cluster": {"name": "recovered"}}, recover={"node": 1}))
+    release.values.update(config={"cluster": {"name": "recovered"}}, recover={"node": 1})
+    error = refusal("an empty survivor", lambda: guide.follow(release, *recovery))
     require("nothing to recover" in error, f"Helm has not explained the empty survivor: {error}")
-    release.helm("uninstall", "--cascade=foreground", "--wait")
-    release.chart("install", recover={"node": 2})
-    until("the survivor serves", lambda: release.kubectl("exec", survivor, "--", "raft-client", "get", "marker/last"))
-    release.delete_volumes(*lost)
+    release.values.update(recover={"node": 2})
+    guide.follow(release, *recovery)
+    release.client_at(2, "get", "marker/last")
+    guide.follow(release, *new_volumes)
     release.wait_until_healthy()
     require(release.read("marker/") == markers, "the recovered keys differ from those of the survivor")
     with release.load("recovery"):
@@ -36,7 +38,7 @@ def roll_back_without_data(release: Release) -> None:
     release.wait_until_healthy()
     release.kubectl("wait", f"job/{release.name}-found-1", "--for=condition=Complete", f"--timeout={PATIENCE_S}s")
     release.chart("upgrade", "--wait")
-    release.delete_volumes(*release.pods(), now=True)
+    release.destroy_volumes(*release.pods())
     release.helm("rollback", "1")
     release.kubectl("wait", f"job/{release.name}-found-1", "--for=condition=Complete", f"--timeout={PATIENCE_S}s")
 
@@ -49,17 +51,25 @@ def roll_back_without_data(release: Release) -> None:
     require(not any(last_indexes()), "the rollback has founded an empty cluster")
 
 
+def back_up(release: Release) -> tuple[str, str]:
+    """Returns the file of a new backup, and the machine that has written it."""
+    release.kubectl("create", "job", "backup", f"--from=cronjob/{release.name}-backup")
+    release.kubectl("wait", "job/backup", "--for=condition=Complete", f"--timeout={PATIENCE_S}s")
+    file = next(word for word in release.kubectl("logs", "job/backup").split() if word.startswith("/backup/"))
+    machine = release.get("pods", "--selector=job-name=backup")["items"][0]["spec"]["nodeName"]
+    release.kubectl("delete", "job", "backup")
+    return file, machine
+
+
 def back_up_and_restore(release: Release) -> None:
+    (restore,) = guide.blocks("Restore a backup")
     with release.load("backup"):
         markers, lists = release.read("marker/"), release.read("bench/")
-        release.kubectl("create", "job", "backup", f"--from=cronjob/{release.name}-backup")
-        release.kubectl("wait", "job/backup", "--for=condition=Complete", f"--timeout={PATIENCE_S}s")
-    file = next(word for word in release.kubectl("logs", "job/backup").split() if word.startswith("/backup/"))
+        file, _ = back_up(release)
     release.client("put", "marker/late", "yes")
     release.values.update(config={"cluster": {"name": "restored"}}, restore={"claim": "backups", "file": "typo"})
     for _ in range(2):
-        delete_installation(release)
-        error = refusal("a mistyped backup", lambda: release.chart("install", "--wait"))
+        error = refusal("a mistyped backup", lambda: guide.follow(release, *restore))
         require("/backup/typo" in error, f"Helm has not explained the mistyped backup: {error}")
     release.chart("upgrade", "--install", "--wait", restore={"claim": "backups", "file": file})
     release.wait_until_healthy()

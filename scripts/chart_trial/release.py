@@ -45,7 +45,7 @@ def refusal(what: str, command: Callable[[], object]) -> str:
         command()
     except Failure as failure:
         return str(failure)
-    raise Failure(f"Helm has accepted {what}")
+    raise Failure(f"the command has accepted {what}")
 
 
 def until(what: str, condition: Callable[[], object]) -> None:
@@ -72,7 +72,8 @@ class Release:
             "image": image,
             "replicas": 3,
             "separateMachines": sum(not node["spec"].get("taints") for node in self.get("nodes")["items"]) >= 5,
-            "resources": {"requests": {"cpu": "50m", "memory": "128Mi"}, "limits": {"memory": "512Mi"}},
+            "resources": {"requests": {"cpu": "50m", "memory": "128Mi"}, "limits": {"cpu": "2", "memory": "512Mi"}},
+            "jobResources": {"limits": {"cpu": "1"}},
             "storage": {"size": "2Gi"},
             "backup": {"claim": "backups"},
             "verify": {"duration": "5s", "rate": 30},
@@ -88,18 +89,29 @@ class Release:
     def get(self, *arguments: str) -> Any:
         return json.loads(self.kubectl("get", *arguments, "--output", "json"))
 
-    def helm(self, command: str, *arguments: str | Path, stdin: str = "") -> str:
-        target = ["--kube-context", self.context, "--namespace", self.name, "--timeout", f"{PATIENCE_S}s"]
-        return run("helm", command, self.name, *arguments, *target, stdin=stdin)
+    def helm_command(self, command: str, *arguments: str) -> list[str]:
+        return ["helm", command, "--kube-context", self.context, "--namespace", self.name, "--timeout", f"{PATIENCE_S}s", *arguments]
+
+    def helm(self, command: str, *arguments: str) -> str:
+        return run(*self.helm_command(command, self.name, *arguments))
+
+    def write_values(self) -> str:
+        """Returns the argument of `--values`: the script's own values, and then the files of the user."""
+        file = self.work / "my.yaml"
+        file.write_text(json.dumps(self.values))
+        return ",".join([str(file), *self.values_files])
 
     def chart(self, command: str, *arguments: str, **values: object) -> str:
         """Runs a command of Helm with the chart. The given values stay for later calls."""
         self.values.update(values)
-        return self.helm(command, CHART, "--values=-", *(f"--values={file}" for file in self.values_files), *arguments,
-                         stdin=json.dumps(self.values))
+        return self.helm(command, str(CHART), "--values", self.write_values(), *arguments)
 
     def client(self, *arguments: str, stdin: str = "") -> str:
         return self.kubectl("exec", "--stdin", f"deployment/{self.name}-members", "--", "raft-client", *arguments, stdin=stdin)
+
+    def client_at(self, node: int, *arguments: str) -> str:
+        """Asks one node from its own pod, so that the answer depends on no other pod and on no DNS cache."""
+        return self.kubectl("exec", f"{self.name}-{node}", "--", "raft-client", "--endpoints=localhost:7101", *arguments)
 
     def pods(self) -> dict[str, str]:
         """The unique id of each node's pod."""
@@ -121,10 +133,10 @@ class Release:
         until("the surplus pods are gone", lambda: len(self.pods()) == len(ids))
         until("all nodes are healthy voters", lambda: self.voters() == ids and self.client("status"))
 
-    def delete_volumes(self, *pods: str, now: bool = False) -> None:
-        """With `now`, the pods do not wait until the cluster can spare them."""
+    def destroy_volumes(self, *pods: str) -> None:
+        """The pods do not wait until the cluster can spare them."""
         self.kubectl("delete", "persistentvolumeclaims", *(f"data-{pod}" for pod in pods), "--wait=false")
-        self.kubectl("delete", "pods", *pods, f"--now={now}")
+        self.kubectl("delete", "pods", *pods, "--now")
 
     def certs(self, *arguments: str) -> None:
         """Runs `raft-server certs`, and stores the files in the secret."""

@@ -1,9 +1,11 @@
 """The steps of normal operation, in which the cluster keeps its majority."""
 
 import json
+import secrets
 import time
 from functools import partial
 
+from . import guide
 from .release import PATIENCE_S, Release, refusal, require, until
 
 # Far less than a pod waits for the cluster, and more than a DNS cache keeps a name.
@@ -11,6 +13,9 @@ UNINSTALL_MAX_S = 120
 
 
 def install(release: Release) -> None:
+    # The quota refuses each pod that has no limit for the processor.
+    release.apply("ResourceQuota", "processors", spec={"hard": {"limits.cpu": "20"}})
+    release.kubectl("label", "namespace", release.name, "pod-security.kubernetes.io/enforce=restricted")
     nodes = [{"id": node} for node in range(1, 10)]
     (release.work / "names.yaml").write_text(f"cluster: {{name: {release.name}}}\nnodes: {json.dumps(nodes)}\n")
     release.certs()
@@ -68,7 +73,9 @@ def drain(release: Release) -> None:
 def lose_volume(release: Release) -> None:
     pod = release.leader()
     before = release.get("persistentvolumeclaim", f"data-{pod}")["metadata"]["uid"]
-    release.delete_volumes(pod)
+    (commands,) = guide.blocks("Replace a lost disk")
+    node = pod.removeprefix(release.name)
+    guide.follow(release, *(command.replace("raft-3", f"raft{node}") for command in commands))
     release.wait_until_healthy()
     require(release.get("persistentvolumeclaim", f"data-{pod}")["metadata"]["uid"] != before, "the pod has its old volume")
     release.client("hash")
@@ -95,6 +102,16 @@ def replace_authority(release: Release) -> None:
     admin = (release.work / "certs/admin.pem").read_text()
     until("all nodes use the new authority", lambda: release.client("--cert", "/dev/stdin", "status", stdin=admin))
     release.wait_until_healthy()
+
+
+def add_password(release: Release) -> None:
+    password = secrets.token_hex(8)
+    release.apply("Secret", "root", stringData={"password": password})
+    release.chart("upgrade", rootPassword={"secret": "root"})
+    release.wait_until_healthy()
+    as_root = partial(release.client, "--user=root", "--password-file=/dev/stdin", "get", "marker/installed")
+    until("root can log in", lambda: as_root(stdin=password))
+    refusal("a wrong password", lambda: as_root(stdin="wrong"))
 
 
 def uninstall(release: Release) -> None:
