@@ -44,8 +44,8 @@ enum StopAdvice {
     Spared,
     /// The node itself says that it belongs to no majority. An election may be in progress.
     NoLeader,
-    /// The cluster needs the node, but all other healthy voters have announced their stops.
-    Shutdown,
+    /// The cluster needs the node, but no other voter will keep running: each is down, or has announced its stop.
+    Shutdown(&'static str),
     Wait(String),
 }
 
@@ -109,10 +109,10 @@ impl StopRequest {
                     return Ok("the other voters are a healthy majority".to_owned());
                 }
                 StopAdvice::NoLeader => "no node knows a leader".to_owned(),
-                StopAdvice::Shutdown => {
+                StopAdvice::Shutdown(reason) => {
                     let seen = shutdown.get_or_insert(now..now);
                     seen.end = now;
-                    let reason = "all other voters are down or about to stop".to_owned();
+                    let reason = reason.to_owned();
                     if self.allows_shutdown && SHUTDOWN_AFTER <= now - seen.start {
                         return Ok(reason);
                     }
@@ -236,7 +236,11 @@ fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) 
         return StopAdvice::Now("a cluster of one or two nodes can never spare one".to_owned());
     }
     if !stopping.is_empty() && missing.len() + 1 == voters.len() {
-        return StopAdvice::Shutdown;
+        return StopAdvice::Shutdown("all other voters are down or about to stop");
+    }
+    // After a recovery, the other nodes of the file may never have started.
+    if voters.len() == 1 && view.answers().all(|node| node.status.node_id == id) {
+        return StopAdvice::Shutdown("it is the only voter, and no other member answers");
     }
     refusal.unwrap_or_else(|| {
         StopAdvice::Wait(if missing.is_empty() {
@@ -271,6 +275,9 @@ mod tests {
             ("H", 1, 1, None, "Now"),
             ("HH", 2, 2, None, "Now"),
             ("HHD", 1, 3, Some(2), "Shutdown"),
+            ("Hdd", 1, 3, None, "Shutdown"),
+            ("Hee", 1, 3, None, "Wait"),
+            ("HLd", 1, 3, None, "Wait"),
             ("HHHDD", 1, 5, Some(2), "Wait"),
             ("DDH", 3, 3, None, "NoLeader"),
             ("DDH", 2, 3, None, "Wait"),
