@@ -206,14 +206,16 @@ pub fn main<S: StateMachine + Default>() -> ExitCode {
     fatal::abort_on_panic();
     raft_console::static_nss::resolve_without_plugins();
     let done = etcd::run::<S>().unwrap_or_else(|| Cli::of_process::<S>().run::<S>());
-    done.unwrap_or_else(|Failure { code, error, hint }| {
+    let code = done.unwrap_or_else(|Failure { code, error, hint }| {
         fatal::report_exit(fatal::Cause::Other, &error);
         report("error", error);
         if let Some(hint) = hint {
             report("hint", program::named(&hint));
         }
         code.into()
-    })
+    });
+    logging::flush();
+    code
 }
 
 impl Cli {

@@ -20,17 +20,6 @@ static WRITER: OnceLock<QueuedWriter> = OnceLock::new();
 thread_local! {
     /// Whether this is the thread of the outlet. It writes its own lines directly.
     static WRITES: Cell<bool> = const { Cell::new(false) };
-    /// Waits for the last lines when the thread that started logging ends. That is usually the main
-    /// thread, and the process ends with it.
-    static LAST_LINES: LastLines = const { LastLines };
-}
-
-struct LastLines;
-
-impl Drop for LastLines {
-    fn drop(&mut self) {
-        flush();
-    }
 }
 
 /// Starts the outlet's thread. If the system cannot start a thread, each line is written by the
@@ -45,7 +34,6 @@ pub(super) fn start() {
     });
     if let Ok(outlet) = outlet {
         drop(WRITER.set(outlet));
-        LAST_LINES.with(|_| ());
     }
 }
 
