@@ -264,7 +264,7 @@ impl RecoveryError {
             Self::Refound(ForceNewClusterError::Storage(StorageError::Disk(error)))
                 if error.source.kind() == io::ErrorKind::ResourceBusy =>
             {
-                "a mount point cannot be renamed: set storage.dir to a new directory inside it"
+                "a mount point cannot be moved: set storage.dir to a new directory inside the old one"
             }
             Self::Refound(ForceNewClusterError::Storage(error)) => {
                 return error.hint().map(str::to_owned);

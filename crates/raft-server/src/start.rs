@@ -8,7 +8,7 @@ mod connection_threads;
 mod disk_threads;
 mod founder;
 mod joining;
-pub(crate) mod origin;
+mod origin;
 mod preflight;
 mod running;
 

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use raft_api::cluster::{ClusterSpec, NodeConfig};
-use raft_core::{Incarnation, NodeId};
+use raft_core::{Incarnation, Membership, NodeId};
 use raft_replica::{
     Disk, DiskError, ForceNewClusterError, ForcedNewCluster, NewCluster, ReadOnlyDisk, RealDisk,
     StateMachine, StorageError, force_new_cluster, inspect,
@@ -22,7 +22,7 @@ use crate::error::{RecoveryError, ServerError};
 
 pub(crate) use self::etcd_snapshot::{importer, open_etcd_snapshot, read_etcd_snapshot};
 pub(crate) use self::piped::BackupSource;
-pub(crate) use self::place::{has_served, missing_dirs, remove_empty};
+pub(crate) use self::place::{missing_dirs, remove_empty};
 pub(crate) use self::reset::{Found, reset};
 pub(crate) use self::restore::{RestoreError, RestoreOptions, Restored, hint_for, restore};
 
@@ -67,7 +67,7 @@ pub(crate) fn from_survivor<S: StateMachine + Default>(
         Ok(force_new_cluster((&read_only, &data_dir), (&disk, into), new, S::default)?)
     };
     let (state, backup) = if in_place {
-        place::replace(&data_dir, fill)?
+        place::replace::<_, RecoveryError>(&data_dir, fill)?
     } else {
         (place::create(&member.data_dir, Some(&data_dir), fill)?, data_dir.clone())
     };
@@ -86,6 +86,24 @@ pub(crate) fn is_recovered(data_dir: &Path, config: &ClusterSpec) -> bool {
         && identity.bootstrap.is_empty()
         && found.problems.is_empty()
         && is_alone
+}
+
+/// Whether a cluster may depend on what is in this directory. That is not so if its node has only waited to join, or
+/// has not run since a restoration: the only member of a cluster votes for itself before it does anything else.
+pub(crate) fn has_served(dir: &Path) -> bool {
+    if !place::has_identity(dir) {
+        return false;
+    }
+    let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
+    let Ok(found) = inspect(&disk, dir) else { return true };
+    let Some(identity) = &found.identity else { return true };
+    let members = found.membership().map(Membership::members).unwrap_or_default();
+    let is_unused = found.problems.is_empty()
+        && identity.bootstrap.is_empty()
+        && found.log.hard_state.vote.is_none()
+        && found.log.entries.is_empty()
+        && members.iter().all(|id| *id == identity.node);
+    !is_unused
 }
 
 fn is_same_dir(one: &Path, other: &Path) -> bool {

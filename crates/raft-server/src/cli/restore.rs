@@ -47,7 +47,7 @@ Then add each other member with `etcdctl member add`, and start it with an empty
 /// does not change the file. It refuses a data directory in which a member of a cluster has run.
 ///
 /// Exit code: 0 the new cluster was created, 2 it was not. A refused snapshot of etcd leaves nothing behind. After
-/// another failure, the node does not start until the command has succeeded.
+/// another failure, the node does not start with an empty store.
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = format!("{AFTER_HELP}\n\n{EXAMPLE_WITH_FLAGS}"))]
@@ -144,8 +144,8 @@ pub(super) fn without_etcd(command: clap::Command) -> clap::Command {
         "{about}\n\n\
          `raft-client backup` makes this file. This command does not change it. It refuses a data directory in \
          which a member of a cluster has run.\n\n\
-         Exit code: 0 the new cluster was created, 2 it was not. After a failure, the node does not start until the \
-         command has succeeded."
+         Exit code: 0 the new cluster was created, 2 it was not. After a failure, the node does not start with an \
+         empty store."
     );
     let command = command.about(about).long_about(long_about).after_long_help(AFTER_HELP);
     without_etcd_flags(command)
@@ -166,7 +166,13 @@ fn describe(
     config: &ClusterSpec,
     steps: &str,
 ) -> String {
-    let Restored { state, data_dir, from_etcd } = restored;
+    let Restored { state, data_dir, from_etcd, kept } = restored;
+    let kept = kept.as_ref().map_or_else(String::new, |kept| {
+        format!(
+            "The earlier directory, in which no node had served, is kept as {}\n",
+            kept.display()
+        )
+    });
     let items = state.items;
     let content = match from_etcd {
         Some((revision, leases, auth)) => {
@@ -198,7 +204,7 @@ fn describe(
         "{node} is now the only member of the new cluster `{name}`{cluster_id}.\n\
          It has {content}.\n\
          Its data directory is {dir}\n\
-         \n\
+         {kept}\n\
          {steps}{upgrade}",
         dir = data_dir.display(),
         node = state.node,

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use crate::process::private_files::FILE_MODE;
 
-pub(crate) const FILE: &str = "ORIGIN";
+const FILE: &str = "ORIGIN";
 
 /// Returns the path of the original if this directory is a copy that no node has used yet.
 pub(super) fn of_copy(data_dir: &Path) -> Option<String> {

@@ -22,7 +22,7 @@ use raft_core::{Incarnation, Membership, NodeId, Place};
 use tokio::sync::{Mutex, watch};
 use tokio::task::spawn_blocking;
 
-pub(crate) use self::sightings::{FILE as SIGHTINGS_FILE, Sighting};
+pub(crate) use self::sightings::Sighting;
 use self::sightings::{Sightings, name_and_port};
 use crate::process::clock::wall_ms;
 

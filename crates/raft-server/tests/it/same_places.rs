@@ -89,6 +89,16 @@ async fn reset_leaves_the_data_of_its_cluster_and_of_a_running_node() {
     assert_eq!(cluster.get("key").await.unwrap(), b"value");
 }
 
+#[tokio::test]
+async fn reset_corrects_an_earlier_reset_with_a_wrong_id() {
+    let cluster = renamed().await;
+    done(&cluster, &["reset", "--id", "3"]);
+    fs::remove_dir_all(cluster.data_dir(2)).unwrap();
+    fs::rename(cluster.data_dir(3), cluster.data_dir(2)).unwrap();
+    done(&cluster, &["reset", "--id", "2"]);
+    assert_eq!(json(&cluster.data_dir(2))["identity"]["node"], 2);
+}
+
 /// With the same file on all machines, two nodes could otherwise each begin a cluster.
 #[tokio::test]
 async fn only_the_first_node_of_the_file_gets_the_data() {
@@ -134,7 +144,9 @@ async fn restore_replaces_a_directory_only_until_its_node_has_served() {
     cluster.kill(1);
     done(&cluster, &restore);
     refused(&cluster, &["restore", "cluster.yaml", "--id", "1"]);
-    done(&cluster, &restore);
+    let said = done(&cluster, &restore);
+    let (_, kept) = said.lines().find_map(|line| line.split_once(" is kept as ")).unwrap();
+    assert_eq!(json(kept.as_ref())["identity"]["cluster_name"], "next", "restore deletes nothing");
 
     cluster.start(1);
     cluster.put("new", b"value").await;

@@ -6,19 +6,15 @@ use std::fs::{self, Metadata};
 use std::io;
 use std::os::unix::fs::{MetadataExt as _, lchown};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use nix::errno::Errno;
 use nix::fcntl::{AT_FDCWD, RenameFlags, renameat2};
-use raft_core::Membership;
 use raft_replica::disk::{LOCK_FILE, UNFINISHED_RECOVERY, create_dir_all};
-use raft_replica::{Disk, ForceNewClusterError, ReadOnlyDisk, RealDisk, StorageError, inspect};
+use raft_replica::{Disk as _, ForceNewClusterError, ReadOnlyDisk, RealDisk, StorageError};
 
 use super::{RecoveryError, during};
 use crate::process::private_files;
-use crate::start::origin;
-use crate::transport::address_book::SIGHTINGS_FILE;
 
 /// The file that makes a directory the data directory of a node.
 const IDENTITY: &str = "IDENTITY";
@@ -28,14 +24,10 @@ const ROOT: u32 = 0;
 /// Everything else in a new data directory.
 const CONTENT: [&str; 2] = ["snapshots", "wal"];
 
-/// What the start of a node adds to its data directory, even if the node only waits.
-const NOTES: [&str; 2] = [origin::FILE, SIGHTINGS_FILE];
-
-/// Creates the data directory `dir`, in which no node may [have served](has_served). `fill` writes it at another
+/// Creates the data directory `dir`, which must be missing or empty. `fill` writes it at another
 /// path. After an error, this path remains as an empty directory, because a node would take an empty
-/// `dir` for that of a new cluster. The new directory has the owner
-/// of `old`, unless `dir` exists and belongs to another user than root. Without `old`, it has the owner
-/// of the directory above it.
+/// `dir` for that of a new cluster. The new directory belongs to the first of these owners that is not root: that of
+/// `dir` if it exists, that of `old`, and that of the directory above.
 ///
 /// The other path is inside `dir`, because `dir` may be the mount point of a disk. A node does not
 /// start in a directory that contains other files but no `IDENTITY`, and `IDENTITY` arrives last.
@@ -44,19 +36,25 @@ pub(super) fn create<T, E: From<RecoveryError>>(
     old: Option<&Path>,
     fill: impl FnOnce(&Path) -> Result<T, E>,
 ) -> Result<T, E> {
-    let above = dir.ancestors().find(|dir| dir.exists()).unwrap_or(dir);
+    let above = dir.ancestors().skip(1).find(|dir| dir.exists()).unwrap_or(dir);
     let missing = missing_dirs(dir);
     let done = create_in(dir, |unfinished| {
         // The owner comes first: after a failure, the next attempt finds `dir` and keeps its owner.
         let mut owner = metadata(dir)?;
         if !missing.is_empty() || owner.uid() == ROOT {
             owner = metadata(old.unwrap_or(above))?;
+            if owner.uid() == ROOT {
+                owner = metadata(above)?;
+            }
             missing.iter().chain([&dir]).try_for_each(|dir| set_owner(dir, &owner))?;
         }
         // This can fail for a mount point. Its content is private nevertheless.
         drop(private_files::narrow_one(dir));
-        let done = fill(unfinished)?;
-        set_owner_of_all(unfinished, &owner)?;
+        let filled = fill(unfinished);
+        // After a failure, the owner must be able to repeat the command.
+        let given = set_owner_of_all(unfinished, &owner);
+        let done = filled?;
+        given?;
         Ok(done)
     });
     if done.is_err() {
@@ -82,14 +80,14 @@ fn create_in<T, E: From<RecoveryError>>(
     fill: impl FnOnce(&Path) -> Result<T, E>,
 ) -> Result<T, E> {
     // A node may be running in a complete directory. The error should not be that it is locked.
-    refuse_served(dir)?;
+    refuse_complete(dir)?;
     // No sync comes before the mark below, because a node would start in an empty directory.
     let is_missing = |dir: &&Path| !dir.exists() && !dir.as_os_str().is_empty();
     let missing: Vec<_> = dir.ancestors().take_while(is_missing).collect();
     let make = |dir: &Path| RealDisk.create_dir(dir).map_err(|error| during("create", dir, error));
     missing.iter().rev().try_for_each(|dir| make(dir))?;
     let _lock = ReadOnlyDisk::hold(dir).map_err(RecoveryError::from)?;
-    refuse_served(dir)?;
+    refuse_complete(dir)?;
     clear(dir)?;
     refuse_other_files(dir)?;
     let unfinished = dir.join(UNFINISHED_RECOVERY);
@@ -101,7 +99,6 @@ fn create_in<T, E: From<RecoveryError>>(
         create_dir_all(&RealDisk, path).map_err(|it| during(it.op, &it.path, it.source))?;
     }
     let done = fill(&unfinished).and_then(|done| {
-        discard_unused(dir)?;
         publish(&unfinished, dir)?;
         Ok(done)
     });
@@ -116,42 +113,8 @@ pub(super) fn has_identity(dir: &Path) -> bool {
     dir.join(IDENTITY).exists()
 }
 
-/// Whether a cluster may depend on what is in this directory. That is not so if its node has only waited to join, or
-/// has not run since a restoration: the only member of a cluster votes for itself before it does anything else.
-pub(crate) fn has_served(dir: &Path) -> bool {
-    if !has_identity(dir) {
-        return false;
-    }
-    let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
-    let Ok(found) = inspect(&disk, dir) else { return true };
-    let Some(identity) = &found.identity else { return true };
-    let members = found.membership().map(Membership::members).unwrap_or_default();
-    let is_unused = found.problems.is_empty()
-        && identity.bootstrap.is_empty()
-        && found.log.hard_state.vote.is_none()
-        && found.log.entries.is_empty()
-        && members.iter().all(|id| *id == identity.node);
-    !is_unused
-}
-
-/// Removes the data directory of a node that has not served. The new directory must be complete, so that [`clear`]
-/// removes the rest after a crash.
-fn discard_unused(dir: &Path) -> Result<(), RecoveryError> {
-    if !has_identity(dir) {
-        return Ok(());
-    }
-    for name in NOTES.into_iter().chain([IDENTITY]) {
-        let path = dir.join(name);
-        if path.exists() {
-            fs::remove_file(&path).map_err(|error| during("remove", &path, error))?;
-            RealDisk.sync_dir(dir).map_err(|error| during("sync", dir, error))?;
-        }
-    }
-    CONTENT.iter().try_for_each(|name| remove(&dir.join(name)))
-}
-
-fn refuse_served(dir: &Path) -> Result<(), RecoveryError> {
-    if has_served(dir) {
+fn refuse_complete(dir: &Path) -> Result<(), RecoveryError> {
+    if has_identity(dir) {
         return Err(ForceNewClusterError::Exists { dir: dir.into() }.into());
     }
     Ok(())
@@ -159,10 +122,7 @@ fn refuse_served(dir: &Path) -> Result<(), RecoveryError> {
 
 fn refuse_other_files(dir: &Path) -> Result<(), RecoveryError> {
     let names = RealDisk.list(dir).map_err(|error| during("read", dir, error))?;
-    let mut harmless = vec![LOCK_FILE, UNFINISHED_RECOVERY, "lost+found"];
-    if has_identity(dir) {
-        harmless.extend(CONTENT.into_iter().chain(NOTES).chain([IDENTITY]));
-    }
+    let harmless = [LOCK_FILE, UNFINISHED_RECOVERY, "lost+found"];
     match names.into_iter().find(|name| !harmless.contains(&name.as_str())) {
         None => Ok(()),
         Some(found) => {
@@ -193,8 +153,8 @@ fn publish(unfinished: &Path, dir: &Path) -> Result<(), RecoveryError> {
 /// Removes the files of an incomplete recovery from `dir`. The directory that marks it stays.
 fn clear(dir: &Path) -> Result<(), RecoveryError> {
     let unfinished = dir.join(UNFINISHED_RECOVERY);
-    // While only the new directory has an `IDENTITY`, the content of `dir` is discarded, or comes from `publish`.
-    if has_identity(&unfinished) && !has_identity(dir) {
+    // As long as `IDENTITY` is still there, the content of `dir` can only come from `publish`.
+    if unfinished.join(IDENTITY).exists() {
         CONTENT.iter().try_for_each(|name| remove(&dir.join(name)))?;
         RealDisk.sync_dir(dir).map_err(|error| during("sync", dir, error))?;
     }
@@ -211,10 +171,11 @@ fn clear(dir: &Path) -> Result<(), RecoveryError> {
 /// Replaces the data directory `dir` by a new directory, which `fill` writes beside it. Returns the
 /// new path of the old directory. The new directory has the owner of the old
 /// one. After an error, `dir` is as it was before.
-pub(super) fn replace<T>(
+pub(super) fn replace<T, E: From<RecoveryError>>(
     dir: &Path,
-    fill: impl FnOnce(&Path) -> Result<T, RecoveryError>,
-) -> Result<(T, PathBuf), RecoveryError> {
+    fill: impl FnOnce(&Path) -> Result<T, E>,
+) -> Result<(T, PathBuf), E> {
+    refuse_mount_points(dir)?;
     // No other data ever has this name, so a directory with this name can be removed.
     let unfinished = beside(dir, &format!(".{UNFINISHED_RECOVERY}"));
     remove(&unfinished)?;
@@ -230,6 +191,36 @@ pub(super) fn replace<T>(
         drop(remove(&unfinished));
     }
     done
+}
+
+/// Like [`replace`], for a directory that the caller has not locked. Returns `None` if the directory `must_stay`.
+pub(super) fn replace_unless<T, E: From<RecoveryError>>(
+    dir: &Path,
+    must_stay: impl Fn(&Path) -> Result<bool, E>,
+    fill: impl FnOnce(&Path) -> Result<T, E>,
+) -> Result<Option<(T, PathBuf)>, E> {
+    // The node may be running. The answer should not be that its directory is locked.
+    if must_stay(dir)? {
+        return Ok(None);
+    }
+    // The canonical path, so that new directories can be created beside the directory.
+    let dir = dir.canonicalize().map_err(|error| during("read", dir, error))?;
+    let _lock = ReadOnlyDisk::hold(&dir).map_err(RecoveryError::from)?;
+    if must_stay(&dir)? {
+        return Ok(None);
+    }
+    replace(&dir, fill).map(Some)
+}
+
+/// A mount point inside `dir` would move with it, but only until the next reboot.
+fn refuse_mount_points(dir: &Path) -> Result<(), RecoveryError> {
+    let device = metadata(dir)?.dev();
+    for path in CONTENT.map(|name| dir.join(name)) {
+        if fs::symlink_metadata(&path).is_ok_and(|it| it.dev() != device) {
+            return Err(during("set aside", &path, Errno::EBUSY.into()));
+        }
+    }
+    Ok(())
 }
 
 /// Puts the new directory in the place of the old directory, atomically if the file system supports

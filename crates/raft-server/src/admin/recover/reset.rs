@@ -6,7 +6,7 @@ use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_core::{Incarnation, Membership};
 use raft_replica::{ForceNewClusterError, Identity, ReadOnlyDisk, RealDisk};
 
-use super::{RecoveryError, during, place};
+use super::{RecoveryError, has_served, place};
 
 /// What a reset has found in the data directory.
 #[derive(Debug)]
@@ -38,13 +38,13 @@ pub(crate) fn reset(config: &ClusterSpec, node: &NodeConfig) -> Result<Found, Re
         place::create(dir, None, fill)?;
         return Ok(Found::Nothing);
     }
-    let present = Identity::load(&ReadOnlyDisk, dir).map_err(ForceNewClusterError::from)?;
-    if present.is_some_and(|it| it.cluster == waiting.cluster) {
-        return Ok(Found::OwnCluster);
-    }
-    // The canonical path, so that new directories can be created beside the directory.
-    let dir = dir.canonicalize().map_err(|error| during("read", dir, error))?;
-    let _lock = ReadOnlyDisk::hold(&dir)?;
-    let ((), kept) = place::replace(&dir, fill)?;
-    Ok(Found::OtherCluster(kept))
+    let is_own = |dir: &Path| {
+        let present = Identity::load(&ReadOnlyDisk, dir).map_err(ForceNewClusterError::from)?;
+        // An earlier reset may have had a wrong id.
+        Ok(present.is_some_and(|it| {
+            it.cluster == waiting.cluster && (it.node == node.id || has_served(dir))
+        }))
+    };
+    let replaced = place::replace_unless(dir, is_own, fill)?;
+    Ok(replaced.map_or(Found::OwnCluster, |((), kept)| Found::OtherCluster(kept)))
 }

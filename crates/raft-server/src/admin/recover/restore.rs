@@ -15,7 +15,9 @@ use raft_replica::{
 };
 
 use super::etcd_snapshot::{importer, open_etcd_snapshot, read_etcd_snapshot};
-use super::{BackupSource, RecoveryError, first_member, new_cluster, place, wrong_nodes};
+use super::{
+    BackupSource, RecoveryError, first_member, has_served, new_cluster, place, wrong_nodes,
+};
 use crate::memory::budget::MemoryBudget;
 
 /// The choices of the operator that concern etcd.
@@ -38,6 +40,8 @@ pub(crate) struct Restored {
     pub(crate) data_dir: PathBuf,
     /// The revision, the number of leases and the users, if the file is a snapshot of etcd.
     pub(crate) from_etcd: Option<(i64, usize, AuthSummary)>,
+    /// The new path of an earlier data directory, in which no node had served.
+    pub(crate) kept: Option<PathBuf>,
 }
 
 /// An error that prevented the restoration.
@@ -56,7 +60,7 @@ pub(crate) enum RestoreError {
 
 /// Makes a new cluster, which `config` describes and whose only member is node `id`, from a backup.
 /// `S` is the type of its state machine. A refused snapshot of etcd leaves nothing behind. After any other
-/// failure, a mark keeps the node from starting without data.
+/// failure, an earlier data directory is unchanged, or a mark keeps the node from starting without data.
 pub(crate) fn restore<S: StateMachine>(
     backup: &Path,
     (id, config): (NodeId, &ClusterSpec),
@@ -81,16 +85,23 @@ pub(crate) fn restore<S: StateMachine>(
             restore_store(store, (&disk, into), (id, new), learners).map_err(BackupError::from)?;
         Ok::<_, RestoreError>((state, Some(numbers)))
     };
-    let mark = member.data_dir.join(UNFINISHED_RECOVERY);
+    let data_dir = member.data_dir.clone();
+    if place::has_identity(&data_dir) {
+        let replaced = place::replace_unless(&data_dir, |dir| Ok(has_served(dir)), fill)?;
+        let exists = || RecoveryError::from(ForceNewClusterError::Exists { dir: data_dir.clone() });
+        let ((state, from_etcd), kept) = replaced.ok_or_else(exists)?;
+        return Ok(Restored { state, data_dir, from_etcd, kept: Some(kept) });
+    }
+    let mark = data_dir.join(UNFINISHED_RECOVERY);
     let missing = place::missing_dirs(&mark);
-    let (state, from_etcd) = place::create(&member.data_dir, None, fill).inspect_err(|error| {
+    let (state, from_etcd) = place::create(&data_dir, None, fill).inspect_err(|error| {
         // A snapshot that has lost its beginning is not recognised.
         let is_unknown = matches!(error, RestoreError::Backup(BackupError::NotABackup { .. }));
         if matches!(error, RestoreError::Etcd(..)) || (has_etcd_flags && is_unknown) {
             place::remove_empty(&missing);
         }
     })?;
-    Ok(Restored { state, data_dir: member.data_dir.clone(), from_etcd })
+    Ok(Restored { state, data_dir, from_etcd, kept: None })
 }
 
 /// Keeps the node for which a restoration was meant from starting without data.

@@ -13,7 +13,7 @@ use raft_core::{Incarnation, NodeId, ProcessId};
 use serde_json::{Value, json};
 
 /// The name of the file in the data directory.
-pub(crate) const FILE: &str = "PEERS";
+pub(super) const FILE: &str = "PEERS";
 
 /// An older file is ignored. DNS knows its addresses by then, and the data directory may be part of
 /// a copy of the whole cluster, which must not find the original nodes.
