@@ -79,8 +79,9 @@ pub trait Node: Debug + Send + Sync + 'static {
     /// Whether the node with this id is a member, as far as this node knows.
     fn is_member(&self, id: u64) -> bool;
 
-    /// Returns a member whose cluster file lacks the section `access`, if the file of this node has it.
-    async fn member_without_access(&self) -> Option<u64>;
+    /// Returns the members that lack the section `access`, if this node has it. A member that does not answer counts
+    /// only if it was in the `earlier` result.
+    async fn members_without_access(&self, earlier: &[u64]) -> Vec<u64>;
 
     /// The id of the cluster, or 0 if the node does not know it yet.
     fn cluster_id(&self) -> u64;

@@ -252,8 +252,8 @@ impl Node for MemoryNode {
         id == MEMBER_ID
     }
 
-    async fn member_without_access(&self) -> Option<u64> {
-        None
+    async fn members_without_access(&self, _earlier: &[u64]) -> Vec<u64> {
+        Vec::new()
     }
 
     fn cluster_id(&self) -> u64 {

@@ -45,12 +45,13 @@ pub fn read_root_password(path: &Path) -> Result<String, String> {
 /// undo each other's changes for ever.
 pub(crate) async fn run(backend: Backend, file: PathBuf) {
     let (mut applied, mut reported) = (String::new(), String::new());
+    let mut without_access = Vec::new();
     loop {
         let path = file.clone();
         let Ok(read) = spawn_blocking(move || read_root_password(&path)).await else { return };
         let problem = match read {
             Ok(password) if password == applied => None,
-            Ok(password) => match set_up(&backend, &password).await {
+            Ok(password) => match set_up(&backend, &password, &mut without_access).await {
                 Ok(RootState::Postponed) => None,
                 Ok(_) => {
                     if let Some(warning) = raft_api::password::warning(&file, &password) {
@@ -105,7 +106,12 @@ impl Backend {
     }
 }
 
-async fn set_up(backend: &Backend, password: &str) -> Result<RootState, CallError> {
+/// `without_access` has the members that lacked the section `access` when they last answered.
+async fn set_up(
+    backend: &Backend,
+    password: &str,
+    without_access: &mut Vec<u64>,
+) -> Result<RootState, CallError> {
     let until = Instant::now() + TIME_LIMIT;
     let read = |store: &Store| Arc::clone(store.auth());
     let auth = backend.inspect(Freshness::Linearizable, until, read).await?;
@@ -114,7 +120,10 @@ async fn set_up(backend: &Backend, password: &str) -> Result<RootState, CallErro
     }
     // A node that has closed itself to a client once does not open itself again.
     let may_postpone = !auth.is_enabled() && backend.root() != RootState::Settled;
-    if may_postpone && let Some(member) = backend.node().member_without_access().await {
+    if may_postpone {
+        *without_access = backend.node().members_without_access(without_access).await;
+    }
+    if may_postpone && let Some(member) = without_access.first() {
         if backend.root_state().send_replace(RootState::Postponed) != RootState::Postponed {
             tracing::warn!(
                 "the node enables passwords when n{member} has the section `access`, too. Until then, every \

@@ -214,8 +214,8 @@ impl Node for EtcdNode {
         self.context.node.address_book.members().contains(&NodeId(id))
     }
 
-    async fn member_without_access(&self) -> Option<u64> {
-        members::find_without_access(&self.context).await.map(|id| id.0)
+    async fn members_without_access(&self, earlier: &[u64]) -> Vec<u64> {
+        members::find_without_access(&self.context, earlier).await
     }
 
     fn cluster_id(&self) -> u64 {

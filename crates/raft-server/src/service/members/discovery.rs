@@ -84,17 +84,25 @@ pub(crate) async fn ask(
     outdated.ok_or_else(|| errors.join("; "))
 }
 
-/// Returns a member that lacks the section `access`, if this node has one. Members that do not answer do not count.
-pub(in crate::service) async fn find_without_access(context: &ServiceContext) -> Option<NodeId> {
+/// See [`raft_etcd::Node::members_without_access`].
+pub(in crate::service) async fn find_without_access(
+    context: &ServiceContext,
+    earlier: &[u64],
+) -> Vec<u64> {
     let node = &context.node;
-    node.security.tls().filter(|tls| tls.has_access())?;
+    if !node.security.tls().is_some_and(|tls| tls.has_access()) {
+        return Vec::new();
+    }
     let others = node.address_book.members().into_iter().filter(|id| *id != node.id);
-    let lacks_access = async |id| {
+    let if_lacking = async |id: NodeId| {
         let addresses = node.address_book.peer_addresses(id);
-        let answer = ask(&node.config, &node.security, &addresses).await.ok()?;
-        (answer.cluster == node.config.name && answer.lacks_access).then_some(id)
+        let lacks_access = match ask(&node.config, &node.security, &addresses).await {
+            Ok(answer) => answer.cluster == node.config.name && answer.lacks_access,
+            Err(_) => earlier.contains(&id.0),
+        };
+        lacks_access.then_some(id.0)
     };
-    join_all(others.map(lacks_access)).await.into_iter().flatten().next()
+    join_all(others.map(if_lacking)).await.into_iter().flatten().collect()
 }
 
 async fn ask_at(security: &Security, address: &str) -> Result<ClusterMembers, String> {

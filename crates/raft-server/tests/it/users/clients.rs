@@ -141,7 +141,11 @@ async fn nobody_is_locked_out_while_the_nodes_get_a_password_in_turn() {
         assert_eq!(puts_at_node_1(&cluster).await, [Ok(()); 3], "n{id} has restarted");
     }
 
+    // The last node could be cut off, and return without a restart. The others ask it once per second.
     cluster.kill(2);
+    tokio::time::sleep(std::time::Duration::from_secs(3)).await;
+    assert_eq!(puts_at_node_1(&cluster).await, [Ok(()); 3], "the last node is away");
+
     cluster.start(2);
     let stranger = with_certificate(&cluster, "stranger").await;
     until("passwords", async || stranger.put("key").await == Err(Code::PermissionDenied)).await;
