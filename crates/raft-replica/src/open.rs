@@ -135,7 +135,8 @@ impl OpenError {
             ),
             Self::WrongCluster { .. } => Some(
                 "check cluster.name and storage.dir in the cluster file: the name of an existing cluster \
-                 cannot be changed, and each node needs its own directory",
+                 cannot be changed, and each node needs its own directory. To join a restored or recovered cluster, run \
+                 `raft-server reset`",
             ),
             Self::Storage(error) => error.hint(),
             Self::Lock(LockError::Disk(_)) => {

@@ -179,7 +179,10 @@ fn describe(wanted: &CertificatePlan, done: &IssueReport, change: Change) -> Str
             line(format!("  {id}: ca.crt {id}.crt {id}.key"));
         }
     }
-    line("Give each client its .pem file. Never copy ca.key.".to_owned());
+    line(
+        "Give each client its .pem file, and each operator admin.pem. Never copy ca.key."
+            .to_owned(),
+    );
     if done.waits {
         line(program::named(
             "The new authority issues no certificates yet. When all nodes and clients have their new files, run \

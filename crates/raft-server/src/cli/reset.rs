@@ -48,7 +48,7 @@ impl Reset {
             }
             Found::OwnCluster => format!(
                 "{} belongs to the cluster `{name}` already: nothing was changed.\n\
-                 A new cluster needs a new `cluster.name` in {}\n",
+                 If that is the old cluster, change `cluster.name` in {}\n",
                 node.data_dir.display(),
                 config.path.display()
             ),

@@ -186,7 +186,10 @@ pub(super) fn check_auth(config: &ClusterSpec, services: Services) -> Result<(),
             "only the key-value store has users and passwords".to_owned(),
             "remove `auth.root_password_file`, and give rights to certificates in the section `access`",
         ),
-        Err(reason) => (reason, "`auth.root_password_file` needs a file with one line"),
+        Err(reason) => (
+            reason,
+            "`auth.root_password_file` needs a file with one line, which the user of the node can read",
+        ),
         Ok(_) => return token_key(config).map(drop),
     };
     Err(ServerError::Settings { reason, hint: hint.to_owned() })

@@ -87,7 +87,8 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
     };
     if let Some(ids) = those(&|_, _, answer| is_foreign(answer, leader)) {
         return NextStep::Wait(format!(
-            "the data of {} belongs to another cluster than the leader's, and may be the only copy",
+            "the data of {} belongs to another cluster than the leader's, and may be the only copy. After a \
+             restore or a recovery, copy the cluster file there, and run `raft-server reset`",
             names(ids)
         ));
     }

@@ -69,6 +69,7 @@ impl CertificatesError {
             }
             _ => format!(
                 "run `raft-server certs --node {}` on the machine that has ca.key, and copy the files here. \
+                 If the cluster has a new name, set `tls.name` to the old one instead. \
                  For certificates from another source, docs/reference/security.md lists the requirements",
                 id.0
             ),
