@@ -18,7 +18,7 @@ class Etcd:
         self.machines = site.machines[:3]
 
     def procedures(self) -> list[Callable[[], None]]:
-        return [self.deploy, self.move, self.update_etcd, self.purge_etcd, self.move_back]
+        return [self.deploy, self.move, self.update_etcd, self.purge_etcd, self.restore, self.move_back]
 
     def expect(self, user: str, service: str) -> None:
         self.site.services = dict.fromkeys(self.machines, (user, service))
@@ -43,14 +43,29 @@ class Etcd:
 
     def move(self) -> None:
         """the move from etcd"""
-        copy, save, stop, restore, add = Section(PAGE, "Move from etcd").scripts()
-        first = self.machines[0]
+        copy, save, stop, _, _ = Section(PAGE, "Move from etcd").scripts()
         for machine in self.machines:
             install(machine, "raft-server")
             machine.run(copy)
-        first.run(save)
+        self.machines[0].run(save)
         for machine in self.machines:
             machine.run(stop)
+        self.start_from_snapshot()
+
+    def restore(self) -> None:
+        """a snapshot and its restore"""
+        load = self.site.load
+        self.machines[0].run(Section(PAGE, "Move from etcd").scripts()[1])
+        saved = set(load.acknowledged)
+        load.verify()
+        for machine in self.machines:
+            machine.run(Section(PAGE, "Restore a snapshot").scripts()[0])
+        load.go_back_to(saved)
+        self.start_from_snapshot()
+
+    def start_from_snapshot(self) -> None:
+        *_, restore, add = Section(PAGE, "Move from etcd").scripts()
+        first = self.machines[0]
         first.run(restore.splitlines()[0])
         first.run(restore)
         for name, machine in zip(NAMES[1:], self.machines[1:], strict=True):
