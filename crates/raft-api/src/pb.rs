@@ -26,5 +26,10 @@ pub mod etcd {
 #[doc(hidden)]
 pub const FORWARD: &str = "raft-forward";
 
+/// The method for a stream of linearizable reads. It takes [`QueryRequest`]s, and answers them in their order, with the
+/// messages of `ProposeStream`. It is internal to the project.
+#[doc(hidden)]
+pub const QUERY_STREAM: &str = "/raft.v1.Reads/QueryStream";
+
 /// The descriptors of all services, for gRPC reflection.
 pub const FILE_DESCRIPTOR_SET: &[u8] = include_bytes!("../generated/raft_descriptor.bin");

@@ -38,6 +38,10 @@ pub const STATE_MACHINE: &str = "raft-state-machine-bin";
 #[doc(hidden)]
 pub const DETOURS: &str = "raft-detours";
 
+/// In the metadata of the answer to `GetIdentity`, if the node serves [`QUERY_STREAM`](crate::pb::QUERY_STREAM). Internal.
+#[doc(hidden)]
+pub const HAS_QUERY_STREAM: &str = "raft-has-query-stream";
+
 /// In the metadata of the answer to `GetMemory`, the number of bytes of the history. Internal.
 #[doc(hidden)]
 pub const HISTORY_BYTES: &str = "raft-history-bytes";

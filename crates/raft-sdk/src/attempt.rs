@@ -176,7 +176,7 @@ impl<'a> LeaderRequest<'a> {
     }
 
     /// The size of the request, or the expected size of its result if that is larger.
-    fn bytes(self, link: &Link) -> usize {
+    pub(crate) fn bytes(self, link: &Link) -> usize {
         match self {
             Self::Propose { command, .. } => command.len(),
             Self::Query { query, .. } => query.len().max(link.choice.expected_read_bytes()),
@@ -201,7 +201,7 @@ impl<'a> LeaderRequest<'a> {
                 if forward_until.is_some() {
                     Box::pin(propose_forwarded(connection.api(), request, forward_until)).await
                 } else if link.shares_stream(command.len()) {
-                    let answer = connection.writes.call(request).await;
+                    let answer = connection.streams.writes.call(request).await;
                     return streamed_reply(link, &connection, answer);
                 } else {
                     propose(&connection.channel, request).await
@@ -337,6 +337,13 @@ pub(crate) fn streamed_reply(
         Err(Loss::Broken(status)) => status,
     };
     Err(failed_on(link, connection, of_status(&status)))
+}
+
+/// Returns the answer to a read in a stream, if the read has succeeded.
+pub(crate) fn streamed_read(link: &Link, answer: Result<Bytes, Loss>) -> Option<Reply> {
+    let reply = proposed(ProposeAnswer::decode(answer.ok()?).ok()?).ok()?;
+    link.choice.note_read(reply.result.len());
+    Some(reply)
 }
 
 /// Discards the connection, unless the node itself has answered.

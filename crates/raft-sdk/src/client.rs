@@ -349,9 +349,19 @@ impl Client {
     ) -> Result<Found<Bytes>, ClientError> {
         let ask = LeaderRequest::Query { query: &query, consistency };
         let mut tries = RetryState::new(&self.0.options, within);
-        let reply = match from {
-            ReadFrom::Leader => self.read_from_leader(ask, &mut tries).await,
-            ReadFrom::Any | ReadFrom::Followers => self.ask_any_member(ask, from, &mut tries).await,
+        let reply = match (from, consistency) {
+            (ReadFrom::Leader, Consistency::Linearizable) => {
+                match self.query_at_once(&query, &mut tries).await {
+                    Ok(reply) => Ok(reply),
+                    Err(first) => {
+                        Box::pin(self.read_from_leader(first.map(|it| *it), ask, &mut tries)).await
+                    }
+                }
+            }
+            (ReadFrom::Leader, _) => Box::pin(self.read_from_leader(None, ask, &mut tries)).await,
+            (ReadFrom::Any | ReadFrom::Followers, _) => {
+                Box::pin(self.ask_any_member(ask, from, &mut tries)).await
+            }
         };
         match reply {
             Ok(Reply { result, receipt, .. }) => Ok(Found { value: result, receipt }),

@@ -70,6 +70,8 @@ pub struct NodeIdentity {
     pub expiring_file: Option<String>,
     /// The name of the node's state machine. `None` if the node does not report it.
     pub state_machine: Option<String>,
+    /// Whether reads can share a stream to the node.
+    pub(crate) has_query_stream: bool,
 }
 
 impl NodeIdentity {
@@ -132,6 +134,7 @@ impl From<pb::GetIdentityResponse> for NodeIdentity {
             rules_max: answer.rules_max,
             expiring_file: None,
             state_machine: None,
+            has_query_stream: false,
         }
     }
 }

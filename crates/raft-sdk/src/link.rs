@@ -35,14 +35,21 @@ const CONNECT_STEPS: usize = 3;
 /// After a node has not answered, the client asks other nodes first for this time.
 const AVOIDANCE: Duration = Duration::from_secs(2);
 
-/// Writes up to this size share a stream. A node may let larger writes wait, and in a stream all later
-/// writes would wait with them.
+/// Requests up to this size share a stream. A node may let larger writes wait, and in a stream all later
+/// requests would wait with them.
 const SHARED_BYTES_MAX: usize = 4 << 10;
 
 const PROPOSE_STREAM: PathAndQuery =
     PathAndQuery::from_static("/raft.v1.ManagementRpc/ProposeStream");
 
-type WriteStream = CallStream<pb::ProposeRequest>;
+const QUERY_STREAM: PathAndQuery = PathAndQuery::from_static(pb::QUERY_STREAM);
+
+/// The streams that the small requests of a connection share. Each opens with its first request.
+#[derive(Debug)]
+pub(crate) struct Streams {
+    pub(crate) writes: CallStream<pb::ProposeRequest>,
+    pub(crate) reads: CallStream<pb::QueryRequest>,
+}
 
 /// The address of a node and the connections to it.
 #[derive(Debug)]
@@ -92,8 +99,8 @@ struct Current {
     identified_at: Option<Instant>,
     /// The id of the client's cluster when the client last checked that the node belongs to it.
     trusted_for: Option<u64>,
-    writes: Option<Arc<WriteStream>>,
-    /// When the client last replaced the stream of this connection.
+    streams: Option<Arc<Streams>>,
+    /// When the client last replaced the streams of this connection.
     stream_replaced_at: Option<Instant>,
 }
 
@@ -102,8 +109,7 @@ struct Current {
 pub(crate) struct Connection {
     /// Shared, because cloning the channel itself takes a lock that every request needs.
     pub(crate) channel: Arc<Channel>,
-    /// The stream that writes share.
-    pub(crate) writes: Arc<WriteStream>,
+    pub(crate) streams: Arc<Streams>,
     /// The identity of the node.
     pub(crate) identity: Arc<NodeIdentity>,
     trusted_for: Option<u64>,
@@ -118,8 +124,11 @@ impl Connection {
     }
 }
 
-fn write_stream(channel: &Channel) -> Arc<WriteStream> {
-    Arc::new(WriteStream::new(channel.clone(), PROPOSE_STREAM, MESSAGE_BYTES_MAX))
+fn new_streams(channel: &Channel) -> Arc<Streams> {
+    Arc::new(Streams {
+        writes: CallStream::new(channel.clone(), PROPOSE_STREAM, MESSAGE_BYTES_MAX),
+        reads: CallStream::new(channel.clone(), QUERY_STREAM, MESSAGE_BYTES_MAX),
+    })
 }
 
 fn api(channel: &Channel) -> Api {
@@ -205,7 +214,7 @@ impl Link {
             let is_old = current.identified_at.is_some_and(|at| age <= at.elapsed());
             if is_old && current.identity.own_address() != Some(&self.addr) {
                 current.channel = None;
-                current.writes = None;
+                current.streams = None;
             }
         }
     }
@@ -336,7 +345,7 @@ impl Link {
         identity: NodeIdentity,
         at: Instant,
     ) -> Connection {
-        let writes = write_stream(&channel);
+        let streams = new_streams(&channel);
         let channel = Arc::new(channel);
         let identity = Arc::new(identity);
         let mut current = self.lock(slot);
@@ -346,10 +355,10 @@ impl Link {
             identity: Arc::clone(&identity),
             identified_at: Some(at),
             trusted_for: None,
-            writes: Some(Arc::clone(&writes)),
+            streams: Some(Arc::clone(&streams)),
             stream_replaced_at: None,
         };
-        Connection { channel, writes, identity, trusted_for: None, slot, number: current.number }
+        Connection { channel, streams, identity, trusted_for: None, slot, number: current.number }
     }
 
     /// Waits for a request to this node until the node has been silent for `limit`. Each round trip of a new
@@ -428,7 +437,7 @@ impl Link {
         let mut current = self.lock(connection.slot);
         if current.number == connection.number {
             current.channel = None;
-            current.writes = None;
+            current.streams = None;
         }
     }
 
@@ -438,7 +447,7 @@ impl Link {
         for slot in 0..self.slots.len() {
             let mut current = self.lock(slot);
             if current.stream_replaced_at.is_none_or(|at| at <= began) {
-                current.writes = current.channel.as_deref().map(write_stream);
+                current.streams = current.channel.as_deref().map(new_streams);
                 current.stream_replaced_at = Some(Instant::now());
             }
         }
@@ -449,7 +458,7 @@ impl Link {
         self.pipelined || bytes <= SHARED_BYTES_MAX
     }
 
-    /// The connection for a small write, if it is open, is trusted, and leads to this node itself. A
+    /// The connection for a small request, if it is open, is trusted, and leads to this node itself. A
     /// tracer needs the general way.
     pub(crate) fn ready_for(&self, bytes: usize, node: u64) -> Option<Connection> {
         let connection =
@@ -462,10 +471,11 @@ impl Link {
 
     fn current(&self, slot: usize) -> Option<Connection> {
         let current = self.lock(slot);
-        let (channel, writes) = (current.channel.clone()?, current.writes.clone()?);
+        let channel = current.channel.clone()?;
+        let streams = current.streams.clone()?;
         let identity = Arc::clone(&current.identity);
         let Current { number, trusted_for, .. } = *current;
-        Some(Connection { channel, writes, identity, trusted_for, slot, number })
+        Some(Connection { channel, streams, identity, trusted_for, slot, number })
     }
 
     fn lock(&self, slot: usize) -> std::sync::MutexGuard<'_, Current> {

@@ -9,7 +9,7 @@
 //! * A write or a read has a permit for its memory from its arrival to its answer. Without a permit, or with a full
 //!   channel, it is refused as overloaded, and has no effect.
 //! * Small requests have additional memory, so large requests cannot shut them out.
-//! * A client's stream sends its writes in batches, which keep their order.
+//! * A client's stream sends its requests in batches, which keep their order.
 //! * If the driver exits before it answers a write, the outcome is unknown, never "not done".
 
 mod answers;
@@ -35,7 +35,7 @@ pub(crate) use self::batch::{BatchReplies, StreamResults};
 pub(crate) use self::inspections::{SharedInspection, StoreSignals};
 pub(crate) use self::request::{
     ClientRequest, Operation, OperationKind, PATIENCE_DEFAULT, Rejection, ReplyChannel,
-    ReplyMessage, RequestResult, Write, Writes,
+    ReplyMessage, RequestResult, Write,
 };
 use crate::latency::WriteLatency;
 
@@ -50,7 +50,7 @@ pub(crate) struct Handle {
     bytes: Arc<LimitedSemaphore>,
     /// Additional memory for small requests, which is used when `bytes` is used up.
     bytes_of_small: Arc<LimitedSemaphore>,
-    /// Limits the writes in batches that the replica has not received, as the channel limits other requests.
+    /// Limits the requests in batches that the replica has not received, as the channel limits other requests.
     batched: Arc<Semaphore>,
     command_bytes_max: usize,
     stages: Arc<WriteLatency>,
@@ -218,15 +218,15 @@ impl Handle {
     /// order. The returned permit frees the batch's memory when it is dropped.
     pub(crate) fn submit(
         &self,
-        writes: Result<Writes, Rejection>,
+        batch: Result<Operation, Rejection>,
         replies: BatchReplies,
         stream: u64,
     ) -> Option<OwnedSemaphorePermit> {
         let places = take(&self.batched, replies.unanswered());
         let reply_channel = ReplyChannel::Batch(replies);
-        let taken = match writes {
-            Ok(writes) if places.is_some() => {
-                let request = ClientRequest::new(Operation::Propose(writes), reply_channel);
+        let taken = match batch {
+            Ok(batch) if places.is_some() => {
+                let request = ClientRequest::new(batch, reply_channel);
                 self.hand_over(ClientRequest { stream: Some(stream), _places: places, ..request })
             }
             Ok(_) => Err((Rejection::Replica(Refused::Overloaded), reply_channel)),
@@ -235,12 +235,12 @@ impl Handle {
         taken.map_err(|(rejection, reply_channel)| reply_channel.send_reply(Err(rejection))).ok()
     }
 
-    /// Whether there is currently room for a batch of this many writes and bytes.
-    pub(crate) fn has_room_for(&self, writes: usize, bytes: usize) -> bool {
-        let (cost, is_small) = cost(writes, bytes);
+    /// Whether there is currently room for a batch of this many requests and bytes.
+    pub(crate) fn has_room_for(&self, count: usize, bytes: usize) -> bool {
+        let (cost, is_small) = cost(count, bytes);
         let is_there = |bytes: &LimitedSemaphore| cost <= bytes.current().available_permits();
         let has_bytes = is_there(&self.bytes) || (is_small && is_there(&self.bytes_of_small));
-        self.requests.capacity() > 0 && writes <= self.batched.available_permits() && has_bytes
+        self.requests.capacity() > 0 && count <= self.batched.available_permits() && has_bytes
     }
 
     /// The memory that the requests in progress may use.
@@ -262,7 +262,7 @@ impl Handle {
 
     /// Reads the state machine.
     pub(crate) async fn query(&self, query: Bytes, consistency: Consistency) -> RequestResult {
-        self.send(Operation::Query { query, consistency }, Rejection::Stopping)?.await
+        self.send(Operation::query(query, consistency), Rejection::Stopping)?.await
     }
 
     /// Runs an inspection on the key-value store.

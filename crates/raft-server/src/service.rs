@@ -16,8 +16,8 @@ mod own_sessions;
 mod owners;
 pub(crate) mod pages;
 pub(crate) mod peer;
-pub(crate) mod proposals;
 mod relay;
+pub(crate) mod request_stream;
 mod rights;
 pub(crate) mod routes;
 

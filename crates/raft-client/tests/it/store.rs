@@ -7,7 +7,9 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use raft_client::{Client, Condition, Event, KeyValue, Keys, Op, Read, StoreError, Txn};
+use raft_client::{
+    Client, Condition, Consistency, Event, KeyValue, Keys, Op, Read, StoreError, Txn,
+};
 use tokio::time::sleep;
 
 use crate::server_cluster::ServerCluster;
@@ -75,6 +77,22 @@ async fn transaction_that_is_repeated_at_the_next_leader_is_applied_once() {
 }
 
 /// The large values do not fit into one message, so the client must also find the size of the pages.
+/// The reads begin in a shared stream. The large results together exceed the memory for its answers.
+#[tokio::test]
+async fn concurrent_reads_get_their_own_values() {
+    let real = ServerCluster::start();
+    let client = real.library().await;
+    let value = |key: u8| vec![key; if key == 0 { 512 << 10 } else { 10 }];
+    for key in 0..3 {
+        client.put(vec![key].into(), value(key).into()).await.unwrap();
+    }
+    let check = async |key| {
+        let found = client.get(vec![key].into(), Consistency::Linearizable).await.unwrap();
+        assert!(found.value.unwrap() == value(key), "key {key}");
+    };
+    join_all([0, 1, 2].repeat(100).into_iter().map(check)).await;
+}
+
 #[tokio::test]
 async fn pages_are_from_one_revision() {
     let real = ServerCluster::start();

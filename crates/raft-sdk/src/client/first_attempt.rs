@@ -1,15 +1,18 @@
-//! The first attempt at a small write, when the client has a session and a connection to the leader.
+//! The first attempt at a small write or a linearizable read, when the client has a connection to the leader.
 //!
-//! Nearly all writes end here. The general way keeps kilobytes of state for each write, and a thousand
-//! concurrent writes would spend most of their time in misses of the processor's cache.
+//! Nearly all requests end here. The general way keeps kilobytes of state for each request, and a thousand
+//! concurrent requests would spend most of their time in misses of the processor's cache.
 
 use bytes::Bytes;
 use futures_util::future::{BoxFuture, ready};
+use raft_api::pb;
 use tokio::time::timeout_at;
 
 use super::leader::SILENCE;
-use super::{Applied, Client};
-use crate::attempt::{AttemptError, LeaderRequest, Reply, propose_request, streamed_reply};
+use super::{Applied, Client, Consistency};
+use crate::attempt::{
+    AttemptError, LeaderRequest, Reply, propose_request, streamed_read, streamed_reply,
+};
 use crate::discover::Leader;
 use crate::retry::RetryState;
 use crate::session::{Session, Ticket};
@@ -36,7 +39,7 @@ impl Client {
         let ticket = self.current_session().as_ref().and_then(Session::try_ticket).ok_or(None)?;
         tries.doubt |= ticket.may_be_a_repeat();
         tries.under_way = true;
-        let mut call = connection.writes.call(propose_request(command, &ticket));
+        let mut call = connection.streams.writes.call(propose_request(command, &ticket));
         let limit = tries.attempt_begun_ends(began).min(began + SILENCE);
         let answer: BoxFuture<'static, _> = match timeout_at(limit, &mut call).await {
             Ok(answer) => {
@@ -60,5 +63,42 @@ impl Client {
             }
         };
         Err(Some(Box::new((ticket, UnfinishedAttempt { leader, answer }))))
+    }
+
+    /// Sends a linearizable read in the stream of the connection, and returns its result if it succeeds soon. A read that
+    /// fails there is repeated in a call of its own, which can wait for memory and can renew a token.
+    pub(super) async fn query_at_once(
+        &self,
+        query: &Bytes,
+        tries: &mut RetryState,
+    ) -> Result<Reply, Option<Box<UnfinishedAttempt>>> {
+        let consistency = Consistency::Linearizable;
+        let ask = LeaderRequest::Query { query, consistency };
+        let began = tries.started;
+        let directory = &self.0.directory;
+        let leader = directory.leader().filter(|_| !directory.must_relearn(began)).ok_or(None)?;
+        let connection = leader.link.ready_for(ask.bytes(&leader.link), leader.node);
+        let connection = connection.filter(|it| it.identity.has_query_stream).ok_or(None)?;
+
+        let request = pb::QueryRequest { data: query.clone(), ..pb::QueryRequest::default() };
+        let mut call = connection.streams.reads.call(request);
+        let limit = tries.attempt_begun_ends(began).min(began + SILENCE);
+        let Ok(answer) = timeout_at(limit, &mut call).await else {
+            let link = leader.link.clone();
+            let query = query.clone();
+            let answer = Box::pin(async move {
+                match streamed_read(&link, call.await) {
+                    Some(reply) => Ok(reply),
+                    None => {
+                        LeaderRequest::Query { query: &query, consistency }.send(&link, None).await
+                    }
+                }
+            });
+            return Err(Some(Box::new(UnfinishedAttempt { leader, answer })));
+        };
+        let answer = Ok(streamed_read(&leader.link, answer).ok_or(None)?);
+        self.notify(&leader.link, ask, began, &answer);
+        tries.attempts = 1;
+        answer.map(|reply| self.receive(reply, &leader, tries)).or(Err(None))
     }
 }

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::{Instant, sleep_until};
 
+use super::first_attempt::UnfinishedAttempt;
 use super::{Client, LEADER_ALONE, ReadFrom};
 use crate::attempt::{AttemptError, LeaderRequest, Reply};
 use crate::late::OverdueAttempts;
@@ -40,12 +41,14 @@ impl Client {
     /// Asks the leader. If the leader does not answer for a while, asks the other members too.
     pub(crate) async fn read_from_leader(
         &self,
+        first: Option<UnfinishedAttempt>,
         ask: LeaderRequest<'_>,
         tries: &mut RetryState,
     ) -> Result<Reply, RequestError> {
         let mut others = RetryState::new(&self.0.options, tries.left());
+        let alone_until = tries.started + LEADER_ALONE;
         let asking_others = async {
-            sleep(LEADER_ALONE).await;
+            sleep_until(alone_until).await;
             match self.ask_any_member(ask, ReadFrom::Followers, &mut others).await {
                 Ok(reply) => reply,
                 // The attempts at the leader have the more useful error.
@@ -54,7 +57,7 @@ impl Client {
         };
         tokio::select! {
             biased;
-            reply = self.ask_leader(ask, tries) => reply,
+            reply = self.ask_leader_after(first, ask, tries) => reply,
             reply = asking_others => Ok(reply),
         }
     }

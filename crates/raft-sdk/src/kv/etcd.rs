@@ -186,7 +186,7 @@ impl Client {
                 Box::pin(self.ask_any_member(ask, ReadFrom::Any, tries)).await
             }
             _ if request.is_write() => Box::pin(self.ask_leader(ask, tries)).await,
-            _ => Box::pin(self.read_from_leader(ask, tries)).await,
+            _ => Box::pin(self.read_from_leader(None, ask, tries)).await,
         };
         match reply {
             Ok(reply) => match *reply.etcd.expect("each `EtcdRequest` gets an `EtcdReply`") {

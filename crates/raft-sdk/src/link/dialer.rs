@@ -115,12 +115,20 @@ impl Dialer {
                 let detours = answer.metadata().get_all(raft_api::status_warnings::DETOURS).iter();
                 self.binding
                     .note_detours(detours.filter_map(|it| it.to_str().ok()?.split_once('=')));
+                let has_query_stream =
+                    answer.metadata().contains_key(raft_api::status_warnings::HAS_QUERY_STREAM);
                 let answer = answer.into_inner();
                 let clock_ahead_ms = clock_ahead(answer.clock_ms, asked);
                 let identity = NodeIdentity::from(answer);
                 let own = identity.own_address().map(|own| (own, &*self.addr));
                 self.binding.note_detours(own.into_iter());
-                Ok(NodeIdentity { clock_ahead_ms, expiring_file, state_machine, ..identity })
+                Ok(NodeIdentity {
+                    clock_ahead_ms,
+                    expiring_file,
+                    state_machine,
+                    has_query_stream,
+                    ..identity
+                })
             }
             Err(status) => Err(status),
         };

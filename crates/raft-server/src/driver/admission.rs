@@ -116,10 +116,13 @@ impl<S: StateMachine> Driver<S> {
                     self.proposals.push((write.client, Request { token, kind: write.kind }));
                 }
             }
-            Operation::Query { query, consistency } => {
+            Operation::Query { queries, consistency } => {
                 let consistency =
                     if self.has_no_state() { Consistency::Linearizable } else { consistency };
-                self.replica.query(self.clock.now(), token, query, consistency);
+                let now = self.clock.now();
+                for (token, query) in (token.0..).map(Token).zip(queries) {
+                    self.replica.query(now, token, query, consistency);
+                }
             }
             Operation::Inspect { consistency, .. } => {
                 self.replica.await_machine(self.clock.now(), token, consistency);

@@ -64,7 +64,7 @@ const PARKED_BYTES_MAX: usize = 64 << 20;
 const PARKED_FOR: Duration = Duration::from_millis(500);
 
 impl Requests {
-    /// Gives a request a token, which the replica uses in its answer. The writes of a batch get this
+    /// Gives a request a token, which the replica uses in its answer. The requests of a batch get this
     /// token and the following ones.
     pub(super) fn admit(&mut self, request: ClientRequest) -> (Token, Operation) {
         let ClientRequest { operation, reply_channel, since, .. } = request;
@@ -246,7 +246,7 @@ mod tests {
     }
 
     fn query() -> Operation {
-        Operation::Query { query: Bytes::new(), consistency: Consistency::Linearizable }
+        Operation::query(Bytes::new(), Consistency::Linearizable)
     }
 
     /// A parked request is refused after its waiting time, and not earlier.

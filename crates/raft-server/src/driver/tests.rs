@@ -110,7 +110,7 @@ async fn sockets_are_read_between_the_turns_of_a_backlog() {
     let mut last_answer = None;
     for _ in 0..TURNS {
         let (answer, ended) = oneshot::channel();
-        let read = Operation::Query { query: query.clone(), consistency: Consistency::Stale };
+        let read = Operation::query(query.clone(), Consistency::Stale);
         let (token, _) =
             driver.requests.admit(ClientRequest::new(read, ReplyChannel::Waits(answer)));
         driver.replica.query(driver.clock.now(), token, query.clone(), Consistency::Stale);
@@ -165,7 +165,7 @@ async fn a_leader_delays_writes_while_the_log_must_not_grow() {
     driver.submit_delayed();
     send(&mut driver, write(b"a"));
     send(&mut driver, write(b"b"));
-    let read = Operation::Query { query: Bytes::new(), consistency: Consistency::Stale };
+    let read = Operation::query(Bytes::new(), Consistency::Stale);
     send(&mut driver, read);
     assert!(proposed(&driver).is_empty());
     assert!(!driver.requests.is_empty(), "the replica has the read");
@@ -192,7 +192,7 @@ async fn a_leader_whose_disk_is_far_behind_delays_writes_and_serves_reads() {
     let write = Write::new(RequestKind::OpenSession, Owner::ANONYMOUS);
     let [write, mut read, mut upgrade] = [
         Write { patience: Duration::from_hours(1), ..write }.into(),
-        Operation::Query { query, consistency: Consistency::Stale },
+        Operation::query(query, Consistency::Stale),
         Operation::Upgrade,
     ]
     .map(|operation| {

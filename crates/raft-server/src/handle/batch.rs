@@ -1,4 +1,4 @@
-//! Returns the results of a stream's writes, which reach the driver in batches.
+//! Returns the results of a stream's requests, which reach the driver in batches.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -11,16 +11,16 @@ use raft_rpc::{Reservation, ResponseBudget};
 
 use super::{Rejection, ReplyMessage, RequestResult};
 
-/// The stream's end. It takes the results in the order of the writes. When it is dropped, the driver
-/// skips the writes that it has not begun.
+/// The stream's end. It takes the results in the order of the requests. When it is dropped, the driver
+/// skips the requests that it has not begun.
 #[derive(Debug)]
 pub(crate) struct StreamResults(Arc<SharedSlots>);
 
-/// The driver's end for one batch. If it is dropped, the outcomes of its unanswered writes are unknown.
+/// The driver's end for one batch. If it is dropped, the results of its unanswered requests are lost.
 #[derive(Debug)]
 pub(crate) struct BatchReplies {
     shared: Arc<SharedSlots>,
-    /// The positions of the writes in the stream.
+    /// The positions of the requests in the stream.
     positions: Range<u64>,
     unanswered: usize,
 }
@@ -30,32 +30,38 @@ struct SharedSlots {
     slots: Mutex<Slots>,
     /// The memory for long results that the client has not read.
     budget: ResponseBudget,
+    /// Stands for a result that is lost, or finds no memory.
+    lost: Refused,
 }
 
 #[derive(Debug, Default)]
 struct Slots {
     /// The position of the first slot in the stream.
     first: u64,
-    /// One slot for each write whose result the stream has not taken.
+    /// One slot for each request whose result the stream has not taken.
     results: VecDeque<Option<ReplyMessage>>,
     task: Option<Waker>,
     is_closed: bool,
 }
 
-const UNKNOWN: RequestResult = Err(Rejection::Replica(Refused::OutcomeUnknown));
+impl SharedSlots {
+    fn lost(&self) -> RequestResult {
+        Err(Rejection::Replica(self.lost.clone()))
+    }
+}
 
 impl StreamResults {
-    pub(crate) fn new(budget: ResponseBudget) -> Self {
-        Self(Arc::new(SharedSlots { slots: Mutex::default(), budget }))
+    pub(crate) fn new(budget: ResponseBudget, lost: Refused) -> Self {
+        Self(Arc::new(SharedSlots { slots: Mutex::default(), budget, lost }))
     }
 
-    /// Begins a batch with the next writes of the stream.
-    pub(crate) fn batch(&self, writes: usize) -> BatchReplies {
+    /// Begins a batch with the next requests of the stream.
+    pub(crate) fn batch(&self, requests: usize) -> BatchReplies {
         let mut slots = self.0.slots.lock();
         let start = slots.first + slots.results.len() as u64;
-        slots.results.extend(std::iter::repeat_with(|| None).take(writes));
-        let positions = start..start + writes as u64;
-        BatchReplies { shared: Arc::clone(&self.0), positions, unanswered: writes }
+        slots.results.extend(std::iter::repeat_with(|| None).take(requests));
+        let positions = start..start + requests as u64;
+        BatchReplies { shared: Arc::clone(&self.0), positions, unanswered: requests }
     }
 
     /// Moves the results that are next in order to `into`. The next result wakes `task`.
@@ -76,25 +82,25 @@ impl Drop for StreamResults {
 }
 
 impl BatchReplies {
-    /// Sends the result of the write that has this many writes after it in the batch. If a long result
+    /// Sends the result of the request that has this many requests after it in the batch. If a long result
     /// finds no memory, the client does not learn it.
-    pub(crate) fn send(&mut self, later_writes: u64, mut reply: ReplyMessage) {
-        if let Ok(Outcome::Applied { result, .. }) = &mut reply.ended
+    pub(crate) fn send(&mut self, later_requests: u64, mut reply: ReplyMessage) {
+        if let Ok(Outcome::Applied { result, .. } | Outcome::Read { result, .. }) = &mut reply.ended
             && Reservation::is_needed(result.len())
         {
             match self.shared.budget.try_take(result.len()) {
                 Some(reservation) => *result = reservation.hold(std::mem::take(result)),
-                None => reply.ended = UNKNOWN,
+                None => reply.ended = self.shared.lost(),
             }
         }
         self.unanswered -= 1;
-        let position = self.positions.end - 1 - later_writes;
+        let position = self.positions.end - 1 - later_requests;
         let mut slots = self.shared.slots.lock();
         let is_first = self.positions.contains(&position) && slots.fill(position, || reply);
-        assert!(is_first || slots.is_closed, "a write ends once");
+        assert!(is_first || slots.is_closed, "a request ends once");
     }
 
-    /// Gives all unanswered writes this result.
+    /// Gives all unanswered requests this result.
     pub(super) fn send_rest(&mut self, ended: &RequestResult) {
         if std::mem::take(&mut self.unanswered) != 0 {
             let mut slots = self.shared.slots.lock();
@@ -104,7 +110,7 @@ impl BatchReplies {
         }
     }
 
-    /// The number of writes without a result.
+    /// The number of requests without a result.
     pub(crate) fn unanswered(&self) -> usize {
         self.unanswered
     }
@@ -117,12 +123,12 @@ impl BatchReplies {
 
 impl Drop for BatchReplies {
     fn drop(&mut self) {
-        self.send_rest(&UNKNOWN);
+        self.send_rest(&self.shared.lost());
     }
 }
 
 impl Slots {
-    /// Stores the result of a write, unless the write has had a result or the stream has ended. Returns
+    /// Stores the result of a request, unless the request has had a result or the stream has ended. Returns
     /// whether it did.
     fn fill(&mut self, position: u64, reply: impl FnOnce() -> ReplyMessage) -> bool {
         let at = position.checked_sub(self.first).and_then(|at| usize::try_from(at).ok());

@@ -24,9 +24,9 @@ pub(crate) struct ClientRequest {
     pub(crate) reply_channel: ReplyChannel,
     /// When the request was accepted.
     pub(crate) since: StdInstant,
-    /// The stream of writes to which the request belongs. The writes of a stream keep their order.
+    /// The stream to which the request belongs. The requests of a stream keep their order.
     pub(crate) stream: Option<u64>,
-    /// For a batch: its share of the limit for waiting writes.
+    /// For a batch: its share of the limit for waiting requests.
     pub(crate) _places: Option<OwnedSemaphorePermit>,
 }
 
@@ -37,7 +37,7 @@ pub(crate) enum ReplyChannel {
     Waits(oneshot::Sender<ReplyMessage>),
     /// The connection that received the call.
     Calls(Responder<ReplyMessage>),
-    /// The stream that received a batch of writes.
+    /// The stream that received a batch.
     Batch(BatchReplies),
 }
 
@@ -55,7 +55,7 @@ impl ReplyChannel {
         self.send(ReplyMessage { ended, applied: None });
     }
 
-    /// Like [`ReplyChannel::send_reply`]. All unanswered writes of a batch get this result.
+    /// Like [`ReplyChannel::send_reply`]. All unanswered requests of a batch get this result.
     pub(crate) fn send(self, reply: ReplyMessage) {
         match self {
             Self::Waits(answer) => drop(answer.send(reply)),
@@ -84,8 +84,8 @@ impl ReplyChannel {
 pub(crate) enum Operation {
     /// Appends entries to the log: a single write, or a batch of small writes.
     Propose(Writes),
-    /// Reads the state machine.
-    Query { query: Bytes, consistency: Consistency },
+    /// Reads the state machine: with a single query, or with a batch of small queries.
+    Query { queries: SmallVec<[Bytes; 1]>, consistency: Consistency },
     /// Runs a function on the key-value store. Even a stale inspection never sees the empty store that
     /// stands in while a snapshot is loaded.
     Inspect { inspection: SharedInspection, consistency: Consistency, kind: OperationKind },
@@ -186,6 +186,11 @@ impl Operation {
         Write::new(kind, client).into()
     }
 
+    /// A single read.
+    pub(crate) fn query(query: Bytes, consistency: Consistency) -> Self {
+        Self::Query { queries: smallvec![query], consistency }
+    }
+
     /// How long the leader may delay the operation. The writes of a batch stay together.
     pub(crate) fn patience(&self) -> Duration {
         let Self::Propose(writes) = self else { return Duration::ZERO };
@@ -223,7 +228,7 @@ impl Operation {
     pub(crate) fn bytes(&self) -> usize {
         match self {
             Self::Propose(writes) => writes.iter().map(Write::bytes).sum(),
-            Self::Query { query, .. } => query.len(),
+            Self::Query { queries, .. } => queries.iter().map(Bytes::len).sum(),
             Self::Inspect { .. }
             | Self::LearnCommit { .. }
             | Self::ChangeMembership(_)

@@ -59,6 +59,10 @@ fn large_requests_leave_room_for_small_ones() {
     assert!(submit(&handle, large).is_ok());
 }
 
+fn results_of_writes() -> StreamResults {
+    StreamResults::new(raft_rpc::ResponseBudget::shared(1 << 20), Refused::OutcomeUnknown)
+}
+
 /// Submits a batch of a stream with this many small writes.
 fn submit_batch(handle: &Handle, results: &StreamResults, count: usize) -> bool {
     let writes = (0..count).map(|_| Write {
@@ -66,7 +70,7 @@ fn submit_batch(handle: &Handle, results: &StreamResults, count: usize) -> bool 
         kind: command(300),
         patience: PATIENCE_DEFAULT,
     });
-    handle.submit(Ok(writes.collect()), results.batch(count), 1).is_some()
+    handle.submit(Ok(Operation::Propose(writes.collect())), results.batch(count), 1).is_some()
 }
 
 fn taken(results: &StreamResults) -> Vec<RequestResult> {
@@ -82,7 +86,7 @@ fn applied(result: Bytes) -> Outcome {
 #[test]
 fn limit_of_the_queue_counts_each_write_of_a_batch() {
     let (handle, mut ends) = handle();
-    let results = StreamResults::new(raft_rpc::ResponseBudget::shared(1 << 20));
+    let results = results_of_writes();
     assert!((0..REQUESTS_MAX / 128).all(|_| submit_batch(&handle, &results, 128)));
     assert!(!handle.has_room_for(1, 1) && !submit_batch(&handle, &results, 1));
     drop(ends.requests.try_recv().unwrap());
@@ -92,7 +96,7 @@ fn limit_of_the_queue_counts_each_write_of_a_batch() {
 /// The replica refuses a write at once, and applies the writes before it later.
 #[test]
 fn results_of_a_stream_keep_the_order_of_the_writes() {
-    let results = StreamResults::new(raft_rpc::ResponseBudget::shared(1 << 20));
+    let results = results_of_writes();
     let (mut first, second) = (results.batch(3), results.batch(2));
     let (done, refused) = (Ok(applied("done".into())), Err(Rejection::NoState));
     ReplyChannel::Batch(second).send_reply(Err(Rejection::Stopping));
@@ -110,9 +114,9 @@ fn results_of_a_stream_keep_the_order_of_the_writes() {
 }
 
 #[test]
-#[should_panic(expected = "a write ends once")]
+#[should_panic(expected = "a request ends once")]
 fn second_result_of_a_write_is_a_bug() {
-    let results = StreamResults::new(raft_rpc::ResponseBudget::shared(1 << 20));
+    let results = results_of_writes();
     let mut batch = results.batch(3);
     for _ in 0..2 {
         batch.send(1, ReplyMessage { ended: Err(Rejection::NoState), applied: None });
@@ -121,7 +125,7 @@ fn second_result_of_a_write_is_a_bug() {
 
 #[test]
 fn unread_results_of_a_stream_have_a_limit() {
-    let results = StreamResults::new(raft_rpc::ResponseBudget::shared(1 << 20));
+    let results = results_of_writes();
     let (mut batch, long) = (results.batch(4), Ok(applied(vec![7; 400 << 10].into())));
     for later_writes in [3, 2, 1] {
         batch.send(later_writes, ReplyMessage { ended: long.clone(), applied: None });

@@ -126,7 +126,7 @@ pub(crate) fn need_of(path: &str) -> Need {
         "ManagementRpc/Propose" | "ManagementRpc/ProposeStream" => {
             Need::Writes(|keys, it| keys.command(&decode::<pb::ProposeRequest>(it)?.data))
         }
-        "ManagementRpc/Query" => {
+        "ManagementRpc/Query" | "Reads/QueryStream" => {
             Need::Reads(|keys, it| keys.query(&decode::<pb::QueryRequest>(it)?.data))
         }
         _ => Need::Everything,

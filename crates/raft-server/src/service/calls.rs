@@ -24,7 +24,7 @@ use tonic::codegen::http::{Extensions, HeaderMap, Version};
 use super::forwarding::Forwarder;
 use super::owners::{self, Forwarded, NODES};
 use super::pages::{self, PageQueries};
-use super::proposals::Proposals;
+use super::request_stream::{Read, RequestStream, StreamedRequest};
 use super::{ServiceContext, command, consistency};
 use crate::handle::{Operation, OperationKind, Rejection, ReplyMessage, Write};
 use crate::security::access::Access;
@@ -78,24 +78,11 @@ impl Handler for Calls {
     type Held = Option<OwnedSemaphorePermit>;
 
     fn talker(&self, path: &str) -> Option<StreamHandler> {
-        (path == "/raft.v1.ManagementRpc/ProposeStream").then(|| {
-            let ClientConnection { context, stop, etcd, .. } = &*self.connection;
-            let context = context.clone();
-            let client = self.owner();
-            let identity = self.identity.clone();
-            let stop = stop.clone();
-            let lost = etcd.as_ref().map(|it| it.identity_ends(self.client()));
-            let token = etcd.clone().zip(self.token);
-            let stop = async move {
-                tokio::select! {
-                    () = stop.cancelled() => (),
-                    Some(()) = OptionFuture::from(lost) => (),
-                }
-            };
-            StreamHandler::new(|it| {
-                Proposals::new(context, client, Some(identity), it, stop).with_token(token).serve()
-            })
-        })
+        match path {
+            "/raft.v1.ManagementRpc/ProposeStream" => Some(self.stream_of::<Write>()),
+            pb::QUERY_STREAM => Some(self.stream_of::<Read>()),
+            _ => None,
+        }
     }
 
     fn admit(&self, path: &str, headers: &HeaderMap) -> Admission<Self> {
@@ -214,6 +201,28 @@ impl Calls {
         Self { connection: Arc::new(connection), identity, token: None }
     }
 
+    /// Serves a stream of requests, until the node stops or the client's identity ends.
+    fn stream_of<R: StreamedRequest>(&self) -> StreamHandler {
+        let ClientConnection { context, stop, etcd, .. } = &*self.connection;
+        let context = context.clone();
+        let client = self.owner();
+        let identity = self.identity.clone();
+        let stop = stop.clone();
+        let lost = etcd.as_ref().map(|it| it.identity_ends(self.client()));
+        let token = etcd.clone().zip(self.token);
+        let stop = async move {
+            tokio::select! {
+                () = stop.cancelled() => (),
+                Some(()) = OptionFuture::from(lost) => (),
+            }
+        };
+        StreamHandler::new(|stream| {
+            RequestStream::<R>::new(context, client, Some(identity), stream, stop)
+                .with_token(token)
+                .serve()
+        })
+    }
+
     fn client(&self) -> Client {
         Client {
             identity: self.identity.clone(),
@@ -258,7 +267,7 @@ pub(super) fn take_up(
             let pb::QueryRequest { data, consistency: wire } =
                 pb::QueryRequest::decode(message).map_err(|error| unreadable(&error))?;
             let query = context.query_for(identity.unwrap_or(&Identity::Anonymous), data)?;
-            Ok(Operation::Query { query, consistency: consistency(wire) })
+            Ok(Operation::query(query, consistency(wire)))
         }
     };
     Ok(match operation {

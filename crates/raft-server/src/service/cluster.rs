@@ -66,6 +66,8 @@ impl ClusterRpc for Management {
         });
         let machine = MetadataValue::from_bytes(node.identity.machine.as_bytes());
         response.metadata_mut().insert_bin(raft_api::status_warnings::STATE_MACHINE, machine);
+        let yes = MetadataValue::from_static("1");
+        response.metadata_mut().insert(raft_api::status_warnings::HAS_QUERY_STREAM, yes);
         if let Some(file) = expiring.and_then(|(expiry, _)| expiry.file.parse().ok()) {
             response.metadata_mut().insert(raft_api::status_warnings::EXPIRING_FILE, file);
         }

@@ -18,9 +18,9 @@ use tonic::codegen::http::HeaderMap;
 
 use super::calls::{self, Method};
 use super::owners::NODES;
-use super::proposals::Proposals;
+use super::request_stream::RequestStream;
 use super::{ServiceContext, members};
-use crate::handle::ReplyMessage;
+use crate::handle::{ReplyMessage, Write};
 use crate::transport::inbound::Inbound;
 use crate::transport::security::Remote;
 
@@ -78,7 +78,7 @@ impl Handler for PeerService {
             };
             let (context, sender) = (self.context.clone(), self.sender());
             return Some(StreamHandler::new(|it| {
-                Proposals::new(context, sender, None, it, stop).serve()
+                RequestStream::<Write>::new(context, sender, None, it, stop).serve()
             }));
         }
         if path == CHANGE_MEMBERS {

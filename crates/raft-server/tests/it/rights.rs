@@ -185,10 +185,15 @@ async fn every_route_checks_the_keys() {
 
         let writes = [propose("web/a"), propose("secret"), unreadable, propose("web/b")];
         let writes = Request::new(stream::iter(writes));
-        let answers = exchange(web, "ManagementRpc/ProposeStream", writes).await.unwrap();
+        let answers = exchange(web.clone(), "ManagementRpc/ProposeStream", writes).await.unwrap();
         let ends = answers.iter().map(|it: &ProposeAnswer| (it.response.success, it.reason()));
         let (done, refused) = ((true, Reason::Other), (false, Reason::Denied));
         assert_eq!(ends.collect::<Vec<_>>(), [done, refused, refused, done]);
+
+        let reads = Request::new(stream::iter(["web/a", "secret", "web/b"].map(query)));
+        let answers = exchange(web, pb::QUERY_STREAM, reads).await.unwrap();
+        let ends = answers.iter().map(|it: &ProposeAnswer| (it.response.success, it.reason()));
+        assert_eq!(ends.collect::<Vec<_>>(), [done, refused, done]);
     }
     let mut request = Request::new(stream::iter([query("secret")]));
     request.metadata_mut().insert("grpc-encoding", "deflate".parse().unwrap());

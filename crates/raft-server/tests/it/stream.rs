@@ -1,14 +1,16 @@
-//! Streams of writes: their order, repeated writes, and the end of a stream.
+//! Streams of writes and of reads: their order, repeated writes, and the end of a stream.
 
 use nix::sys::signal::Signal;
 use raft_api::pb;
-use raft_kv::{Command, Reply};
+use raft_kv::{Answer, Command, Query, Reply};
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::{Status, Streaming};
+use tonic::client::Grpc;
+use tonic::{Request, Status, Streaming};
+use tonic_prost::ProstCodec;
 
-use crate::support::{Cluster, TIME_LIMIT};
+use crate::support::{Cluster, TIME_LIMIT, connect};
 
 /// More writes than a node accepts at the same time.
 const MANY: u64 = 10_000;
@@ -175,4 +177,54 @@ async fn the_end_of_a_node_ends_its_streams() {
     cluster.signal(1, Signal::SIGTERM);
     assert_eq!(next(&mut answers).await.unwrap(), None, "an end without an error");
     assert!(cluster.ended(1).await.success());
+}
+
+/// Sends reads of these keys in one stream, and returns its answers.
+async fn read_in_stream(
+    cluster: &Cluster,
+    id: u64,
+    keys: Vec<&'static str>,
+    consistency: pb::Consistency,
+) -> Streaming<pb::ProposeResponse> {
+    let read = move |key: &'static str| pb::QueryRequest {
+        data: Query::Get { key: key.into() }.encode(),
+        consistency: consistency.into(),
+    };
+    let requests = Request::new(tokio_stream::iter(keys.into_iter().map(read)));
+    let mut grpc = Grpc::new(connect(&cluster.client_address(id)).await);
+    grpc.ready().await.unwrap();
+    let path = pb::QUERY_STREAM.try_into().unwrap();
+    grpc.streaming(requests, path, ProstCodec::default()).await.unwrap().into_inner()
+}
+
+#[tokio::test]
+async fn stream_answers_reads_in_order() {
+    let mut cluster = Cluster::new(1);
+    cluster.start(1);
+    for key in ["a", "b"] {
+        cluster.put(key, key.as_bytes()).await;
+    }
+    let keys = ["a", "b", "missing"].repeat(2000);
+    let mut answers =
+        read_in_stream(&cluster, 1, keys.clone(), pb::Consistency::Linearizable).await;
+    for key in keys {
+        let answer = next(&mut answers).await.unwrap().unwrap();
+        let value = (key != "missing").then(|| key.into());
+        assert_eq!(Answer::decode(&answer.result).unwrap(), Answer::Value(value));
+    }
+    assert_eq!(next(&mut answers).await.unwrap(), None);
+}
+
+#[tokio::test]
+async fn every_read_in_a_stream_needs_a_majority() {
+    let mut cluster = Cluster::new(3);
+    cluster.start_all();
+    cluster.put("key", b"value").await;
+    let leader = cluster.leader().await;
+    for follower in cluster.ids().filter(|id| *id != leader) {
+        cluster.kill(follower);
+    }
+    let mut answers = read_in_stream(&cluster, leader, vec!["key"], pb::Consistency::Stale).await;
+    let answer = next(&mut answers).await.unwrap().unwrap();
+    assert_eq!(answer.refusal(), pb::Refusal::NotLeader, "{answer:?}");
 }

@@ -124,6 +124,9 @@ async fn every_route_checks_the_keys_of_a_user_at_leader_and_follower() {
             let range = pb::RangeRequest { start: key(), end: "web0".into(), ..Default::default() };
             let query =
                 pb::QueryRequest { data: Query::Get { key: key() }.encode(), consistency: 0 };
+            let read: ProposeAnswer = web.ask(pb::QUERY_STREAM, query.clone()).await.unwrap();
+            assert_eq!(read.response.success, expected.is_ok(), "{read:?}");
+            assert_eq!(read.response.result.is_empty(), expected.is_err(), "{read:?}");
             let answers = [
                 web.call("/raft.v1.Kv/Put", key()).await,
                 web.call("/raft.v1.Kv/Get", key()).await,

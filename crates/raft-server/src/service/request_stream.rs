@@ -1,8 +1,10 @@
-//! Serves a stream of writes. The answers have the order of the writes.
+//! Serves a stream of writes, or a stream of reads. The answers have the order of the requests.
 //!
-//! Small writes that arrive together go to the driver as one batch. The same task reads the requests
+//! Small requests that arrive together go to the driver as one batch. The same task reads the requests
 //! and sends the answers. So if a client does not read its answers, the task soon stops reading its
 //! requests.
+
+mod kinds;
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
@@ -14,6 +16,7 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use prost::Message as _;
 use raft_api::reason::{ProposeAnswer, Reason};
+use raft_core::Index;
 use raft_etcd::{Backend, TokenHash};
 use raft_kv::auth::Identity;
 use raft_replica::{Outcome, Owner, Refused};
@@ -21,22 +24,20 @@ use raft_rpc::{BidiStream, Disconnected};
 use tokio::sync::OwnedSemaphorePermit;
 use tonic::{Code, Status};
 
-use super::owners::Forwarded;
-use super::{ServiceContext, command};
-use crate::handle::{
-    OperationKind, Rejection, ReplyMessage, RequestResult, SMALL_MAX, StreamResults, Write,
-};
+pub(super) use self::kinds::{Read, StreamedRequest};
+use super::ServiceContext;
+use crate::handle::{Rejection, ReplyMessage, RequestResult, SMALL_MAX, StreamResults};
 use crate::latency::StdInstant;
 
-/// The maximum number of writes of a stream that are in flight. At this limit, the task reads no
+/// The maximum number of requests of a stream that are in flight. At this limit, the task reads no
 /// further requests. One session may have the same number of writes in flight.
 const IN_FLIGHT_MAX: usize = 4096;
 
-/// A batch takes no further write when it has this many writes, or this many bytes.
-const BATCH_WRITES: usize = 128;
+/// A batch takes no further request when it has this many requests, or this many bytes.
+const BATCH_REQUESTS: usize = 128;
 const BATCH_BYTES: usize = 64 << 10;
 
-/// The number of rounds in one poll of the task. If all writes of a client are refused immediately,
+/// The number of rounds in one poll of the task. If all requests of a client are refused immediately,
 /// the task could otherwise run forever.
 const ROUNDS_MAX: usize = 4;
 
@@ -44,10 +45,13 @@ const ROUNDS_MAX: usize = 4;
 /// further answers, and soon reads no further requests.
 const UNSENT_MAX: usize = 64 << 10;
 
-/// A stream of writes and its answers.
-pub(crate) struct Proposals {
+/// The number of streams so far.
+static STREAMS: AtomicU64 = AtomicU64::new(0);
+
+/// A stream of requests of one kind, and its answers.
+pub(super) struct RequestStream<R> {
     context: ServiceContext,
-    /// The sender of the writes.
+    /// The sender of the requests.
     client: Owner,
     /// `None` for a node, whose commands contain the identities of its clients.
     identity: Option<Identity>,
@@ -58,22 +62,24 @@ pub(crate) struct Proposals {
     stream: BidiStream,
     /// Whether the task has stopped reading requests.
     read_all: bool,
-    /// The writes that were read and are not accepted yet, or the reasons to refuse them.
-    read: VecDeque<Result<Write, Rejection>>,
-    /// The number of writes that were accepted and not answered.
+    /// The requests that have arrived and are not accepted yet, or the reasons to refuse them.
+    arrived: VecDeque<Result<R, Rejection>>,
+    /// The number of requests that were accepted and not answered.
     in_flight: usize,
-    /// For each of their batches: the number of these writes, and their memory.
+    /// For each of their batches: the number of these requests, and their memory.
     batches: VecDeque<(usize, Option<OwnedSemaphorePermit>)>,
     results: StreamResults,
     /// The results that are next in order.
     unsent: VecDeque<ReplyMessage>,
+    /// A long result keeps its memory reserved until the client has read most of it.
+    long_result: Option<Bytes>,
     /// The error that ended the requests. `None` if they ended normally.
     broken: Option<Status>,
-    /// Completes when the stream must accept no further writes.
+    /// Completes when the stream must accept no further requests.
     stop: Option<BoxFuture<'static, ()>>,
 }
 
-impl Proposals {
+impl<R: StreamedRequest> RequestStream<R> {
     pub(super) fn new(
         context: ServiceContext,
         client: Owner,
@@ -81,8 +87,6 @@ impl Proposals {
         stream: BidiStream,
         stop: impl Future<Output = ()> + Send + 'static,
     ) -> Self {
-        /// The number of streams so far.
-        static STREAMS: AtomicU64 = AtomicU64::new(0);
         let budget = stream.response_budget().expect("this is the server's end").clone();
         Self {
             context,
@@ -92,11 +96,12 @@ impl Proposals {
             id: STREAMS.fetch_add(1, Ordering::Relaxed),
             stream,
             read_all: false,
-            read: VecDeque::new(),
+            arrived: VecDeque::new(),
             in_flight: 0,
             batches: VecDeque::new(),
-            results: StreamResults::new(budget),
+            results: StreamResults::new(budget, R::LOST),
             unsent: VecDeque::new(),
+            long_result: None,
             broken: None,
             stop: Some(Box::pin(stop)),
         }
@@ -128,6 +133,9 @@ impl Proposals {
                 return Poll::Ready(Ok(Err(status)));
             }
             let flushed = self.stream.poll_flush(context)?;
+            if self.stream.unsent() < UNSENT_MAX {
+                self.long_result = None;
+            }
             let in_flight = self.in_flight;
             self.accept_requests(context);
             if self.read_all && self.in_flight == 0 {
@@ -143,10 +151,9 @@ impl Proposals {
         Poll::Pending
     }
 
-    /// Answers completed writes as long as the client has space for answers.
+    /// Answers completed requests as long as the client has space for answers.
     fn answer(&mut self, context: &mut Context<'_>) -> Result<(), Status> {
         self.take_results(context);
-        // The answers differ only in a few fields.
         let mut done = None;
         while self.stream.unsent() < UNSENT_MAX
             && let Some(ReplyMessage { mut ended, .. }) = self.unsent.pop_front()
@@ -156,20 +163,20 @@ impl Proposals {
             {
                 ended = Err(denial.into());
             }
-            self.context.handle.answers().count(OperationKind::Write, ended.as_ref().err());
-            if let Ok(Outcome::Applied { id, result, duplicate }) = ended {
-                let new =
-                    || ProposeAnswer::done(self.context.header(id.index), Bytes::new(), false);
-                let answer = done.get_or_insert_with(new);
-                let response = &mut answer.response;
-                (response.index, response.result, response.duplicate) =
-                    (id.index.0, result, duplicate);
-                self.stream.put(answer);
-            } else {
-                if leads_no_longer(&ended) {
-                    self.read_no_more();
+            self.context.handle.answers().count(R::KIND, ended.as_ref().err());
+            match ended {
+                Ok(Outcome::Applied { id, result, duplicate }) => {
+                    self.put_result(&mut done, id.index, result, duplicate);
                 }
-                self.stream.put(&self.context.proposed(ended)?);
+                Ok(Outcome::Read { applied, result }) => {
+                    self.put_result(&mut done, applied, result, false);
+                }
+                ended => {
+                    if leads_no_longer(&ended) {
+                        self.read_no_more();
+                    }
+                    self.stream.put(&self.context.proposed(ended)?);
+                }
             }
             self.in_flight -= 1;
             self.batches.pop_front_if(|(unanswered, _)| {
@@ -178,6 +185,25 @@ impl Proposals {
             });
         }
         Ok(())
+    }
+
+    /// Answers a request that has succeeded. Such answers differ only in a few fields, so this reuses the `last` one.
+    fn put_result(
+        &mut self,
+        last: &mut Option<ProposeAnswer>,
+        index: Index,
+        result: Bytes,
+        duplicate: bool,
+    ) {
+        if result.len() > UNSENT_MAX {
+            self.long_result = Some(result.clone());
+        }
+        let new = || ProposeAnswer::done(self.context.header(index), Bytes::new(), false);
+        let answer = last.get_or_insert_with(new);
+        answer.response.index = index.0;
+        answer.response.result = result;
+        answer.response.duplicate = duplicate;
+        self.stream.put(answer);
     }
 
     fn take_results(&mut self, context: &mut Context<'_>) {
@@ -190,26 +216,26 @@ impl Proposals {
         }
     }
 
-    /// Reads requests and passes them to the driver. A large write is a batch of its own.
+    /// Reads requests and passes them to the driver. A large request is a batch of its own.
     fn accept_requests(&mut self, context: &mut Context<'_>) {
         if self.stop.take_if(|stop| stop.as_mut().poll(context).is_ready()).is_some() {
             self.read_no_more();
         }
         while self.read_requests(context) {
-            let is_small = |write: &&Result<Write, _>| {
-                write.as_ref().is_ok_and(|write| write.bytes() <= SMALL_MAX)
+            let is_small = |request: &&Result<R, _>| {
+                request.as_ref().is_ok_and(|request| request.bytes() <= SMALL_MAX)
             };
-            let count = self.read.iter().take_while(is_small).count().max(1);
-            let bytes = self.read.range(..count).flatten().map(Write::bytes).sum();
-            // The earlier writes of this stream free space when they complete, and wake this task.
+            let count = self.arrived.iter().take_while(is_small).count().max(1);
+            let bytes = self.arrived.range(..count).flatten().map(R::bytes).sum();
+            // The earlier requests of this stream free space when they complete, and wake this task.
             if self.in_flight != 0 && !self.context.handle.has_room_for(count, bytes) {
                 return;
             }
             if let Some((etcd, token)) = &self.token {
                 etcd.tokens().prolong(Some(token));
             }
-            let writes = self.read.drain(..count).collect();
-            let memory = self.context.handle.submit(writes, self.results.batch(count), self.id);
+            let batch = self.arrived.drain(..count).collect::<Result<_, _>>().map(R::operation);
+            let memory = self.context.handle.submit(batch, self.results.batch(count), self.id);
             self.batches.push_back((count, memory));
             self.in_flight += count;
         }
@@ -217,21 +243,22 @@ impl Proposals {
 
     /// Reads requests for the next batch. Returns whether there are any.
     fn read_requests(&mut self, context: &mut Context<'_>) -> bool {
-        let mut bytes: usize = self.read.iter().flatten().map(Write::bytes).sum();
+        let mut bytes: usize = self.arrived.iter().flatten().map(R::bytes).sum();
         while !self.read_all
-            && self.read.len() < BATCH_WRITES.min(IN_FLIGHT_MAX - self.in_flight)
+            && self.arrived.len() < BATCH_REQUESTS.min(IN_FLIGHT_MAX - self.in_flight)
             && bytes < BATCH_BYTES
             && let Poll::Ready(message) = self.stream.poll_message(context)
         {
-            let decode = |it| Forwarded::decode(it).map_err(|it| Status::internal(it.to_string()));
+            let decode = |it| R::Message::decode(it).map_err(|it| Status::internal(it.to_string()));
             match message.map(|message| message.and_then(decode)) {
                 Some(Ok(request)) => {
-                    bytes += request.data.len();
-                    self.read.push_back(self.check(request));
+                    let checked = self.check(request);
+                    bytes += checked.as_ref().map_or(0, R::bytes);
+                    self.arrived.push_back(checked);
                 }
                 // An error status would end the stream, and the outcome of the earlier writes would be unknown.
                 Some(Err(status)) if status.code() == Code::PermissionDenied => {
-                    self.read.push_back(Err(Rejection::Denied(
+                    self.arrived.push_back(Err(Rejection::Denied(
                         Reason::Denied,
                         status.message().to_owned(),
                     )));
@@ -240,27 +267,22 @@ impl Proposals {
                 None => self.read_all = true,
             }
         }
-        !self.read.is_empty()
+        !self.arrived.is_empty()
     }
 
-    fn check(&self, request: Forwarded) -> Result<Write, Rejection> {
-        let client = request.owner(&self.client);
-        let patience = request.patience();
-        let data = match &self.identity {
-            Some(identity) => self.context.command_for(identity, request.data)?,
-            None => request.data,
-        };
-        self.context.handle.check_size(data.len())?;
-        Ok(Write { client, kind: command(data, request.session)?, patience })
+    fn check(&self, message: R::Message) -> Result<R, Rejection> {
+        let request = R::of(message, &self.context, &self.client, self.identity.as_ref())?;
+        self.context.handle.check_size(request.bytes())?;
+        Ok(request)
     }
 
     fn read_no_more(&mut self) {
         self.read_all = true;
-        self.read.clear();
+        self.arrived.clear();
     }
 }
 
-/// Whether this node will also refuse all later writes.
+/// Whether this node will also refuse all later requests.
 fn leads_no_longer(ended: &RequestResult) -> bool {
     let Err(rejection) = ended else { return false };
     match rejection {

@@ -1,0 +1,88 @@
+//! The differences between a stream of writes and a stream of reads.
+
+use bytes::Bytes;
+use prost::Message;
+use raft_api::pb;
+use raft_kv::auth::Identity;
+use raft_replica::{Consistency, Owner, Refused};
+use smallvec::SmallVec;
+
+use crate::handle::{Operation, OperationKind, Rejection, Write};
+use crate::service::owners::Forwarded;
+use crate::service::{ServiceContext, command};
+
+/// A request in a stream.
+pub(in crate::service) trait StreamedRequest: Send + Sized + 'static {
+    type Message: Message + Default;
+    const KIND: OperationKind;
+    /// What the client learns if the result is lost, or finds no memory.
+    const LOST: Refused;
+
+    /// Converts a message of `sender`. A node has no `identity`, because its messages contain those of its clients.
+    fn of(
+        message: Self::Message,
+        context: &ServiceContext,
+        sender: &Owner,
+        identity: Option<&Identity>,
+    ) -> Result<Self, Rejection>;
+
+    fn bytes(&self) -> usize;
+
+    fn operation(batch: SmallVec<[Self; 1]>) -> Operation;
+}
+
+impl StreamedRequest for Write {
+    type Message = Forwarded;
+    const KIND: OperationKind = OperationKind::Write;
+    const LOST: Refused = Refused::OutcomeUnknown;
+
+    fn of(
+        message: Forwarded,
+        context: &ServiceContext,
+        sender: &Owner,
+        identity: Option<&Identity>,
+    ) -> Result<Self, Rejection> {
+        let client = message.owner(sender);
+        let patience = message.patience();
+        let data = match identity {
+            Some(identity) => context.command_for(identity, message.data)?,
+            None => message.data,
+        };
+        Ok(Self { client, kind: command(data, message.session)?, patience })
+    }
+
+    fn bytes(&self) -> usize {
+        Self::bytes(self)
+    }
+
+    fn operation(batch: SmallVec<[Self; 1]>) -> Operation {
+        Operation::Propose(batch)
+    }
+}
+
+/// A query for the state machine. In a stream, every read is linearizable.
+pub(in crate::service) struct Read(Bytes);
+
+impl StreamedRequest for Read {
+    type Message = pb::QueryRequest;
+    const KIND: OperationKind = OperationKind::Read;
+    const LOST: Refused = Refused::Overloaded;
+
+    fn of(
+        message: pb::QueryRequest,
+        context: &ServiceContext,
+        _sender: &Owner,
+        identity: Option<&Identity>,
+    ) -> Result<Self, Rejection> {
+        Ok(Self(context.query_for(identity.unwrap_or(&Identity::Anonymous), message.data)?))
+    }
+
+    fn bytes(&self) -> usize {
+        self.0.len()
+    }
+
+    fn operation(batch: SmallVec<[Self; 1]>) -> Operation {
+        let queries = batch.into_iter().map(|read| read.0).collect();
+        Operation::Query { queries, consistency: Consistency::Linearizable }
+    }
+}
