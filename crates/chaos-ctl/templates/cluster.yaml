@@ -18,7 +18,7 @@ nodes:
 
 raft:
   heartbeat: 50ms
-  election_timeout: 300-600ms   # Random in this range; the minimum is three heartbeats.
+  election_timeout: 300-600ms   # A time from this range; the minimum is three heartbeats.
   fast_failover: true           # If the process of the leader ends, it is replaced at once.
   command_max: 4MiB             # Larger writes are refused.
   snapshot:

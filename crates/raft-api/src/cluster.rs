@@ -102,11 +102,12 @@ pub struct NodeConfig {
 pub struct RaftConfig {
     /// The interval between heartbeats of a leader.
     pub heartbeat: Duration,
-    /// The range of the election timeout: a node without a leader starts an election after a random
+    /// The range of the election timeout: a node without a leader starts an election after a
     /// time from this range. The lower bound is at least three heartbeats.
     pub election_timeout: DurationRange,
     /// Whether the nodes elect a new leader as soon as they detect that the leader's process has
-    /// exited, without waiting for the election timeout.
+    /// exited, without waiting for the election timeout. The followers of a silent leader then also
+    /// take turns within the range of the election timeout.
     pub fast_failover: bool,
     /// A node takes a snapshot after this number of entries,
     pub snapshot_entries: u64,

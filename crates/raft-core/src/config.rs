@@ -27,7 +27,8 @@ pub struct Config {
     /// The maximum random time that is added to the election timeout, drawn anew for each attempt.
     pub election_jitter: Duration,
     /// Whether followers replace a leader whose process is known to be gone at once, without
-    /// waiting for an election timeout.
+    /// waiting for an election timeout. The followers of a silent leader then also divide
+    /// `election_jitter` into turns, in the order of their ids.
     pub fast_failover: bool,
     /// The delay between the followers that then campaign, in the order of their ids. If they began
     /// together, they would split the votes.

@@ -131,8 +131,9 @@ impl Node {
     /// is less complete than this node's log.
     fn campaign_soon(&mut self, asker: NodeId) {
         let soon = self.in_turn(self.now, asker);
-        if let Role::Follower(Follower { leader: None, deadline, .. })
+        if let Role::Follower(Follower { deadline, .. })
         | Role::PreCandidate(Campaign { deadline, .. }) = &self.role
+            && (self.leader().is_none() || self.config.fast_failover)
             && soon < *deadline
         {
             self.role.postpone(soon);

@@ -1,4 +1,4 @@
-//! Failover without waiting for an election timeout.
+//! Failover with as little waiting as possible.
 //!
 //! When a process ends, the operating system closes its sockets at once and refuses new
 //! connections. A follower that notices both forgets the leader without changing its term. Soon
@@ -6,6 +6,9 @@
 //! would do so only if they have lost the leader as well, or if their own election timeout has
 //! expired. So a broken link does no harm. No safety rule depends on the time at which an election
 //! begins, so a wrong hint costs at most an election.
+//!
+//! A leader that is frozen or cut off gives no such hint. Its followers wait for an election timeout,
+//! and then also take turns.
 
 use core::time::Duration;
 
@@ -58,6 +61,25 @@ impl Node {
         self.failed_leader.is_some_and(|(_, at)| self.now < at.after(self.config.election_timeout))
     }
 
+    /// Draws the time at which this node campaigns if `leader` stays silent from now on. The other voters
+    /// divide the range of the election timeout into equal turns, in the order of their ids. So the first
+    /// begins earlier than after a random time, and has won before the second begins.
+    pub(crate) fn draw_silence_deadline(&mut self, leader: NodeId) -> Instant {
+        let voters = &self.members.active().voters;
+        if !self.config.fast_failover || !voters.contains(&self.config.id) {
+            return self.draw_deadline();
+        }
+        let turns = voters.iter().filter(|id| **id != leader).count();
+        let range = self.config.election_jitter;
+        let length =
+            range.checked_div(u32::try_from(turns).unwrap_or(u32::MAX)).unwrap_or_default();
+        let start = self.now.after(self.config.election_timeout);
+        let turn = start.after(length.saturating_mul(self.turn(leader)));
+        // The other followers may have heard the leader a little later, and refuse until their own timeout.
+        let margin = micros((range / MARGIN_PARTS).min(length / 2));
+        Instant(turn.0.saturating_add(margin).saturating_add(self.rng.up_to(margin)))
+    }
+
     /// Draws the time at which this node gives up a campaign or begins the next. Usually that takes
     /// an election timeout. While the other nodes are still finding out that the leader is gone, it
     /// takes only a few moments.
@@ -96,11 +118,12 @@ impl Node {
         Instant(from.after(stagger.saturating_mul(turn)).0.saturating_add(late))
     }
 
-    /// The number of voters that campaign before this node. Neither `lost` nor a leader whose process
-    /// has just exited has a turn.
+    /// The number of voters that campaign before this node. `lost` has no turn, and neither has a leader
+    /// that is silent or whose process has just exited.
     fn turn(&self, lost: NodeId) -> u32 {
         let exited = self.failed_leader.filter(|_| self.leader_is_lost()).map(|(id, _)| id);
-        let before = |id: &&NodeId| **id < self.config.id && **id != lost && Some(**id) != exited;
+        let leader = exited.or(self.leader());
+        let before = |id: &&NodeId| **id < self.config.id && **id != lost && Some(**id) != leader;
         let turn = self.members.active().voters.iter().filter(before).count();
         u32::try_from(turn).unwrap_or(u32::MAX)
     }
@@ -114,6 +137,9 @@ const LATENCY_PARTS: u32 = 4;
 
 /// The maximum random delay is a turn divided by this number.
 const JITTER: u32 = 4;
+
+/// After a timeout, a voter lets one to two of so many parts of the timeout's range pass in its turn.
+const MARGIN_PARTS: u32 = 32;
 
 /// A node that need not wait divides its delay by this number, which leaves nothing with usual
 /// settings. With the very long turns of an exploration, other events can still come first.

@@ -510,7 +510,10 @@ impl Node {
 
     /// Follows `leader`, or waits for any leader.
     pub(crate) fn follow(&mut self, leader: Option<NodeId>) {
-        let deadline = self.draw_deadline();
+        let deadline = match leader {
+            Some(leader) => self.draw_silence_deadline(leader),
+            None => self.draw_deadline(),
+        };
         self.role = Role::Follower(Follower::new(leader, self.now, deadline));
     }
 

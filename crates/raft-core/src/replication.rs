@@ -459,7 +459,8 @@ impl Node {
 
     /// Accepts the sender as the leader of this term. Returns false if it cannot be the leader.
     pub(crate) fn accept_leader(&mut self, from: NodeId) -> bool {
-        let (now, deadline) = (self.now, self.draw_deadline());
+        let now = self.now;
+        let deadline = self.draw_silence_deadline(from);
         match &mut self.role {
             Role::Follower(follower) if follower.leader == Some(from) => {
                 follower.heard = now;

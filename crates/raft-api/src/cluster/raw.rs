@@ -100,13 +100,14 @@ pub(super) struct Listen {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping of protocol settings")]
 pub(super) struct Raft {
-    /// A follower starts an election after a random time from this range without a leader. The range must lie between three
+    /// A follower starts an election after a time from this range without a leader. The range must lie between three
     /// heartbeats and 10m. It should begin at ten round trips or more: for a round trip of 200 ms, use `2-4s` with a
     /// heartbeat of `200ms`. Default: `300-600ms`.
     pub(super) election_timeout: Option<DurationRange>,
     /// The interval between the leader's heartbeats, from 1ms to 1m. Default: `50ms`.
     pub(super) heartbeat: Option<HumanDuration>,
-    /// Whether the followers start an election at once if the leader's process has exited. Default: `true`.
+    /// Whether the followers start an election at once if the leader's process has exited, and take turns by their ids within
+    /// `election_timeout` if the leader is silent. With `false`, they always wait a random time from that range. Default: `true`.
     pub(super) fast_failover: Option<bool>,
     pub(super) snapshot: Option<Snapshot>,
     /// The largest write, from 1 KiB to 16 MiB. It counts the key, the value, and for `cas` the expected value. Default:

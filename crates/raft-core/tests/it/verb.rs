@@ -35,7 +35,8 @@ pub(crate) enum Verb {
         /// The maximum number of bytes that the target of a leadership transfer may lack.
         #[arg(key, optional)]
         transfer_lag: Option<usize>,
-        /// Whether followers replace a leader at once when its process is gone.
+        /// Whether followers replace a leader at once when its process is gone, and take turns after a timeout.
+        /// Otherwise, the seeds of the nodes decide which node campaigns first.
         #[arg(key, optional)]
         failover: Option<bool>,
         /// Creates the cluster without starting its nodes.
