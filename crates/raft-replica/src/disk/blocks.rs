@@ -3,6 +3,7 @@
 //! A sync after such a write only has to flush the disk's cache. The disk gets the same blocks as from
 //! the page cache: the first one repeats the bytes before the new data, and zeros fill the last one.
 
+use std::cell::Cell;
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt as _;
@@ -14,6 +15,36 @@ const BLOCK: usize = 4 << 10;
 
 /// The maximum length of a write.
 const PIECE: usize = 2 << 20;
+
+/// A file that changes between direct writes and the page cache only when it must, because each change is a system call.
+pub(super) struct TwoModeFile {
+    file: File,
+    flags: Cell<OFlags>,
+}
+
+impl TwoModeFile {
+    pub(super) fn new(file: File) -> Self {
+        Self { file, flags: Cell::new(OFlags::empty()) }
+    }
+
+    /// The file, for operations that neither read nor write data.
+    pub(super) fn in_any_mode(&self) -> &File {
+        &self.file
+    }
+
+    /// The file, for reads and writes through the page cache.
+    pub(super) fn cached(&self) -> io::Result<&File> {
+        self.with_flags(OFlags::empty())
+    }
+
+    fn with_flags(&self, flags: OFlags) -> io::Result<&File> {
+        if self.flags.get() != flags {
+            fcntl_setfl(&self.file, flags)?;
+            self.flags.set(flags);
+        }
+        Ok(&self.file)
+    }
+}
 
 /// Appends to a file whose length does not change.
 pub(super) struct BlockWriter {
@@ -28,7 +59,8 @@ pub(super) struct BlockWriter {
 
 impl BlockWriter {
     /// Prepares to append at `end`.
-    pub(super) fn at(file: &File, end: u64) -> io::Result<Self> {
+    pub(super) fn at(file: &TwoModeFile, end: u64) -> io::Result<Self> {
+        let file = file.cached()?;
         let (buffer, file_len) = (vec![0; PIECE + BLOCK], file.metadata()?.len());
         let mut writer = Self { buffer, end, file_len, is_direct: true };
         file.read_exact_at(&mut aligned(&mut writer.buffer)[..begun(end)], block_start(end))?;
@@ -41,7 +73,7 @@ impl BlockWriter {
     }
 
     /// Writes the data after the last data.
-    pub(super) fn append(&mut self, file: &File, mut data: &[u8]) -> io::Result<()> {
+    pub(super) fn append(&mut self, file: &TwoModeFile, mut data: &[u8]) -> io::Result<()> {
         let piece = aligned(&mut self.buffer);
         while !data.is_empty() {
             let (start, kept) = (block_start(self.end), begun(self.end));
@@ -53,7 +85,7 @@ impl BlockWriter {
             blocks[used..].fill(0);
             self.is_direct = self.is_direct && write_direct(file, blocks, start)?;
             if !self.is_direct {
-                file.write_all_at(blocks, start)?;
+                file.cached()?.write_all_at(blocks, start)?;
             }
             (self.end, data) = (start + used as u64, rest);
             piece.copy_within(used - begun(self.end)..used, 0);
@@ -63,13 +95,9 @@ impl BlockWriter {
 }
 
 /// Writes past the page cache. Returns false if the file system cannot do that with these blocks.
-fn write_direct(file: &File, blocks: &[u8], offset: u64) -> io::Result<bool> {
-    if fcntl_setfl(file, OFlags::DIRECT).is_err() {
-        return Ok(false);
-    }
-    let written = file.write_all_at(blocks, offset);
-    fcntl_setfl(file, OFlags::empty())?;
-    match written {
+fn write_direct(file: &TwoModeFile, blocks: &[u8], offset: u64) -> io::Result<bool> {
+    let Ok(file) = file.with_flags(OFlags::DIRECT) else { return Ok(false) };
+    match file.write_all_at(blocks, offset) {
         Err(error) if error.kind() == io::ErrorKind::InvalidInput => Ok(false),
         written => written.map(|()| true),
     }
@@ -99,9 +127,9 @@ mod tests {
     fn appends_keep_the_earlier_bytes_and_the_length_of_the_file() {
         let lengths = [512, 512, 1536, BLOCK, 1, 3 * BLOCK + 77, PIECE + BLOCK, 300];
         for (is_direct, start) in [(true, 512), (true, BLOCK), (false, 1024)] {
-            let file = tempfile::tempfile().unwrap();
+            let file = TwoModeFile::new(tempfile::tempfile().unwrap());
             let mut expected = vec![0xee; start + lengths.iter().sum::<usize>()];
-            file.write_all_at(&expected, 0).unwrap();
+            file.cached().unwrap().write_all_at(&expected, 0).unwrap();
             let mut writer = BlockWriter::at(&file, start as u64).unwrap();
             writer.is_direct = is_direct;
             let mut end = start;
@@ -113,9 +141,9 @@ mod tests {
                 let block_end = end.next_multiple_of(BLOCK).min(expected.len());
                 expected[end..block_end].fill(0);
                 let mut found = vec![0; expected.len()];
-                file.read_exact_at(&mut found, 0).unwrap();
+                file.cached().unwrap().read_exact_at(&mut found, 0).unwrap();
                 assert!(found == expected, "append {number} after {start}");
-                assert_eq!(file.metadata().unwrap().len(), expected.len() as u64);
+                assert_eq!(file.in_any_mode().metadata().unwrap().len(), expected.len() as u64);
                 assert_eq!(writer.end(), end as u64);
             }
         }

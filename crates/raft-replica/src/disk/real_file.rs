@@ -8,14 +8,17 @@ use rustix::fs::{Advice, AtFlags, FallocateFlags, StatxFlags, fadvise, fallocate
 use rustix::io::retry_on_intr;
 
 use super::DiskFile;
-use super::blocks::BlockWriter;
+use super::blocks::{BlockWriter, TwoModeFile};
 
-/// The file, and its writer after an append.
-pub(super) struct RealFile(File, Option<BlockWriter>);
+pub(super) struct RealFile {
+    file: TwoModeFile,
+    /// Exists after an append.
+    writer: Option<BlockWriter>,
+}
 
 impl RealFile {
     pub(super) fn new(file: File) -> Self {
-        Self(file, None)
+        Self { file: TwoModeFile::new(file), writer: None }
     }
 }
 
@@ -24,7 +27,7 @@ impl DiskFile for RealFile {
         let mut done = 0;
         while let Some(rest) = buffer.get_mut(done..).filter(|rest| !rest.is_empty()) {
             let position = offset.saturating_add(u64::try_from(done).unwrap_or(u64::MAX));
-            match self.0.read_at(rest, position) {
+            match self.file.cached()?.read_at(rest, position) {
                 Ok(0) => break,
                 Ok(count) => done = done.saturating_add(count),
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => (),
@@ -35,24 +38,24 @@ impl DiskFile for RealFile {
     }
 
     fn write_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.1 = None;
-        self.0.write_all_at(data, offset)
+        self.writer = None;
+        self.file.cached()?.write_all_at(data, offset)
     }
 
     fn append_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()> {
-        let mut writer = match self.1.take() {
+        let mut writer = match self.writer.take() {
             Some(writer) if writer.end() == offset => writer,
-            Some(_) | None => BlockWriter::at(&self.0, offset)?,
+            Some(_) | None => BlockWriter::at(&self.file, offset)?,
         };
-        writer.append(&self.0, data)?;
-        self.1 = Some(writer);
+        writer.append(&self.file, data)?;
+        self.writer = Some(writer);
         Ok(())
     }
 
     fn sync_data(&mut self) -> io::Result<()> {
-        self.0.sync_data()?;
+        self.file.in_any_mode().sync_data()?;
         // The bytes of a deleted file disappear when the process exits, so they are not durable.
-        if link_count(&self.0)? == 0 {
+        if link_count(self.file.in_any_mode())? == 0 {
             let text = "the file was deleted while it was in use";
             return Err(io::Error::new(io::ErrorKind::NotFound, text));
         }
@@ -60,24 +63,24 @@ impl DiskFile for RealFile {
     }
 
     fn len(&self) -> io::Result<u64> {
-        Ok(self.0.metadata()?.len())
+        Ok(self.file.in_any_mode().metadata()?.len())
     }
 
     fn has_other_names(&self) -> io::Result<bool> {
-        Ok(link_count(&self.0)? > 1)
+        Ok(link_count(self.file.in_any_mode())? > 1)
     }
 
     fn set_len(&mut self, len: u64) -> io::Result<()> {
-        self.0.set_len(len)
+        self.file.in_any_mode().set_len(len)
     }
 
     fn reserve(&mut self, len: u64) -> io::Result<()> {
-        Ok(retry_on_intr(|| fallocate(&self.0, FallocateFlags::empty(), 0, len))?)
+        Ok(retry_on_intr(|| fallocate(self.file.in_any_mode(), FallocateFlags::empty(), 0, len))?)
     }
 
     fn drop_cache(&self) {
         // Without the advice, the file only takes more of the cache.
-        let _ignored = fadvise(&self.0, 0, None, Advice::DontNeed);
+        let _ignored = fadvise(self.file.in_any_mode(), 0, None, Advice::DontNeed);
     }
 }
 
