@@ -11,6 +11,7 @@ mod summarise;
 
 use std::convert::Infallible;
 use std::io;
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
@@ -257,10 +258,12 @@ impl RunState {
             }
         }
         let is_reader = self.workload.is_reader(worker.id);
+        // A future for each operation would join and leave the token's list of waiters each time.
+        let mut aborted = pin!(self.abort.cancelled());
         match phase.queues.get(usize::from(is_reader)) {
             None => {
                 while let Some(now) = self.claim(phase) {
-                    self.operate(phase, worker, now, now).await;
+                    self.operate(phase, worker, now, now, aborted.as_mut()).await;
                 }
             }
             Some(queue) => {
@@ -270,7 +273,7 @@ impl RunState {
                 while let Some(Taken { wanted, dropped }) = wait().await {
                     self.recorder().dropped += dropped;
                     if is_reader || !self.is_resting() {
-                        self.operate(phase, worker, wanted, Instant::now()).await;
+                        self.operate(phase, worker, wanted, Instant::now(), aborted.as_mut()).await;
                     }
                 }
             }
@@ -299,7 +302,14 @@ impl RunState {
     }
 
     /// Runs an operation: chooses it, sends it, and records its result.
-    async fn operate(&self, phase: &Phase, worker: &mut Worker, wanted: Instant, sent: Instant) {
+    async fn operate(
+        &self,
+        phase: &Phase,
+        worker: &mut Worker,
+        wanted: Instant,
+        sent: Instant,
+        aborted: impl Future<Output = ()>,
+    ) {
         let task = worker.next(&self.workload);
         let kind = task.kind();
         let highest = {
@@ -310,7 +320,7 @@ impl RunState {
         let within = self.time_for_one(phase, sent);
         self.extras.written.iter().for_each(|keys| keys.begin(&task.operation));
         let client = self.plan.client_of(worker.id);
-        let ended = self.target.execute(client, &task.operation, within, &self.abort).await;
+        let ended = self.target.execute(client, &task.operation, within, aborted).await;
         self.extras.written.iter().for_each(|keys| keys.end(&task.operation, &ended));
         let now = Instant::now();
         let node = self.target.scripts().map(|scripts| scripts.node_of(worker.id));

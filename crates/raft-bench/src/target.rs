@@ -19,7 +19,6 @@ use chaos_files::load_report::Cluster;
 use futures_util::future::try_join_all;
 use raft_api::pb;
 use raft_kv::{Answer, Command, Query, Reply};
-use tokio_util::sync::CancellationToken;
 
 use self::etcd::Etcd;
 use self::scripts::Scripts;
@@ -88,25 +87,25 @@ impl Target {
         }
     }
 
-    /// Runs an operation until it has a result, its time is over, or `abandoned` is cancelled.
+    /// Runs an operation until it has a result, its time is over, or `abandoned` completes.
     /// The number `client` selects the connection, or the process of a client program.
     pub(crate) async fn execute(
         &self,
         client: usize,
         operation: &Operation,
         within: Duration,
-        abandoned: &CancellationToken,
+        abandoned: impl Future<Output = ()>,
     ) -> Result<Answered, OpError> {
         // The boxes keep the state of a worker small, so that the workers fit into the processor's cache.
         let done = match self {
             Self::Raft(raft) => return raft.execute(client, operation, within, abandoned).await,
             Self::Etcd(etcd) => {
                 let executing = etcd.execute(client, operation, within);
-                Box::pin(abandoned.run_until_cancelled(executing)).await
+                Box::pin(unless(abandoned, executing)).await
             }
             Self::Scripts(scripts) => {
                 let executing = scripts.execute(client, operation, within);
-                Box::pin(abandoned.run_until_cancelled(executing)).await
+                Box::pin(unless(abandoned, executing)).await
             }
         };
         done.unwrap_or_else(|| {
@@ -199,7 +198,7 @@ impl Raft {
         client: usize,
         operation: &Operation,
         within: Duration,
-        abandoned: &CancellationToken,
+        abandoned: impl Future<Output = ()>,
     ) -> Result<Answered, OpError> {
         let client = &self.clients[client % self.clients.len()];
         let command = match operation.clone() {
@@ -214,7 +213,7 @@ impl Raft {
             Operation::Append { key, data } => Command::Append { key, data },
             Operation::Propose { data } => Command::Propose { data },
         };
-        let done = client.propose_until(command.encode(), within, abandoned.cancelled()).await;
+        let done = client.propose_until(command.encode(), within, abandoned).await;
         let Applied { result, receipt } = done.map_err(|error| op_error(&error))?;
         let outcome = match Reply::decode(&result) {
             Ok(Reply::Invalid(why)) => {
@@ -233,16 +232,12 @@ impl Raft {
         client: &Client,
         query: Query,
         within: Duration,
-        abandoned: &CancellationToken,
+        abandoned: impl Future<Output = ()>,
     ) -> Result<Answered, OpError> {
         let Reads { consistency, from } = self.reads;
         let asking = client.query_from(query.encode(), consistency, from, within);
-        let found = tokio::select! {
-            biased;
-            found = asking => found,
-            () = abandoned.cancelled() => {
-                return Err(OpError::Failed("the run ended before an answer came".to_owned()));
-            }
+        let Some(found) = unless(abandoned, asking).await else {
+            return Err(OpError::Failed("the run ended before an answer came".to_owned()));
         };
         let Found { value, receipt } = found.map_err(|error| op_error(&error))?;
         match Answer::decode(&value) {
@@ -250,6 +245,18 @@ impl Raft {
             Ok(Answer::Pairs { .. }) => Err(OpError::Failed(senseless(&"pairs"))),
             Err(why) => Err(OpError::Failed(senseless(&why))),
         }
+    }
+}
+
+/// Returns the result of the work, or `None` if `abandoned` completes first.
+async fn unless<T>(
+    abandoned: impl Future<Output = ()>,
+    work: impl Future<Output = T>,
+) -> Option<T> {
+    tokio::select! {
+        biased;
+        done = work => Some(done),
+        () = abandoned => None,
     }
 }
 

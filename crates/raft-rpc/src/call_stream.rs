@@ -1,18 +1,20 @@
 //! Calls that share a stream, and so share frames and system calls.
 //!
 //! The server answers in the order of the requests, so answers carry no id. No call waits for others:
-//! the stream sends all requests that are there when its task runs.
+//! the stream sends all requests that are there when its task runs. The calls also share the timer of this task.
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker, ready};
 
 use bytes::Bytes;
 use http::uri::PathAndQuery;
 use prost::Message;
-use tokio::sync::oneshot;
+use tokio::runtime::{self, Handle};
+use tokio::sync::oneshot::{self, error::TryRecvError};
+use tokio::time::{Instant, Sleep, sleep_until, timeout_at};
 use tonic::{Code, Status};
 
 use crate::client::Channel;
@@ -41,7 +43,7 @@ pub struct CallStream<M> {
 #[derive(Debug)]
 pub struct StreamedCall<M> {
     queue: Arc<Queue<M>>,
-    answer: oneshot::Receiver<Result<Bytes, Loss>>,
+    notice: oneshot::Receiver<Notice>,
 }
 
 /// Why a call has no answer.
@@ -53,16 +55,35 @@ pub enum Loss {
     Broken(Status),
 }
 
-type AnswerSender = oneshot::Sender<Result<Bytes, Loss>>;
+/// What the task of a stream tells a caller.
+#[derive(Debug)]
+enum Notice {
+    Answer(Result<Bytes, Loss>),
+    /// The time limit has passed. The answer will arrive in this channel.
+    Late(oneshot::Receiver<Notice>),
+}
+
+/// A call, as the task of its stream knows it.
+#[derive(Debug)]
+struct Caller {
+    notices: oneshot::Sender<Notice>,
+    limit: Option<Instant>,
+}
 
 /// What the calls share with the task of their stream.
 #[derive(Debug)]
-struct Queue<M>(Mutex<QueueState<M>>);
+struct Queue<M> {
+    state: Mutex<QueueState<M>>,
+    /// The runtime of the task.
+    runtime: runtime::Id,
+}
 
 #[derive(Debug)]
 struct QueueState<M> {
     /// The requests that have not been sent. Each belongs to a caller, so the callers limit their size.
-    unsent: VecDeque<(M, AnswerSender)>,
+    unsent: VecDeque<(M, Caller)>,
+    /// No call has an earlier time limit.
+    first_limit: Option<Instant>,
     /// The number of calls whose callers still wait.
     callers: usize,
     /// Whether the stream takes no further calls. It ends with its last caller.
@@ -73,8 +94,10 @@ struct QueueState<M> {
 /// The task of a stream.
 struct Sender<M> {
     queue: Arc<Queue<M>>,
-    /// The channels for the answers to the requests that were sent, in the same order.
-    waiting: VecDeque<AnswerSender>,
+    /// The callers of the requests that were sent, in the same order.
+    waiting: VecDeque<Caller>,
+    /// Fires at [`QueueState::first_limit`].
+    timer: Pin<Box<Sleep>>,
 }
 
 impl<M: Message + 'static> CallStream<M> {
@@ -89,23 +112,52 @@ impl<M: Message + 'static> CallStream<M> {
     /// they do not wait for its answer. The old stream is reset when no caller is left, and the server
     /// then drops the requests that it has not begun.
     pub fn call(&self, request: M) -> StreamedCall<M> {
-        let (sender, answer) = oneshot::channel();
+        self.begin(request, None)
+    }
+
+    /// Makes a call, and waits for its answer until `limit`. After this time, the error is the call, which continues.
+    pub async fn call_until(
+        &self,
+        request: M,
+        limit: Instant,
+    ) -> Result<Result<Bytes, Loss>, StreamedCall<M>> {
+        let mut call = self.begin(request, Some(limit));
+        let answer = if call.queue.runtime == Handle::current().id() {
+            poll_fn(|context| call.poll_notice(context)).await
+        } else {
+            // Perhaps no thread drives the runtime of the stream's task.
+            Box::pin(timeout_at(limit, &mut call)).await.ok()
+        };
+        answer.ok_or(call)
+    }
+
+    fn begin(&self, request: M, limit: Option<Instant>) -> StreamedCall<M> {
+        let (notices, notice) = oneshot::channel();
+        let caller = Caller { notices, limit };
         let mut current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(queue) = &*current
             && let mut state = queue.lock()
             && !state.is_closed
         {
-            state.unsent.push_back((request, sender));
+            state.unsent.push_back((request, caller));
+            state.first_limit = state.first_limit.into_iter().chain(limit).min();
             state.callers += 1;
             state.wake();
-            return StreamedCall { queue: Arc::clone(queue), answer };
+            return StreamedCall { queue: Arc::clone(queue), notice };
         }
-        let unsent = VecDeque::from([(request, sender)]);
-        let state = QueueState { unsent, callers: 1, is_closed: false, task: None };
-        let queue = Arc::clone(current.insert(Arc::new(Queue(Mutex::new(state)))));
-        let task = Sender { queue: Arc::clone(&queue), waiting: VecDeque::new() };
+        let state = QueueState {
+            unsent: VecDeque::from([(request, caller)]),
+            first_limit: limit,
+            callers: 1,
+            is_closed: false,
+            task: None,
+        };
+        let queue = Arc::new(Queue { state: Mutex::new(state), runtime: Handle::current().id() });
+        *current = Some(Arc::clone(&queue));
+        let timer = Box::pin(sleep_until(Instant::now()));
+        let task = Sender { queue: Arc::clone(&queue), waiting: VecDeque::new(), timer };
         self.channel.spawn(task.run(self.channel.clone(), self.path.clone(), self.bytes_max));
-        StreamedCall { queue, answer }
+        StreamedCall { queue, notice }
     }
 }
 
@@ -119,29 +171,65 @@ impl<M> Drop for CallStream<M> {
     }
 }
 
+impl<M> StreamedCall<M> {
+    /// Returns the answer, or `None` when the time limit has passed.
+    fn poll_notice(&mut self, context: &mut Context<'_>) -> Poll<Option<Result<Bytes, Loss>>> {
+        Poll::Ready(match ready!(Pin::new(&mut self.notice).poll(context)) {
+            Ok(Notice::Answer(answer)) => Some(answer),
+            Ok(Notice::Late(next)) => {
+                self.notice = next;
+                None
+            }
+            // The task answers every request that it has sent.
+            Err(_dropped) => Some(Err(Loss::NotSent)),
+        })
+    }
+}
+
 impl<M> Future for StreamedCall<M> {
     type Output = Result<Bytes, Loss>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        // The task answers every request that it has sent.
-        Poll::Ready(ready!(Pin::new(&mut self.answer).poll(context)).unwrap_or(Err(Loss::NotSent)))
+        loop {
+            if let Some(answer) = ready!(self.poll_notice(context)) {
+                return Poll::Ready(answer);
+            }
+        }
     }
 }
 
 impl<M> Drop for StreamedCall<M> {
     fn drop(&mut self) {
+        let is_open =
+            matches!(self.notice.try_recv(), Ok(Notice::Late(_)) | Err(TryRecvError::Empty));
         let mut state = self.queue.lock();
         state.callers -= 1;
-        state.is_closed |= !self.answer.is_terminated() && self.answer.is_empty();
+        state.is_closed |= is_open;
         if state.is_over() {
             state.wake();
         }
     }
 }
 
+impl Caller {
+    fn answer(self, answer: Result<Bytes, Loss>) {
+        // A caller that has given up does not receive its answer.
+        drop(self.notices.send(Notice::Answer(answer)));
+    }
+
+    /// Tells the caller if its time limit has passed. Otherwise returns this limit.
+    fn check_limit(&mut self, now: Instant) -> Option<Instant> {
+        if self.limit.take_if(|limit| *limit <= now).is_some() {
+            let (notices, next) = oneshot::channel();
+            drop(std::mem::replace(&mut self.notices, notices).send(Notice::Late(next)));
+        }
+        self.limit
+    }
+}
+
 impl<M> Queue<M> {
     fn lock(&self) -> MutexGuard<'_, QueueState<M>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -159,21 +247,45 @@ impl<M> QueueState<M> {
 
 impl<M: Message> Sender<M> {
     async fn run(mut self, channel: Channel, path: PathAndQuery, bytes_max: usize) {
-        let loss = match channel.open_stream(path, bytes_max).await {
+        let mut opening = pin!(channel.open_stream(path, bytes_max));
+        let opened = poll_fn(|context| {
+            self.check_limits(context);
+            opening.as_mut().poll(context)
+        });
+        let loss = match opened.await {
             Ok(mut stream) => poll_fn(|context| self.poll(&mut stream, context)).await,
             Err(status) => {
                 let mut state = self.queue.lock();
                 state.is_closed = true;
-                self.waiting.extend(state.unsent.drain(..).map(|(_, answer)| answer));
+                self.waiting.extend(state.unsent.drain(..).map(|(_, caller)| caller));
                 Loss::Broken(status)
             }
         };
         self.end(&loss);
     }
 
+    /// Tells the callers whose time limits have passed. The task wakes at the next limit, and at the next call.
+    fn check_limits(&mut self, context: &mut Context<'_>) {
+        let mut state = self.queue.lock();
+        state.task = Some(context.waker().clone());
+        while let Some(limit) = state.first_limit {
+            if self.timer.deadline() != limit {
+                self.timer.as_mut().reset(limit);
+            }
+            if self.timer.as_mut().poll(context).is_pending() {
+                return;
+            }
+            let now = Instant::now();
+            let unsent = state.unsent.iter_mut().map(|(_, caller)| caller);
+            let callers = unsent.chain(&mut self.waiting);
+            state.first_limit = callers.filter_map(|caller| caller.check_limit(now)).min();
+        }
+    }
+
     /// Sends requests and passes on their answers until the stream ends. Returns the outcome of the
     /// requests that have no answer by then.
     fn poll(&mut self, stream: &mut BidiStream, context: &mut Context<'_>) -> Poll<Loss> {
+        self.check_limits(context);
         for _ in 0..(self.waiting.len() / GROUPS).max(GROUP_MIN) {
             let Poll::Ready(message) = stream.poll_message(context) else {
                 return self.send(stream, context);
@@ -195,15 +307,14 @@ impl<M: Message> Sender<M> {
                 return Poll::Ready(Loss::Broken(Status::cancelled("no caller is left")));
             }
             while stream.unsent() < UNSENT_MAX
-                && let Some((request, answer)) = state.unsent.pop_front()
+                && let Some((request, caller)) = state.unsent.pop_front()
             {
-                if !answer.is_closed() {
+                if !caller.notices.is_closed() {
                     stream.put(&request);
-                    self.waiting.push_back(answer);
+                    self.waiting.push_back(caller);
                 }
             }
             let has_more = !state.unsent.is_empty();
-            state.task = Some(context.waker().clone());
             drop(state);
             match stream.poll_flush(context) {
                 Poll::Ready(Ok(())) if has_more => (),
@@ -222,8 +333,7 @@ impl<M: Message> Sender<M> {
             _ => Loss::Broken(status),
         })?;
         let next = self.waiting.pop_front().ok_or_else(|| broken("an answer without a request"))?;
-        // A caller that has given up does not receive its answer.
-        drop(next.send(Ok(message)));
+        next.answer(Ok(message));
         Ok(())
     }
 }
@@ -234,8 +344,8 @@ impl<M> Sender<M> {
         let mut state = self.queue.lock();
         state.is_closed = true;
         state.unsent.clear();
-        for answer in self.waiting.drain(..) {
-            drop(answer.send(Err(loss.clone())));
+        for caller in self.waiting.drain(..) {
+            caller.answer(Err(loss.clone()));
         }
     }
 }

@@ -49,7 +49,7 @@ impl<'a> FinalReads<'a> {
         let ended = match self.target.scripts() {
             Some(scripts) => self.read_at_any_node(scripts, get, turn, asked).await,
             // The built-in clients try the other nodes themselves.
-            None => self.target.execute(0, get, self.within, self.leave).await,
+            None => self.target.execute(0, get, self.within, self.leave.cancelled()).await,
         };
         self.has_given_up.fetch_or(ended.is_err(), Ordering::Relaxed);
         ended
@@ -74,7 +74,7 @@ impl<'a> FinalReads<'a> {
             });
             for position in order {
                 let client = scripts.client_of(position);
-                let ended = self.target.execute(client, get, attempt, self.leave).await;
+                let ended = self.target.execute(client, get, attempt, self.leave.cancelled()).await;
                 self.is_failing[position].store(ended.is_err(), Ordering::Relaxed);
                 match ended {
                     Ok(answered) => return Ok(answered),

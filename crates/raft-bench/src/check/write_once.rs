@@ -184,7 +184,9 @@ impl KeyCheck<'_> {
             for (place, key) in sample.clone().filter(|(_, key)| !key.missed_by.contains(&node)) {
                 let get = Operation::Get { key: self.workload.key(key.worker, key.number) };
                 let (client, within) = (scripts.client_of(position), self.wait / ATTEMPTS_MIN);
-                let Ok(answer) = self.target.execute(client, &get, within, self.leave).await else {
+                let Ok(answer) =
+                    self.target.execute(client, &get, within, self.leave.cancelled()).await
+                else {
                     break;
                 };
                 if answer.outcome != OpResult::Value(key.content(self.workload)) {

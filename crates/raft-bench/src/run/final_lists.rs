@@ -33,7 +33,10 @@ impl RunState {
             for client in 0..scripts.nodes {
                 let (task, called) = (worker.next(&self.workload), Instant::now());
                 let within = self.wait / ATTEMPTS_MIN;
-                let ended = self.target.execute(client, &task.operation, within, &self.leave).await;
+                let ended = self
+                    .target
+                    .execute(client, &task.operation, within, self.leave.cancelled())
+                    .await;
                 let (span, node) =
                     (self.span(called, Instant::now()), Some(scripts.node_of(client)));
                 self.record(&HistoryRecord { worker: process, task: &task, span, node }, &ended);

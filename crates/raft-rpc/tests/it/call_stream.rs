@@ -1,12 +1,16 @@
 //! Tests of calls that share a stream.
 
+use std::time::Duration;
+
 use futures_util::FutureExt as _;
 use futures_util::future::join_all;
 use prost::Message as _;
 use raft_rpc::{CallStream, Loss};
+use tokio::runtime::Builder;
+use tokio::time::Instant;
 use tonic::Code;
 
-use crate::support::{MISSING, Rig, TALK, Text, text};
+use crate::support::{MISSING, Rig, TALK, Text, open, socket_pair, text};
 
 async fn calls(rig: &Rig) -> CallStream<Text> {
     CallStream::new(rig.connect().await, TALK, 100_000)
@@ -60,4 +64,46 @@ async fn call_gets_the_error_of_a_stream_that_cannot_begin() {
     let rig = Rig::start();
     let calls = CallStream::new(rig.connect().await, MISSING, 100);
     assert_eq!(code(call(&calls, text("hello")).await), Some(Code::Unimplemented));
+}
+
+/// The server reads nothing. A later call may have an earlier limit.
+#[tokio::test]
+async fn each_call_is_late_at_its_own_limit() {
+    let (socket, _server) = socket_pair();
+    let calls = CallStream::new(open(socket).await, TALK, 100_000);
+    let late_after = async |ms: u64| {
+        let limit = Instant::now() + Duration::from_millis(ms);
+        let call = calls.call_until(text("hello"), limit).await.expect_err("no answer arrives");
+        assert!(limit <= Instant::now());
+        call
+    };
+    tokio::select! {
+        biased;
+        _ = late_after(3_600_000) => panic!("the call has not waited for its limit"),
+        _ = async { (late_after(20).await, late_after(5).await) } => (),
+    }
+}
+
+#[tokio::test]
+async fn late_call_still_gets_its_answer() {
+    let rig = Rig::start();
+    let calls = calls(&rig).await;
+    let past = Instant::now() - Duration::from_secs(1);
+    let call = calls.call_until(text("hello"), past).await.expect_err("the limit has passed");
+    assert_eq!(Text::decode(call.await.unwrap()).unwrap(), text("hello"));
+}
+
+/// The task of the stream, and so its timer, belong to a runtime that no longer runs.
+#[test]
+fn limit_holds_in_another_runtime() {
+    let runtime = || Builder::new_current_thread().enable_all().build().unwrap();
+    let first = runtime();
+    let (_rig, calls) = first.block_on(async {
+        let rig = Rig::start();
+        let calls = calls(&rig).await;
+        call(&calls, text("hello")).await.unwrap();
+        (rig, calls)
+    });
+    let limit = Instant::now() + Duration::from_millis(5);
+    assert!(runtime().block_on(calls.call_until(text("again"), limit)).is_err());
 }

@@ -3,10 +3,12 @@
 //! Nearly all requests end here. The general way keeps kilobytes of state for each request, and a thousand
 //! concurrent requests would spend most of their time in misses of the processor's cache.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use futures_util::future::{BoxFuture, ready};
 use raft_api::pb;
-use tokio::time::timeout_at;
+use raft_rpc::StreamedCall;
 
 use super::leader::SILENCE;
 use super::{Applied, Client, Consistency};
@@ -14,6 +16,7 @@ use crate::attempt::{
     AttemptError, LeaderRequest, Reply, propose_request, streamed_read, streamed_reply,
 };
 use crate::discover::Leader;
+use crate::link::Link;
 use crate::retry::RetryState;
 use crate::session::{Session, Ticket};
 
@@ -39,29 +42,30 @@ impl Client {
         let ticket = self.current_session().as_ref().and_then(Session::try_ticket).ok_or(None)?;
         tries.doubt |= ticket.may_be_a_repeat();
         tries.under_way = true;
-        let mut call = connection.streams.writes.call(propose_request(command, &ticket));
+        let request = propose_request(command, &ticket);
         let limit = tries.attempt_begun_ends(began).min(began + SILENCE);
-        let answer: BoxFuture<'static, _> = match timeout_at(limit, &mut call).await {
-            Ok(answer) => {
-                let answer = streamed_reply(&leader.link, &connection, answer);
-                if answer.is_ok() {
-                    let ask = LeaderRequest::Propose { command, ticket: &ticket };
-                    self.notify(&leader.link, ask, began, &answer);
-                }
-                match answer {
-                    Ok(reply) => {
-                        tries.attempts = 1;
-                        let Reply { result, receipt, .. } = self.receive(reply, &leader, tries);
-                        return Ok(Applied { result, receipt });
+        let answer: BoxFuture<'static, _> =
+            match connection.streams.writes.call_until(request, limit).await {
+                Ok(answer) => {
+                    let answer = streamed_reply(&leader.link, &connection, answer);
+                    if answer.is_ok() {
+                        let ask = LeaderRequest::Propose { command, ticket: &ticket };
+                        self.notify(&leader.link, ask, began, &answer);
                     }
-                    failed => Box::pin(ready(failed)),
+                    match answer {
+                        Ok(reply) => {
+                            tries.attempts = 1;
+                            let Reply { result, receipt, .. } = self.receive(reply, &leader, tries);
+                            return Ok(Applied { result, receipt });
+                        }
+                        failed => Box::pin(ready(failed)),
+                    }
                 }
-            }
-            Err(_elapsed) => {
-                let link = leader.link.clone();
-                Box::pin(async move { streamed_reply(&link, &connection, call.await) })
-            }
-        };
+                Err(call) => {
+                    let link = leader.link.clone();
+                    Box::pin(async move { streamed_reply(&link, &connection, call.await) })
+                }
+            };
         Err(Some(Box::new((ticket, UnfinishedAttempt { leader, answer }))))
     }
 
@@ -81,24 +85,30 @@ impl Client {
         let connection = connection.filter(|it| it.identity.has_query_stream).ok_or(None)?;
 
         let request = pb::QueryRequest { data: query.clone(), ..pb::QueryRequest::default() };
-        let mut call = connection.streams.reads.call(request);
         let limit = tries.attempt_begun_ends(began).min(began + SILENCE);
-        let Ok(answer) = timeout_at(limit, &mut call).await else {
-            let link = leader.link.clone();
-            let query = query.clone();
-            let answer = Box::pin(async move {
-                match streamed_read(&link, call.await) {
-                    Some(reply) => Ok(reply),
-                    None => {
-                        LeaderRequest::Query { query: &query, consistency }.send(&link, None).await
-                    }
-                }
-            });
-            return Err(Some(Box::new(UnfinishedAttempt { leader, answer })));
+        let answer = match connection.streams.reads.call_until(request, limit).await {
+            Ok(answer) => answer,
+            Err(call) => {
+                let answer = Box::pin(finish_read(leader.link.clone(), query.clone(), call));
+                return Err(Some(Box::new(UnfinishedAttempt { leader, answer })));
+            }
         };
         let answer = Ok(streamed_read(&leader.link, answer).ok_or(None)?);
         self.notify(&leader.link, ask, began, &answer);
         tries.attempts = 1;
         answer.map(|reply| self.receive(reply, &leader, tries)).or(Err(None))
     }
+}
+
+/// Waits for a slow read in the stream, and repeats it in a call of its own if it fails there.
+async fn finish_read(
+    link: Arc<Link>,
+    query: Bytes,
+    call: StreamedCall<pb::QueryRequest>,
+) -> Result<Reply, AttemptError> {
+    if let Some(reply) = streamed_read(&link, call.await) {
+        return Ok(reply);
+    }
+    let ask = LeaderRequest::Query { query: &query, consistency: Consistency::Linearizable };
+    ask.send(&link, None).await
 }
