@@ -24,6 +24,8 @@ struct WriteBatch<T> {
     unsent: BytesMut,
     /// Whether flushes wait for the end of the turn.
     is_in_turn: bool,
+    /// Whether the unsent bytes wait for the next turn.
+    is_kept: bool,
     /// The error at the end of the last turn. The next flush returns it.
     error: Option<io::Error>,
     progress: Progress,
@@ -48,6 +50,7 @@ impl<T> BatchingSocket<T> {
             socket,
             unsent: BytesMut::new(),
             is_in_turn: false,
+            is_kept: false,
             error: None,
             progress: Progress::default(),
             is_full: false,
@@ -58,6 +61,12 @@ impl<T> BatchingSocket<T> {
     /// Tells whether the other end sends or takes data.
     pub(crate) fn progress(&self) -> Progress {
         self.batch().progress.clone()
+    }
+
+    /// Lets the writes of this turn wait for the next turn, if `keep` says so.
+    pub(crate) fn keep_unsent_if(&self, keep: impl FnOnce(&[u8]) -> bool) {
+        let mut batch = self.batch();
+        batch.is_kept = keep(&batch.unsent);
     }
 
     fn batch(&self) -> MutexGuard<'_, WriteBatch<T>> {
@@ -108,7 +117,9 @@ impl<T: AsyncWrite + Unpin> WriteBatch<T> {
     }
 
     fn poll_flush(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        ready!(self.poll_send(context))?;
+        if !std::mem::take(&mut self.is_kept) {
+            ready!(self.poll_send(context))?;
+        }
         Pin::new(&mut self.socket).poll_flush(context)
     }
 }

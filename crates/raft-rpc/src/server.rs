@@ -7,10 +7,12 @@ mod fallback;
 mod frame_filter;
 mod http1;
 mod http_handler;
+mod ping_answer;
 mod read_limit;
 mod threads;
 mod unary;
 mod unary_handler;
+mod wakeups;
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;

@@ -8,9 +8,8 @@ use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use bytes::{Bytes, BytesMut};
+use futures_util::FutureExt as _;
 use futures_util::future::{BoxFuture, OptionFuture};
-use futures_util::stream::FuturesUnordered;
-use futures_util::{FutureExt as _, StreamExt as _};
 use h2::RecvStream;
 use h2::server::SendResponse;
 use http::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
@@ -27,9 +26,11 @@ use super::fallback;
 use super::fallback::{no_call, out_of_time, refuse, unknown_encoding};
 use super::frame_filter::{Cancelled, FrameFilter};
 use super::http_handler::HttpService;
+use super::ping_answer::PingAnswerDelay;
 use super::read_limit::{Metered, ReadLimit, step_back};
 use super::unary::{Unary, is_ours};
-use super::unary_handler::{Answered, Answering, UnaryCall};
+use super::unary_handler::{Answered, UnaryCall};
+use super::wakeups::{FutureSet, PartWaker};
 use super::{Admission, Handler, MessageCheck, Options, http1};
 use crate::batching::BatchingSocket;
 use crate::body::{Incoming, send};
@@ -44,6 +45,7 @@ use crate::timeout_of;
 /// A connection, from its handshake to its end.
 pub(super) struct Connection<T, D: Handler> {
     http: h2::server::Connection<Metered<BatchingSocket<ReadAhead<T>>>, Bytes>,
+    http_waker: PartWaker,
     read_limit: ReadLimit,
     cancelled: Cancelled,
     budget: Budget,
@@ -57,9 +59,10 @@ pub(super) struct Connection<T, D: Handler> {
     /// The calls in progress.
     calls: Slab<Call<D>>,
     /// Work that cannot be finished in one step.
-    slow: FuturesUnordered<Slow<D>>,
+    slow: FutureSet<Option<Step<D>>>,
+    slow_waker: PartWaker,
     /// The calls of [`super::UnaryHandler`]s.
-    answering: FuturesUnordered<Answering>,
+    answering: FutureSet<Option<Answered>>,
     /// Their answers that have not been sent yet.
     answered: VecDeque<Answered>,
     pinger: Option<Pinger>,
@@ -183,6 +186,7 @@ where
             .map(|pings| Pinger::new(pings, options.keepalive, batching.progress()));
         let mut connection = Self {
             http,
+            http_waker: PartWaker::new(),
             read_limit,
             cancelled,
             budget,
@@ -193,20 +197,29 @@ where
             message_bytes_max: options.message_bytes_max,
             queue,
             calls: Slab::new(),
-            slow: FuturesUnordered::new(),
-            answering: FuturesUnordered::new(),
+            slow: FutureSet::new(),
+            slow_waker: PartWaker::new(),
+            answering: FutureSet::new(),
             answered: VecDeque::new(),
             pinger,
             leaving: None,
             out: BytesMut::new(),
             results: Vec::new(),
         };
-        poll_fn(|context| batching.turn(context, |context| connection.poll(context))).await;
+        let mut ping_answer = PingAnswerDelay::new();
+        let mut turn = |context: &mut Context<'_>| {
+            let polled = connection.poll(context);
+            ping_answer.end_turn(&batching, polled.is_pending() && connection.has_calls(), context);
+            polled
+        };
+        poll_fn(|context| batching.turn(context, &mut turn)).await;
     }
 
     /// Ready when the connection has ended.
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<()> {
         self.queue.register(context.waker());
+        self.http_waker.mute(context.waker());
+        self.slow_waker.mute(context.waker());
         if self.leaving.is_none() && self.queue.is_leaving() {
             self.leaving = Some(Instant::now());
             self.http.graceful_shutdown();
@@ -223,7 +236,7 @@ where
         self.read_limit.begin();
         let mut accepted = 0;
         while accepted < ACCEPTED_MAX {
-            match self.http.poll_accept(context) {
+            match self.http.poll_accept(&mut self.http_waker.unmute()) {
                 Poll::Ready(Some(Ok((request, respond)))) => self.accept(context, request, respond),
                 Poll::Ready(Some(Err(_)) | None) => return Poll::Ready(()),
                 Poll::Pending => break,
@@ -237,7 +250,7 @@ where
             step_back(context);
         }
         self.note_cancelled();
-        while let Poll::Ready(Some(done)) = self.slow.poll_next_unpin(context) {
+        while let Poll::Ready(done) = self.slow.poll_next(&mut self.slow_waker.unmute()) {
             match done {
                 Some(Step::Admitted(handler, request, respond, until)) => {
                     self.begin(context, Some(handler), *request, respond, until);
@@ -254,10 +267,15 @@ where
         }
     }
 
+    /// Whether a unary call waits for its answer.
+    fn has_calls(&self) -> bool {
+        !self.calls.is_empty() || !self.answering.is_empty()
+    }
+
     /// Lets the calls of unary handlers continue. They must not use up the task's budget, which the socket needs.
     fn poll_answering(&mut self, context: &mut Context<'_>) {
-        while let Poll::Ready(Some(answered)) =
-            unconstrained(self.answering.next()).poll_unpin(context)
+        while let Poll::Ready(answered) =
+            unconstrained(poll_fn(|context| self.answering.poll_next(context))).poll_unpin(context)
         {
             self.answered.extend(answered);
         }

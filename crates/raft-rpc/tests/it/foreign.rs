@@ -1,6 +1,6 @@
 //! Requests as sent by other gRPC clients.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::{Bytes, BytesMut};
 use raft_rpc::KeepAlive;
@@ -15,6 +15,7 @@ const DATA: u8 = 0;
 const HEADERS: u8 = 1;
 const RESET: u8 = 3;
 const SETTINGS: u8 = 4;
+const PING: u8 = 6;
 const GO_AWAY: u8 = 7;
 const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const TIME_LIMIT: Duration = Duration::from_mins(1);
@@ -204,4 +205,36 @@ async fn a_caller_can_give_up() {
     stream.send_data(message.freeze(), true).unwrap();
     assert_eq!(answer.await.unwrap().headers()["grpc-status"], "4");
     rig.until_held(0).await;
+}
+
+/// The answer to a ping waits for the answer to a call, but not as long as the call may take.
+#[tokio::test]
+async fn ping_is_answered_late_beside_a_call_that_waits() {
+    let hour = Duration::from_hours(1);
+    let rig = Rig::start_with(KeepAlive { interval: hour, patience: hour });
+    let mut socket = rig.socket(64 << 10).await;
+    let headers = [
+        &[0x83, 0x86][..],
+        &field(b":path", HOLD.path().as_bytes()),
+        &field(b":authority", b"here:1"),
+        &field(b"content-type", b"application/grpc"),
+    ];
+    let call = [
+        PREFACE.to_vec(),
+        frame(SETTINGS, 0, 0, &[]),
+        frame(HEADERS, 4, 1, &headers.concat()),
+        frame(DATA, 1, 1, &[0; 5]),
+    ];
+    socket.write_all(&call.concat()).await.unwrap();
+    rig.until_held(1).await;
+
+    for payload in [b"ping one", b"ping two"] {
+        let sent = Instant::now();
+        socket.write_all(&frame(PING, 0, 0, payload)).await.unwrap();
+        let answer = async { while next_frame(&mut socket).await != (PING, payload.to_vec()) {} };
+        tokio::time::timeout(TIME_LIMIT, answer).await.unwrap();
+        assert!(sent.elapsed() >= Duration::from_millis(100));
+    }
+    rig.release();
+    assert_eq!(next_frame(&mut socket).await.0, HEADERS);
 }

@@ -1,0 +1,145 @@
+//! Keeps the task of a connection from waking itself in vain.
+//!
+//! Each such wake-up costs a turn without any work. A connection with one call at a time would have two of them for
+//! each call.
+
+use std::future::pending;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::{Context, Poll, Wake, Waker};
+
+use futures_util::StreamExt as _;
+use futures_util::future::BoxFuture;
+use futures_util::stream::FuturesUnordered;
+use futures_util::task::AtomicWaker;
+
+/// The waker for one part of a task. It ignores wake-ups while the task is about to poll this part anyway.
+#[derive(Debug)]
+pub(super) struct PartWaker {
+    shared: Arc<Shared>,
+    waker: Waker,
+}
+
+#[derive(Debug, Default)]
+struct Shared {
+    is_muted: AtomicBool,
+    task: AtomicWaker,
+}
+
+impl PartWaker {
+    pub(super) fn new() -> Self {
+        let shared = Arc::new(Shared::default());
+        Self { waker: Waker::from(Arc::clone(&shared)), shared }
+    }
+
+    /// Begins a turn of this task, which must poll the part later in the turn.
+    pub(super) fn mute(&self, task: &Waker) {
+        self.shared.task.register(task);
+        self.shared.is_muted.store(true, Ordering::Release);
+    }
+
+    /// Returns the context with which the task must poll the part now.
+    pub(super) fn unmute(&self) -> Context<'_> {
+        self.shared.is_muted.store(false, Ordering::Release);
+        Context::from_waker(&self.waker)
+    }
+}
+
+impl Wake for Shared {
+    fn wake(self: Arc<Self>) {
+        self.wake_by_ref();
+    }
+
+    fn wake_by_ref(self: &Arc<Self>) {
+        if !self.is_muted.load(Ordering::Acquire) {
+            self.task.wake();
+        }
+    }
+}
+
+/// Futures that run concurrently in one task.
+///
+/// [`FuturesUnordered`] wakes its task again whenever it has polled all its futures, which is the usual case with a
+/// single future. So this set has a further future, which never wants to be polled.
+#[derive(Debug)]
+pub(super) struct FutureSet<T>(FuturesUnordered<BoxFuture<'static, T>>);
+
+impl<T: Send + 'static> FutureSet<T> {
+    pub(super) fn new() -> Self {
+        let set = Self(FuturesUnordered::new());
+        set.push(Box::pin(pending()));
+        set
+    }
+
+    /// Adds a future. It begins at the next poll.
+    pub(super) fn push(&self, future: BoxFuture<'static, T>) {
+        self.0.push(future);
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.len() == 1
+    }
+
+    /// Returns the result of a future that has ended.
+    pub(super) fn poll_next(&mut self, context: &mut Context<'_>) -> Poll<T> {
+        self.0.poll_next_unpin(context).map(|next| next.expect("one future never ends"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::AtomicUsize;
+
+    use super::*;
+
+    #[derive(Default)]
+    struct Counter(AtomicUsize);
+
+    impl Wake for Counter {
+        fn wake(self: Arc<Self>) {
+            self.0.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
+    impl Counter {
+        fn take(&self) -> usize {
+            self.0.swap(0, Ordering::Relaxed)
+        }
+    }
+
+    #[test]
+    fn part_wakes_its_task_only_after_its_poll_has_begun() {
+        let counter = Arc::new(Counter::default());
+        let task = Waker::from(Arc::clone(&counter));
+        let part = PartWaker::new();
+        part.mute(&task);
+        let registered = part.unmute().waker().clone();
+        registered.wake_by_ref();
+        assert_eq!(counter.take(), 1);
+
+        part.mute(&task);
+        registered.wake_by_ref();
+        assert_eq!(counter.take(), 0);
+        part.unmute();
+        registered.wake_by_ref();
+        assert_eq!(counter.take(), 1);
+    }
+
+    #[test]
+    fn single_waiting_future_does_not_wake_its_task() {
+        let counter = Arc::new(Counter::default());
+        let task = Waker::from(Arc::clone(&counter));
+        let context = &mut Context::from_waker(&task);
+        let mut set = FutureSet::new();
+        assert!(set.poll_next(context).is_pending() && set.is_empty());
+        counter.take();
+
+        let (sender, receiver) = tokio::sync::oneshot::channel();
+        set.push(Box::pin(receiver));
+        assert!(set.poll_next(context).is_pending() && !set.is_empty());
+        assert_eq!(counter.take(), 0);
+        sender.send(7).unwrap();
+        assert_eq!(counter.take(), 1);
+        assert_eq!(set.poll_next(context), Poll::Ready(Ok(7)));
+    }
+}
