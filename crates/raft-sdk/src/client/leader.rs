@@ -20,9 +20,9 @@ use crate::{Attempt, ClientError, FailedKind, Fault, FaultKind, Step};
 /// After the leader has not answered for this time, the client searches for another leader.
 pub(super) const SILENCE: Duration = Duration::from_millis(250);
 
-/// The pause between these searches. The other nodes need an election timeout to notice that the
+/// The interval of these searches. The other nodes need an election timeout to notice that the
 /// leader's host is gone, and elect the next leader between two searches.
-const SEARCH_AGAIN: Duration = Duration::from_millis(30);
+const SEARCH_AGAIN: Duration = Duration::from_millis(20);
 
 /// An attempt at the leader that has ended, or for which the client has stopped waiting.
 struct EndedAttempt<'a> {
@@ -344,10 +344,11 @@ impl Client {
         let mut watch = directory.watch();
         let watching = async {
             while Instant::now() < ends {
+                let next_search = Instant::now() + SEARCH_AGAIN;
                 Box::pin(directory.search_other_leader()).await;
                 let supersedes = watch.wait_for(|known| known.supersedes(leader));
                 // Do not keep the guard: the next search may have to write.
-                if timeout_at(ends.min(Instant::now() + SEARCH_AGAIN), supersedes).await.is_ok() {
+                if timeout_at(ends.min(next_search), supersedes).await.is_ok() {
                     return FaultKind::Superseded;
                 }
             }
