@@ -27,7 +27,7 @@ const UNSENT_MAX: usize = 64 << 10;
 /// Many answers reach their callers in groups. So the server works on the next requests of one group
 /// while the client still works on the answers of the others. Each group costs the server a sync.
 const GROUPS: usize = 3;
-const GROUP_MIN: usize = 32;
+const GROUP_MIN: usize = 64;
 
 /// Sends calls of one method over a stream, and opens a new stream when it must. It is internal to the
 /// project.
