@@ -73,9 +73,9 @@ async fn each_call_is_late_at_its_own_limit() {
     let calls = CallStream::new(open(socket).await, TALK, 100_000);
     let late_after = async |ms: u64| {
         let limit = Instant::now() + Duration::from_millis(ms);
-        let call = calls.call_until(text("hello"), limit).await.expect_err("no answer arrives");
-        assert!(limit <= Instant::now());
-        call
+        let answer = calls.call_until(text("hello"), limit).await;
+        assert!(answer.is_err() && limit <= Instant::now());
+        answer
     };
     tokio::select! {
         biased;
