@@ -12,10 +12,12 @@ pub(crate) mod scripts;
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use chaos_files::load_report::Cluster;
+use futures_util::FutureExt as _;
 use futures_util::future::try_join_all;
 use raft_api::pb;
 use raft_kv::{Answer, Command, Query, Reply};
@@ -248,11 +250,15 @@ impl Raft {
     }
 }
 
-/// Returns the result of the work, or `None` if `abandoned` completes first.
+/// Returns the result of the work, or `None` if `abandoned` completes first. Abandoned work does not begin.
 async fn unless<T>(
     abandoned: impl Future<Output = ()>,
     work: impl Future<Output = T>,
 ) -> Option<T> {
+    let mut abandoned = pin!(abandoned);
+    if abandoned.as_mut().now_or_never().is_some() {
+        return None;
+    }
     tokio::select! {
         biased;
         done = work => Some(done),
@@ -297,5 +303,18 @@ async fn describe_cluster(client: &Client, leader: &LeaderInfo) -> Cluster {
         leader: leader.node,
         term: leader.term,
         debug_build: reports.iter().any(|report| report.debug_build),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::ready;
+
+    use super::*;
+
+    /// A client program would get a request for which nothing waits.
+    #[tokio::test]
+    async fn abandoned_work_does_not_begin() {
+        assert_eq!(unless(ready(()), ready("begun")).await, None);
     }
 }
