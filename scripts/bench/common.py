@@ -4,6 +4,7 @@ It needs only the standard library. A cluster keeps all its files in one directo
 """
 
 import argparse
+import contextlib
 import datetime
 import json
 import os
@@ -22,6 +23,8 @@ ROOT = Path(__file__).resolve().parents[2]
 READY_S = 30
 # Servers that write nothing for this time are idle.
 QUIET_S = 0.1
+# With less free space on the disk, that is the likely reason for an error.
+LITTLE_SPACE = 256 << 20
 HERTZ = os.sysconf("SC_CLK_TCK")
 
 
@@ -48,8 +51,10 @@ class Parser(argparse.ArgumentParser):
 
 
 def main(run):
-    """Runs a benchmark and exits with its exit code. SIGTERM also ends the processes that it started."""
+    """Runs a benchmark and exits with its exit code. SIGTERM and SIGHUP also end the processes that it started."""
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:
+        signal.signal(signal.SIGHUP, lambda *_: sys.exit(129))
     try:
         run()
     except Refused as refused:
@@ -113,7 +118,7 @@ def one_of(names):
 
 
 def bytes_in_words(count):
-    for unit, shift in (("MiB", 20), ("KiB", 10)):
+    for unit, shift in (("GiB", 30), ("MiB", 20), ("KiB", 10)):
         if count >= 1 << shift and count % (1 << shift) == 0:
             return f"{count >> shift} {unit}"
     return f"{count} B"
@@ -126,13 +131,23 @@ def programs(*names):
     else:
         if not shutil.which("cargo"):
             raise Refused("cargo is not installed", "install Rust, or name the directory of the programs with RAFT_BIN=DIR")
-        target = (ROOT / os.environ.get("CARGO_TARGET_DIR", "target")).resolve()
-        build = ["cargo", "build", "--profile", "dist", "--locked", "--target-dir", str(target)]
-        say("building the programs with the profile dist; the first build takes several minutes")
-        if subprocess.run(build, cwd=ROOT).returncode:
+        built = subprocess.run([ROOT / "scripts/build-dist"], stdout=subprocess.PIPE, text=True)
+        if built.returncode:
             raise Refused("could not build the programs")
-        place = target / "dist"
+        place = Path(built.stdout.strip())
     return programs_in(place, names)
+
+
+def tool(bin_dir, name):
+    """Returns chaos-ctl or an example. Unless RAFT_BIN is set, it builds the tool, and puts it beside the programs."""
+    if not os.environ.get("RAFT_BIN"):
+        target = (ROOT / os.environ.get("CARGO_TARGET_DIR", "target")).resolve()
+        build = ["cargo", "build", "--release", "--locked", "--target-dir", str(target), "-p", "chaos-ctl", "-p", "raft-bench"]
+        if subprocess.run([*build, "--bins", "--examples"], cwd=ROOT).returncode:
+            raise Refused(f"could not build {name}")
+        (bin_dir / name).parent.mkdir(exist_ok=True)
+        shutil.copy(target / "release" / name, bin_dir / name)
+    return programs_in(bin_dir, [name]) / name
 
 
 def programs_in(place, names):
@@ -211,8 +226,10 @@ class Cluster:
             self.start(id)
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, _kind, error, _traceback):
         self.kill()
+        if isinstance(error, Refused) and (free := shutil.disk_usage(self.place).free) < LITTLE_SPACE:
+            error.hint = f"the disk has only {free >> 20} MiB left; choose another one with --dir"
         shutil.rmtree(self.place, ignore_errors=True)
 
     def configure(self, raft_options: str) -> None:
@@ -313,22 +330,36 @@ class Cluster:
 
     def bench(self, *options):
         """Runs the load generator, and returns its report. The report counts failed and unknown operations."""
+        with self.start_bench(*options) as bench:
+            return self.report_of(bench)
+
+    @contextlib.contextmanager
+    def start_bench(self, *options):
+        """Runs the load generator, at most until the end of the `with` block."""
         command = [str(self.bin / "raft-client"), "--endpoints", self.endpoints, *self.client_options, "bench", "-o", "json"]
         command += ["--target", self.system, "--wait", f"{READY_S}s"]
         if "--out" not in options:
             command.append("--no-files")
         command += [str(option) for option in options]
         environment = {name: value for name, value in os.environ.items() if not name.startswith("RAFT_")}
-        done = subprocess.run(
-            command, cwd=self.place, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True
-        )
-        if done.returncode not in (0, 4):
+        with subprocess.Popen(
+            command, cwd=self.place, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
+        ) as bench:
+            try:
+                yield bench
+            finally:
+                bench.kill()
+
+    def report_of(self, bench):
+        """Waits for the end of the load generator, and returns its report."""
+        output, errors = bench.communicate()
+        if bench.returncode not in (0, 4, 130):
             self.each(lambda pid: None)
-            words = " / ".join(done.stderr.strip().splitlines()[-3:])
-            if words.startswith("{") and "\n" not in done.stderr.strip():
+            words = " / ".join(errors.strip().splitlines()[-3:])
+            if words.startswith("{") and "\n" not in errors.strip():
                 words = json.loads(words).get("message", words)
-            raise Refused(f"raft-client bench failed on {self.system} (exit code {done.returncode}): {words}")
-        return json.loads(done.stdout)
+            raise Refused(f"raft-client bench failed on {self.system} (exit code {bench.returncode}): {words}")
+        return json.loads(output)
 
 
 class Etcd(Cluster):

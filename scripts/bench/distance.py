@@ -12,7 +12,9 @@ from typing import NamedTuple
 import common
 import distant_cluster
 import etcd_api
+import etcd_json
 import goals
+import large_store
 import tables
 from common import Refused, Spread, figure, say
 from distant_cluster import DistantCluster
@@ -27,8 +29,6 @@ CLIENTS = [1, 100]
 RATE_MINIMUM, RATE_GOAL = 0.95, 1.0
 
 JOIN_ROUND_TRIP_MS = 60
-JOIN_VALUE_BYTES = 4 << 10
-FILL_CLIENTS = 64
 # The minimum and the goal of the time until a new member serves, divided by that of etcd.
 JOIN_MINIMUM, JOIN_GOAL = 1.0, 0.5
 # The script gives up on a new member after this time.
@@ -75,7 +75,7 @@ class Rounds:
 
 def programs_in(bin_dir: Path, etcd: str) -> Programs:
     servers = {OURS: bin_dir / "raft-server", ETCD: Path(etcd)}
-    return Programs(bin_dir, servers, etcd_api.client_in(bin_dir), etcd_api.example_in(bin_dir, "delay_relay"))
+    return Programs(bin_dir, servers, etcd_api.client_in(bin_dir), common.tool(bin_dir, "examples/delay_relay"))
 
 
 def cells_of(options: Options) -> list[Cell]:
@@ -138,22 +138,10 @@ def rates(options: Options, programs: Programs, place: Path) -> str:
     real_ms = [figure(distant_cluster.measured_round_trip_ms(programs.relay, it)) for it in options.round_trips_ms]
     rows = [rate_row(cell, it[OURS], it[ETCD]) for cell, it in measure_rates(options, programs, place).items()]
     return tables.paragraphs(
-        f"{tables.counted(options.rounds, 'round')} of {options.measured_s:g} s, with values of 256 B. Without load, a round trip through the "
-        f"relay took {', '.join(real_ms)} ms. The minimum is {RATE_MINIMUM:g} × etcd without an error, and the goal is to be ahead.",
+        f"{tables.counted(options.rounds, 'round')} of {options.measured_s:g} s, with values of 256 B and one connection. Without load, a round "
+        f"trip through the relay took {', '.join(real_ms)} ms. The minimum is {RATE_MINIMUM:g} × etcd without an error, and the goal is to be ahead.",
         tables.table(["requests per second, by round trip", "this project", "etcd", "this project / etcd", "errors of each", "reached"], rows),
     )
-
-
-def fill(cluster: DistantCluster, total_bytes: int) -> int:
-    """Writes the data, and returns the number of keys."""
-    keys = max(1, total_bytes // JOIN_VALUE_BYTES)
-    values = ["--keys", keys, "--key-dist", "seq", "--value-size", JOIN_VALUE_BYTES]
-    # The client does not repeat a put that times out.
-    cluster.bench("--put", "-c", FILL_CLIENTS, "-n", keys, *values, "--attempt-timeout", f"{common.READY_S}s")
-    cluster.settle()
-    if (found := cluster.count_keys(1)) < keys:
-        raise Refused(f"{Path(cluster.etcd).name} has stored only {found} of {keys} keys")
-    return found
 
 
 def measure_join(options: Options, programs: Programs, place: Path, name: str) -> float | None:
@@ -161,19 +149,19 @@ def measure_join(options: Options, programs: Programs, place: Path, name: str) -
     server = programs.servers[name]
     say(f"a new member with {common.bytes_in_words(options.join_bytes)}: {server.name}")
     with distant_cluster.running(place / f"join-{name}", programs.bin_dir, server, programs.relay) as (cluster, relay):
-        keys = fill(cluster, options.join_bytes)
+        keys = large_store.fill(cluster, options.join_bytes)
         relay.set_round_trip(JOIN_ROUND_TRIP_MS)
         member = cluster.add_member()
         began = time.monotonic()
         cluster.start(member)
-        while not cluster.serves(member):
+        while not etcd_json.serves(cluster, member):
             if cluster.servers[member].poll() is not None:
                 raise cluster.has_ended(member)
             if time.monotonic() - began > JOIN_LIMIT_S:
                 return None
             time.sleep(JOIN_POLL_S)
         took_s = time.monotonic() - began
-        if (found := cluster.count_keys(member)) != keys:
+        if (found := etcd_json.count_keys(cluster, member)) != keys:
             raise Refused(f"the new member of {server.name} serves {found} of {keys} keys")
     return took_s
 
@@ -183,7 +171,7 @@ def join(options: Options, programs: Programs, place: Path) -> str:
     ratio = ours / theirs if ours and theirs else None
     reached = goals.reached(ratio, JOIN_MINIMUM, JOIN_GOAL) if ratio else None
     row: list[object] = [
-        f"{JOIN_ROUND_TRIP_MS} ms, {common.bytes_in_words(options.join_bytes)} in values of {common.bytes_in_words(JOIN_VALUE_BYTES)}",
+        f"{JOIN_ROUND_TRIP_MS} ms, {common.bytes_in_words(options.join_bytes)} in values of {common.bytes_in_words(large_store.VALUE_BYTES)}",
         *(figure(took_s) if took_s else f"more than {JOIN_LIMIT_S}" for took_s in (ours, theirs)),
         tables.times(Spread([ratio])) if ratio else None,
         reached if ours else "**no**",

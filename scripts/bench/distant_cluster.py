@@ -1,26 +1,21 @@
 """Clusters with etcd's flags whose members reach each other through the example `delay_relay`."""
 
-import base64
 import contextlib
-import http.client
-import json
 import socket
 import statistics
 import subprocess
 import time
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 import common
+import etcd_json
 from common import Etcd, Refused
+from etcd_json import HOST
 
-HOST = "127.0.0.1"
 FOUNDERS = 3
 # The positions of the ports of a member.
 PEER, CLIENT, RELAYED = range(3)
-# The time limit of a call. etcdctl has the same.
-CALL_S = 5
 PINGS = 9
 
 
@@ -94,32 +89,12 @@ class DistantCluster(Etcd):
             command[command.index(flag) + 1] = value
         return command
 
-    def call(self, member: int, path: str, request: dict[str, object]) -> dict[str, Any] | None:
-        """Calls etcd's JSON API. Returns nothing if the call fails."""
-        connection = http.client.HTTPConnection(HOST, self.port(member, CLIENT), timeout=CALL_S)
-        with contextlib.closing(connection), contextlib.suppress(OSError, http.client.HTTPException):
-            connection.request("POST", f"/v3/{path}", json.dumps(request))
-            response = connection.getresponse()
-            if response.status == http.HTTPStatus.OK:
-                return dict(json.load(response))
-        return None
-
-    def serves(self, member: int) -> bool:
-        """Whether the member answers a linearizable get."""
-        return self.call(member, "kv/range", {"key": base64.b64encode(b"any").decode()}) is not None
-
-    def count_keys(self, member: int) -> int:
-        everything = base64.b64encode(b"\0").decode()
-        request: dict[str, object] = {"key": everything, "range_end": everything, "count_only": True}
-        answer = common.wait_until("the number of keys", lambda: self.call(member, "kv/range", request), common.READY_S)
-        return int(answer.get("count", 0))
-
     def add_member(self) -> int:
         """Adds the fourth member as a voter, without starting it. Returns its id."""
         member = FOUNDERS + 1
         request: dict[str, object] = {"peerURLs": [self.url(member, RELAYED)]}
         # etcd refuses a new member until the others have been connected for five seconds.
-        common.wait_until("the new member to be added", lambda: self.call(1, "cluster/member/add", request), common.READY_S)
+        common.wait_until("the new member to be added", lambda: etcd_json.call(self, 1, "cluster/member/add", request), common.READY_S)
         self.members = member
         return member
 
@@ -129,5 +104,6 @@ def running(place: Path, bin_dir: Path, server: Path, relay_program: Path) -> It
     """A cluster in which every member serves, and its relay."""
     cluster = DistantCluster(place, bin_dir, server)
     with relayed(relay_program, cluster.routes()) as relay, cluster:
-        common.wait_until(f"the members of {server.name}", lambda: all(map(cluster.serves, cluster.ids())), common.READY_S)
+        for member in cluster.ids():
+            etcd_json.await_service(cluster, member, common.READY_S)
         yield cluster, relay

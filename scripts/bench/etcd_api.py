@@ -22,9 +22,9 @@ Row = tuple[str, str, list[str]]
 
 RATE, EVENT_P99 = ["puts_per_second"], ["event_latency_us", "p99"]
 ROWS: list[Row] = [
-    *((f"puts/s at all members, clients: {count}", f"puts --clients {count}", RATE) for count in (1, 10, 100)),
-    ("put to event at a follower, 200 puts/s, p99, µs", "watches --watchers 1 --keys 1 --streams 1 --rate 200", EVENT_P99),
-    ("the same with 10 000 watchers on 1 000 keys, 5 000 puts/s", "watches", EVENT_P99),
+    *((f"puts/s at all members, with a connection to each; clients: {count}", f"puts --clients {count}", RATE) for count in (1, 10, 100)),
+    ("put to event at a follower, 200 puts/s on one connection, p99, µs", "watches --watchers 1 --keys 1 --streams 1 --rate 200", EVENT_P99),
+    ("the same with 10 000 watchers on 1 000 keys and 10 connections, 5 000 puts/s", "watches", EVENT_P99),
     ("puts/s that the cluster reaches with these watchers", "watches", RATE),
 ]
 
@@ -39,18 +39,7 @@ def parsed() -> argparse.Namespace:
 
 
 def client_in(bin_dir: Path) -> Path:
-    return example_in(bin_dir, "etcd_load")
-
-
-def example_in(bin_dir: Path, name: str) -> Path:
-    """Builds an example, unless RAFT_BIN is set."""
-    if not os.environ.get("RAFT_BIN"):
-        build = ["cargo", "build", "--profile", "dist", "--locked", "--workspace", "--example", name]
-        subprocess.run([*build, "--target-dir", str(bin_dir.parent)], cwd=common.ROOT, check=False)
-    example = bin_dir / "examples" / name
-    if not example.is_file():
-        raise Refused(f"{example} does not exist")
-    return example
+    return Path(common.tool(bin_dir, "examples/etcd_load"))
 
 
 def measure(client: Path, cluster: Etcd, row: Row, seconds: int) -> float:

@@ -35,6 +35,7 @@ PAGES: dict[str, Parts] = {
         "setup": tables.setup,
         "rates": tables.rates,
         "api": tables.api,
+        "benchmark": tables.etcd_benchmark,
         "latency": lambda run: tables.compared(run, "p99_ms"),
         "cpu": lambda run: tables.compared(run, "servers_cpu_s"),
         "memory": tables.memory,

@@ -11,7 +11,8 @@ from goals import Key
 
 # The names of the systems in the data. All but the first two are this project, too: through etcd's API, with many keys, in
 # a second build, and through etcd's API with threads for connections.
-OURS, ETCD, API, MANY, OTHER = "raft", "etcd", goals.API, goals.MANY, "other build"
+OURS, ETCD, API, MANY = "raft", "etcd", goals.API, goals.MANY
+OTHER, OTHER_API = "other build", "other build, etcd's API"
 THREADS, WITH_THREADS = "raft, threads", ", two threads for connections"
 MANY_KEYS = 1_000_000
 
@@ -22,6 +23,7 @@ LOADS = {
     "mixed": "90 % reads, 10 % writes",
     "streams": "writes over one stream",
     "keys": "writes",
+    "benchmark": "puts",
 }
 METRICS = {
     "per_s": "requests per second",
@@ -36,7 +38,7 @@ KILLED = {
     "etcd, tuned": "etcd, heartbeat 30 ms, election timeout 300 ms",
 }
 # The load in the README.
-HEADLINE: Key = ("writes", 256, 100)
+HEADLINE = Key("writes", 256, clients=100, connections=100)
 
 
 class Run:
@@ -47,10 +49,12 @@ class Run:
         self.floors: list[dict[str, Any]] = data["floors"]
         self.rest_mib: dict[str, list[float]] = data["rest_mib"]
         self.kills: dict[str, dict[str, Any]] = data["kills"]
+        self.freezes: dict[str, dict[str, Any]] = data["freezes"]
+        self.large_kills: dict[str, dict[str, Any]] = data["large_kills"]
         self.long: dict[str, float] = data["long"]
         self.costs: costs.Costs = data.get("costs", {})
         self.cells: dict[Key, dict[str, dict[str, list[float]]]] = {
-            (cell["what"], cell["value_bytes"], cell["clients"]): cell["figures"] for cell in data["cells"]
+            Key(cell["what"], cell["value_bytes"], cell["clients"], cell["connections"]): cell["figures"] for cell in data["cells"]
         }
 
     def rounds(self, key: Key, system: str, metric: str) -> list[float]:
@@ -93,27 +97,28 @@ def counted(count: int, noun: str) -> str:
 
 
 def load_name(key: Key) -> str:
-    what, value_bytes, clients = key
-    concurrency = f"{clients} in flight" if what == "streams" else counted(clients, "client")
-    return f"{LOADS[what]}, {common.bytes_in_words(value_bytes)}, {concurrency}"
+    concurrency = f"{key.clients} in flight" if key.what == "streams" else counted(key.clients, "client")
+    return f"{LOADS[key.what]}, {common.bytes_in_words(key.value_bytes)}, {concurrency}, {counted(key.connections, 'connection')}"
 
 
 def setup(run: Run) -> str:
     about, host = run.about, run.about["machine"]
-    return "\n".join([
+    lines = [
         f"* Command: `{about['command']}`, {about['date']}.",
         f"* Programs: commit {about['commit']}, profile `{about['profile']}`; etcd {about['etcd']}.",
         (f"* Machine: {counted(host['cores'], 'core')} ({host['cpu']}), {host['memory_gib']} GiB, Linux {host['kernel']}, "
          f"{host['filesystem']}. The load average was {about['load'][0]} at the start."),
-        f"* Loads: {counted(about['rounds'], 'round')} of {about['measured_s']:g} s each, on up to {about['keys']} keys.",
-    ])
+    ]
+    if run.cells:
+        lines.append(f"* Loads: {counted(about['rounds'], 'round')} of {about['measured_s']:g} s each, on up to {about['keys']} keys.")
+    return "\n".join(lines)
 
 
 def compared(run: Run, metric: str) -> str:
     rows: list[list[object]] = [
         [load_name(key), run.spread(key, OURS, metric), run.spread(key, ETCD, metric), times(run.ratios(key, metric))]
         for key, systems in run.cells.items()
-        if OURS in systems and MANY not in systems
+        if OURS in systems and key.what not in ("keys", "benchmark")
     ]
     return table([METRICS[metric], "this project", "etcd", "this project / etcd"], rows)
 
@@ -140,20 +145,27 @@ def api(run: Run) -> str:
     return table(["through etcd's API", METRICS["per_s"], "rate / etcd", "p99 latency / etcd"], rows)
 
 
+def etcd_benchmark(run: Run) -> str:
+    rows: list[list[object]] = []
+    for key in run.cells:
+        if key.what == "benchmark":
+            ratios = [times(run.ratios(key, metric)) for metric in ("per_s", "p99_ms", "servers_cpu_s")]
+            rows.append([load_name(key), run.spread(key, OURS, "per_s"), *ratios])
+    return table(["by etcd's `benchmark`", METRICS["per_s"], "rate / etcd", "p99 latency / etcd", "CPU time of the servers / etcd"], rows)
+
+
 def many_keys(run: Run) -> str:
     rows: list[list[object]] = [
-        [load_name(key), *(run.spread(key, it, "per_s") for it in (OURS, MANY)), times(run.ratios(key, "per_s", MANY, OURS))]
-        for key, systems in run.cells.items()
-        if MANY in systems
+        [load_name(key), times(run.ratios(key, "per_s", MANY, OURS))] for key, systems in run.cells.items() if MANY in systems
     ]
-    return table([METRICS["per_s"], f"{figure(run.about['keys'])} keys", f"{figure(MANY_KEYS)} keys", "ratio"], rows)
+    return table([METRICS["per_s"], f"{figure(MANY_KEYS)} keys / {figure(run.about['keys'])} keys"], rows)
 
 
 def limits(run: Run) -> str:
     """For the loads with most clients: the rates at which the busiest thread would need a whole core."""
     rows: list[list[object]] = []
     for key, systems in run.cells.items():
-        is_largest = key[2] == max(other[2] for other in run.cells if other[:2] == key[:2])
+        is_largest = key.clients == max(other.clients for other in run.cells if other[:2] == key[:2])
         for system in (OURS, API, THREADS) if is_largest and ETCD in systems else ():
             if used := run.spread(key, system, "busiest_thread_us"):
                 name = load_name(key) + ", through etcd's API" * (system != OURS) + WITH_THREADS * (system == THREADS)
@@ -170,20 +182,23 @@ def cpu_costs(run: Run) -> str:
 
 
 def builds(run: Run) -> str:
-    rows: list[list[object]] = [
-        [load_name(key), *(run.spread(key, it, "per_s") for it in (OTHER, OURS)), times(run.ratios(key, "per_s", OTHER, OURS))]
-        for key, systems in run.cells.items()
-        if OTHER in systems
-    ]
+    rows: list[list[object]] = []
+    for key, systems in run.cells.items():
+        for ours, other in ((OURS, OTHER), (API, OTHER_API)):
+            if other in systems:
+                way = ", by etcd's `benchmark`" if key.what == "benchmark" else ", through etcd's API" * (ours == API)
+                both_rates = [run.spread(key, system, "per_s") for system in (other, ours)]
+                ratios = [times(run.ratios(key, metric, ours, other)) for metric in ("per_s", "servers_cpu_s")]
+                rows.append([load_name(key) + way, *both_rates, *ratios])
     other, ours = f"`{run.about['other_profile']}`", f"`{run.about['profile']}`"
-    return table([METRICS["per_s"], other, ours, f"{other} / {ours}"], rows)
+    return table([METRICS["per_s"], other, ours, f"{ours} / {other}", "the same for the servers' CPU time"], rows)
 
 
 def memory(run: Run) -> str:
     """A server keeps memory from one load to the next, so only the peak of all loads on a cluster has a meaning."""
     figures = {"after the first write": [max(run.rest_mib.get(system, [0])) for system in (OURS, ETCD)]}
-    for value_bytes in sorted({key[1] for key in run.cells}):
-        keys = [key for key in run.cells if key[1] == value_bytes]
+    for value_bytes in sorted({key.value_bytes for key in run.cells}):
+        keys = [key for key in run.cells if key.value_bytes == value_bytes]
         figures[f"peak of all loads with values of {common.bytes_in_words(value_bytes)}"] = [
             max((peak for key in keys for peak in run.rounds(key, system, "peak_mib")), default=0) for system in (OURS, ETCD)
         ]
@@ -212,11 +227,17 @@ def long_load(run: Run) -> str:
 
 
 def failover(run: Run) -> str:
-    rows: list[list[object]] = [
-        [KILLED[name], it["count"], *(figure(it[key]) for key in ("median_ms", "p90_ms", "worst_ms")), it["unknown"], it["verdict"]]
-        for name, it in run.kills.items()
-    ]
-    titles = ["outage after SIGKILL of the leader", "kills", "median, ms", "p90, ms", "longest, ms"]
+    faults = {
+        "SIGKILL": run.kills,
+        f"SIGKILL, with {common.bytes_in_words(run.about['large_bytes'])} of data": run.large_kills,
+        "SIGSTOP": run.freezes,
+    }
+    rows: list[list[object]] = []
+    for fault, systems in faults.items():
+        for name, it in systems.items():
+            outages = [figure(it[key]) for key in ("median_ms", "p90_ms", "worst_ms")]
+            rows.append([fault, KILLED[name], it["count"], *outages, it["unknown"], it.get("verdict")])
+    titles = ["outage after a signal to the leader", "system", "outages", "median, ms", "p90, ms", "longest, ms"]
     return table([*titles, "writes with unknown outcome", "verdict"], rows)
 
 
@@ -243,18 +264,22 @@ def machine(run: Run) -> str:
 
 def headline(run: Run) -> str:
     ours, same, theirs = (run.spread(HEADLINE, system, "per_s") for system in (OURS, API, ETCD))
-    if not (ours and same and theirs and run.kills):
+    our_reads, their_reads = (run.spread(HEADLINE._replace(what="reads"), system, "per_s") for system in (OURS, ETCD))
+    if not (ours and same and theirs and our_reads and their_reads and run.kills and run.large_kills and run.freezes):
         return ""
-    _, value_bytes, clients = HEADLINE
-    rate = f"writes per second by {clients} clients of etcd's API, with values of {common.bytes_in_words(value_bytes)}"
-    outages = [f"{figure(run.kills[name]['median_ms'])} ms" for name in ("ours", "etcd")]
+
+    def outages(systems: dict[str, dict[str, Any]]) -> list[str]:
+        return [f"{figure(systems[name]['median_ms'])} ms" for name in ("ours", "etcd")]
+
+    rate = f"writes per second by {HEADLINE.clients} clients of etcd's API, each with its own connection"
     rows: list[list[object]] = [
         [rate, figure(same.median), figure(theirs.median)],
         ["the same with this project's own client", figure(ours.median), "–"],
-        ["time without a write after the leader's process is killed", *outages],
+        ["linearizable reads per second by these clients, through each store's own API", figure(our_reads.median), figure(their_reads.median)],
+        ["time without a write after the leader's process is killed", *outages(run.kills)],
+        [f"the same with {common.bytes_in_words(run.about['large_bytes'])} of data", *outages(run.large_kills)],
+        ["time without a write after the leader freezes", *outages(run.freezes)],
     ]
-    if tuned := run.kills.get("etcd, tuned"):
-        rows.append(["the same with an election timeout of 300 ms for both", outages[0], f"{figure(tuned['median_ms'])} ms"])
     where = f"three nodes and their clients on one machine with {run.about['machine']['cores']} cores"
     return table([where, "this project", f"etcd {run.about['etcd']}"], rows)
 
@@ -266,7 +291,7 @@ def report(run: Run) -> str:
         f"### Comparison with etcd {run.about['etcd']}",
         setup(run),
         "A figure is the median of all rounds, with the lowest and the highest. Ratios are taken within each round. "
-        "Our client lets concurrent writes share messages; through etcd's API, both systems get the same requests.",
+        "Our client lets concurrent requests share messages; through etcd's API, both systems get the same requests.",
         machine(run),
         table(["the project's own goals (×: divided by the figure of etcd)", "measured", "minimum", "goal", "reached"], reached),
         *(compared(run, metric) for metric in METRICS if metric != "per_s"),
@@ -278,6 +303,7 @@ def report(run: Run) -> str:
         limits(run),
         many_keys(run),
         cpu_costs(run),
+        etcd_benchmark(run),
         api(run),
         rates(run),
     )

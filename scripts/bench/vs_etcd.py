@@ -16,11 +16,14 @@ import common
 import costs
 import distance
 import etcd_api
+import etcd_benchmark
 import failover
+import goals
 import pages
 import tables
 from common import Cluster, Etcd, Refused, say
-from tables import API, ETCD, MANY, MANY_KEYS, OTHER, OURS, THREADS
+from goals import Key
+from tables import API, ETCD, MANY, MANY_KEYS, OTHER, OTHER_API, OURS, THREADS
 
 ABOUT = """\
 Measures three servers of this project and three of etcd on this machine under the same load. The same client program
@@ -32,8 +35,9 @@ PARTS = """\
 parts, for --only:
   writes     puts. Our client lets concurrent puts share messages
   api        the same puts through etcd's API, so that both systems get the same requests
-  reads      linearizable gets at the leader
-  threads    the puts and gets with most clients through etcd's API, without and with two threads for connections
+  benchmark  puts by etcd's own load generator: 100 clients on 1 and on 100 connections, and 1000 on 100
+  reads      linearizable gets at the leader. They share messages, too
+  threads    the puts and gets with most clients of -c, through etcd's API, without and with two threads for connections
   costs      CPU time of a single member for lists, old revisions and watchers on a large store
   stale      gets at the leader that may return older data (etcd: serializable)
   mixed      nine linearizable gets for each put
@@ -44,18 +48,22 @@ parts, for --only:
   memory     memory of a server after its first write. The other parts report the memory under load
   kills      SIGKILL to one leader after another, with `chaos-ctl run kill-leader`. etcd also runs with a
              heartbeat of 30 ms and an election timeout of 300 ms
+  freezes    the same with SIGSTOP
+  large-kills  SIGKILL to one leader after another, in clusters with --join-size of data
   distance   puts and linearizable gets at the leader and at a follower, by 1 and 100 clients of etcd's API, with a
              delay between the members
   join       time until a new member serves, with a round trip of 60 ms between the members
 
-  scripts/bench-vs-etcd.sh                           all parts except stale, mixed and long: about 30 minutes
+  scripts/bench-vs-etcd.sh                           all parts except stale, mixed and long: about an hour
   scripts/bench-vs-etcd.sh --only writes -c "1 10"   one minute
+  scripts/bench-vs-etcd.sh --only reads -c 100 --separate 100   one connection against 100: one minute
   scripts/bench-vs-etcd.sh --only "distance join" --rounds 5   ten minutes
 
-ETCD=FILE names the etcd program. The script builds the profile dist; with RAFT_BIN=DIR, it uses the programs in DIR
-and builds nothing. A run without options and without RAFT_BIN also writes its figures into docs/measured,
-docs/reference/performance.md and README.md. Do not use the machine during the measurement.
-Compare only figures of the same table.
+`scripts/install-systems DIR etcd etcd-benchmark` installs both programs of etcd; put DIR/bin into PATH. ETCD=FILE names
+another etcd. The script builds the programs of the packages; with RAFT_BIN=DIR, it uses the programs in DIR and builds
+nothing. A run without options and without RAFT_BIN also runs scripts/bench-etcd-api and scripts/bench-large-states,
+and writes all figures into docs/measured, docs/reference/performance.md and README.md. It needs 20 GiB of memory.
+Do not use the machine during the measurement. Compare only figures of the same table.
 """
 
 # The client options of each part.
@@ -65,8 +73,20 @@ LOADS = {
     "stale": ["--mix", "get", "--consistency", "stale"],
     "mixed": ["--mix", "get=90,put=10"],
 }
-PARTS_ALL = [*LOADS, "api", "threads", "costs", "streams", "keys", "large", "long", "memory", "kills", *distance.PARTS]
-PARTS_DEFAULT = ["writes", "api", "reads", "threads", "costs", "streams", "keys", "large", "memory", "kills", *distance.PARTS]
+PARTS_ALL = [
+    *LOADS, "api", "benchmark", "threads", "costs", "streams", "keys", "large", "long", "memory",
+    "kills", "freezes", "large-kills", *distance.PARTS,
+]
+PARTS_DEFAULT = [part for part in PARTS_ALL if part not in ("stale", "mixed", "long")]
+
+# The scripts that a complete run calls, by the names of their figures in the pages.
+OTHER_SCRIPTS = {"watches": "scripts/bench-etcd-api", "large states": "scripts/bench-large-states"}
+
+# These systems are the clusters of other systems, with a client of etcd's API.
+THROUGH_API = {API: OURS, OTHER_API: OTHER}
+
+# The limit of `raft-client bench --connections`.
+CONNECTIONS_MAX = 1000
 
 # The part `large`: size of a value, number of clients, and the maximum number of keys.
 LARGE_BYTES, LARGE_CLIENTS, LARGE_KEYS = 64 << 10, 100, 3000
@@ -74,9 +94,8 @@ LARGE_BYTES, LARGE_CLIENTS, LARGE_KEYS = 64 << 10, 100, 3000
 # The loads of the part `keys` last this many times longer, so that all rounds together include a snapshot.
 KEYS_FACTOR = 5
 
-TUNED = ["--env", "ETCD_HEARTBEAT_INTERVAL=30", "--env", "ETCD_ELECTION_TIMEOUT=300"]
-# Estimated duration of the start of a cluster, of the overhead of a load, and of a kill.
-START_S, OVERHEAD_S, KILL_S = 6, 0.4, 2.2
+# Estimated duration of the start of a cluster, of the overhead of a load, and of the other scripts.
+START_S, OVERHEAD_S, OTHER_SCRIPTS_S = 6, 0.4, 900
 
 
 def parsed():
@@ -86,8 +105,10 @@ def parsed():
         epilog=PARTS,
     )
     add = parser.add_argument
-    add("-c", dest="clients", type=common.listed(common.number), default=[1, 10, 100, 1000], metavar='"1 10"',
-        help="numbers of clients [1 10 100 1000]")
+    add("-c", dest="clients", type=common.listed(common.number), metavar='"1 10"',
+        help="numbers of clients that share a connection [1 10 100 1000]")
+    add("--separate", type=common.listed(common.number), metavar='"100 1000"',
+        help="numbers of clients with a connection each [100, unless -c is given]")
     add("-z", dest="measured_s", type=common.seconds, default=1, metavar="1s", help="duration of each load")
     add("--rounds", type=common.number, default=9, metavar="9", help="number of rounds")
     add("--value-sizes", type=common.listed(common.size), default=[256], metavar='"64 4k"',
@@ -97,25 +118,32 @@ def parsed():
     add("--in-flight", type=common.listed(common.number), default=[1000], metavar='"10 100"',
         help="numbers of concurrent writes over one stream [1000]")
     add("--long", dest="long_s", type=common.seconds, default=600, metavar="10m", help="duration of the part `long`")
-    add("--kills", type=common.number, default=15, metavar="15", help="number of leaders to kill in each system")
+    add("--kills", type=common.number, default=15, metavar="15", help="number of leaders to kill or freeze in each system")
     add("--round-trips", type=common.listed(common.number), default=[2, 60, 130], metavar='"2 60"',
         help="round trips between the members in the part `distance`, in ms [2 60 130]")
-    add("--join-size", type=common.size, default=1 << 30, metavar="1GiB", help="size of the data in the part `join`")
-    add("--other-build", type=Path, metavar="DIR", help="also measure the part `writes` with the programs in DIR, such as target/release")
+    add("--join-size", type=common.size, default=1 << 30, metavar="1GiB", help="size of the data in the parts `join` and `large-kills`")
+    add("--other-build", type=Path, metavar="DIR", help="also measure the rates with the programs in DIR, such as target/release")
     add("--dir", default=common.ROOT / ".raft/vs-etcd", metavar="DIR",
         help="directory for the data of the clusters, on a real disk [.raft/vs-etcd in the project]")
     add("--out", type=Path, metavar="FILE", help="write the figures of every round to this file, as JSON, except those of `distance` and `join`")
-    return parser.parse_args()
+    args = parser.parse_args()
+    if max(args.separate or [0]) > CONNECTIONS_MAX:
+        parser.error(f"--separate: the client has at most {CONNECTIONS_MAX} connections")
+    args.separate = args.separate or ([] if args.clients else [tables.HEADLINE.clients])
+    args.clients = args.clients or [1, 10, 100, 1000]
+    return args
 
 
 class Results:
-    """Figures by part, value size, number of clients, and system."""
+    """Figures by load and system."""
 
     def __init__(self):
         self.cells = {}
         self.rest_mib = {}
         self.floors = []
         self.kills = {}
+        self.freezes = {}
+        self.large_kills = {}
         self.long = {}
         self.costs = {}
 
@@ -135,14 +163,17 @@ def run():
     etcd_version = version(etcd)
     if args.out and (args.out.is_dir() or not os.access(args.out if args.out.exists() else args.out.parent, os.W_OK)):
         raise Refused(f"--out: cannot write a file {args.out}")
-    kills = "kills" in args.only
+    if "benchmark" in args.only:
+        etcd_benchmark.require()
+    publishes = not sys.argv[1:] and not os.environ.get("RAFT_BIN")
     other = args.other_build and common.programs_in(args.other_build.resolve(), ["raft-server", "raft-client"])
-    bin_dir = common.programs("raft-server", "raft-client", *(["chaos-ctl"] if kills else []))
+    bin_dir = common.programs("raft-server", "raft-client")
+    chaos_ctl = {"kills", "freezes"} & set(args.only) and common.tool(bin_dir, "chaos-ctl")
     client = "costs" in args.only and etcd_api.client_in(bin_dir)
     far = distance.Options([part for part in distance.PARTS if part in args.only], args.round_trips, args.rounds, args.measured_s, args.join_size)
     far_programs = far.parts and distance.programs_in(bin_dir, etcd)
     command = shlex.join(["scripts/bench-vs-etcd.sh", *sys.argv[1:]])
-    say(f"this takes about {max(1, minutes(args) + distance.estimated_s(far) / 60):.0f} min")
+    say(f"this takes about {max(1, minutes(args) + (distance.estimated_s(far) + publishes * OTHER_SCRIPTS_S) / 60):.0f} min")
     results, before, commit = Results(), common.load(), common.commit()
     with common.Workplace(args.dir) as place:
         machine = common.machine(place)
@@ -155,7 +186,7 @@ def run():
         }
         results.floors.append(common.floor(bin_dir, place / "probe"))
         for bytes_each, keys, cells in series(args):
-            in_turns(args, systems, bytes_each, keys, cells, results)
+            in_turns(args, bin_dir, systems, bytes_each, keys, cells, results)
         results.floors.append(common.floor(bin_dir, place / "probe"))
         if client:
             with contextlib.ExitStack() as running:
@@ -166,8 +197,13 @@ def run():
                 results.costs = costs.measure(client, members, args.rounds)
         if "long" in args.only:
             results.long = long_run(args, systems[OURS]())
-        if kills:
-            results.kills = kill_leaders(args, bin_dir, etcd, place / "kills")
+        if "kills" in args.only:
+            results.kills = failover.kill_leaders(chaos_ctl, etcd, args.kills, place / "kills")
+        if "freezes" in args.only:
+            results.freezes = failover.freeze_leaders(chaos_ctl, etcd, args.kills, place / "freezes")
+        for name, system in (("ours", OURS), ("etcd", ETCD)) if "large-kills" in args.only else ():
+            with systems[system]() as cluster:
+                results.large_kills[name] = failover.kill_large_leaders(cluster, args.join_size, args.kills)
         far_report = distance.report(far, far_programs, place, command, etcd_version) if far.parts else ""
     about = {
         "command": command,
@@ -175,17 +211,32 @@ def run():
         "commit": commit, "etcd": etcd_version,
         # Cargo names the directory of the programs after their profile.
         "profile": bin_dir.name, "other_profile": other and other.name,
-        "rounds": args.rounds, "measured_s": args.measured_s, "keys": args.keys,
+        "rounds": args.rounds, "measured_s": args.measured_s, "keys": args.keys, "large_bytes": args.join_size,
     }
     told = data(about, results)
     if args.out:
         write(args.out, told)
     near_report = "" if set(args.only) == set(far.parts) else tables.report(tables.Run(told))
     print(tables.paragraphs(near_report, far_report), flush=True)
-    if not sys.argv[1:] and not os.environ.get("RAFT_BIN"):
-        write(common.ROOT / pages.DATA, told)
-        pages.replace(common.ROOT / pages.OUTPUTS["distance"], far_report + "\n")
-        pages.update(common.ROOT, check=False)
+    if publishes:
+        publish(told, far_report, bin_dir)
+
+
+def publish(told, far_report, bin_dir):
+    """Runs the other scripts with the same programs, and writes all figures into the pages."""
+    outputs = {"distance": far_report + "\n"}
+    for name, script in OTHER_SCRIPTS.items():
+        say(f"running {script}")
+        done = subprocess.run([common.ROOT / script], env={**os.environ, "RAFT_BIN": str(bin_dir)}, stdout=subprocess.PIPE, text=True)
+        print(f"\n{done.stdout}", end="", flush=True)
+        if done.returncode == 0:
+            outputs[name] = done.stdout
+    write(common.ROOT / pages.DATA, told)
+    for name, output in outputs.items():
+        pages.replace(common.ROOT / pages.OUTPUTS[name], output)
+    pages.update(common.ROOT, check=False)
+    if failed := [script for name, script in OTHER_SCRIPTS.items() if name not in outputs]:
+        raise Refused(f"{' and '.join(failed)} failed; the pages have the new figures of all other parts")
 
 
 def with_threads(cluster: Cluster) -> Cluster:
@@ -204,26 +255,42 @@ def version(etcd):
 def series(args):
     """Returns what each set of clusters measures: the size of a value, the number of keys, and the cells.
 
-    A cell is a part, a number of clients, the options of the client, and the systems that get this load.
+    The cells name the systems that get each load.
     """
-    cells = []
+    found = []
+    for bytes_each in args.value_sizes:
+        cells = cells_of(args, bytes_each)
+        if cells or "memory" in args.only:
+            found.append((bytes_each, args.keys, cells))
+    if "keys" in args.only:
+        found.append((args.value_sizes[0], args.keys, {goals.shared("keys", args.value_sizes[0], 100): [OURS, MANY]}))
+    if "large" in args.only:
+        cells = {goals.shared("writes", LARGE_BYTES, LARGE_CLIENTS): with_other_build(args, [ETCD, OURS])}
+        found.append((LARGE_BYTES, min(args.keys, LARGE_KEYS), cells))
+    return found
+
+
+def cells_of(args, bytes_each):
+    cells = {}
     for part in LOADS:
-        for clients in args.clients:
-            has_threads = part in ("writes", "reads") and "threads" in args.only and clients == max(args.clients)
+        shared = [goals.shared(part, bytes_each, clients) for clients in args.clients]
+        separate = [Key(part, bytes_each, clients, clients) for clients in args.separate]
+        for key in shared + separate:
+            has_threads = part in ("writes", "reads") and "threads" in args.only and key == max(shared)
             has_api = has_threads or part == "writes" and "api" in args.only
             if part in args.only or has_api:
-                systems = [*[OURS] * (part in args.only), ETCD, *[API] * has_api, *[THREADS] * has_threads]
-                systems += [OTHER] * bool(part == "writes" and args.other_build)
-                cells.append((part, clients, [*LOADS[part], "-c", clients], systems))
+                cells[key] = [*[OURS] * (part in args.only), ETCD, *[API] * has_api, *[THREADS] * has_threads]
     if "streams" in args.only:
-        cells += [("streams", count, [*LOADS["writes"], "-c", 1, "--pipeline", count], [OURS]) for count in args.in_flight]
-    found = [(bytes_each, args.keys, cells) for bytes_each in args.value_sizes if cells or "memory" in args.only]
-    if "keys" in args.only:
-        found.append((args.value_sizes[0], args.keys, [("keys", 100, [*LOADS["writes"], "-c", 100], [OURS, MANY])]))
-    if "large" in args.only:
-        cell = ("writes", LARGE_CLIENTS, [*LOADS["writes"], "-c", LARGE_CLIENTS], [ETCD, OURS])
-        found.append((LARGE_BYTES, min(args.keys, LARGE_KEYS), [cell]))
-    return found
+        cells |= {Key("streams", bytes_each, count, 1): [OURS] for count in args.in_flight}
+    if "benchmark" in args.only:
+        cells |= {Key("benchmark", bytes_each, *load): [OURS, ETCD] for load in etcd_benchmark.LOADS}
+    return {key: with_other_build(args, systems) for key, systems in cells.items()}
+
+
+def with_other_build(args, systems):
+    """The other build gets each load directly after this one, or directly before it."""
+    others = {OURS: [OTHER], API: [OTHER_API]} if args.other_build else {}
+    return [name for system in systems for name in [system, *others.get(system, [])]]
 
 
 def duration(args: argparse.Namespace, part: str) -> float:
@@ -234,24 +301,28 @@ def minutes(args):
     """The estimated duration of all parts."""
     total = START_S
     for _, _, cells in series(args):
-        each_round = sum(len(systems) * (duration(args, part) + OVERHEAD_S) for part, *_, systems in cells)
+        each_round = sum(len(systems) * (duration(args, key.what) + OVERHEAD_S) for key, systems in cells.items())
         total += 2 * START_S + args.rounds * each_round
     if "long" in args.only:
         total += args.long_s + START_S
     if "costs" in args.only:
         total += costs.PREPARE_S + args.rounds * costs.ROUND_S
     if "kills" in args.only:
-        total += 3 * (args.kills * KILL_S + 10)
+        total += args.kills * failover.KILL_S + 3 * START_S
+    if "freezes" in args.only:
+        total += args.kills * failover.FREEZE_S + 3 * START_S
+    if "large-kills" in args.only:
+        total += args.kills * failover.LARGE_KILL_S + failover.FILL_S * args.join_size / (1 << 30)
     return total / 60
 
 
-def in_turns(args, systems, bytes_each, keys, cells, results):
+def in_turns(args, bin_dir, systems, bytes_each, keys, cells, results):
     """Starts a cluster of each system, and runs all rounds on these clusters.
 
     The systems get each load directly after each other, so that they meet the same speed of the machine.
     """
-    needed = {name for *_, names in cells for name in names} or {ETCD, OURS}
-    needed |= {OURS} if API in needed else set()
+    needed = {name for names in cells.values() for name in names} or {ETCD, OURS}
+    needed |= {base for name, base in THROUGH_API.items() if name in needed}
     counts = {name: MANY_KEYS if name == MANY else keys for name in needed}
     values = {name: ["--value-size", bytes_each, "--keys", count] for name, count in counts.items()}
     with contextlib.ExitStack() as running:
@@ -264,16 +335,27 @@ def in_turns(args, systems, bytes_each, keys, cells, results):
             if cells:
                 servers.bench(*values[name], "--put", "-c", 64, "-n", counts[name], "--key-dist", "seq")
                 servers.settle()
-        if API in needed:
-            clusters[API] = copy.copy(clusters[OURS])
-            clusters[API].system = Etcd.system
+        for name in needed & THROUGH_API.keys():
+            clusters[name] = copy.copy(clusters[THROUGH_API[name]])
+            clusters[name].system = Etcd.system
         for number in range(1, args.rounds + 1) if cells else []:
             say(f"round {number} of {args.rounds}: values of {common.bytes_in_words(bytes_each)}")
-            for part, clients, options, names in cells:
+            for key, names in cells.items():
                 for name in names if number % 2 else reversed(names):
-                    figures = common.measure(clusters[name], [*values[name], *options], 0, duration(args, part))
-                    results.add((part, bytes_each, clients), name, figures)
+                    cluster = copy.copy(clusters[name])
+                    if 1 < key.clients == key.connections:
+                        # The client of an older build sends small values over one connection, whatever --connections says.
+                        cluster.bin = bin_dir
+                    results.add(key, name, measure(cluster, key, counts[name], duration(args, key.what)))
                     clusters[name].settle()
+
+
+def measure(cluster, key, keys, measured_s):
+    if key.what == "benchmark":
+        return etcd_benchmark.measure(cluster, key, keys, measured_s)
+    concurrency = ["-c", 1, "--pipeline", key.clients] if key.what == "streams" else ["-c", key.clients]
+    options = ["--value-size", key.value_bytes, "--keys", keys, "--connections", key.connections, *concurrency]
+    return common.measure(cluster, [*LOADS.get(key.what, LOADS["writes"]), *options], 0, measured_s)
 
 
 def long_run(args, servers):
@@ -294,48 +376,12 @@ def long_run(args, servers):
         }
 
 
-def kill_leaders(args, bin_dir, etcd, place):
-    systems = {
-        "ours": ["--system", "raft"],
-        "etcd": ["--system", "etcd", "--bin", etcd],
-        "etcd, tuned": ["--system", "etcd", "--bin", etcd, *TUNED],
-    }
-    kills = {}
-    for name, options in systems.items():
-        say(f"killing {args.kills} leaders: {name}")
-        command = [bin_dir / "chaos-ctl", "run", "kill-leader", "--rounds", str(args.kills), "--seed", "7", "--json"]
-        command += ["--dir", str(place / name.replace(", ", "-")), *options]
-        done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True)
-        try:
-            found = json.loads(done.stdout)
-            gaps = found["leader_gaps"]
-            writes = [load for load in (found["registers"], found["lists"]) if load]
-        except (ValueError, KeyError):
-            words = " / ".join(done.stderr.strip().splitlines()[-3:])
-            raise Refused(f"chaos-ctl failed on {name} (exit code {done.returncode}): {words}") from None
-        if not gaps:
-            raise Refused(f"chaos-ctl killed no leader of {name}: {found['why']}")
-        kills[name] = {
-            "count": gaps["count"],
-            "median_ms": gaps["median_us"] / 1000,
-            "p90_ms": gaps["p90_us"] / 1000,
-            "worst_ms": gaps["max_us"] / 1000,
-            "each_ms": [fault["gap_us"] / 1000 for fault in found["faults"] if fault["leader_hit"] and fault["gap_us"]],
-            "unknown": sum(load["unknown"] for load in writes),
-            "verdict": found["verdict"],
-        }
-    kills["ours"]["timeline_ms"] = {
-        step: [round(ms, 3) for ms in after] for step, after in failover.timeline(place / "ours").items()
-    }
-    return kills
-
-
 def data(about, results):
-    cells = [
-        {"what": what, "value_bytes": bytes_each, "clients": clients, "figures": figures}
-        for (what, bytes_each, clients), figures in results.cells.items()
-    ]
-    return {"about": about, "floors": results.floors, "rest_mib": results.rest_mib, "cells": cells, "kills": results.kills, "long": results.long, "costs": results.costs}
+    cells = [{**key._asdict(), "figures": figures} for key, figures in results.cells.items()]
+    return {
+        "about": about, "floors": results.floors, "rest_mib": results.rest_mib, "cells": cells, "kills": results.kills,
+        "freezes": results.freezes, "large_kills": results.large_kills, "long": results.long, "costs": results.costs,
+    }
 
 
 def write(path, told):

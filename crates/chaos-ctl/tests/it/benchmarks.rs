@@ -129,6 +129,7 @@ fn benchmark_compares_with_etcd() {
     let dir = tempfile::tempdir().unwrap();
     let (place, file) = (place(&dir), dir.path().join("figures.json"));
     let mut args = vec!["-c", "2", "--value-sizes", "64", "-z", "200ms", "--rounds", "2"];
+    args.extend(["--separate", "2"]);
     args.extend(["--keys", "20", "--in-flight", "8", "--dir", place.to_str().unwrap()]);
     args.extend(["--only", "writes stale streams memory", "--out", file.to_str().unwrap()]);
     let server = built("raft-server");
@@ -137,9 +138,10 @@ fn benchmark_compares_with_etcd() {
     for line in [
         "### Comparison with etcd ",
         "| lowest possible latency of a write",
-        "| writes, 64 B, 2 clients | ",
-        "| stale reads, 64 B, 2 clients | ",
-        "| writes over one stream, 64 B, 8 in flight | ",
+        "| writes, 64 B, 2 clients, 1 connection | ",
+        "| writes, 64 B, 2 clients, 2 connections | ",
+        "| stale reads, 64 B, 2 clients, 1 connection | ",
+        "| writes over one stream, 64 B, 8 in flight, 1 connection | ",
         "| requests per second | `",
         "| after the first write | ",
     ] {
@@ -147,12 +149,30 @@ fn benchmark_compares_with_etcd() {
     }
     let told: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
     let cells = told["cells"].as_array().unwrap();
-    assert_eq!(cells.len(), 3, "{told:#}");
+    assert_eq!(cells.len(), 5, "{told:#}");
     for cell in cells {
         let rates = cell["figures"]["raft"]["per_s"].as_array().unwrap();
         assert!(rates.len() == 2 && rates[0].as_f64().unwrap() > 0.0, "{cell:#}");
-        assert_eq!(cell["figures"]["other build"].is_null(), cell["what"] != "writes", "{cell:#}");
+        assert!(cell["figures"]["other build"].is_object(), "{cell:#}");
         assert_eq!(cell["figures"]["etcd"].is_null(), cell["what"] == "streams", "{cell:#}");
+    }
+    assert!(!place.exists());
+}
+
+#[test]
+fn a_leader_with_data_is_killed_in_both_systems() {
+    let _permit = Permit::acquire();
+    if installed("etcd").is_none() {
+        return;
+    }
+    let dir = tempfile::tempdir().unwrap();
+    let place = place(&dir);
+    let mut args = vec!["--only", "large-kills", "--kills", "1", "--join-size", "64k"];
+    args.extend(["--dir", place.to_str().unwrap()]);
+    let shown = printed("bench-vs-etcd.sh", &args);
+    for system in ["this project", "etcd, default settings"] {
+        let row = format!("\n| SIGKILL, with 64 KiB of data | {system} | 1 | ");
+        assert!(shown.contains(&row), "{shown}");
     }
     assert!(!place.exists());
 }
