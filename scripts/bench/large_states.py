@@ -34,11 +34,14 @@ class State:
 
 
 STATES = {
+    "10k": State(10_000, 256, 3),
     "100k": State(100_000, 256, 3),
     "1m": State(1_000_000, 256, 3),
     "10m": State(10_000_000, 256, 1),
     "8GiB": State(2 << 20, 4096, 1),
 }
+# scripts/bench-vs-etcd.sh publishes the rate with 10 000 keys.
+STATES_DEFAULT = [name for name in STATES if name != "10k"]
 
 
 class LargeCluster(Cluster):
@@ -161,7 +164,8 @@ def measure(cluster: LargeCluster) -> list[float]:
 def parsed() -> argparse.Namespace:
     parser = common.Parser(prog="scripts/bench-large-states", description=ABOUT)
     add = parser.add_argument
-    add("--only", type=common.listed(common.one_of(list(STATES))), default=list(STATES), metavar="STATES", help=f"some of: {' '.join(STATES)}")
+    add("--only", type=common.listed(common.one_of(list(STATES))), default=STATES_DEFAULT, metavar="STATES",
+        help=f"some of: {' '.join(STATES)} [{' '.join(STATES_DEFAULT)}]")
     add("--dir", default=common.ROOT / ".raft/large-states", metavar="DIR", help="directory for the data, on a real disk")
     return parser.parse_args()
 
