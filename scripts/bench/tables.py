@@ -103,9 +103,10 @@ def load_name(key: Key) -> str:
 
 def setup(run: Run) -> str:
     about, host = run.about, run.about["machine"]
+    optimization = " with profile-guided optimization" if about["profile_guided"] else ""
     lines = [
         f"* Command: `{about['command']}`, {about['date']}.",
-        f"* Programs: commit {about['commit']}, profile `{about['profile']}`; etcd {about['etcd']}.",
+        f"* Programs: commit {about['commit']}, profile `{about['profile']}`{optimization}; etcd {about['etcd']}.",
         (f"* Machine: {counted(host['cores'], 'core')} ({host['cpu']}), {host['memory_gib']} GiB, Linux {host['kernel']}, "
          f"{host['filesystem']}. The load average was {about['load'][0]} at the start."),
     ]
@@ -190,8 +191,8 @@ def builds(run: Run) -> str:
                 both_rates = [run.spread(key, system, "per_s") for system in (other, ours)]
                 ratios = [times(run.ratios(key, metric, ours, other)) for metric in ("per_s", "servers_cpu_s")]
                 rows.append([load_name(key) + way, *both_rates, *ratios])
-    other, ours = f"`{run.about['other_profile']}`", f"`{run.about['profile']}`"
-    return table([METRICS["per_s"], other, ours, f"{ours} / {other}", "the same for the servers' CPU time"], rows)
+    names = [f"`{run.about['other_profile']}` (other build)", f"`{run.about['profile']}` (this build)"]
+    return table([METRICS["per_s"], *names, "this / other", "the same for the servers' CPU time"], rows)
 
 
 def memory(run: Run) -> str:
@@ -293,7 +294,7 @@ def report(run: Run) -> str:
         "A figure is the median of all rounds, with the lowest and the highest. Ratios are taken within each round. "
         "Our client lets concurrent requests share messages; through etcd's API, both systems get the same requests.",
         machine(run),
-        table(["the project's own goals (×: divided by the figure of etcd)", "measured", "minimum", "goal", "reached"], reached),
+        table(["the project's own goals (×: divided by the figure of etcd)", "measured", "minimum (worst acceptable)", "goal", "reached"], reached),
         *(compared(run, metric) for metric in METRICS if metric != "per_s"),
         memory(run),
         long_load(run),

@@ -35,7 +35,8 @@ PARTS = """\
 parts, for --only:
   writes     puts. Our client lets concurrent puts share messages
   api        the same puts through etcd's API, so that both systems get the same requests
-  benchmark  puts by etcd's own load generator: 100 clients on 1 and on 100 connections, and 1000 on 100
+  benchmark  puts by etcd's own load generator: 100 clients on 1 and on 100 connections, and 1000 on 100.
+             It sends 20 000 puts for each second of -z
   reads      linearizable gets at the leader. They share messages, too
   threads    the puts and gets with most clients of -c, through etcd's API, without and with two threads for connections
   costs      CPU time of a single member for lists, old revisions and watchers on a large store
@@ -60,8 +61,9 @@ parts, for --only:
   scripts/bench-vs-etcd.sh --only "distance join" --rounds 5   ten minutes
 
 `scripts/install-systems DIR etcd etcd-benchmark` installs both programs of etcd; put DIR/bin into PATH. ETCD=FILE names
-another etcd. The script builds the programs of the packages; with RAFT_BIN=DIR, it uses the programs in DIR and builds
-nothing. A run without options and without RAFT_BIN also runs scripts/bench-etcd-api and scripts/bench-large-states,
+another etcd. The script builds the programs of the packages with scripts/build-dist, which needs llvm-profdata for the
+fastest build. With RAFT_BIN=DIR, the script uses the programs in DIR and builds nothing.
+A run without options and without RAFT_BIN also runs scripts/bench-etcd-api and scripts/bench-large-states,
 and writes all figures into docs/measured, docs/reference/performance.md and README.md. It needs 20 GiB of memory.
 Do not use the machine during the measurement. Compare only figures of the same table.
 """
@@ -211,6 +213,7 @@ def run():
         "commit": commit, "etcd": etcd_version,
         # Cargo names the directory of the programs after their profile.
         "profile": bin_dir.name, "other_profile": other and other.name,
+        "profile_guided": (bin_dir / "profile-guided").exists(),
         "rounds": args.rounds, "measured_s": args.measured_s, "keys": args.keys, "large_bytes": args.join_size,
     }
     told = data(about, results)

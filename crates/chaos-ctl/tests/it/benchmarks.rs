@@ -65,6 +65,7 @@ fn the_pages_show_the_figures_of_the_published_run() {
     printed("bench-pages", &["--check"]);
     let about = &copy_of_pages().1["about"];
     assert!(about["profile"] == "dist" && Some(7) <= about["rounds"].as_u64(), "{about:#}");
+    assert_eq!(about["profile_guided"], true);
 }
 
 /// The ratio of the medians of these rounds would be 2.
