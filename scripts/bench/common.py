@@ -284,6 +284,11 @@ class Cluster:
                 raise self.has_ended(id)
         return seen
 
+    def require_running(self) -> None:
+        for id, server in self.servers.items():
+            if server.poll() is not None:
+                raise self.has_ended(id)
+
     def cpu_s(self):
         """CPU time that the servers have used."""
 
@@ -354,7 +359,7 @@ class Cluster:
         """Waits for the end of the load generator, and returns its report."""
         output, errors = bench.communicate()
         if bench.returncode not in (0, 4, 130):
-            self.each(lambda pid: None)
+            self.require_running()
             words = " / ".join(errors.strip().splitlines()[-3:])
             if words.startswith("{") and "\n" not in errors.strip():
                 words = json.loads(words).get("message", words)

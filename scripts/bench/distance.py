@@ -155,8 +155,6 @@ def measure_join(options: Options, programs: Programs, place: Path, name: str) -
         began = time.monotonic()
         cluster.start(member)
         while not etcd_json.serves(cluster, member):
-            if cluster.servers[member].poll() is not None:
-                raise cluster.has_ended(member)
             if time.monotonic() - began > JOIN_LIMIT_S:
                 return None
             time.sleep(JOIN_POLL_S)

@@ -22,6 +22,20 @@ def require() -> None:
         raise Refused(f"{PROGRAM} is not installed", f"run `scripts/install-systems DIR {PROGRAM}`, and put DIR/bin into PATH")
 
 
+def run(command: list[str], cluster: Cluster) -> subprocess.CompletedProcess[str]:
+    """Runs the program, which would wait forever for a server that has exited."""
+    with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as program:
+        try:
+            while True:
+                try:
+                    output, errors = program.communicate(timeout=1)
+                    return subprocess.CompletedProcess(command, program.returncode, output, errors)
+                except subprocess.TimeoutExpired:
+                    cluster.require_running()
+        finally:
+            program.kill()
+
+
 def measure(cluster: Cluster, key: Key, keys: int, measured_s: float) -> dict[str, float]:
     """Sends puts to the leader, and returns their figures in the units of the tables."""
     total = max(key.clients, round(PUTS_PER_S * measured_s))
@@ -29,7 +43,7 @@ def measure(cluster: Cluster, key: Key, keys: int, measured_s: float) -> dict[st
     command = [PROGRAM, f"--endpoints={leader}", f"--clients={key.clients}", f"--conns={key.connections}", "--precise"]
     command += ["put", f"--total={total}", f"--val-size={key.value_bytes}", f"--key-space-size={keys}"]
     before_s = Cluster.cpu_s(cluster)
-    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    done = run(command, cluster)
     servers_s = Cluster.cpu_s(cluster) - before_s
     rate = re.search(r"Requests/sec:\s*(\S+)", done.stdout)
     p99 = re.search(r"99% in (\S+) secs", done.stdout)

@@ -78,7 +78,7 @@ class LargeCluster(Cluster):
         url = f"http://127.0.0.1:{Cluster.port(self, id, 2)}/readyz"
         end = time.monotonic() + WAIT_S
         while not is_ok(url):
-            Cluster.each(self, lambda pid: None)
+            self.require_running()
             if end < time.monotonic():
                 raise Refused(f"node {id} is not ready after {WAIT_S} s")
             time.sleep(0.02)
@@ -106,7 +106,7 @@ def overwrite(cluster: LargeCluster, values: list[str]) -> tuple[float, float, f
         finally:
             bench.send_signal(signal.SIGINT)
         output = bench.communicate()[0]
-    Cluster.each(cluster, lambda pid: None)
+    cluster.require_running()
     report = json.loads(output)
     if report["failed"] or report["unknown"]:
         raise Refused(f"{report['failed']} writes failed, and {report['unknown']} have an unknown outcome")
