@@ -388,6 +388,7 @@ class Etcd(Cluster):
             *("--listen-client-urls", client, "--advertise-client-urls", client),
             *("--initial-cluster", everyone, "--initial-cluster-state", "new"),
             *("--quota-backend-bytes", str(8 << 30)),
+            *self.server_options,
         ]
 
 

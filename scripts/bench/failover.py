@@ -1,11 +1,13 @@
 """The parts `kills`, `freezes` and `large-kills` of scripts/bench-vs-etcd.sh: the outages after a leader fails."""
 
+import contextlib
 import json
 import math
 import signal
 import statistics
 import subprocess
 import time
+from collections.abc import Callable, Iterator
 from datetime import datetime
 from pathlib import Path
 from typing import Any
@@ -14,26 +16,22 @@ import common
 import etcd_json
 import large_store
 from common import Cluster, Refused, say
-from tables import counted
+from tables import KILLED, TUNED_WITH_CLIENT, counted
 
 # The figures of the outages of one system.
 Outages = dict[str, Any]
+NewCluster = Callable[[], Cluster]
+# A fault of a member lasts until the end of its `with` block.
+Fault = Callable[[Cluster, int], contextlib.AbstractContextManager[None]]
 
-TUNED = ["--env", "ETCD_HEARTBEAT_INTERVAL=30", "--env", "ETCD_ELECTION_TIMEOUT=300"]
+# These settings give etcd the election timeout of this project.
+HEARTBEAT_MS, ELECTION_TIMEOUT_MS = 30, 300
+TUNED = ["--env", f"ETCD_HEARTBEAT_INTERVAL={HEARTBEAT_MS}", "--env", f"ETCD_ELECTION_TIMEOUT={ELECTION_TIMEOUT_MS}"]
 
-# Each pause outlasts an election of etcd with its default settings.
-FREEZE_LEADER = """\
-version: 1
-name: freeze-leader
-shows: A frozen leader is replaced.
-rounds: 15
-random:
-  every: 500-900ms
-  faults:
-    - pause: {target: leader, for: 3s}
-"""
+# A client of etcd stays at a frozen leader until its timeout. With the default, each outage lasts a whole number of seconds.
+SHORT_TIMEOUT = ["--attempt-timeout", "100ms"]
 
-# The clients of the part `large-kills`, and how long they write before and after each kill.
+# The clients of the parts `freezes` and `large-kills`, and how long they write before and after each fault.
 CLIENTS, CALM_S = 10, 1
 # The time limit for a killed member to serve again.
 RESTART_S = 300
@@ -52,19 +50,6 @@ ACKNOWLEDGED = "a client gets the first acknowledgement"
 
 
 def kill_leaders(chaos_ctl: Path, etcd: str, rounds: int, place: Path) -> dict[str, Outages]:
-    outages = in_each_system(chaos_ctl, etcd, "kill-leader", rounds, place)
-    outages["ours"]["timeline_ms"] = {step: [round(ms, 3) for ms in after] for step, after in timeline(place / "ours").items()}
-    return outages
-
-
-def freeze_leaders(chaos_ctl: Path, etcd: str, rounds: int, place: Path) -> dict[str, Outages]:
-    place.mkdir()
-    scenario = place / "freeze-leader.yaml"
-    scenario.write_text(FREEZE_LEADER)
-    return in_each_system(chaos_ctl, etcd, str(scenario), rounds, place)
-
-
-def in_each_system(chaos_ctl: Path, etcd: str, scenario: str, rounds: int, place: Path) -> dict[str, Outages]:
     systems = {
         "ours": ["--system", "raft"],
         "etcd": ["--system", "etcd", "--bin", etcd],
@@ -72,10 +57,11 @@ def in_each_system(chaos_ctl: Path, etcd: str, scenario: str, rounds: int, place
     }
     outages = {}
     for name, options in systems.items():
-        say(f"{Path(scenario).stem} with {counted(rounds, 'fault')}: {name}")
-        command = [str(chaos_ctl), "run", scenario, "--rounds", str(rounds), "--seed", "7", "--json"]
+        say(f"killing {counted(rounds, 'leader')}: {KILLED[name]}")
+        command = [str(chaos_ctl), "run", "kill-leader", "--rounds", str(rounds), "--seed", "7", "--json"]
         command += ["--dir", str(place / name.replace(", ", "-")), *options]
         outages[name] = run_scenario(command, name)
+    outages["ours"]["timeline_ms"] = {step: [round(ms, 3) for ms in after] for step, after in timeline(place / "ours").items()}
     return outages
 
 
@@ -90,6 +76,8 @@ def run_scenario(command: list[str], name: str) -> Outages:
         raise Refused(f"chaos-ctl failed on {name} (exit code {done.returncode}): {words}") from None
     if not gaps:
         raise Refused(f"no fault of chaos-ctl reached a leader of {name}: {found['why']}")
+    if done.returncode:
+        say(f"warning: {found['verdict']}: {found['why']}")
     return {
         "count": gaps["count"],
         "median_ms": gaps["median_us"] / 1000,
@@ -101,40 +89,82 @@ def run_scenario(command: list[str], name: str) -> Outages:
     }
 
 
-def kill_large_leaders(cluster: Cluster, total_bytes: int, rounds: int) -> Outages:
-    """Fills a running cluster, and kills one leader after another. chaos-ctl cannot fill a cluster before its faults."""
-    say(f"killing {counted(rounds, 'leader')} with {common.bytes_in_words(total_bytes)}: {cluster.place.name}")
-    large_store.fill(cluster, total_bytes)
-    reports = [kill_under_load(cluster) for _ in range(rounds)]
+def freeze_leaders(ours: NewCluster, etcd: NewCluster, rounds: int) -> dict[str, Outages]:
+    def tuned_etcd() -> Cluster:
+        cluster = etcd()
+        cluster.server_options = [f"--heartbeat-interval={HEARTBEAT_MS}", f"--election-timeout={ELECTION_TIMEOUT_MS}"]
+        return cluster
+
+    systems = [("ours", ours, []), ("etcd", etcd, []), (TUNED_WITH_CLIENT, tuned_etcd, SHORT_TIMEOUT)]
+    outages = {}
+    for name, new_cluster, bench_options in systems:
+        say(f"freezing {counted(rounds, 'leader')}: {KILLED[name]}")
+        with new_cluster() as cluster:
+            outages[name] = summarize([fail_under_load(cluster, frozen, *bench_options) for _ in range(rounds)])
+    return outages
+
+
+def kill_large_leaders(ours: NewCluster, etcd: NewCluster, total_bytes: int, rounds: int) -> dict[str, Outages]:
+    """Fills a cluster, and kills one leader after another. chaos-ctl cannot fill a cluster before its faults."""
+    outages = {}
+    for name, new_cluster in (("ours", ours), ("etcd", etcd)):
+        say(f"killing {counted(rounds, 'leader')} with {common.bytes_in_words(total_bytes)}: {KILLED[name]}")
+        with new_cluster() as cluster:
+            large_store.fill(cluster, total_bytes)
+            outages[name] = summarize([fail_under_load(cluster, killed) for _ in range(rounds)])
+    return outages
+
+
+def summarize(reports: list[dict[str, Any]]) -> Outages:
+    """Each report has one outage. The percentiles are defined as in chaos-ctl."""
     each_ms = [report["writes"]["longest_gap_us"] / 1000 for report in reports]
     return {
-        "count": rounds,
-        "median_ms": statistics.median(each_ms),
-        "p90_ms": sorted(each_ms)[math.ceil(0.9 * rounds) - 1],
+        "count": len(each_ms),
+        "median_ms": statistics.median_high(each_ms),
+        "p90_ms": sorted(each_ms)[math.ceil(0.9 * len(each_ms)) - 1],
         "worst_ms": max(each_ms),
         "each_ms": each_ms,
         "unknown": sum(report["unknown"] for report in reports),
     }
 
 
-def kill_under_load(cluster: Cluster) -> dict[str, Any]:
-    """Kills the leader while clients write, and restarts it afterwards. Returns the report of the clients."""
-    with Cluster.start_bench(cluster, "--put", "-c", CLIENTS, "--keys", 100, "-w", "0s", "-z", "1h") as bench:
-        killed = await_writes(cluster)
-        time.sleep(CALM_S)
-        Cluster.kill(cluster, [killed])
-        time.sleep(CALM_S)
+@contextlib.contextmanager
+def killed(cluster: Cluster, member: int) -> Iterator[None]:
+    Cluster.kill(cluster, [member])
+    yield
+    Cluster.start(cluster, member)
+
+
+@contextlib.contextmanager
+def frozen(cluster: Cluster, member: int) -> Iterator[None]:
+    """The member does not count as running meanwhile, so the script does not ask it for the leader."""
+    server = cluster.servers.pop(member)
+    try:
+        server.send_signal(signal.SIGSTOP)
+        yield
+    finally:
+        cluster.servers[member] = server
+        server.send_signal(signal.SIGCONT)
+
+
+def fail_under_load(cluster: Cluster, fault: Fault, *bench_options: str) -> dict[str, Any]:
+    """Lets the leader fail while clients write, and waits until it serves again. Returns the report of the clients."""
+    with Cluster.start_bench(cluster, "--put", "-c", CLIENTS, "--keys", 100, "-w", "0s", "-z", "1h", *bench_options) as bench:
         await_writes(cluster)
-        bench.send_signal(signal.SIGINT)
-        report: dict[str, Any] = Cluster.report_of(cluster, bench)
-    Cluster.start(cluster, killed)
-    etcd_json.await_service(cluster, killed, RESTART_S)
+        time.sleep(CALM_S)
+        leader = etcd_json.leader(cluster)
+        with fault(cluster, leader):
+            time.sleep(CALM_S)
+            await_writes(cluster)
+            bench.send_signal(signal.SIGINT)
+            report: dict[str, Any] = Cluster.report_of(cluster, bench)
+    etcd_json.await_service(cluster, leader, RESTART_S)
     Cluster.settle(cluster)
     return report
 
 
-def await_writes(cluster: Cluster) -> int:
-    """Waits until a leader has committed many more writes than the clients can have in progress. Returns this leader."""
+def await_writes(cluster: Cluster) -> None:
+    """Waits until a leader has committed many more writes than the clients can have in progress."""
     leader = etcd_json.leader(cluster)
 
     def index() -> int:
@@ -142,7 +172,6 @@ def await_writes(cluster: Cluster) -> int:
 
     wanted = index() + 10 * CLIENTS
     common.wait_until("the writes of the clients", lambda: wanted <= index(), common.READY_S)
-    return leader
 
 
 def timeline(run: Path) -> dict[str, list[float]]:
@@ -154,14 +183,14 @@ def timeline(run: Path) -> dict[str, list[float]]:
     gap_ends = sorted((load["started_mono_us"] + gap["at_us"] + gap["length_us"]) / 1000 for gap in load["gaps"])
     steps: dict[str, list[float]] = {}
     for kill in (event for event in events if event["kind"] == "kill"):
-        killed = at = wall_ms(kill["wall"])
-        resumed = [end - kill["mono_ns"] / 1e6 + killed for end in gap_ends]
+        killed_ms = at = wall_ms(kill["wall"])
+        resumed = [end - kill["mono_ns"] / 1e6 + killed_ms for end in gap_ends]
         for step, times in {**logged, ACKNOWLEDGED: resumed}.items():
             later = [time for time in times if at <= time]
             if not later:
                 break
             at = later[0]
-            steps.setdefault(step, []).append(at - killed)
+            steps.setdefault(step, []).append(at - killed_ms)
     return steps
 
 

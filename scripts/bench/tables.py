@@ -32,10 +32,12 @@ METRICS = {
     "servers_cpu_s": "CPU time of the three servers for a request, ms",
     "client_cpu_s": "CPU time of the client for a request, ms",
 }
+TUNED_WITH_CLIENT = "etcd and client, tuned"
 KILLED = {
     "ours": "this project",
     "etcd": "etcd, default settings",
     "etcd, tuned": "etcd, heartbeat 30 ms, election timeout 300 ms",
+    TUNED_WITH_CLIENT: "etcd, heartbeat 30 ms, election timeout 300 ms, client's timeout 100 ms",
 }
 # The load in the README.
 HEADLINE = Key("writes", 256, clients=100, connections=100)
@@ -269,8 +271,8 @@ def headline(run: Run) -> str:
     if not (ours and same and theirs and our_reads and their_reads and run.kills and run.large_kills and run.freezes):
         return ""
 
-    def outages(systems: dict[str, dict[str, Any]]) -> list[str]:
-        return [f"{figure(systems[name]['median_ms'])} ms" for name in ("ours", "etcd")]
+    def outages(systems: dict[str, dict[str, Any]], etcd: str = "etcd") -> list[str]:
+        return [f"{figure(systems[name]['median_ms'])} ms" for name in ("ours", etcd)]
 
     rate = f"writes per second by {HEADLINE.clients} clients of etcd's API, each with its own connection"
     rows: list[list[object]] = [
@@ -280,6 +282,7 @@ def headline(run: Run) -> str:
         ["time without a write after the leader's process is killed", *outages(run.kills)],
         [f"the same with {common.bytes_in_words(run.about['large_bytes'])} of data", *outages(run.large_kills)],
         ["time without a write after the leader freezes", *outages(run.freezes)],
+        ["the same if etcd has our election timeout of 300 ms, and its client waits only 100 ms", *outages(run.freezes, TUNED_WITH_CLIENT)],
     ]
     where = f"three nodes and their clients on one machine with {run.about['machine']['cores']} cores"
     return table([where, "this project", f"etcd {run.about['etcd']}"], rows)

@@ -49,7 +49,7 @@ parts, for --only:
   memory     memory of a server after its first write. The other parts report the memory under load
   kills      SIGKILL to one leader after another, with `chaos-ctl run kill-leader`. etcd also runs with a
              heartbeat of 30 ms and an election timeout of 300 ms
-  freezes    the same with SIGSTOP
+  freezes    SIGSTOP to one leader after another. etcd also runs with these settings, and a timeout of 100 ms in its client
   large-kills  SIGKILL to one leader after another, in clusters with --join-size of data
   distance   puts and linearizable gets at the leader and at a follower, by 1 and 100 clients of etcd's API, with a
              delay between the members
@@ -170,7 +170,7 @@ def run():
     publishes = not sys.argv[1:] and not os.environ.get("RAFT_BIN")
     other = args.other_build and common.programs_in(args.other_build.resolve(), ["raft-server", "raft-client"])
     bin_dir = common.programs("raft-server", "raft-client")
-    chaos_ctl = {"kills", "freezes"} & set(args.only) and common.tool(bin_dir, "chaos-ctl")
+    chaos_ctl = "kills" in args.only and common.tool(bin_dir, "chaos-ctl")
     client = "costs" in args.only and etcd_api.client_in(bin_dir)
     far = distance.Options([part for part in distance.PARTS if part in args.only], args.round_trips, args.rounds, args.measured_s, args.join_size)
     far_programs = far.parts and distance.programs_in(bin_dir, etcd)
@@ -202,10 +202,9 @@ def run():
         if "kills" in args.only:
             results.kills = failover.kill_leaders(chaos_ctl, etcd, args.kills, place / "kills")
         if "freezes" in args.only:
-            results.freezes = failover.freeze_leaders(chaos_ctl, etcd, args.kills, place / "freezes")
-        for name, system in (("ours", OURS), ("etcd", ETCD)) if "large-kills" in args.only else ():
-            with systems[system]() as cluster:
-                results.large_kills[name] = failover.kill_large_leaders(cluster, args.join_size, args.kills)
+            results.freezes = failover.freeze_leaders(systems[OURS], systems[ETCD], args.kills)
+        if "large-kills" in args.only:
+            results.large_kills = failover.kill_large_leaders(systems[OURS], systems[ETCD], args.join_size, args.kills)
         far_report = distance.report(far, far_programs, place, command, etcd_version) if far.parts else ""
     about = {
         "command": command,

@@ -161,19 +161,26 @@ fn benchmark_compares_with_etcd() {
 }
 
 #[test]
-fn a_leader_with_data_is_killed_in_both_systems() {
+fn leaders_are_frozen_and_killed_with_data_in_both_systems() {
     let _permit = Permit::acquire();
     if installed("etcd").is_none() {
         return;
     }
     let dir = tempfile::tempdir().unwrap();
     let place = place(&dir);
-    let mut args = vec!["--only", "large-kills", "--kills", "1", "--join-size", "64k"];
+    let mut args = vec!["--only", "freezes large-kills", "--kills", "1", "--join-size", "64k"];
     args.extend(["--dir", place.to_str().unwrap()]);
     let shown = printed("bench-vs-etcd.sh", &args);
     for system in ["this project", "etcd, default settings"] {
         let row = format!("\n| SIGKILL, with 64 KiB of data | {system} | 1 | ");
         assert!(shown.contains(&row), "{shown}");
+    }
+    // No system can replace a frozen leader much sooner than after 300 ms.
+    let freezes: Vec<&str> = shown.lines().filter(|line| line.starts_with("| SIGSTOP")).collect();
+    assert_eq!(freezes.len(), 3, "{shown}");
+    for row in freezes {
+        let median_ms = row.split(" | ").nth(3).unwrap().replace(' ', "");
+        assert!(median_ms.parse::<f64>().unwrap() >= 100.0, "{row}");
     }
     assert!(!place.exists());
 }
