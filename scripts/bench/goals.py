@@ -26,7 +26,7 @@ API, MANY = "raft, etcd's API", "raft, many keys"
 
 # For each load and number of clients with a shared connection: the minimum and the goal of the rate, divided by that of etcd.
 RATES: dict[tuple[str, int, str], dict[int, tuple[float, float]]] = {
-    ("writes", 256, "raft"): {1: (1.9, 2.5), 10: (4, 6), 100: (8, 14), 1000: (11, 25)},
+    ("writes", 256, "raft"): {1: (1.9, 2.5), 10: (4, 6), 100: (8, 10), 1000: (11, 15)},
     ("writes", 256, API): {1: (1.8, 2.3), 10: (3.5, 4), 100: (5, 6), 1000: (5, 6)},
     ("reads", 256, "raft"): {1000: (6, 12)},
     ("writes", 64 * KIB, "raft"): {100: (4.1, 5)},
