@@ -83,7 +83,7 @@ def compare(plain: Cluster, secure: Cluster, args: argparse.Namespace) -> None:
         first = number % len(variants)
         for name, cluster, scraped in variants[first:] + variants[:first]:
             rounds[name].append(measure(cluster, args.measured_s, scraped))
-    print("| 100 clients, 256 B | writes/s | ratio | p99, ms | ratio |\n|---|---|---|---|---|")
+    print("| 100 clients, 1 connection, 256 B | writes/s | ratio | p99, ms | ratio |\n|---|---|---|---|---|")
     for name, figures in rounds.items():
         cells = [name]
         for key in ("per_s", "p99_ms"):
