@@ -280,8 +280,7 @@ class Cluster:
                 seen.append(look(server.pid))
             except OSError:
                 raise self.has_ended(id) from None
-            if server.poll() is not None:
-                raise self.has_ended(id)
+        self.require_running()
         return seen
 
     def require_running(self) -> None:
