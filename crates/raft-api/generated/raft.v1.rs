@@ -1953,7 +1953,7 @@ pub mod cluster_rpc_client {
             self.inner.unary(req, path, codec).await
         }
         /// Returns the node's latest steps in elections, its last entries and its election timer. The node records steps only
-        /// for 10 s after such a request.
+        /// for 10 s after such a request, and after a restart.
         pub async fn get_trace(
             &mut self,
             request: impl tonic::IntoRequest<super::GetTraceRequest>,
@@ -2161,7 +2161,7 @@ pub mod cluster_rpc_server {
             Err(tonic::Status::unimplemented("Not yet implemented"))
         }
         /// Returns the node's latest steps in elections, its last entries and its election timer. The node records steps only
-        /// for 10 s after such a request.
+        /// for 10 s after such a request, and after a restart.
         async fn get_trace(
             &self,
             request: tonic::Request<super::GetTraceRequest>,

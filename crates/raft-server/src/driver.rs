@@ -188,6 +188,7 @@ impl<S: StateMachine> Driver<S> {
         outputs.address_book.learn(replica.node().membership());
         Self {
             last_at_start: replica.node().last().index,
+            trace: TraceRecorder::after_restart(replica.node(), clock.now()),
             me,
             replica,
             inbox,
@@ -206,7 +207,6 @@ impl<S: StateMachine> Driver<S> {
             unwritten: Vec::new(),
             sends: false,
             inquirers: Vec::new(),
-            trace: None,
             time_offset_ms: 0,
             watchdog: Watchdog::default(),
             snapshot_watchdog: Watchdog::default(),

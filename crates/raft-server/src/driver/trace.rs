@@ -18,7 +18,7 @@ const ENTRIES_MAX: u64 = 12;
 /// The first commit of a term needs no more appends than this on a link, unless the follower is far behind.
 const FIRST_APPENDS: u32 = 3;
 
-/// How long the node records steps after a request.
+/// How long the node records steps after a request or a restart.
 const OBSERVED_FOR: Duration = Duration::from_secs(10);
 
 /// A node that cannot be elected has a deadline beyond this time.
@@ -43,6 +43,13 @@ pub(super) struct TraceRecorder {
 }
 
 impl TraceRecorder {
+    /// Begins a trace if the node has run before. Such a node can decide an election before its
+    /// observer has connected again.
+    pub(super) fn after_restart(node: &Node, now: Instant) -> Option<Self> {
+        let has_run = node.last().term > Term(0);
+        has_run.then(|| Self { until: now.after(OBSERVED_FOR), ..Self::default() })
+    }
+
     /// Records what the node has noticed and decided in a turn.
     pub(super) fn note_turn(&mut self, node: &Node, events: &[Event]) {
         let term = node.term().0;

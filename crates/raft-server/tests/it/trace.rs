@@ -36,6 +36,26 @@ async fn a_node_records_heartbeats_only_on_request() {
     until("a heartbeat", async || has_answer(messages(&cluster, 1, true).await)).await;
 }
 
+/// A node can decide an election right after its restart, before its observer has connected again.
+#[tokio::test]
+async fn restarted_node_records_its_steps_before_the_first_request() {
+    let mut cluster = Cluster::new(3);
+    cluster.start_all();
+    cluster.put("key", b"value").await;
+    let leader = cluster.leader().await;
+    let follower = cluster.ids().find(|id| *id != leader).unwrap();
+    cluster.kill(follower);
+    cluster.put("key", b"without the follower").await;
+    let leader = cluster.leader().await;
+    cluster.kill(leader);
+
+    // The next leader needs both running nodes.
+    cluster.start(leader);
+    cluster.put("key", b"after the election").await;
+    let steps = trace(&cluster, leader).await.steps;
+    assert!(steps.iter().any(|step| step.kind == "vote" || step.kind == "leader"), "{steps:?}");
+}
+
 #[tokio::test]
 async fn only_observed_nodes_record_their_steps() {
     let mut cluster = Cluster::new(3);
