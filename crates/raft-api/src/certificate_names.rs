@@ -1,4 +1,4 @@
-//! The DNS names in certificates. They identify nodes and clients, and lead to no address.
+//! The DNS names in certificates. They identify nodes and clients, and are never resolved.
 //!
 //! Each name contains the name of the cluster, so a certificate of one cluster is not valid in
 //! another cluster, even if both have the same authority.
@@ -65,7 +65,8 @@ mod tests {
 
     #[test]
     fn not_every_name_fits_into_a_dns_name() {
-        let (longest, too_long) = ("a".repeat(63), "a".repeat(64));
+        let longest = "a".repeat(63);
+        let too_long = "a".repeat(64);
         for (name, is_usable) in [
             ("prod", true),
             ("prod_2.eu-1", true),

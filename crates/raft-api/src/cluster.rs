@@ -64,8 +64,8 @@ pub struct ClusterSpec {
     pub access: Option<AccessRules>,
     /// The limits of each node's memory.
     pub memory_limits: MemoryLimits,
-    /// The host at which the nodes listen, as it stands before a port. `None`: each node listens at
-    /// its addresses.
+    /// The host at which the nodes listen, with an IPv6 address in brackets. `None`: each node
+    /// listens at its addresses.
     pub listen_host: Option<String>,
     /// The limits of the history of changes.
     pub history: HistoryLimits,
@@ -109,9 +109,9 @@ pub struct RaftConfig {
     /// exited, without waiting for the election timeout. The followers of a silent leader then also
     /// take turns within the range of the election timeout.
     pub fast_failover: bool,
-    /// A node takes a snapshot after this number of entries,
+    /// The number of new entries after which a node takes a snapshot.
     pub snapshot_entries: u64,
-    /// or after this number of bytes in entries.
+    /// The size of new entries, in bytes, after which a node takes a snapshot.
     pub snapshot_bytes: u64,
     /// The number of entries that a node keeps in its log although a snapshot covers them, for
     /// followers that are slightly behind.
@@ -202,8 +202,8 @@ impl ClusterSpec {
         self.origin.is_file.then_some(&self.path)
     }
 
-    /// The same for changes of the rights. Rights that a program has set are never replaced by those in
-    /// a file. It is internal to the project.
+    /// The file in which a running node finds later changes of the rights. Also `None` if a program
+    /// has set the rights, because a file must not replace them. It is internal to the project.
     #[doc(hidden)]
     pub fn file_with_rights(&self) -> Option<&Path> {
         self.file_with_addresses().filter(|_| self.access == self.origin.access)
@@ -229,8 +229,11 @@ impl ClusterSpec {
     pub fn substitution(explicit: Option<&Path>) -> Option<String> {
         let named = explicit.map(Path::to_owned).or_else(named_in_environment)?;
         let found = Self::locate(explicit).ok()?.filter(|found| *found != named)?;
-        let (named, found) = (named.display(), found.display());
-        Some(format!("{named} does not exist, so the cluster file is {found}"))
+        Some(format!(
+            "{} does not exist, so the cluster file is {}",
+            named.display(),
+            found.display()
+        ))
     }
 
     /// Returns the node with this id.
@@ -319,7 +322,8 @@ impl ClusterSpec {
         validate::check_data_dirs(self)
     }
 
-    /// Checks that the node does not start empty beside its data. It is internal to the project.
+    /// Fails if the node's directory has no data, but the directory that older programs chose for it
+    /// has. It is internal to the project.
     #[doc(hidden)]
     pub fn check_former_data_dir(&self, node: &NodeConfig) -> Result<(), ConfigError> {
         validate::check_former_data_dir(self, node)

@@ -62,8 +62,8 @@ impl MemberRecord {
     }
 }
 
-/// Adds the details from `present` to the members for which `target` has only addresses. URLs stay only
-/// with their address. It is internal to the project.
+/// Adds the details from `present` to the members for which `target` has only addresses. If an
+/// address changes, the member loses the URLs of that address. It is internal to the project.
 #[doc(hidden)]
 pub fn keep_details(target: &mut Membership, present: &Membership) {
     for (&id, seat) in target.seats.iter_mut().filter(|(_, seat)| !seat.contact.is_empty()) {
@@ -73,12 +73,14 @@ pub fn keep_details(target: &mut Membership, present: &Membership) {
             continue;
         }
         if new.peer != record.peer {
-            (record.peer, record.peer_urls) = (new.peer, Vec::new());
+            record.peer = new.peer;
+            record.peer_urls.clear();
         }
         // A cluster file lacks the addresses that the member announces.
         if !new.client.is_empty() {
             if new.client != record.client {
-                (record.client, record.client_urls) = (new.client, Vec::new());
+                record.client = new.client;
+                record.client_urls.clear();
             }
             record.http = new.http;
         }

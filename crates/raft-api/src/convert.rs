@@ -67,11 +67,16 @@ pub fn from_frame(
     frame: pb::PeerFrame,
     packer: &mut BytesArena,
 ) -> Result<Vec<Message>, WireError> {
-    let (cluster, from) = (ClusterId(frame.cluster), NodeId(frame.from));
-    let (to, incarnation) = (NodeId(frame.to), Incarnation(frame.incarnation));
     let unpack = |message: pb::PeerMessage| {
         let body = body_from_wire(message.body.ok_or(WireError::UnknownBody)?, packer)?;
-        Ok(Message { cluster, from, incarnation, to, term: Term(message.term), body })
+        Ok(Message {
+            cluster: ClusterId(frame.cluster),
+            from: NodeId(frame.from),
+            incarnation: Incarnation(frame.incarnation),
+            to: NodeId(frame.to),
+            term: Term(message.term),
+            body,
+        })
     };
     frame.messages.into_iter().map(unpack).collect()
 }
@@ -83,8 +88,11 @@ fn header(message: &Message) -> (ClusterId, NodeId, NodeId, Incarnation) {
 fn body_to_wire(body: Body) -> Wire {
     match body {
         Body::PreVote(VoteRequest { last, since, yours, handed_over: _ }) => {
-            let (since, yours) = (Some(since.into()), Some(yours.into()));
-            Wire::PreVote(pb::PreVote { last: Some(last.into()), since, yours })
+            Wire::PreVote(pb::PreVote {
+                last: Some(last.into()),
+                since: Some(since.into()),
+                yours: Some(yours.into()),
+            })
         }
         Body::PreVoteReply(reply) => Wire::PreVoteReply(vote_reply_to_wire(&reply)),
         Body::Vote(VoteRequest { last, since, yours, handed_over }) => Wire::Vote(pb::Vote {
@@ -104,15 +112,18 @@ fn body_to_wire(body: Body) -> Wire {
             Wire::AppendMatched(pb::AppendMatched { index: index.0 })
         }
         Body::AppendReply(AppendReply::Conflict { rejected, hint }) => {
-            let (rejected, hint) = (Some(rejected.into()), Some(hint.into()));
-            Wire::AppendConflict(pb::AppendConflict { rejected, hint })
+            Wire::AppendConflict(pb::AppendConflict {
+                rejected: Some(rejected.into()),
+                hint: Some(hint.into()),
+            })
         }
         Body::Heartbeat(Heartbeat { round, commit, met }) => {
             let met = met_to_wire(&met);
             Wire::Heartbeat(pb::Heartbeat { round, commit: commit.0, met })
         }
         Body::HeartbeatReply(HeartbeatReply { round, received, matched, slow, founder }) => {
-            let (received, matched) = (received.0, matched.0);
+            let received = received.0;
+            let matched = matched.0;
             Wire::HeartbeatReply(pb::HeartbeatReply { round, received, matched, slow, founder })
         }
         Body::SnapshotChunk(chunk) => {
@@ -141,18 +152,18 @@ fn body_to_wire(body: Body) -> Wire {
 
 fn body_from_wire(body: Wire, packer: &mut BytesArena) -> Result<Body, WireError> {
     Ok(match body {
-        Wire::PreVote(plea) => Body::PreVote(VoteRequest {
-            last: log_id(plea.last, "last")?,
-            since: log_id(plea.since, "since")?,
-            yours: log_id(plea.yours, "yours")?,
+        Wire::PreVote(request) => Body::PreVote(VoteRequest {
+            last: log_id(request.last, "last")?,
+            since: log_id(request.since, "since")?,
+            yours: log_id(request.yours, "yours")?,
             handed_over: false,
         }),
         Wire::PreVoteReply(reply) => Body::PreVoteReply(vote_reply_from_wire(reply)),
-        Wire::Vote(plea) => Body::Vote(VoteRequest {
-            last: log_id(plea.last, "last")?,
-            since: log_id(plea.since, "since")?,
-            yours: log_id(plea.yours, "yours")?,
-            handed_over: plea.handed_over,
+        Wire::Vote(request) => Body::Vote(VoteRequest {
+            last: log_id(request.last, "last")?,
+            since: log_id(request.since, "since")?,
+            yours: log_id(request.yours, "yours")?,
+            handed_over: request.handed_over,
         }),
         Wire::VoteReply(reply) => Body::VoteReply(vote_reply_from_wire(reply)),
         Wire::Append(append) => Body::Append(Append {
@@ -173,7 +184,8 @@ fn body_from_wire(body: Wire, packer: &mut BytesArena) -> Result<Body, WireError
             Body::Heartbeat(Heartbeat { round, commit: Index(commit), met })
         }
         Wire::HeartbeatReply(pb::HeartbeatReply { round, received, matched, slow, founder }) => {
-            let (received, matched) = (Index(received), Index(matched));
+            let received = Index(received);
+            let matched = Index(matched);
             Body::HeartbeatReply(HeartbeatReply { round, received, matched, slow, founder })
         }
         Wire::SnapshotChunk(pb::SnapshotChunk { meta, offset, data, checksum, met }) => {

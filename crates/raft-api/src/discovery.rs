@@ -50,7 +50,8 @@ fn choose(located: Option<ClusterSpec>, is_named: bool, raft: Option<&Path>) -> 
         located => located,
     };
     let beside = located.as_ref().and_then(|config| Some(home(config).parent()?.to_owned()));
-    let mut made = made_and_run(beside.into_iter().chain(raft.map(Path::to_owned)).collect());
+    let mut made =
+        running_created_clusters(beside.into_iter().chain(raft.map(Path::to_owned)).collect());
     match (made.len(), located) {
         (0, Some(config)) => Discovered::One(Box::new(config)),
         (0, None) => Discovered::Nothing,
@@ -68,7 +69,7 @@ pub fn home(config: &ClusterSpec) -> PathBuf {
 }
 
 /// Returns the running clusters in these directories that a program has created.
-fn made_and_run(mut dirs: Vec<PathBuf>) -> Vec<ClusterSpec> {
+fn running_created_clusters(mut dirs: Vec<PathBuf>) -> Vec<ClusterSpec> {
     dirs.dedup();
     let entries = dirs.iter().filter_map(|dir| fs::read_dir(dir).ok()).flatten().flatten();
     let files = entries.map(|entry| entry.path().join("cluster.yaml"));
@@ -112,8 +113,8 @@ pub fn is_run(config: &ClusterSpec) -> bool {
     state_of_runner(&home(config)).is_some()
 }
 
-/// Internal to `raft-client bench`. Whether a leader is sure to be among the victims, if
-/// `chaos-ctl` runs the cluster with this [`home`] and will inject more random faults.
+/// Internal to `raft-client bench`. Whether the random faults of `chaos-ctl` are sure to kill a
+/// leader of the cluster with this [`home`]. `None` if no more random faults will come.
 #[doc(hidden)]
 pub fn will_kill_leader(home: &Path) -> Option<bool> {
     state_of_runner(home)?.will_kill_leader

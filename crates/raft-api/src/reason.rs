@@ -1,7 +1,7 @@
 //! The reason for a refusal where [`pb::Refusal`] or the code of a gRPC status has several meanings.
 //! This module is internal to the programs of this workspace.
 //!
-//! The generated types cannot gain fields, so a node sends the number of the reason beside them: as
+//! The released messages cannot gain fields, so a node sends the number of the reason beside them: as
 //! field 101 of a `ProposeResponse` if it encodes the message itself, and otherwise as metadata.
 
 use bytes::{Buf, BufMut, Bytes};
@@ -184,7 +184,8 @@ mod tests {
 
     #[test]
     fn answer_wording_counts_only_without_a_reason() {
-        let (refusal, message) = (pb::Refusal::Invalid.into(), format!("{DENIED} to the vault"));
+        let refusal = pb::Refusal::Invalid.into();
+        let message = format!("{DENIED} to the vault");
         let header = pb::Header { refusal, message, ..pb::Header::default() };
         let sent = ProposeAnswer::refused(header, Reason::Other);
         let bytes = sent.encode_to_vec();

@@ -7,7 +7,7 @@ use crate::address::{Address, check_host};
 use raft_console::yaml::Step::Key;
 use raft_console::yaml::{ConfigError, Source};
 
-/// Returns `cluster.listen` as it stands before a port: an IPv6 address is in brackets.
+/// Returns `cluster.listen` in the form that `host:port` needs: an IPv6 address is in brackets.
 pub(super) fn host(source: &Source, cluster: &raw::Cluster) -> Result<Option<String>, ConfigError> {
     let Some(text) = &cluster.listen else { return Ok(None) };
     if let Ok(ip) = text.parse::<Ipv6Addr>() {

@@ -48,7 +48,7 @@ impl TlsMode {
         self.scheme(|ports| ports.clients.is_some())
     }
 
-    /// The same for peers. It is internal to the project.
+    /// The scheme of the URLs for peers. It is internal to the project.
     #[doc(hidden)]
     pub fn peer_scheme(&self) -> &'static str {
         self.scheme(|ports| ports.peers.is_some())
@@ -94,7 +94,7 @@ pub(super) fn check(
 ) -> Result<PortTls, ConfigError> {
     let at = |key| [Key("tls"), Key(port), Key(key)];
     let error = |key, what: &str| source.error(&at(key), format!("`{key}` {what}"));
-    // A key that has lost its value must not switch a check off.
+    // A key without a value is an error. If it counted as missing, it would switch a check off.
     for (key, has_value) in [
         ("ca", raw.ca.is_some()),
         ("allowed_names", raw.allowed_names.as_ref().is_some_and(|it| is_filled(it))),
@@ -106,9 +106,11 @@ pub(super) fn check(
             return Err(error(key, "has no value, or an empty item"));
         }
     }
+
     let is_for_peers = port == "peers";
     let needs_ca = is_for_peers && raw.verify != Some(false);
-    let (has_ca, has_client) = (raw.ca.is_some(), raw.client_cert.is_some());
+    let has_ca = raw.ca.is_some();
+    let has_client = raw.client_cert.is_some();
     let min = raw.min_version.unwrap_or(Version::Tls12);
     let max = raw.max_version.unwrap_or(Version::Tls13);
     for (key, is_wrong, what) in [
@@ -127,6 +129,7 @@ pub(super) fn check(
             return Err(error(key, what));
         }
     }
+
     let plain = raw.plain.unwrap_or_default();
     let checked = plain.iter().try_for_each(|it| address::check_listen(it));
     checked.map_err(|what| source.error(&at("plain"), what))?;

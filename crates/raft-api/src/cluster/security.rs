@@ -1,5 +1,5 @@
-//! The settings for TLS, and the rights of clients. A slip in these sections must not give anybody more
-//! rights, so everything that has two readings is an error.
+//! The settings for TLS, and the rights of clients. A typing error in these sections must not give
+//! anybody more rights, so every ambiguous value is an error.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -68,8 +68,13 @@ pub type AccessRules = BTreeMap<String, ClientRights>;
 impl TlsFiles {
     /// Requires TLS, with the certificates in `dir`. `name` is the name of the cluster in them.
     pub fn new(dir: impl Into<PathBuf>, name: impl Into<String>) -> Self {
-        let (dir, name) = (dir.into(), name.into());
-        Self { dir, name, optional: false, overlap: Duration::ZERO, hosts: Vec::new() }
+        Self {
+            dir: dir.into(),
+            name: name.into(),
+            optional: false,
+            overlap: Duration::ZERO,
+            hosts: Vec::new(),
+        }
     }
 }
 
@@ -232,7 +237,8 @@ fn prefixes(
     list: &str,
     items: Vec<Option<String>>,
 ) -> Result<Vec<String>, ConfigError> {
-    let (mut prefixes, mut seen) = (Vec::new(), BTreeSet::new());
+    let mut prefixes = Vec::new();
+    let mut seen = BTreeSet::new();
     for (position, item) in items.into_iter().enumerate() {
         let at = [Part::Key("access"), Part::Key(client), Part::Key(list), Part::Item(position)];
         // YAML has several notations for an empty text, and only the quoted one is written on purpose.

@@ -55,7 +55,7 @@ const EPHEMERAL_PORTS: RangeInclusive<u16> = 32_768..=60_999;
 
 const NAME_LEN_MAX: usize = 64;
 
-/// The parts of the file that later questions need, so that no function reads it again.
+/// The parts of the file that methods of [`ClusterSpec`] need later. No method reads the file again.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Origin {
     pub(super) source: Source,
@@ -387,9 +387,10 @@ fn set_data_dirs(
         // A node whose address is announced has a file of its own.
         for node in nodes.iter().filter(|node| !node.client.is_empty()) {
             let Some(other) = hosts.insert(machine(&node.peer), node.id) else { continue };
-            let (first, second) = (other.0, node.id.0);
-            let what =
-                format!("nodes {first} and {second} are on one host and would share one directory");
+            let what = format!(
+                "nodes {} and {} are on one host and would share one directory",
+                other.0, node.id.0
+            );
             return Err(source
                 .error(&at, what)
                 .with_hint("put {id} into it, as in .raft/{name}/n{id}"));

@@ -48,7 +48,8 @@ impl OutgoingFrame {
         let entries: Vec<Entries> = messages.iter_mut().map(take_entries).collect();
         let mut head = to_frame(messages);
         let messages = std::mem::take(&mut head.messages).into_iter().zip(entries);
-        Self { head, messages: messages.map(OutgoingMessage::new).collect() }
+        let messages = messages.map(|(message, entries)| OutgoingMessage::new(message, entries));
+        Self { head, messages: messages.collect() }
     }
 
     /// The number of bytes that [`OutgoingFrame::encode`] appends.
@@ -74,7 +75,7 @@ impl OutgoingFrame {
 }
 
 impl OutgoingMessage {
-    fn new((message, entries): (pb::PeerMessage, Entries)) -> Self {
+    fn new(message: pb::PeerMessage, entries: Entries) -> Self {
         let pb::PeerMessage { term, body: Some(Wire::Append(head)) } = message else {
             return Self { head: message, append: None };
         };

@@ -4,10 +4,10 @@ use std::net::{TcpListener, UdpSocket};
 use std::sync::{Mutex, PoisonError};
 
 /// The maximum number of nodes of a temporary cluster.
-pub const IDS_MAX: u16 = KIND - 5;
+pub const IDS_MAX: u16 = RANGE_DISTANCE - 5;
 
 /// The distance between the port ranges of two kinds, for example peer and client ports.
-const KIND: u16 = 100;
+const RANGE_DISTANCE: u16 = 100;
 
 /// The message if [`free_base`] finds nothing.
 pub const NONE_FREE: &str = "no free ports from 7400 to 9800";
@@ -25,13 +25,13 @@ pub fn usual_base(ids: u16) -> Option<u16> {
 pub fn free_base(ids: u16) -> Option<u16> {
     const BLOCKS: u16 = 8;
     let width = ids + 1;
-    let slots = (KIND - 4) / width;
+    let slots = (RANGE_DISTANCE - 4) / width;
     let places = BLOCKS * slots;
     let own = std::process::id() % u32::from(places);
     let own = u16::try_from(own).expect("below a small number");
     let mut bases = (0..places).map(|n| {
         let place = (own + n) % places;
-        7400 + place / slots * (3 * KIND) + place % slots * width
+        7400 + place / slots * (3 * RANGE_DISTANCE) + place % slots * width
     });
     bases.find(|base| reserve(*base, ids))
 }
@@ -43,12 +43,13 @@ pub fn release_all() {
 
 /// Reserves the ports of this many nodes above this base, if they are free.
 ///
-/// The port of a node that is down or joins later looks free. So this process holds the UDP ports with
-/// the numbers of the peer ports, which other searches see, and which nodes do not need.
+/// The port of a node that is down or joins later looks free. So this process binds the UDP ports
+/// with the numbers of the peer ports. Other processes then cannot reserve them, and the nodes, which
+/// use only TCP, are not affected.
 fn reserve(base: u16, ids: u16) -> bool {
     let sockets = (1..=ids).map(|id| UdpSocket::bind(("127.0.0.1", base + id)));
     let Ok(sockets) = sockets.collect::<Result<Vec<_>, _>>() else { return false };
-    let kinds = [0, KIND, 2 * KIND].into_iter();
+    let kinds = [0, RANGE_DISTANCE, 2 * RANGE_DISTANCE].into_iter();
     let mut ports = kinds.flat_map(|kind| (1..=ids).map(move |id| base + kind + id));
     let are_free = ports.all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok());
     if are_free {

@@ -45,7 +45,8 @@ fn shipped(name: &str) -> ClusterSpec {
 /// addresses and directories.
 #[test]
 fn shipped_files_load() {
-    let (three, five) = (shipped("cluster.yaml"), shipped("five.yaml"));
+    let three = shipped("cluster.yaml");
+    let five = shipped("five.yaml");
     assert_eq!((three.name.as_str(), three.nodes.len()), ("demo", 3));
     assert_eq!((five.name.as_str(), five.nodes.len()), ("five", 5));
     assert_eq!(three.warnings(), Vec::<String>::new());

@@ -99,7 +99,8 @@ fn bodies() -> impl Strategy<Value = Body> {
         )),
         any::<(u64, u64, u64, bool, bool)>().prop_map(
             |(round, received, matched, slow, founder)| {
-                let (received, matched) = (Index(received), Index(matched));
+                let received = Index(received);
+                let matched = Index(matched);
                 Body::HeartbeatReply(HeartbeatReply { round, received, matched, slow, founder })
             }
         ),
@@ -175,7 +176,8 @@ proptest! {
             body,
         }).collect();
         let frame = over_the_wire(&to_frame(messages.clone()));
-        let (outgoing, mut bytes) = (OutgoingFrame::new(messages.clone()), Vec::new());
+        let outgoing = OutgoingFrame::new(messages.clone());
+        let mut bytes = Vec::new();
         outgoing.encode(&mut bytes);
         prop_assert_eq!(bytes.len(), outgoing.encoded_len());
         prop_assert_eq!(&pb::PeerFrame::decode(bytes.as_slice()).unwrap(), &frame);
@@ -188,8 +190,10 @@ proptest! {
         body in bodies(),
         (position, byte) in any::<(prop::sample::Index, u8)>(),
     ) {
-        let (from, to) = (NodeId(1), NodeId(2));
-        let (cluster, incarnation) = (ClusterId(1), Incarnation(1));
+        let from = NodeId(1);
+        let to = NodeId(2);
+        let cluster = ClusterId(1);
+        let incarnation = Incarnation(1);
         let message = Message { cluster, from, incarnation, to, term: Term(1), body };
         let mut bytes = to_frame(vec![message]).encode_to_vec();
         let position = position.index(bytes.len());
@@ -205,7 +209,8 @@ proptest! {
     /// Either all entries are decoded or none, whatever the bytes are.
     #[test]
     fn invalid_entries_are_refused(garbage in data(), entries in proptest::collection::vec(entries(), 0..3)) {
-        let (from, to) = (NodeId(1), NodeId(2));
+        let from = NodeId(1);
+        let to = NodeId(2);
         let body = Body::Append(Append { prev: LogId::ZERO, entries: entries.into(), commit: Index(0), met: BTreeMap::new() });
         let message = Message {
             cluster: ClusterId(1), from, incarnation: Incarnation(1), to, term: Term(1), body,

@@ -117,7 +117,8 @@ proptest! {
             prop_assert_eq!(ByteSize(number).to_string().parse(), Ok(ByteSize(number)));
             prop_assert_eq!(Count(number).to_string().parse(), Ok(Count(number)));
         }
-        let (a, b) = (Duration::from_nanos(a), Duration::from_millis(b >> 24));
+        let a = Duration::from_nanos(a);
+        let b = Duration::from_millis(b >> 24);
         for duration in [a, b, ms(small)] {
             prop_assert_eq!(parse_duration(&HumanDuration(duration).to_string()), Ok(duration));
         }
