@@ -9,6 +9,8 @@ mod base;
 mod etcd;
 mod listen;
 mod node_options;
+mod nodes;
+mod paths;
 mod port_tls;
 mod raw;
 mod security;
@@ -319,20 +321,20 @@ impl ClusterSpec {
     /// this function before creating a data directory. Existing directories remain in use, and
     /// [`ClusterSpec::warnings`] names them.
     pub fn check_data_dirs(&self) -> Result<(), ConfigError> {
-        validate::check_data_dirs(self)
+        paths::check_data_dirs(self)
     }
 
     /// Fails if the node's directory has no data, but the directory that older programs chose for it
     /// has. It is internal to the project.
     #[doc(hidden)]
     pub fn check_former_data_dir(&self, node: &NodeConfig) -> Result<(), ConfigError> {
-        validate::check_former_data_dir(self, node)
+        paths::check_former_data_dir(self, node)
     }
 
     /// Checks whether a program may create the directory for the nodes' output, `runner.logs.dir`.
     /// The rules are the same as for [`ClusterSpec::check_data_dirs`].
     pub fn check_logs_dir(&self) -> Result<(), ConfigError> {
-        validate::check_logs_dir(self)
+        paths::check_logs_dir(self)
     }
 
     /// Returns warnings about settings that are valid but probably a mistake, one line each.

@@ -6,9 +6,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::ClusterSpec;
+use super::paths::directory;
 use super::port_tls::{self, TlsPorts};
 use super::raw::security::{KeyRights, Rights, Tls, TlsSettings};
-use super::validate::{directory, within};
+use super::validate::within;
 use crate::address;
 use crate::certificate_names::{is_usable_client, is_usable_cluster};
 use raft_console::units::HumanDuration;

@@ -1,0 +1,161 @@
+//! The sections `cluster` and `nodes`: the name of the cluster, and the addresses of its nodes.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use raft_console::yaml::Step::{Item, Key};
+use raft_console::yaml::{ConfigError, Source};
+use raft_core::NodeId;
+
+use super::validate::default;
+use super::{NodeConfig, raw};
+use crate::address::{Address, check_host};
+
+/// The distances of a node's other ports from its peer port.
+const CLIENT_PORT_OFFSET: u64 = 100;
+const HTTP_PORT_OFFSET: u64 = 200;
+
+const NAME_LEN_MAX: usize = 64;
+
+/// The checked section `cluster`.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct ClusterSection {
+    pub(super) name: String,
+    host: String,
+    base_port: u64,
+}
+
+impl ClusterSection {
+    pub(super) fn check(source: &Source, cluster: raw::Cluster) -> Result<Self, ConfigError> {
+        let name = cluster.name.unwrap_or_else(|| default::NAME.to_owned());
+        let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_.-".contains(&byte);
+        let begins_well = |name: &str| !name.starts_with(['.', '-']);
+        if name.is_empty()
+            || name.len() > NAME_LEN_MAX
+            || !name.bytes().all(plain)
+            || !begins_well(&name)
+        {
+            let what = format!("`{name}` is not a name for a cluster");
+            let error = source.error(&[Key("cluster"), Key("name")], what);
+            return Err(error.with_hint(
+                "1 to 64 letters, digits, `_`, `.` or `-`, and no `.` or `-` first: it becomes \
+                 part of a path",
+            ));
+        }
+        let host = cluster.host.unwrap_or_else(|| default::HOST.to_owned());
+        let at = [Key("cluster"), Key("host")];
+        check_host(&host).map_err(|what| match Address::parse(&host) {
+            Ok(_) => source
+                .error(&at, format!("`{host}` has a port, and only the host belongs here"))
+                .with_hint("the nodes' ports follow from `base_port`"),
+            Err(_) => source.error(&at, what),
+        })?;
+        let base_port = cluster.base_port.unwrap_or(default::BASE_PORT);
+        if u64::from(u16::MAX) < base_port {
+            let at = [Key("cluster"), Key("base_port")];
+            let what = format!("{base_port} is not a port: the last is {}", u16::MAX);
+            return Err(source.error(&at, what));
+        }
+        Ok(Self { name, host, base_port })
+    }
+
+    /// Returns a node with its addresses. The caller sets its data directory.
+    pub(super) fn node(
+        &self,
+        source: &Source,
+        position: usize,
+        node: raw::Node,
+    ) -> Result<NodeConfig, ConfigError> {
+        let at = |key| [Key("nodes"), Item(position), Key(key)];
+        let id = node.id;
+        if id == 0 {
+            let error = source.error(&at("id"), "0 is not a node id");
+            return Err(error.with_hint("ids begin at 1"));
+        }
+        if node.addr.is_some() && node.peer.is_some() {
+            let what = format!("node {id} has `addr` and `peer`, which are the same");
+            return Err(source.error(&at("peer"), what).with_hint("keep one of them"));
+        }
+        let peer_key = if node.addr.is_some() { "addr" } else { "peer" };
+        let given = |key, address: Option<String>| match address {
+            Some(text) => {
+                Address::parse(&text).map(Some).map_err(|what| source.error(&at(key), what))
+            }
+            None => Ok(None),
+        };
+        let derived = |role, host: &str, port: u64| {
+            Address::new(host, port).map_err(|what| {
+                let what = format!("the {role} address of node {id}: {what}");
+                let hint = "addresses that are not written follow from others: peer is base_port + \
+                            id, client is peer + 100, http is peer + 200";
+                source
+                    .error(&at(if role == "peer" { "id" } else { peer_key }), what)
+                    .with_hint(hint)
+            })
+        };
+        let peer = match given(peer_key, node.addr.or(node.peer))? {
+            Some(peer) => peer,
+            None => derived("peer", &self.host, self.base_port.saturating_add(id))?,
+        };
+        let or_beside_peer = |role, text: Option<String>, offset, absent| {
+            if text.as_deref() == Some(absent) {
+                return Ok(String::new());
+            }
+            let address = match given(role, text)? {
+                Some(address) => address,
+                None => derived(role, &peer.host, u64::from(peer.port) + offset)?,
+            };
+            Ok::<_, ConfigError>(address.to_string())
+        };
+        let client = or_beside_peer("client", node.client, CLIENT_PORT_OFFSET, "announced")?;
+        let http = or_beside_peer("http", node.http, HTTP_PORT_OFFSET, "off")?;
+        let env = node.env.unwrap_or_default();
+        if let Some(name) = env.keys().find(|name| name.is_empty() || name.contains(['=', '\0'])) {
+            return Err(source.error(&at("env"), format!("`{name}` cannot name a variable")));
+        }
+        Ok(NodeConfig {
+            id: NodeId(id),
+            peer: peer.to_string(),
+            client,
+            http,
+            env,
+            args: node.args.unwrap_or_default(),
+            data_dir: PathBuf::new(),
+        })
+    }
+}
+
+pub(super) fn roles(node: &NodeConfig) -> impl Iterator<Item = (&'static str, &String)> {
+    let all = [("peer", &node.peer), ("client", &node.client), ("http", &node.http)];
+    all.into_iter().filter(|(_, address)| !address.is_empty())
+}
+
+/// Checks that all ids and addresses are different. `nodes` has the order of the file.
+pub(super) fn refuse_duplicates(source: &Source, nodes: &[NodeConfig]) -> Result<(), ConfigError> {
+    let mut ids = BTreeMap::new();
+    let mut addresses = BTreeMap::new();
+    for (position, node) in nodes.iter().enumerate() {
+        if let Some(first) = ids.insert(node.id, position) {
+            let line = source.line(&[Key("nodes"), Item(first), Key("id")]).unwrap_or_default();
+            let what = format!("node {} is already in line {line}", node.id.0);
+            let error = source.error(&[Key("nodes"), Item(position), Key("id")], what);
+            return Err(error.with_hint("every node has an id of its own"));
+        }
+        for (role, address) in roles(node) {
+            let same_host = address.to_ascii_lowercase().replace("localhost:", "127.0.0.1:");
+            let Some((other, other_role)) = addresses.insert(same_host, (node.id, role)) else {
+                continue;
+            };
+            let what = format!(
+                "{address} is the {role} address of node {} and the {other_role} address of node {}",
+                node.id.0, other.0
+            );
+            let at = [Key("nodes"), Item(position), Key(role)];
+            return Err(source.error(&at, what).with_hint(
+                "every address is used once; one that is not written follows from the peer's: \
+                 client is +100, http is +200",
+            ));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,182 @@
+//! Turns the paths in the file into absolute paths, and refuses those that are probably a mistake.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::path::{Component, Path, PathBuf};
+
+use raft_console::yaml::Step::{self, Key};
+use raft_console::yaml::{ConfigError, Source};
+
+use super::base::former_base_directory;
+use super::validate::Origin;
+use super::{ClusterSpec, NodeConfig};
+
+/// Sets the data directory of every node, from the name of the cluster and the template in the
+/// file.
+pub(super) fn set_data_dirs(
+    source: &Source,
+    nodes: &mut [NodeConfig],
+    base: &Path,
+    name: &str,
+    template: &str,
+) -> Result<(), ConfigError> {
+    let at = [Key("storage"), Key("dir")];
+    if !template.contains("{id}") {
+        let mut hosts = BTreeMap::new();
+        // A node whose address is announced has a file of its own.
+        for node in nodes.iter().filter(|node| !node.client.is_empty()) {
+            let Some(other) = hosts.insert(machine(&node.peer), node.id) else { continue };
+            let what = format!(
+                "nodes {} and {} are on one host and would share one directory",
+                other.0, node.id.0
+            );
+            return Err(source
+                .error(&at, what)
+                .with_hint("put {id} into it, as in .raft/{name}/n{id}"));
+        }
+    }
+    for node in nodes {
+        let template = template.replace("{id}", &node.id.0.to_string());
+        node.data_dir = directory(source, &at, base, &template, name)?;
+    }
+    Ok(())
+}
+
+/// Returns the host of an address. All names of this machine give the same result.
+fn machine(address: &str) -> String {
+    let host = address.rsplit_once(':').map_or(address, |(host, _)| host).to_ascii_lowercase();
+    let ip = host.trim_matches(['[', ']']).parse::<IpAddr>();
+    let is_here = ip.map_or(host == "localhost", |ip| ip.is_loopback() || ip.is_unspecified());
+    if is_here { "localhost".to_owned() } else { host }
+}
+
+/// Converts a template to an absolute path. Relative paths start at the directory of the file.
+pub(super) fn directory(
+    source: &Source,
+    at: &[Step],
+    base: &Path,
+    template: &str,
+    name: &str,
+) -> Result<PathBuf, ConfigError> {
+    let path = template.replace("{name}", name);
+    check_path(source, at, &path)?;
+    if let Some(error) = shell_words(source, at, template).filter(|_| path.contains("${")) {
+        return Err(error);
+    }
+    if path.contains(['{', '}']) {
+        let error = source.error(at, format!("`{template}` has a placeholder that is not known"));
+        return Err(error.with_hint("known are {name}, and for data {id}"));
+    }
+    Ok(normalized(&base.join(path)))
+}
+
+pub(super) fn check_path(source: &Source, at: &[Step], path: &str) -> Result<(), ConfigError> {
+    if path.trim().is_empty() {
+        return Err(source.error(at, "an empty path"));
+    }
+    if path.contains(char::is_control) {
+        let error = source.error(at, "a path with a line break or another control character");
+        let hint = "between double quotes `\\` begins an escape: put the path in single quotes";
+        return Err(error.with_hint(hint));
+    }
+    Ok(())
+}
+
+/// Returns an error if `storage.dir` contains a part that only a shell would replace, unless such
+/// directories already exist.
+pub(super) fn check_data_dirs(config: &ClusterSpec) -> Result<(), ConfigError> {
+    if config.nodes.iter().any(|node| node.data_dir.exists()) {
+        return Ok(());
+    }
+    let at = [Key("storage"), Key("dir")];
+    shell_words(config.source(), &at, &config.origin.data_dir).map_or(Ok(()), Err)
+}
+
+/// Returns an error if the node would start empty, although an older program has put its data into the working
+/// directory.
+pub(super) fn check_former_data_dir(
+    config: &ClusterSpec,
+    node: &NodeConfig,
+) -> Result<(), ConfigError> {
+    let Origin { source, base, cluster, data_dir, .. } = &*config.origin;
+    let Some(former_base) = former_base_directory(base) else { return Ok(()) };
+    let at = [Key("storage"), Key("dir")];
+    let template = data_dir.replace("{id}", &node.id.0.to_string());
+    let former = directory(source, &at, &former_base, &template, &cluster.name)?;
+    let has_data = |dir: &Path| dir.join("IDENTITY").exists();
+    if has_data(&node.data_dir) || !has_data(&former) {
+        return Ok(());
+    }
+    let id = node.id.0;
+    let former = former.display();
+    let own = node.data_dir.display();
+    let what = format!(
+        "node {id} has no data in {own}, but an older program may have put them into {former}"
+    );
+    Err(source.error(&at, what).with_hint(format!(
+        "move {former} to {own}. If these are the data of another node, start in another working directory"
+    )))
+}
+
+/// Returns an error if `runner.logs.dir` contains a part that only a shell would replace, unless
+/// the directory already exists.
+pub(super) fn check_logs_dir(config: &ClusterSpec) -> Result<(), ConfigError> {
+    if config.runner.logs_dir.exists() {
+        return Ok(());
+    }
+    let at = [Key("runner"), Key("logs"), Key("dir")];
+    shell_words(config.source(), &at, &config.origin.logs_dir).map_or(Ok(()), Err)
+}
+
+/// Returns an error if the path contains a part that a shell would replace. This program does not
+/// replace it, because the file must mean the same directories for every user.
+fn shell_words(source: &Source, at: &[Step], path: &str) -> Option<ConfigError> {
+    let word = shell_word(path)?;
+    let error = source.error(at, format!("`{word}` is not replaced in this file"));
+    let home = std::env::var("HOME").ok().filter(|home| home.starts_with('/'));
+    let whole = home.filter(|_| ["~", "$HOME", "${HOME}"].contains(&word)).map(|home| {
+        let rest = path.replacen(word, &home, 1);
+        format!("write the whole path, such as {rest}")
+    });
+    Some(error.with_hint(whole.unwrap_or_else(|| "write the whole path".to_owned())))
+}
+
+/// Returns the first part of a path that a shell would replace: `~`, `~user`, `$NAME` or `${NAME}`.
+pub(super) fn shell_word(path: &str) -> Option<&str> {
+    if path.starts_with('~') {
+        return path.split('/').next();
+    }
+    let is_name = |symbol: char| symbol.is_ascii_alphanumeric() || symbol == '_';
+    path.match_indices('$').find_map(|(place, _)| {
+        let word = &path[place..];
+        let name = word[1..].strip_prefix('{').unwrap_or(&word[1..]);
+        let end = name.find(|symbol| !is_name(symbol)).unwrap_or(name.len());
+        let braces = word.len() - 1 - name.len();
+        (end > 0).then(|| word.get(..1 + 2 * braces + end).unwrap_or(word))
+    })
+}
+
+/// Returns the absolute path of the file. Symbolic links in its directory are resolved, so that a
+/// later `..` has a definite meaning.
+pub(super) fn absolute(path: &Path) -> std::io::Result<PathBuf> {
+    let path = std::path::absolute(path)?;
+    match (path.parent(), path.file_name()) {
+        (Some(dir), Some(name)) => Ok(dir.canonicalize()?.join(name)),
+        _ => Ok(path),
+    }
+}
+
+/// Removes `.` and `..` from an absolute path.
+pub(super) fn normalized(path: &Path) -> PathBuf {
+    let mut out = PathBuf::new();
+    for component in path.components() {
+        match component {
+            Component::CurDir => (),
+            Component::ParentDir => {
+                out.pop();
+            }
+            Component::Prefix(_) | Component::RootDir | Component::Normal(_) => out.push(component),
+        }
+    }
+    out
+}
