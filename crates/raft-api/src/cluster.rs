@@ -14,6 +14,8 @@ mod paths;
 mod port_tls;
 mod raw;
 mod security;
+#[doc(hidden)]
+pub mod settings;
 mod validate;
 
 use std::collections::BTreeMap;

@@ -31,5 +31,9 @@ pub const FORWARD: &str = "raft-forward";
 #[doc(hidden)]
 pub const QUERY_STREAM: &str = "/raft.v1.Reads/QueryStream";
 
+/// No server can be configured to accept a larger command. It is internal to the project.
+#[doc(hidden)]
+pub const COMMAND_BYTES_MAX: usize = 16 << 20;
+
 /// The descriptors of all services, for gRPC reflection.
 pub const FILE_DESCRIPTOR_SET: &[u8] = include_bytes!("../generated/raft_descriptor.bin");

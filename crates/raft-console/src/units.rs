@@ -65,8 +65,8 @@ const COUNT_UNITS: [(&str, u64); 3] = [("g", 1_000_000_000), ("m", 1_000_000), (
 
 impl DurationRange {
     /// Creates a range from `min` to `max`, or returns `None` if `max` is shorter than `min`.
-    pub fn new(min: Duration, max: Duration) -> Option<Self> {
-        (min <= max).then_some(Self { min, max })
+    pub const fn new(min: Duration, max: Duration) -> Option<Self> {
+        if min.as_nanos() <= max.as_nanos() { Some(Self { min, max }) } else { None }
     }
 
     /// Creates a range that contains a single duration.

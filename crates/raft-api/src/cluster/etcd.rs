@@ -2,16 +2,12 @@
 
 use std::time::Duration;
 
-use super::raw;
-use super::validate::within;
-use raft_console::units::{ByteSize, Count, HumanDuration};
+use raft_console::units::ByteSize;
 use raft_console::yaml::Step::Key;
 use raft_console::yaml::{ConfigError, Source};
 
-const OPERATIONS_MAX: u64 = 128;
-
-/// etcd waits ten minutes. An idle watch then resumes at a revision that is already compacted.
-const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
+use super::raw;
+use super::settings::{self, Limits};
 
 /// The settings of etcd's API.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,35 +38,35 @@ pub(super) fn check(
     etcd: &raw::Etcd,
     command_bytes_max: u64,
 ) -> Result<EtcdConfig, ConfigError> {
-    let at = |key| [Key("etcd"), Key(key)];
     if let Some(size) = etcd.request_max {
-        within(source, &at("request_max"), size, [ByteSize(1), ByteSize(command_bytes_max)])
+        let limits = Limits { max: ByteSize(command_bytes_max), ..settings::REQUEST_MAX };
+        limits
+            .check(source, size)
             .map_err(|error| error.with_hint("`raft.command_max` is the upper limit"))?;
     }
-    let operations = etcd.operations_max.unwrap_or(Count(OPERATIONS_MAX));
-    within(source, &at("operations_max"), operations, [Count(1), Count(u32::MAX.into())])?;
-    let times = [Duration::from_millis(100), Duration::from_hours(24 * 3650)].map(HumanDuration);
-    let interval = etcd.progress_interval.unwrap_or(HumanDuration(PROGRESS_INTERVAL));
-    within(source, &at("progress_interval"), interval, times)?;
-    let retention = match (etcd.keep_age, etcd.keep_revisions) {
-        (None, None) => None,
+    Ok(EtcdConfig {
+        request_bytes_max: etcd.request_max.map(u64::from),
+        operations_max: settings::OPERATIONS_MAX.value(source, etcd.operations_max)?.0,
+        progress_interval: settings::PROGRESS_INTERVAL.value(source, etcd.progress_interval)?.0,
+        retention: retention(source, etcd)?,
+    })
+}
+
+fn retention(source: &Source, etcd: &raw::Etcd) -> Result<Option<Retention>, ConfigError> {
+    match (etcd.keep_age, etcd.keep_revisions) {
+        (None, None) => Ok(None),
         (Some(age), None) => {
-            within(source, &at("keep_age"), age, times)?;
-            Some(Retention::Age(age.0))
+            settings::KEEP_AGE.check(source, age)?;
+            Ok(Some(Retention::Age(age.0)))
         }
         (None, Some(count)) => {
-            within(source, &at("keep_revisions"), count, [Count(1), Count(1 << 60)])?;
-            Some(Retention::Revisions(count.0))
+            settings::KEEP_REVISIONS.check(source, count)?;
+            Ok(Some(Retention::Revisions(count.0)))
         }
         (Some(_), Some(_)) => {
+            let at = [Key("etcd"), Key("keep_revisions")];
             let what = "`keep_age` and `keep_revisions` exclude each other";
-            return Err(source.error(&at("keep_revisions"), what).with_hint("keep one of them"));
+            Err(source.error(&at, what).with_hint("keep one of them"))
         }
-    };
-    Ok(EtcdConfig {
-        request_bytes_max: etcd.request_max.map(|size| size.0),
-        operations_max: operations.0,
-        progress_interval: interval.0,
-        retention,
-    })
+    }
 }

@@ -7,8 +7,7 @@ use raft_console::yaml::Step::{Item, Key};
 use raft_console::yaml::{ConfigError, Source};
 use raft_core::NodeId;
 
-use super::validate::default;
-use super::{NodeConfig, raw};
+use super::{NodeConfig, raw, settings};
 use crate::address::{Address, check_host};
 
 /// The distances of a node's other ports from its peer port.
@@ -27,7 +26,7 @@ pub(super) struct ClusterSection {
 
 impl ClusterSection {
     pub(super) fn check(source: &Source, cluster: raw::Cluster) -> Result<Self, ConfigError> {
-        let name = cluster.name.unwrap_or_else(|| default::NAME.to_owned());
+        let name = cluster.name.unwrap_or_else(|| settings::NAME.to_owned());
         let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_.-".contains(&byte);
         let begins_well = |name: &str| !name.starts_with(['.', '-']);
         if name.is_empty()
@@ -42,7 +41,7 @@ impl ClusterSection {
                  part of a path",
             ));
         }
-        let host = cluster.host.unwrap_or_else(|| default::HOST.to_owned());
+        let host = cluster.host.unwrap_or_else(|| settings::HOST.to_owned());
         let at = [Key("cluster"), Key("host")];
         check_host(&host).map_err(|what| match Address::parse(&host) {
             Ok(_) => source
@@ -50,7 +49,7 @@ impl ClusterSection {
                 .with_hint("the nodes' ports follow from `base_port`"),
             Err(_) => source.error(&at, what),
         })?;
-        let base_port = cluster.base_port.unwrap_or(default::BASE_PORT);
+        let base_port = cluster.base_port.unwrap_or(settings::BASE_PORT.into());
         if u64::from(u16::MAX) < base_port {
             let at = [Key("cluster"), Key("base_port")];
             let what = format!("{base_port} is not a port: the last is {}", u16::MAX);

@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use super::TlsMode;
 use super::raw::security::{self as raw, Version};
+use super::{TlsMode, settings};
 use crate::address;
 use raft_console::yaml::Step::Key;
 use raft_console::yaml::{ConfigError, Source};
@@ -108,7 +108,7 @@ pub(super) fn check(
     }
 
     let is_for_peers = port == "peers";
-    let needs_ca = is_for_peers && raw.verify != Some(false);
+    let needs_ca = is_for_peers && raw.verify.unwrap_or(settings::TLS_VERIFY);
     let has_ca = raw.ca.is_some();
     let has_client = raw.client_cert.is_some();
     let min = raw.min_version.unwrap_or(Version::Tls12);
@@ -151,7 +151,7 @@ pub(super) fn check(
         ca: raw.ca.map(|ca| path("ca", ca)).transpose()?,
         allowed_names: raw.allowed_names.unwrap_or_default(),
         allowed_hosts: raw.allowed_hosts.unwrap_or_default(),
-        checks_host: raw.check_host.unwrap_or(true),
+        checks_host: raw.check_host.unwrap_or(settings::TLS_CHECK_HOST),
         plain,
         has_tls_1_2: min == Version::Tls12,
         has_tls_1_3: max == Version::Tls13,

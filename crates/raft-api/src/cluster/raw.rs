@@ -1,6 +1,7 @@
 //! The structure of the file: its keys and the types of their values. Only the nodes are required.
 //! A section other than `tls` and `access` may also be present and empty. The comments of the keys are
-//! their descriptions in the published schema, and so in the manual. A comment ends with the default, if there is one.
+//! their descriptions in the published schema, and so in the manual. A key's `transform` adds the
+//! limits and the default from [`super::settings`]. Only a default that is no constant ends the comment.
 
 pub(super) mod security;
 
@@ -9,6 +10,8 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 
 use self::security::{Rights, Tls};
+#[cfg(test)]
+use crate::cluster::settings::{self, default_is};
 use raft_console::units::{ByteSize, Count, DurationRange, HumanDuration};
 
 /// A cluster: its nodes and their settings. Servers, clients and chaos-ctl read this file.
@@ -44,13 +47,16 @@ pub(super) struct File {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: name, host, base_port, listen")]
 pub(super) struct Cluster {
-    /// 1 to 64 letters, digits, `_`, `.` or `-`, beginning with neither `.` nor `-`. Nodes of clusters with different names
-    /// refuse each other. The name cannot change later. Default: `default`.
+    /// 1 to 64 letters, digits, `_`, `.` or `-`, beginning with neither `.` nor `-`. Nodes of
+    /// clusters with different names refuse each other. The name cannot change later.
+    #[cfg_attr(test, schemars(transform = default_is(settings::NAME)))]
     pub(super) name: Option<String>,
-    /// The host of the nodes that have no address of their own: a name, an IPv4 address, or an IPv6 address in brackets.
-    /// Default: `127.0.0.1`.
+    /// The host of the nodes that have no address of their own: a name, an IPv4 address, or an IPv6
+    /// address in brackets.
+    #[cfg_attr(test, schemars(transform = default_is(settings::HOST)))]
     pub(super) host: Option<String>,
-    /// Node n without an address of its own uses this port + n for the other nodes. Default: `7000`.
+    /// Node n without an address of its own uses this port + n for the other nodes.
+    #[cfg_attr(test, schemars(transform = default_is(settings::BASE_PORT)))]
     #[cfg_attr(test, schemars(range(max = 65535)))]
     pub(super) base_port: Option<u64>,
     /// Where the nodes listen, if other machines reach them through another address, as in containers: `0.0.0.0` for all
@@ -100,18 +106,23 @@ pub(super) struct Listen {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping of protocol settings")]
 pub(super) struct Raft {
-    /// A follower starts an election after a time from this range without a leader. The range must lie between three
-    /// heartbeats and 10m. It should begin at ten round trips or more: for a round trip of 200 ms, use `2-4s` with a
-    /// heartbeat of `200ms`. Default: `300-600ms`.
+    /// A follower starts an election after a time from this range without a leader. The range must
+    /// begin at three heartbeats or more. It should begin at ten round trips or more: for a round
+    /// trip of 200 ms, use `2-4s` with a heartbeat of `200ms`.
+    #[cfg_attr(test, schemars(transform = &settings::ELECTION_TIMEOUT_END))]
+    #[cfg_attr(test, schemars(transform = default_is(settings::ELECTION_TIMEOUT)))]
     pub(super) election_timeout: Option<DurationRange>,
-    /// The interval between the leader's heartbeats, from 1ms to 1m. Default: `50ms`.
+    /// The interval between the leader's heartbeats.
+    #[cfg_attr(test, schemars(transform = &settings::HEARTBEAT))]
     pub(super) heartbeat: Option<HumanDuration>,
-    /// Whether the followers start an election at once if the leader's process has exited, and take turns by their ids within
-    /// `election_timeout` if the leader is silent. With `false`, they always wait a random time from that range. Default: `true`.
+    /// Whether the followers start an election at once if the leader's process has exited, and take
+    /// turns by their ids within `election_timeout` if the leader is silent. With `false`, they
+    /// always wait a random time from that range.
+    #[cfg_attr(test, schemars(transform = default_is(settings::FAST_FAILOVER)))]
     pub(super) fast_failover: Option<bool>,
     pub(super) snapshot: Option<Snapshot>,
-    /// The largest write, from 1 KiB to 16 MiB. It counts the key, the value, and for `cas` the expected value. Default:
-    /// `4MiB`.
+    /// The largest write. It counts the key, the value, and for `cas` the expected value.
+    #[cfg_attr(test, schemars(transform = &settings::COMMAND_MAX))]
     pub(super) command_max: Option<ByteSize>,
 }
 
@@ -121,10 +132,13 @@ pub(super) struct Raft {
 pub(super) struct Snapshot {
     /// A node also writes a snapshot after this number of entries, however large its state is. Default: no limit.
     pub(super) entries: Option<Count>,
-    /// A node writes a snapshot when its new entries reach this size, and twice the size of its last snapshot. It writes
-    /// the snapshot earlier if a restart would take too long, or if memory is short. From 4 KiB to 1 TiB. Default: `32MiB`.
+    /// A node writes a snapshot when its new entries reach this size, and twice the size of its
+    /// last snapshot. It writes the snapshot earlier if a restart would take too long, or if memory
+    /// is short.
+    #[cfg_attr(test, schemars(transform = &settings::SNAPSHOT_BYTES))]
     pub(super) bytes: Option<ByteSize>,
-    /// The number of entries that a node keeps after a snapshot for slow followers, up to 32 MiB. Default: `10k`.
+    /// The number of entries that a node keeps after a snapshot for slow followers, up to 32 MiB.
+    #[cfg_attr(test, schemars(transform = default_is(settings::SNAPSHOT_TRAILING)))]
     pub(super) trailing: Option<Count>,
 }
 
@@ -132,22 +146,29 @@ pub(super) struct Snapshot {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping of storage settings")]
 pub(super) struct Storage {
-    /// The data directory of a node. It must contain `{id}` if nodes share a host. Default: `.raft/{name}/n{id}`.
+    /// The data directory of a node. It must contain `{id}` if nodes share a host.
+    #[cfg_attr(test, schemars(transform = default_is(settings::DATA_DIR)))]
     pub(super) dir: Option<String>,
-    /// The size of a file of the log, from 64 KiB to 1 GiB. Default: `64MiB`.
+    /// The size of a file of the log.
+    #[cfg_attr(test, schemars(transform = &settings::SEGMENT))]
     pub(super) segment: Option<ByteSize>,
-    /// The limit for the state, the history, the log and a running snapshot together; 64 MiB or more. The process needs up
-    /// to twice as much. Default: half of the memory that the process may use.
+    /// The limit for the state, the history, the log and a running snapshot together. The process
+    /// needs up to twice as much. Default: half of the memory that the process may use.
+    #[cfg_attr(test, schemars(transform = &settings::MEMORY))]
     pub(super) memory: Option<ByteSize>,
-    /// The limit for all keys and values, with an overhead for each key; 4 KiB or more. The leader refuses writes that
-    /// would exceed it. A node uses at most three quarters of `memory` as its quota. If `memory` is below its own default,
-    /// that default counts here. Default: two thirds of `memory`.
+    /// The limit for all keys and values, with an overhead for each key. The leader refuses writes
+    /// that would exceed it. A node uses at most three quarters of `memory` as its quota. If
+    /// `memory` is below its own default, that default counts here. Default: two thirds of
+    /// `memory`.
+    #[cfg_attr(test, schemars(transform = &settings::QUOTA))]
     pub(super) quota: Option<ByteSize>,
-    /// The limit for the history of changes in memory; 1 MiB or more. The history also gets at most a quarter of the
-    /// `memory` that the keys and values leave. Default: `64MiB`.
+    /// The limit for the history of changes in memory. The history also gets at most a quarter of
+    /// the `memory` that the keys and values leave.
+    #[cfg_attr(test, schemars(transform = &settings::HISTORY))]
     pub(super) history: Option<ByteSize>,
-    /// The limit for the history in snapshots and backups, from 1 MiB to `history`. With more, watchers survive a restart
-    /// more often, but writes are slower. Default: `1MiB`.
+    /// The limit for the history in snapshots and backups. It must not exceed `history`. With more,
+    /// watchers survive a restart more often, but writes are slower.
+    #[cfg_attr(test, schemars(transform = &settings::HISTORY_SAVED))]
     pub(super) history_saved: Option<ByteSize>,
 }
 
@@ -157,12 +178,16 @@ pub(super) struct Storage {
 pub(super) struct Etcd {
     /// The largest request that writes, up to `raft.command_max`. Default: `raft.command_max`.
     pub(super) request_max: Option<ByteSize>,
-    /// The maximum number of comparisons of a transaction, and of operations in each branch. Default: `128`.
+    /// The maximum number of comparisons of a transaction, and of operations in each branch.
+    #[cfg_attr(test, schemars(transform = &settings::OPERATIONS_MAX))]
     pub(super) operations_max: Option<Count>,
-    /// The time without events after which a watch gets a progress notification, if it has asked for them; 100ms or more.
-    /// Default: `5s`.
+    /// The time without events after which a watch gets a progress notification, if it has asked
+    /// for them.
+    #[cfg_attr(test, schemars(transform = &settings::PROGRESS_INTERVAL))]
     pub(super) progress_interval: Option<HumanDuration>,
-    /// The leader compacts the revisions that are older than this; 100ms or more. `storage.history` always applies.
+    /// The leader compacts the revisions that are older than this. `storage.history` always
+    /// applies.
+    #[cfg_attr(test, schemars(transform = &settings::KEEP_AGE))]
     pub(super) keep_age: Option<HumanDuration>,
     /// Instead of `keep_age`: the leader compacts all but this number of revisions.
     pub(super) keep_revisions: Option<Count>,
@@ -175,17 +200,20 @@ pub(super) struct Auth {
     /// A file with the password of the user root. The node gives root this password, and enables authentication:
     /// at its start, and when the file changes.
     pub(super) root_password_file: Option<String>,
-    /// The cost of the hashes of new passwords, from 4 to 31. Each step doubles the time of a login. Default: `10`.
-    #[cfg_attr(test, schemars(range(min = 4, max = 31)))]
+    /// The cost of the hashes of new passwords. Each step doubles the time of a login.
+    #[cfg_attr(test, schemars(transform = &settings::BCRYPT_COST))]
+    #[cfg_attr(test, schemars(range(min = settings::BCRYPT_COST.min.0, max = settings::BCRYPT_COST.max.0)))]
     pub(super) bcrypt_cost: Option<u64>,
-    /// The time without use after which a token ends; 1s or more. With `jwt`, the time after the login. Default: `5m`.
+    /// The time without use after which a token ends. With `jwt`, the time after the login.
+    #[cfg_attr(test, schemars(transform = &settings::TOKEN_TTL))]
     pub(super) token_ttl: Option<HumanDuration>,
     pub(super) jwt: Option<Jwt>,
-    /// Whether a client without a token is the user that its certificate names. Default: `true`.
+    /// Whether a client without a token is the user that its certificate names.
+    #[cfg_attr(test, schemars(transform = default_is(settings::AUTH_CERTIFICATES)))]
     pub(super) certificates: Option<bool>,
 }
 
-/// A key for tokens that all nodes share. Without it, each process draws a key of its own.
+/// A key for tokens that all nodes share. Without it, each process generates a key of its own.
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: method, private_key, public_key")]
@@ -206,7 +234,8 @@ pub(super) struct Runner {
     /// The server program that chaos-ctl starts: a path, or a name to look for beside chaos-ctl, in `target/` and in
     /// `PATH`. Default: `raft-server`.
     pub(super) bin: Option<String>,
-    /// How long chaos-ctl waits until the nodes are ready, from 1ms to 1h. Default: `10s`.
+    /// How long chaos-ctl waits until the nodes are ready.
+    #[cfg_attr(test, schemars(transform = &settings::READY_TIMEOUT))]
     pub(super) ready_timeout: Option<HumanDuration>,
     pub(super) stop: Option<Stop>,
     pub(super) logs: Option<Logs>,
@@ -216,7 +245,8 @@ pub(super) struct Runner {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: grace")]
 pub(super) struct Stop {
-    /// How long chaos-ctl waits between SIGTERM and SIGKILL, from 1ms to 1h. Default: `5s`.
+    /// How long chaos-ctl waits between SIGTERM and SIGKILL.
+    #[cfg_attr(test, schemars(transform = &settings::STOP_GRACE))]
     pub(super) grace: Option<HumanDuration>,
 }
 
@@ -224,7 +254,8 @@ pub(super) struct Stop {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: dir")]
 pub(super) struct Logs {
-    /// The directory in which chaos-ctl keeps the logs of the nodes. Default: `.raft/{name}/logs`.
+    /// The directory in which chaos-ctl keeps the logs of the nodes.
+    #[cfg_attr(test, schemars(transform = default_is(settings::LOGS_DIR)))]
     pub(super) dir: Option<String>,
 }
 

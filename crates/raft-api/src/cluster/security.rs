@@ -5,14 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::ClusterSpec;
 use super::paths::directory;
 use super::port_tls::{self, TlsPorts};
 use super::raw::security::{KeyRights, Rights, Tls, TlsSettings};
-use super::validate::within;
+use super::{ClusterSpec, settings};
 use crate::address;
 use crate::certificate_names::{is_usable_client, is_usable_cluster};
-use raft_console::units::HumanDuration;
 use raft_console::yaml::Step::Key;
 use raft_console::yaml::{ConfigError, Part, Source};
 
@@ -73,7 +71,7 @@ impl TlsFiles {
             dir: dir.into(),
             name: name.into(),
             optional: false,
-            overlap: Duration::ZERO,
+            overlap: settings::TLS_OVERLAP.default.0,
             hosts: Vec::new(),
         }
     }
@@ -141,37 +139,36 @@ fn tls_mode(
     base: &Path,
     cluster: &str,
 ) -> Result<TlsMode, ConfigError> {
-    let settings = match tls {
+    let section = match tls {
         None => return Ok(TlsMode::Unset),
         Some(Tls::Off) => return Ok(TlsMode::Off),
-        Some(Tls::On(settings)) => *settings,
+        Some(Tls::On(section)) => *section,
     };
     let has_key = |key| source.line(&[Key("tls"), Key(key)]).is_some();
-    if settings.clients.is_some()
-        || settings.peers.is_some()
+    if section.clients.is_some()
+        || section.peers.is_some()
         || has_key("clients")
         || has_key("peers")
     {
-        return ports(source, settings, base).map(|ports| TlsMode::Ports(ports.into()));
+        return ports(source, section, base).map(|ports| TlsMode::Ports(ports.into()));
     }
-    let Some(dir) = &settings.dir else {
+    let Some(dir) = &section.dir else {
         let error = source.error(&[Key("tls")], "`tls` has no `dir`");
         return Err(error.with_hint("write `tls: {dir: certs}`, or `tls: off`"));
     };
     let dir = directory(source, &[Key("tls"), Key("dir")], base, dir, cluster)?;
-    let bounds = [Duration::ZERO, Duration::from_hours(1)].map(HumanDuration);
-    let overlap = settings.overlap.unwrap_or(bounds[0]);
-    within(source, &[Key("tls"), Key("overlap")], overlap, bounds)?;
-    let is_named = settings.name.is_some();
-    let name = settings.name.unwrap_or_else(|| cluster.to_owned());
+    let overlap = settings::TLS_OVERLAP.value(source, section.overlap)?;
+
+    let is_named = section.name.is_some();
+    let name = section.name.unwrap_or_else(|| cluster.to_owned());
     if !is_usable_cluster(&name) {
         let at = if is_named { &[Key("tls"), Key("name")][..] } else { &[Key("tls")] };
         let error = source.error(at, format!("`{name}` cannot be part of a name in a certificate"));
         let hint = "set `name` in `tls` to letters, digits and `-`, 63 at most between two dots";
         return Err(error.with_hint(hint));
     }
-    let optional = settings.optional.unwrap_or_default();
-    let hosts = settings.hosts.unwrap_or_default();
+    let optional = section.optional.unwrap_or(settings::TLS_OPTIONAL);
+    let hosts = section.hosts.unwrap_or_default();
     for host in &hosts {
         address::check_host(host.strip_prefix("*.").unwrap_or(host))
             .map_err(|why| source.error(&[Key("tls"), Key("hosts")], why))?;
@@ -179,23 +176,23 @@ fn tls_mode(
     Ok(TlsMode::On(TlsFiles { dir, name, optional, overlap: overlap.0, hosts }))
 }
 
-fn ports(source: &Source, settings: TlsSettings, base: &Path) -> Result<TlsPorts, ConfigError> {
+fn ports(source: &Source, section: TlsSettings, base: &Path) -> Result<TlsPorts, ConfigError> {
     let at = |key| [Key("tls"), Key(key)];
     let mut of_dir = ["dir", "name", "optional", "overlap", "hosts"].into_iter();
     if let Some(key) = of_dir.find(|&key| source.line(&at(key)).is_some()) {
         let what = format!("`{key}` cannot be combined with `clients` or `peers`");
         return Err(source.error(&at(key), what));
     }
-    let port = |key, settings| match settings {
-        Some(settings) => port_tls::check(source, key, settings, base).map(Some),
+    let port = |key, section| match section {
+        Some(section) => port_tls::check(source, key, section, base).map(Some),
         None if source.line(&at(key)).is_some() => {
             Err(source.error(&at(key), format!("`{key}` has no value")))
         }
         None => Ok(None),
     };
     Ok(TlsPorts {
-        clients: port("clients", settings.clients)?,
-        peers: port("peers", settings.peers)?,
+        clients: port("clients", section.clients)?,
+        peers: port("peers", section.peers)?,
     })
 }
 

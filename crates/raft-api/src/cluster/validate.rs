@@ -1,44 +1,20 @@
 //! Checks the content of the file and converts it to a [`ClusterSpec`].
 
-use std::fmt;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use raft_core::{MEMBERS_MAX, NodeId};
 
 use super::base::base_directory;
 use super::nodes::{ClusterSection, refuse_duplicates, roles};
 use super::paths::{absolute, check_path, directory, normalized, set_data_dirs, shell_word};
+use super::settings::{self, Setting};
 use super::{AccessRules, HistoryLimits, auth, etcd, listen, node_options, raw, security};
 use super::{ClusterSpec, MemoryLimits, NodeConfig, RaftConfig, RunnerConfig, StorageConfig};
-use raft_console::units::{ByteSize, Count, DurationRange, HumanDuration};
-use raft_console::yaml::Step::{self, Item, Key};
+use raft_console::units::HumanDuration;
+use raft_console::yaml::Step::{Item, Key};
 use raft_console::yaml::{ConfigError, Source};
-
-/// The values of missing settings.
-pub(super) mod default {
-    use std::time::Duration;
-
-    pub(crate) const NAME: &str = "default";
-    pub(crate) const HOST: &str = "127.0.0.1";
-    pub(crate) const BASE_PORT: u64 = 7000;
-    pub(crate) const HEARTBEAT: Duration = Duration::from_millis(50);
-    pub(crate) const ELECTION_TIMEOUT: [Duration; 2] =
-        [Duration::from_millis(300), Duration::from_millis(600)];
-    pub(crate) const SNAPSHOT_ENTRIES: u64 = u64::MAX;
-    pub(crate) const SNAPSHOT_BYTES: u64 = 32 << 20;
-    pub(crate) const TRAILING_ENTRIES: u64 = 10_000;
-    pub(crate) const COMMAND_BYTES_MAX: u64 = 4 << 20;
-    pub(crate) const SEGMENT_BYTES: u64 = 64 << 20;
-    pub(crate) const HISTORY_BYTES: u64 = 64 << 20;
-    pub(crate) const HISTORY_SAVED_BYTES: u64 = 1 << 20;
-    pub(crate) const DATA_DIR: &str = ".raft/{name}/n{id}";
-    pub(crate) const LOGS_DIR: &str = ".raft/{name}/logs";
-    pub(crate) const READY_TIMEOUT: Duration = Duration::from_secs(10);
-    pub(crate) const STOP_GRACE: Duration = Duration::from_secs(5);
-}
 
 /// The minimum number of heartbeats in the shortest election timeout, so that one heartbeat can be
 /// late and another heartbeat can be lost.
@@ -125,10 +101,12 @@ fn check(
         let error = source.error(&[Key("version")], format!("unknown version {version}"));
         return Err(error.with_hint("this program reads version 1"));
     }
+
     let cluster = file.cluster.unwrap_or_default();
     let listen_host = listen::host(&source, &cluster)?;
     let cluster = ClusterSection::check(&source, cluster)?;
     let storage = file.storage.unwrap_or_default();
+
     let mut nodes = Vec::new();
     let listed = file.nodes.unwrap_or_default();
     if listed.len() > MEMBERS_MAX {
@@ -145,15 +123,16 @@ fn check(
         return Err(error.with_hint("write `nodes: [{id: 1}, {id: 2}, {id: 3}]`"));
     }
     refuse_duplicates(&source, &nodes)?;
-    let data_dir = storage.dir.as_deref().unwrap_or(default::DATA_DIR).to_owned();
+
+    let data_dir = storage.dir.as_deref().unwrap_or(settings::DATA_DIR).to_owned();
     set_data_dirs(&source, &mut nodes, &base, &cluster.name, &data_dir)?;
     let (tls, access) = security::check(&source, file.tls, file.access, &base, &cluster.name)?;
     let first_node = nodes[0].id;
     nodes.sort_by_key(|node| node.id);
-    let mut settings = file.runner.unwrap_or_default();
-    let logs_dir = settings.logs.take().and_then(|logs| logs.dir);
-    let logs_dir = logs_dir.unwrap_or_else(|| default::LOGS_DIR.to_owned());
-    let [memory, quota] = [storage.memory, storage.quota].map(|size| size.map(|size| size.0));
+
+    let mut runner_section = file.runner.unwrap_or_default();
+    let logs_dir = runner_section.logs.take().and_then(|logs| logs.dir);
+    let logs_dir = logs_dir.unwrap_or_else(|| settings::LOGS_DIR.to_owned());
     let raft = raft(&source, file.raft.unwrap_or_default())?;
     Ok(ClusterSpec {
         auth: auth::check(&source, file.auth.unwrap_or_default(), &base)?,
@@ -162,13 +141,13 @@ fn check(
         history: history(&source, &storage)?,
         node_options,
         storage: storage_config(&source, &storage)?,
-        runner: runner(&source, settings, &base, &cluster.name, &logs_dir)?,
+        memory_limits: memory_limits(&source, &storage)?,
+        runner: runner(&source, runner_section, &base, &cluster.name, &logs_dir)?,
         name: cluster.name.clone(),
         nodes,
         path,
         tls,
         access: access.clone(),
-        memory_limits: MemoryLimits { memory, quota },
         listen_host,
         origin: Arc::new(Origin {
             source,
@@ -223,21 +202,10 @@ pub(super) fn warnings(config: &ClusterSpec) -> Vec<String> {
 }
 
 fn raft(source: &Source, raft: raw::Raft) -> Result<RaftConfig, ConfigError> {
-    let at = |key| [Key("raft"), Key(key)];
-    let heartbeat = raft.heartbeat.map_or(default::HEARTBEAT, Duration::from);
-    within(
-        source,
-        &at("heartbeat"),
-        HumanDuration(heartbeat),
-        [HumanDuration(Duration::from_millis(1)), HumanDuration(Duration::from_mins(1))],
-    )?;
-    let [min, max] = default::ELECTION_TIMEOUT;
-    let election_timeout = raft
-        .election_timeout
-        .unwrap_or_else(|| DurationRange::new(min, max).expect("the defaults are in order"));
-    let longest = HumanDuration(election_timeout.max());
-    let bounds = [Duration::ZERO, Duration::from_mins(10)].map(HumanDuration);
-    within(source, &at("election_timeout"), longest, bounds)?;
+    let heartbeat = settings::HEARTBEAT.value(source, raft.heartbeat)?.0;
+    let election_timeout = raft.election_timeout.unwrap_or(settings::ELECTION_TIMEOUT);
+    settings::ELECTION_TIMEOUT_END.check(source, HumanDuration(election_timeout.max()))?;
+
     let needed = heartbeat * HEARTBEATS_PER_ELECTION_MIN;
     if election_timeout.min() < needed {
         let key = if raft.election_timeout.is_some() { "election_timeout" } else { "heartbeat" };
@@ -248,51 +216,41 @@ fn raft(source: &Source, raft: raw::Raft) -> Result<RaftConfig, ConfigError> {
         );
         let needed = HumanDuration(needed);
         let hint = format!("three heartbeats must fit: let election_timeout begin at {needed}");
-        return Err(source.error(&at(key), what).with_hint(hint));
+        return Err(source.error(&[Key("raft"), Key(key)], what).with_hint(hint));
     }
+
     let snapshot = raft.snapshot.unwrap_or_default();
-    let in_snapshot = |key| [Key("raft"), Key("snapshot"), Key(key)];
-    let entries = snapshot.entries.unwrap_or(Count(default::SNAPSHOT_ENTRIES));
-    within(source, &in_snapshot("entries"), entries, [Count(1), Count(u64::MAX)])?;
-    let bytes = snapshot.bytes.unwrap_or(ByteSize(default::SNAPSHOT_BYTES));
-    within(source, &in_snapshot("bytes"), bytes, [ByteSize(4 << 10), ByteSize(1 << 40)])?;
-    let trailing = snapshot.trailing.unwrap_or(Count(default::TRAILING_ENTRIES));
-    let command = raft.command_max.unwrap_or(ByteSize(default::COMMAND_BYTES_MAX));
-    within(source, &at("command_max"), command, [ByteSize(1 << 10), ByteSize(16 << 20)])?;
     Ok(RaftConfig {
         heartbeat,
         election_timeout,
-        fast_failover: raft.fast_failover.unwrap_or(true),
-        snapshot_entries: entries.0,
-        snapshot_bytes: bytes.0,
-        trailing_entries: trailing.0,
-        command_bytes_max: command.0,
+        fast_failover: raft.fast_failover.unwrap_or(settings::FAST_FAILOVER),
+        snapshot_entries: settings::SNAPSHOT_ENTRIES.value(source, snapshot.entries)?.0,
+        snapshot_bytes: settings::SNAPSHOT_BYTES.value(source, snapshot.bytes)?.0,
+        trailing_entries: snapshot.trailing.unwrap_or(settings::SNAPSHOT_TRAILING).0,
+        command_bytes_max: settings::COMMAND_MAX.value(source, raft.command_max)?.0,
     })
 }
 
 fn storage_config(source: &Source, storage: &raw::Storage) -> Result<StorageConfig, ConfigError> {
-    let segment = storage.segment.unwrap_or(ByteSize(default::SEGMENT_BYTES));
-    let limits = [
-        ("segment", Some(segment), [ByteSize(64 << 10), ByteSize(1 << 30)]),
-        ("memory", storage.memory, [ByteSize(MemoryLimits::MEMORY_MIN), ByteSize(1 << 50)]),
-        ("quota", storage.quota, [ByteSize(4 << 10), ByteSize(1 << 50)]),
-    ];
-    for (key, size, bounds) in limits {
-        if let Some(size) = size {
-            within(source, &[Key("storage"), Key(key)], size, bounds)?;
-        }
+    Ok(StorageConfig { segment_bytes: settings::SEGMENT.value(source, storage.segment)?.0 })
+}
+
+fn memory_limits(source: &Source, storage: &raw::Storage) -> Result<MemoryLimits, ConfigError> {
+    if let Some(memory) = storage.memory {
+        settings::MEMORY.check(source, memory)?;
     }
-    Ok(StorageConfig { segment_bytes: segment.0 })
+    if let Some(quota) = storage.quota {
+        settings::QUOTA.check(source, quota)?;
+    }
+    Ok(MemoryLimits { memory: storage.memory.map(u64::from), quota: storage.quota.map(u64::from) })
 }
 
 fn history(source: &Source, storage: &raw::Storage) -> Result<HistoryLimits, ConfigError> {
-    let at = |key| [Key("storage"), Key(key)];
-    let min = ByteSize(default::HISTORY_SAVED_BYTES);
-    let in_memory = storage.history.unwrap_or(ByteSize(default::HISTORY_BYTES));
-    within(source, &at("history"), in_memory, [min, ByteSize(1 << 50)])?;
-    let saved = storage.history_saved.unwrap_or(min);
-    within(source, &at("history_saved"), saved, [min, in_memory])
-        .map_err(|error| error.with_hint("write a size from 1MiB to `storage.history`"))?;
+    let in_memory = settings::HISTORY.value(source, storage.history)?;
+    let setting = Setting { max: in_memory, ..settings::HISTORY_SAVED };
+    let saved = setting.value(source, storage.history_saved).map_err(|error| {
+        error.with_hint(format!("write a size from {} to `storage.history`", setting.min))
+    })?;
     Ok(HistoryLimits { bytes_max: in_memory.0, saved_bytes_max: saved.0 })
 }
 
@@ -310,29 +268,10 @@ fn runner(
         Some(bin) if bin.contains('/') => Some(normalized(&base.join(bin))),
         bin => bin.map(PathBuf::from),
     };
-    let bounds = [Duration::from_millis(1), Duration::from_hours(1)].map(HumanDuration);
-    let ready = runner.ready_timeout.unwrap_or(HumanDuration(default::READY_TIMEOUT));
-    within(source, &[Key("runner"), Key("ready_timeout")], ready, bounds)?;
-    let grace = runner.stop.unwrap_or_default().grace;
-    let grace = grace.unwrap_or(HumanDuration(default::STOP_GRACE));
-    within(source, &[Key("runner"), Key("stop"), Key("grace")], grace, bounds)?;
-    let at = [Key("runner"), Key("logs"), Key("dir")];
-    let logs_dir = directory(source, &at, base, logs, name)?;
-    Ok(RunnerConfig { bin, ready_timeout: ready.0, stop_grace: grace.0, logs_dir })
-}
-
-pub(super) fn within<T: Copy + PartialOrd + fmt::Display>(
-    source: &Source,
-    at: &[Step],
-    value: T,
-    [min, max]: [T; 2],
-) -> Result<(), ConfigError> {
-    let bound = if value < min {
-        format!("is less than the {min} it must be")
-    } else if max < value {
-        format!("is more than the {max} it may be")
-    } else {
-        return Ok(());
-    };
-    Err(source.error(at, format!("{value} {bound}")))
+    Ok(RunnerConfig {
+        bin,
+        ready_timeout: settings::READY_TIMEOUT.value(source, runner.ready_timeout)?.0,
+        stop_grace: settings::STOP_GRACE.value(source, runner.stop.unwrap_or_default().grace)?.0,
+        logs_dir: directory(source, &[Key("runner"), Key("logs"), Key("dir")], base, logs, name)?,
+    })
 }

@@ -3,6 +3,8 @@
 use std::net::{TcpListener, UdpSocket};
 use std::sync::{Mutex, PoisonError};
 
+use crate::cluster::settings::BASE_PORT;
+
 /// The maximum number of nodes of a temporary cluster.
 pub const IDS_MAX: u16 = RANGE_DISTANCE - 5;
 
@@ -17,7 +19,7 @@ static RESERVED: Mutex<Vec<UdpSocket>> = Mutex::new(Vec::new());
 /// The default base port, if the ports of this many nodes are free above it. Clients find these ports
 /// from every directory.
 pub fn usual_base(ids: u16) -> Option<u16> {
-    Some(7000).filter(|base| reserve(*base, ids))
+    Some(BASE_PORT).filter(|base| reserve(*base, ids))
 }
 
 /// Finds a base port above which the ports of this many nodes are free. The search begins at a

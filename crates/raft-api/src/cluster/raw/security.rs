@@ -6,6 +6,8 @@ use serde::Deserialize;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Deserializer, Error, MapAccess, Unexpected, Visitor};
 
+#[cfg(test)]
+use crate::cluster::settings::{self, default_is};
 use raft_console::units::HumanDuration;
 
 /// `off`, or the settings for TLS.
@@ -24,11 +26,13 @@ pub(in crate::cluster) struct TlsSettings {
     /// The name of the cluster in its certificates. Set it if `cluster.name` cannot be part of a DNS name. Default:
     /// `cluster.name`.
     pub(in crate::cluster) name: Option<String>,
-    /// Whether nodes and clients also accept connections without TLS, while a running cluster changes to TLS. Default:
-    /// `false`.
+    /// Whether nodes and clients also accept connections without TLS, while a running cluster
+    /// changes to TLS.
+    #[cfg_attr(test, schemars(transform = default_is(settings::TLS_OPTIONAL)))]
     pub(in crate::cluster) optional: Option<bool>,
-    /// How long a running node still trusts an authority that has left `ca.crt`, up to 1h. Set it if machines can miss a
-    /// step of a replacement of the authority. Default: `0s`.
+    /// How long a running node still trusts an authority that has left `ca.crt`. Set it if machines
+    /// can miss a step of a replacement of the authority.
+    #[cfg_attr(test, schemars(transform = &settings::TLS_OVERLAP))]
     pub(in crate::cluster) overlap: Option<HumanDuration>,
     /// Further host names that `raft-server certs` writes into the certificates of all nodes, such as that of a load
     /// balancer, or `*.DOMAIN`.
@@ -57,10 +61,13 @@ pub(in crate::cluster) struct PortSettings {
     pub(in crate::cluster) allowed_names: Option<Vec<String>>,
     /// The other end needs a certificate for one of these hosts.
     pub(in crate::cluster) allowed_hosts: Option<Vec<String>>,
-    /// Only for peers: whether a peer that connects needs a certificate for the host of its address. Default: `true`.
+    /// Only for peers: whether a peer that connects needs a certificate for the host of its
+    /// address.
+    #[cfg_attr(test, schemars(transform = default_is(settings::TLS_CHECK_HOST)))]
     pub(in crate::cluster) check_host: Option<bool>,
-    /// Only for peers: with false, they need no `ca`. Their connections are encrypted, but anyone can be a peer. Default:
-    /// `true`.
+    /// Only for peers: with false, they need no `ca`. Their connections are encrypted, but anyone
+    /// can be a peer.
+    #[cfg_attr(test, schemars(transform = default_is(settings::TLS_VERIFY)))]
     pub(in crate::cluster) verify: Option<bool>,
     /// Only for clients: addresses at which the node listens without TLS, as `host:port`.
     pub(in crate::cluster) plain: Option<Vec<String>>,

@@ -1,0 +1,174 @@
+//! The default and the limits of each setting in the cluster file. The checks of the file, its
+//! schema, the manual and etcd's flags take them from here. A setting without limits is only a
+//! constant with its default. This module is internal to the project.
+
+mod definition;
+
+use std::time::Duration;
+
+use raft_console::units::{ByteSize, Count, DurationRange, HumanDuration};
+
+#[cfg(test)]
+pub(super) use self::definition::schema::default_is;
+pub use self::definition::{Limits, Setting};
+use super::MemoryLimits;
+
+/// The upper limit of the settings that only the machine's memory limits in practice.
+const SIZE_MAX: ByteSize = ByteSize(1 << 50);
+
+const TEN_YEARS: HumanDuration = HumanDuration(Duration::from_hours(24 * 3650));
+
+// The section `cluster`.
+
+pub const NAME: &str = "default";
+pub const HOST: &str = "127.0.0.1";
+pub const BASE_PORT: u16 = 7000;
+
+// The section `raft`.
+
+pub const HEARTBEAT: Setting<HumanDuration> = Setting {
+    key: "raft.heartbeat",
+    default: HumanDuration(Duration::from_millis(50)),
+    min: HumanDuration(Duration::from_millis(1)),
+    max: HumanDuration(Duration::from_mins(1)),
+};
+
+pub const ELECTION_TIMEOUT: DurationRange =
+    DurationRange::new(Duration::from_millis(300), Duration::from_millis(600))
+        .expect("the bounds are in order");
+
+/// The limits of the end of the range. The heartbeat limits its beginning.
+pub const ELECTION_TIMEOUT_END: Limits<HumanDuration> = Limits {
+    key: "raft.election_timeout",
+    min: HumanDuration(Duration::ZERO),
+    max: HumanDuration(Duration::from_mins(10)),
+};
+
+pub const FAST_FAILOVER: bool = true;
+
+pub const COMMAND_MAX: Setting<ByteSize> = Setting {
+    key: "raft.command_max",
+    default: ByteSize(4 << 20),
+    min: ByteSize(1 << 10),
+    max: ByteSize(crate::pb::COMMAND_BYTES_MAX as u64),
+};
+
+pub const SNAPSHOT_ENTRIES: Setting<Count> = Setting {
+    key: "raft.snapshot.entries",
+    default: Count(u64::MAX),
+    min: Count(1),
+    max: Count(u64::MAX),
+};
+
+pub const SNAPSHOT_BYTES: Setting<ByteSize> = Setting {
+    key: "raft.snapshot.bytes",
+    default: ByteSize(32 << 20),
+    min: ByteSize(4 << 10),
+    max: ByteSize(1 << 40),
+};
+
+pub const SNAPSHOT_TRAILING: Count = Count(10_000);
+
+// The section `storage`.
+
+pub const DATA_DIR: &str = ".raft/{name}/n{id}";
+
+pub const SEGMENT: Setting<ByteSize> = Setting {
+    key: "storage.segment",
+    default: ByteSize(64 << 20),
+    min: ByteSize(64 << 10),
+    max: ByteSize(1 << 30),
+};
+
+pub const MEMORY: Limits<ByteSize> =
+    Limits { key: "storage.memory", min: ByteSize(MemoryLimits::MEMORY_MIN), max: SIZE_MAX };
+
+pub const QUOTA: Limits<ByteSize> =
+    Limits { key: "storage.quota", min: ByteSize(4 << 10), max: SIZE_MAX };
+
+pub const HISTORY: Setting<ByteSize> = Setting {
+    key: "storage.history",
+    default: ByteSize(64 << 20),
+    min: ByteSize(1 << 20),
+    max: SIZE_MAX,
+};
+
+/// The value of `storage.history` lowers the maximum.
+pub const HISTORY_SAVED: Setting<ByteSize> = Setting {
+    key: "storage.history_saved",
+    default: ByteSize(1 << 20),
+    min: ByteSize(1 << 20),
+    max: HISTORY.max,
+};
+
+// The section `etcd`.
+
+/// The value of `raft.command_max` lowers the maximum.
+pub const REQUEST_MAX: Limits<ByteSize> =
+    Limits { key: "etcd.request_max", min: ByteSize(1), max: COMMAND_MAX.max };
+
+pub const OPERATIONS_MAX: Setting<Count> = Setting {
+    key: "etcd.operations_max",
+    default: Count(128),
+    min: Count(1),
+    max: Count(u32::MAX as u64),
+};
+
+/// With etcd's default of ten minutes, an idle watch would resume at a compacted revision.
+pub const PROGRESS_INTERVAL: Setting<HumanDuration> = Setting {
+    key: "etcd.progress_interval",
+    default: HumanDuration(Duration::from_secs(5)),
+    min: HumanDuration(Duration::from_millis(100)),
+    max: TEN_YEARS,
+};
+
+pub const KEEP_AGE: Limits<HumanDuration> =
+    Limits { key: "etcd.keep_age", min: HumanDuration(Duration::from_millis(100)), max: TEN_YEARS };
+
+pub const KEEP_REVISIONS: Limits<Count> =
+    Limits { key: "etcd.keep_revisions", min: Count(1), max: Count(1 << 60) };
+
+// The section `auth`. Its defaults are those of etcd.
+
+pub const BCRYPT_COST: Setting<Count> =
+    Setting { key: "auth.bcrypt_cost", default: Count(10), min: Count(4), max: Count(31) };
+
+pub const TOKEN_TTL: Setting<HumanDuration> = Setting {
+    key: "auth.token_ttl",
+    default: HumanDuration(Duration::from_mins(5)),
+    min: HumanDuration(Duration::from_secs(1)),
+    max: HumanDuration(Duration::from_hours(24 * 36_500)),
+};
+
+pub const AUTH_CERTIFICATES: bool = true;
+
+// The section `tls`.
+
+pub const TLS_OVERLAP: Setting<HumanDuration> = Setting {
+    key: "tls.overlap",
+    default: HumanDuration(Duration::ZERO),
+    min: HumanDuration(Duration::ZERO),
+    max: HumanDuration(Duration::from_hours(1)),
+};
+
+pub const TLS_OPTIONAL: bool = false;
+pub const TLS_CHECK_HOST: bool = true;
+pub const TLS_VERIFY: bool = true;
+
+// The section `runner`.
+
+pub const READY_TIMEOUT: Setting<HumanDuration> = Setting {
+    key: "runner.ready_timeout",
+    default: HumanDuration(Duration::from_secs(10)),
+    min: HumanDuration(Duration::from_millis(1)),
+    max: HumanDuration(Duration::from_hours(1)),
+};
+
+pub const STOP_GRACE: Setting<HumanDuration> = Setting {
+    key: "runner.stop.grace",
+    default: HumanDuration(Duration::from_secs(5)),
+    min: HumanDuration(Duration::from_millis(1)),
+    max: HumanDuration(Duration::from_hours(1)),
+};
+
+pub const LOGS_DIR: &str = ".raft/{name}/logs";
