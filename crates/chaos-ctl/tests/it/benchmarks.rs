@@ -32,8 +32,8 @@ fn printed(name: &str, args: &[&str]) -> String {
 /// The error of a script that must refuse its input.
 fn refused(name: &str, args: &[&str]) -> String {
     let output = script(name, args);
-    let (code, said) = (output.status.code(), text(&output.stderr));
-    assert!(code == Some(2) && said.starts_with("error: "), "{said}");
+    let said = text(&output.stderr);
+    assert!(output.status.code() == Some(2) && said.starts_with("error: "), "{said}");
     assert!(said.matches("error: ").count() == 1 && output.stdout.is_empty(), "{said}");
     said
 }
@@ -128,7 +128,8 @@ fn benchmark_compares_with_etcd() {
         return;
     }
     let dir = tempfile::tempdir().unwrap();
-    let (place, file) = (place(&dir), dir.path().join("figures.json"));
+    let place = place(&dir);
+    let file = dir.path().join("figures.json");
     let mut args = vec!["-c", "2", "--value-sizes", "64", "-z", "200ms", "--rounds", "2"];
     args.extend(["--separate", "2"]);
     args.extend(["--keys", "20", "--in-flight", "8", "--dir", place.to_str().unwrap()]);
@@ -212,7 +213,8 @@ fn distant_members_are_measured_alone() {
 fn growth_is_a_table_and_a_picture_for_each_part() {
     let _permit = Permit::acquire();
     let dir = tempfile::tempdir().unwrap();
-    let (place, out) = (place(&dir), dir.path().join("out"));
+    let place = place(&dir);
+    let out = dir.path().join("out");
     let mut args = vec![out.to_str().unwrap(), "--dir", place.to_str().unwrap(), "-z", "200ms"];
     args.extend(["-c", "2", "--nodes", "1 3", "--value-sizes", "16 4k", "--keys", "50 100"]);
     args.extend(["--soak", "1s", "--interval", "200ms", "--log", "50 100"]);

@@ -140,7 +140,8 @@ fn the_commands_of_the_page_on_the_client_work() {
     for command in typed {
         let child: Child = shell(&test_dir, bin.parent().unwrap(), &command);
         let output = finish(child);
-        let (out, err) = (text(&output.stdout), text(&output.stderr));
+        let out = text(&output.stdout);
+        let err = text(&output.stderr);
         assert!(output.status.success(), "$ {command}\n{out}{err}{}", output.status);
     }
     assert!(test_dir.run(&["down"]).status.success());

@@ -292,8 +292,8 @@ fn the_log_tells_the_cost_of_random_faults() {
     let served = Served::start(&["--kill-interval", "500ms", "--downtime", "200ms"]);
     let bench = bench(&served, "0s");
     wait_for("the cost of a random fault", || {
-        let notes = served.events();
-        let mut notes = of_kind(&notes, "note").into_iter().filter_map(|it| it["text"].as_str());
+        let seen = served.events();
+        let mut notes = of_kind(&seen, "note").into_iter().filter_map(|it| it["text"].as_str());
         notes.any(|text| text.contains(" killed; writes ")).then_some(())
     });
     signal(&bench, Signal::SIGKILL);
@@ -315,8 +315,8 @@ fn the_log_tells_the_length_of_an_outage_after_its_end() {
         (is_stopped && said.contains(", with 1 of 3 nodes up")).then_some(())
     });
     wait_for("its length", || {
-        let notes = served.events();
-        let texts = of_kind(&notes, "note").into_iter().filter_map(|it| it["text"].as_str());
+        let seen = served.events();
+        let texts = of_kind(&seen, "note").into_iter().filter_map(|it| it["text"].as_str());
         let mut after = texts.skip_while(|text| !text.contains(", with 1 of 3 nodes up"));
         after.any(|text| text.contains("; writes stopped for ")).then_some(())
     });
@@ -373,8 +373,7 @@ fn random_faults_wait_for_manual_faults() {
     let output = test_dir.run(&["stop", "n1"]);
     assert_eq!(code(&output), 0, "{output:?}");
     let stopped = kills();
-    let status = |healthy: i32| (code(&test_dir.run(&["status"])) == healthy).then_some(());
-    wait_for("the others", || status(8));
+    wait_for("the others", || (code(&test_dir.run(&["status"])) == 8).then_some(()));
     let since = seen().len();
     let output = test_dir.run(&["start", "n1"]);
     assert_eq!(code(&output), 0, "{output:?}");
@@ -386,8 +385,7 @@ fn random_faults_wait_for_manual_faults() {
     let said = text(&output.stdout);
     assert!([0, 8].contains(&code(&output)), "{said}{}", text(&output.stderr));
     assert!(said.contains("0 unexpected exits"), "{said}");
-    let pids = seen();
-    let pids: Vec<i32> = of_kind(&pids, "start")
+    let pids: Vec<i32> = of_kind(&seen(), "start")
         .iter()
         .filter_map(|event| i32::try_from(event["pid"].as_i64()?).ok())
         .collect();

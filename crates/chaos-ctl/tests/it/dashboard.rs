@@ -325,9 +325,10 @@ fn cost_of_a_kill_is_equal_in_command_page_and_bench() {
 #[test]
 fn cost_of_a_kill_is_equal_in_page_bench_results_and_report() {
     let _permit = Permit::acquire();
-    for system in
-        ["raft", "etcd"].into_iter().filter(|it| *it == "raft" || installed("etcd").is_some())
-    {
+    for system in ["raft", "etcd"] {
+        if system == "etcd" && installed("etcd").is_none() {
+            continue;
+        }
         let test_dir = TestDir::new();
         let (child, page) = scenario(&test_dir, &["kill-leader", "--system", system]);
         let on_page = cost_on_page(&mut page.events());

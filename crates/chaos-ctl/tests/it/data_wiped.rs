@@ -13,7 +13,8 @@ use super::test_dir::{TestDir, events, finish, of_kind, signal, text, wait_for};
 /// Runs a cluster, ends it, and removes the data of one node. The ready timeout is short, because
 /// this node will not become ready.
 pub(crate) fn wiped() -> (TestDir, PathBuf) {
-    let (test_dir, server) = (TestDir::new(), built("raft-server"));
+    let test_dir = TestDir::new();
+    let server = built("raft-server");
     let yaml = fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
     let first = test_dir.run(&["up", "--duration", "1s", "--bin", server.to_str().unwrap()]);
     let said = text(&first.stdout);
@@ -103,7 +104,8 @@ fn expect_status_while_it_starts(test_dir: &TestDir, server: &str) {
 /// The data of a node is removed while the cluster runs and the node is down.
 #[test]
 fn a_node_that_is_wiped_while_it_is_down_is_missing_at_the_end() {
-    let (test_dir, server) = (TestDir::new(), built("raft-server"));
+    let test_dir = TestDir::new();
+    let server = built("raft-server");
     let args = ["up", "--kill-interval", "30s", "--first", "200ms", "--downtime", "20s"];
     let rest = ["--target", "follower", "--duration", "4s", "--bin", server.to_str().unwrap()];
     let child = test_dir.command(&[&args[..], &rest].concat()).spawn().unwrap();

@@ -38,9 +38,10 @@ fn read(name: &str) -> String {
 #[test]
 fn links_lead_to_their_pages_and_generated_text_is_up_to_date() {
     let test_dir = TestDir::new();
-    let bin = built("raft-server");
+    let server = built("raft-server");
     built("raft-client");
-    let (bin, scripts) = (bin.parent().unwrap(), root().join("scripts"));
+    let bin = server.parent().unwrap();
+    let scripts = root().join("scripts");
     let script = [
         format!("set -e; '{}/check_links.py'", scripts.display()),
         format!("'{}/write_reference.py' --check '{}'", scripts.display(), bin.display()),
@@ -57,12 +58,12 @@ fn the_reference_has_the_defaults_of_the_cluster_file() {
     let mut compared = 0;
     for line in file.lines().filter(|line| line.starts_with("  ")) {
         let setting = line.split('#').next().unwrap().trim().split_once(": ");
-        let Some((key, value)) =
-            setting.filter(|it| !["name", "base_port", "- id"].contains(&it.0))
-        else {
+        let Some((key, value)) = setting else { continue };
+        if ["name", "base_port", "- id"].contains(&key) {
             continue;
-        };
-        let (key, default) = (format!(".{key}` |"), format!("| `{value}` |"));
+        }
+        let key = format!(".{key}` |");
+        let default = format!("| `{value}` |");
         assert!(page.lines().any(|row| row.contains(&key) && row.ends_with(&default)), "{line}");
         compared += 1;
     }
@@ -85,7 +86,8 @@ fn bash(test_dir: &TestDir, bin: &Path, lines: &[String]) -> String {
         .spawn()
         .unwrap();
     let output = finish(child);
-    let (out, err) = (text(&output.stdout), text(&output.stderr));
+    let out = text(&output.stdout);
+    let err = text(&output.stderr);
     assert!(output.status.success(), "{script}\n{out}\n{err}\n{}", output.status);
     out
 }
@@ -211,7 +213,8 @@ fn the_commands_of_the_guide_to_tls_work() {
     let test_dir = TestDir::new();
     let bin = built("raft-server");
     let page = read("docs/guides/tls.md");
-    let (commands, files) = (console_commands(&page), files(&page));
+    let commands = console_commands(&page);
+    let files = files(&page);
     assert_eq!((commands.len(), files.len()), (6, 1), "{commands:?}");
     std::fs::write(test_dir.path("access.yaml"), &files[0]).unwrap();
     let mut script = vec!["set -e; trap 'chaos-ctl down' EXIT".to_owned(), commands[0].clone()];

@@ -20,7 +20,8 @@ fn in_runtime<T>(test: impl Future<Output = T>) -> T {
 fn shell(test_dir: &TestDir, script: &str) -> Process {
     let args: Vec<OsString> = vec!["-c".into(), script.into()];
     let program = PathBuf::from("/bin/sh");
-    let (env, log) = (vec![("WHO".to_owned(), "n1".to_owned())], test_dir.path("n1.log"));
+    let env = vec![("WHO".to_owned(), "n1".to_owned())];
+    let log = test_dir.path("n1.log");
     Process::new(
         NodeId(1),
         LaunchSpec { program, args, env, log, piped: false, ends_by_signal: false },
@@ -110,7 +111,9 @@ fn missing_program_is_an_error() {
     in_runtime(async {
         let spawner = Spawner::start(Handle::current()).unwrap();
         let program = test_dir.path("nothing");
-        let (args, env, log) = (Vec::new(), Vec::new(), test_dir.path("n1.log"));
+        let args = Vec::new();
+        let env = Vec::new();
+        let log = test_dir.path("n1.log");
         let mut process = Process::new(
             NodeId(1),
             LaunchSpec { program, args, env, log, piped: false, ends_by_signal: false },

@@ -75,7 +75,8 @@ pub(super) fn shell(test_dir: &TestDir, bin: &Path, command: &str) -> Child {
 fn interrupt(chaos: Child) {
     signal(&chaos, Signal::SIGINT);
     let output = finish(chaos);
-    let (out, err) = (text(&output.stdout), text(&output.stderr));
+    let out = text(&output.stdout);
+    let err = text(&output.stderr);
     assert!(output.status.success(), "{out}{err}{}", output.status);
 }
 
@@ -87,7 +88,8 @@ fn follow(page: &str, count: usize) {
     built("raft-client");
     let run = |command: &str| {
         let output = finish(shell(&test_dir, server.parent().unwrap(), command));
-        let (out, err) = (text(&output.stdout), text(&output.stderr));
+        let out = text(&output.stdout);
+        let err = text(&output.stderr);
         assert!(output.status.success(), "$ {command}\n{out}{err}{}", output.status);
     };
     let typed = commands(page);
@@ -97,7 +99,7 @@ fn follow(page: &str, count: usize) {
         let starts_cluster = ["chaos-ctl up", "chaos-ctl run", "local-cluster.sh"]
             .iter()
             .any(|it| command.contains(it));
-        if let Some(cluster) = background.take_if(|_| starts_cluster) {
+        if starts_cluster && let Some(cluster) = background.take() {
             interrupt(cluster);
         }
         match plan(&command) {

@@ -49,7 +49,8 @@ fn start(test_dir: &TestDir, file: &str, id: u64, more: &[&str]) -> Node {
 /// A cluster whose members have been replaced. `cluster.yaml` names n1 to n3, which still run. The
 /// members are n4 to n6. `new.yaml` names all six.
 fn replaced() -> (TestDir, Vec<Node>) {
-    let (test_dir, others) = (TestDir::new(), TestDir::new());
+    let test_dir = TestDir::new();
+    let others = TestDir::new();
     let nodes = |test_dir: &TestDir| {
         let yaml = fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
         let nodes = yaml.lines().filter(|line| line.starts_with("  - {id: "));
@@ -84,11 +85,11 @@ fn removed_nodes_lead_to_their_replacements() {
     assert_eq!(code, Some(0), "{told}");
     assert!(["n4 ", "n5 ", "n6 "].iter().any(|name| told.starts_with(name)), "{told}");
     assert_eq!(text(&client(&test_dir, &["get", "key"]).stdout), "value");
-    let told = client(&test_dir, &["get-config", "-o", "json"]);
-    let told: Value = serde_json::from_slice(&told.stdout).unwrap();
-    let members = told["members"].as_array().unwrap();
+    let output = client(&test_dir, &["get-config", "-o", "json"]);
+    let config: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let members = config["members"].as_array().unwrap();
     let ids: Vec<u64> = members.iter().map(|member| member["id"].as_u64().unwrap()).collect();
-    assert_eq!((ids, &told["outdated_by"]), (vec![4, 5, 6], &Value::Null));
+    assert_eq!((ids, &config["outdated_by"]), (vec![4, 5, 6], &Value::Null));
     let (code, told) = said(&test_dir, &["get-config"]);
     assert_eq!(code, Some(0), "{told}");
     assert!(

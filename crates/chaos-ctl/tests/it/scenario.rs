@@ -189,9 +189,9 @@ fn a_cluster_is_replaced_down_to_its_last_founder() {
     expect_pass(&output, &results);
     let changes = faults(&results).into_iter().filter(|fault| fault["kind"] == "membership");
     assert_eq!(changes.count(), 5, "{results:#}");
-    let told = events(&test_dir.path("run/events.jsonl"));
-    let told = of_kind(&told, "told");
-    let mut ids: Vec<u64> = told.iter().map(|event| event["node"].as_u64().unwrap()).collect();
+    let seen = events(&test_dir.path("run/events.jsonl"));
+    let notified = of_kind(&seen, "told");
+    let mut ids: Vec<u64> = notified.iter().map(|event| event["node"].as_u64().unwrap()).collect();
     ids.sort_unstable();
     assert_eq!(ids, [1, 2, 3, 4, 5]);
     assert!(results["hashes"].as_str().unwrap().starts_with("hash n6=n7=n8 @"), "{results:#}");
@@ -234,7 +234,8 @@ const LOOKED_AT: [&str; 6] = [
 
 /// Copies the files of a run, and changes the lines of the history.
 fn tampered(test_dir: &TestDir, change: impl FnOnce(&mut Vec<Value>)) -> std::path::PathBuf {
-    let (from, to) = (test_dir.path("run"), test_dir.path("tampered"));
+    let from = test_dir.path("run");
+    let to = test_dir.path("tampered");
     std::fs::create_dir_all(to.join("load")).unwrap();
     for name in LOOKED_AT {
         std::fs::copy(from.join(name), to.join(name)).unwrap();

@@ -8,15 +8,14 @@ use test_support::built;
 use super::readme::{root, shell};
 use super::test_dir::{TestDir, finish, text, wait_for};
 
-/// The exit code and the whole output of a command.
-fn typed(test_dir: &TestDir, bin: &Path, command: &str) -> (Option<i32>, String) {
-    let Output { status, stdout, stderr } =
-        finish(shell(test_dir, bin, &format!("scripts/local-cluster.sh {command}")));
-    (status.code(), text(&stdout) + &text(&stderr))
+/// Runs a command of the script.
+fn typed(test_dir: &TestDir, bin: &Path, command: &str) -> Output {
+    finish(shell(test_dir, bin, &format!("scripts/local-cluster.sh {command}")))
 }
 
-fn expect(code: i32, words: &[&str], (ended, said): &(Option<i32>, String)) {
-    assert_eq!(*ended, Some(code), "{said}");
+fn expect(code: i32, words: &[&str], output: &Output) {
+    let said = text(&output.stdout) + &text(&output.stderr);
+    assert_eq!(output.status.code(), Some(code), "{said}");
     for words in words {
         assert!(said.contains(words), "{words} is in:\n{said}");
     }
@@ -36,7 +35,8 @@ fn the_demo_uses_the_usual_directory() {
         text(&output.stdout) + &text(&output.stderr)
     };
     let here = |dir: &Path| dir.canonicalize().unwrap().display().to_string();
-    let (root, other) = (here(&root()), here(&test_dir.path("")));
+    let root = here(&root());
+    let other = here(&test_dir.path(""));
     assert_eq!(demo(&[]), format!("{root}: run scripts/demo.yaml --against-calm\n"));
     let link = std::fs::read_link(format!("{root}/.raft/demo-run")).unwrap();
     assert_eq!(link, Path::new(&root).join(".raft/run-kill-leader"));
@@ -77,7 +77,7 @@ fn a_node_is_killed_and_restarted_by_the_script_and_all_is_cleaned() {
     expect(0, &["n2", "SIGKILL"], &typed("kill 2"));
     expect(8, &["down"], &typed("status"));
     expect(0, &["n2 started"], &typed("start 2"));
-    wait_for("a whole cluster", || (typed("status").0 == Some(0)).then_some(()));
+    wait_for("a whole cluster", || typed("status").status.success().then_some(()));
     expect(0, &["n1", "SIGTERM", "n1 started"], &typed("restart 1"));
     let home = test_dir.path(".raft/test");
     expect(0, &["kept", "removed 0"], &typed("clean --yes"));

@@ -44,11 +44,11 @@ impl Lab {
     }
 
     fn system(&self, changes: &[(&str, &str)]) {
-        let change = |yaml: String, (old, new): &(&str, &str)| {
+        let mut yaml = SYSTEM.to_owned();
+        for (old, new) in changes {
             assert!(yaml.contains(old), "{old}");
-            yaml.replacen(old, new, 1)
-        };
-        let yaml = changes.iter().fold(SYSTEM.to_owned(), change);
+            yaml = yaml.replacen(old, new, 1);
+        }
         fs::write(self.test_dir.path("star.yaml"), yaml).unwrap();
     }
 
@@ -70,10 +70,8 @@ impl Lab {
 
     /// Waits for the expected exit code, and returns the output with single blanks between words.
     fn expect_of(&self, code: i32, program: &str, args: &[&str]) -> String {
-        let _permit = args
-            .iter()
-            .any(|it| ["short.yaml", "replay", "search"].contains(it))
-            .then(Permit::acquire);
+        let runs_load = args.iter().any(|it| ["short.yaml", "replay", "search"].contains(it));
+        let _permit = runs_load.then(Permit::acquire);
         let output = finish(self.command(program, args).spawn().unwrap());
         let said = text(&output.stdout) + &text(&output.stderr);
         assert_eq!(output.status.code(), Some(code), "{said}");

@@ -105,20 +105,23 @@ impl Drop for TestDir {
 /// With more runs than cores, a build beside them delays the messages beyond the election timeout.
 pub(crate) struct Permit;
 
-static RUNNING: (Mutex<usize>, Condvar) = (Mutex::new(0), Condvar::new());
+static RUNNING_LOADS: Mutex<usize> = Mutex::new(0);
+static LOAD_ENDED: Condvar = Condvar::new();
 
 impl Permit {
     pub(crate) fn acquire() -> Self {
         let max = std::thread::available_parallelism().unwrap().get();
-        *RUNNING.1.wait_while(RUNNING.0.lock().unwrap(), |running| *running >= max).unwrap() += 1;
+        let running = RUNNING_LOADS.lock().unwrap();
+        let mut running = LOAD_ENDED.wait_while(running, |running| *running >= max).unwrap();
+        *running += 1;
         Self
     }
 }
 
 impl Drop for Permit {
     fn drop(&mut self) {
-        *RUNNING.0.lock().unwrap() -= 1;
-        RUNNING.1.notify_one();
+        *RUNNING_LOADS.lock().unwrap() -= 1;
+        LOAD_ENDED.notify_one();
     }
 }
 

@@ -302,7 +302,8 @@ fn a_second_cluster_of_the_same_file_has_ports_and_data_of_its_own() {
     let ended = std::panic::catch_unwind(|| {
         whole(&[]);
         whole(&["--port-offset", "2000"]);
-        let (first, second) = (status(&[]), status(&["--port-offset", "2000"]));
+        let first = status(&[]);
+        let second = status(&["--port-offset", "2000"]);
         assert_eq!((&first["cluster"], &second["cluster"]), (&json!("test"), &json!("test-p2000")));
         assert_ne!(first["nodes"][0]["pid"], second["nodes"][0]["pid"]);
     });

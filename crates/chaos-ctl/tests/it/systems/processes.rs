@@ -25,7 +25,8 @@ fn end_during_a_pause(by: Signal) -> Option<i32> {
     let running = lab.test_dir.processes();
     signal(&child, by);
     let status = wait_for("the end of chaos-ctl", || child.try_wait().unwrap());
-    assert_eq!(running.iter().filter(|it| it.1.starts_with("sleep\0")).count(), 4, "{running:?}");
+    let sleeping = running.iter().filter(|(_, command)| command.starts_with("sleep\0"));
+    assert_eq!(sleeping.count(), 4, "{running:?}");
     wait_for("the end of all processes", || lab.test_dir.processes().is_empty().then_some(()));
     status.code()
 }

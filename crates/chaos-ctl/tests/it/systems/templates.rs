@@ -14,7 +14,8 @@ fn example() -> String {
 
 #[test]
 fn state_machine_on_the_library_passes_a_power_loss() {
-    let (program, lab) = (example(), Lab::new(&[]));
+    let program = example();
+    let lab = Lab::new(&[]);
     fs::write(lab.test_dir.path("star.yaml"), SYSTEM).unwrap();
     lab.scenario(3, POWER_LOSS);
     lab.run(0, &["--bin", &program]);
@@ -24,7 +25,8 @@ fn state_machine_on_the_library_passes_a_power_loss() {
 
 #[test]
 fn template_that_does_not_fit_is_refused_with_the_words_of_the_server() {
-    let (program, lab) = (example(), Lab::new(&[]));
+    let program = example();
+    let lab = Lab::new(&[]);
     lab.scenario(1, POWER_LOSS);
     for (old, new, words) in [
         (
@@ -45,7 +47,8 @@ fn template_that_does_not_fit_is_refused_with_the_words_of_the_server() {
 
 #[test]
 fn own_state_machine_without_a_system_file_is_refused() {
-    let (program, lab) = (example(), Lab::new(&[]));
+    let program = example();
+    let lab = Lab::new(&[]);
     let said = lab.expect(2, &["run", "kill-leader", "--bin", &program]);
     assert_says(&said, &["its own state machine", "--system FILE", "append:"], &["INCONCLUSIVE"]);
 }

@@ -188,7 +188,8 @@ fn a_node_that_fails_on_a_full_disk_is_not_accused() {
         .output()
         .is_ok_and(|it| it.status.success())
     {
-        return test_support::skip("it needs the right to mount");
+        test_support::skip("it needs the right to mount");
+        return;
     }
     lab.scenario(1, "kill: {target: 1, downtime: 100ms}");
     let script = format!("{mount} && exec \"$@\" --dir small/run");
