@@ -51,7 +51,8 @@ impl StateMachine for Counter {
     }
 
     fn restore(source: &mut dyn Read) -> io::Result<Self> {
-        let (mut value, mut largest) = ([0; 8], [0; 8]);
+        let mut value = [0; 8];
+        let mut largest = [0; 8];
         source.read_exact(&mut value)?;
         source.read_exact(&mut largest)?;
         Ok(Self { value: i64::from_le_bytes(value), largest: i64::from_le_bytes(largest) })

@@ -68,7 +68,8 @@ async fn the_examples_with_grpcurl() {
     cluster.start_all();
     cluster.leader().await;
     let commands = commands("grpcurl", &cluster);
-    let (mut session, mut printed) = (String::new(), Vec::new());
+    let mut session = String::new();
+    let mut printed = Vec::new();
     for command in &commands {
         let command = command.replace("SESSION", &session);
         let answer = run(Command::new("sh").args(["-c", &command]));

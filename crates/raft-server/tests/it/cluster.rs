@@ -10,8 +10,7 @@ use tonic::transport::Channel;
 use crate::support::{Cluster, until};
 
 fn put(key: &str, value: &str) -> raft_kv::Command {
-    let (key, value) = (key.to_owned().into(), value.to_owned().into());
-    raft_kv::Command::Put { key, value }
+    raft_kv::Command::Put { key: key.to_owned().into(), value: value.to_owned().into() }
 }
 
 /// Three nodes elect a leader, the leader's acknowledged writes reach all nodes, and a follower
@@ -189,7 +188,8 @@ async fn wrong_incarnation_is_ignored() {
     cluster.start(3);
     cluster.put("key", b"other").await;
     until("the old one is back", async || {
-        let (ours, theirs) = (cluster.status(3).await, cluster.status(1).await);
+        let ours = cluster.status(3).await;
+        let theirs = cluster.status(1).await;
         ours.leader_id != 0 && ours.applied_index == theirs.applied_index
     })
     .await;

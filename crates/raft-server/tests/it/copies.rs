@@ -134,7 +134,8 @@ async fn a_copy_that_replaces_its_original() {
     cluster.start(1);
     cluster.put("key", b"value").await;
     cluster.kill(1);
-    let (dir, backup) = (cluster.data_dir(1), cluster.dir.path().join("backup"));
+    let dir = cluster.data_dir(1);
+    let backup = cluster.dir.path().join("backup");
     std::fs::rename(&dir, &backup).unwrap();
     std::fs::rename(&backup, &dir).unwrap();
     cluster.start(1);
@@ -149,7 +150,8 @@ async fn a_copy_that_replaces_its_original() {
     std::fs::remove_dir_all(&dir).unwrap();
     copy(&backup, &dir);
     // This makes the inodes equal on every file system.
-    let (origin, inode) = (dir.join("ORIGIN"), dir.join("IDENTITY").metadata().unwrap().ino());
+    let origin = dir.join("ORIGIN");
+    let inode = dir.join("IDENTITY").metadata().unwrap().ino();
     let text = std::fs::read_to_string(&origin).unwrap();
     let mut described: serde_json::Value = serde_json::from_str(&text).unwrap();
     described["inode"] = inode.into();

@@ -76,7 +76,8 @@ async fn put(
     key: &str,
     bytes: usize,
 ) -> Result<pb::Header, tonic::Status> {
-    let (key, value) = (key.to_owned().into(), vec![7; bytes].into());
+    let key = key.to_owned().into();
+    let value = vec![7; bytes].into();
     let request = pb::PutRequest { key, value, session: None };
     match cluster.kv(id).await.put(request).await {
         Ok(done) => Ok(done.into_inner().header.unwrap()),
@@ -219,8 +220,9 @@ async fn agree(cluster: &Cluster) {
             let status = cluster.status(id).await;
             all.push((status.applied_index, status.state_hash));
         }
-        if all.iter().all(|one| one.0 == all[0].0) {
-            assert!(all.iter().all(|one| one.1 == all[0].1), "replicas differ: {all:?}");
+        let (first_index, first_hash) = all[0];
+        if all.iter().all(|&(index, _)| index == first_index) {
+            assert!(all.iter().all(|&(_, hash)| hash == first_hash), "replicas differ: {all:?}");
             return;
         }
         assert!(Instant::now() < give_up, "{all:?}");
@@ -369,7 +371,8 @@ impl Cluster {
     async fn put_if_there(&self, id: u64, key: &str) -> bool {
         let endpoint = Endpoint::from_shared(format!("http://{}", self.client_address(id)));
         let Ok(channel) = endpoint.unwrap().connect().await else { return false };
-        let (key, value) = (key.to_owned().into(), vec![7; 10].into());
+        let key = key.to_owned().into();
+        let value = vec![7; 10].into();
         let request = pb::PutRequest { key, value, session: None };
         let answer = pb::kv_client::KvClient::new(channel).put(request).await;
         answer.is_ok_and(|answer| answer.into_inner().header.unwrap().success)

@@ -52,7 +52,8 @@ async fn a_node_with_another_state_ends() {
 
 /// Gives a stopped node a snapshot that is valid, except that its store is empty.
 fn forge(cluster: &Cluster, id: u64) {
-    let (disk, dir): (Arc<dyn Disk>, _) = (Arc::new(RealDisk), cluster.data_dir(id));
+    let disk: Arc<dyn Disk> = Arc::new(RealDisk);
+    let dir = cluster.data_dir(id);
     let identity = Identity::load(&*disk, &dir).unwrap().unwrap();
     let options = identity.wal_options(1 << 20);
     let (mut wal, recovered, _) = Wal::open(Arc::clone(&disk), &dir, &options).unwrap();

@@ -98,7 +98,8 @@ async fn a_node_that_never_was_a_member_is_told_how_to_join() {
     cluster.start(1);
     cluster.put("key", b"value").await;
     cluster.kill(1);
-    let (first, all) = (cluster.config(), cluster.dir.path().join("next.yaml"));
+    let first = cluster.config();
+    let all = cluster.dir.path().join("next.yaml");
     let renamed = std::fs::read_to_string(&first).unwrap().replace("name: test", "name: next");
     std::fs::write(&first, renamed).unwrap();
     std::fs::write(&all, cluster.yaml("next", "")).unwrap();

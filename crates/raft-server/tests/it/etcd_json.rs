@@ -36,8 +36,8 @@ impl HttpClient {
     pub(crate) async fn http1(cluster: &Cluster) -> Self {
         let socket = TcpStream::connect(cluster.client_address(1)).await.unwrap();
         socket.set_nodelay(true).unwrap();
-        let ((sender, connection), mut task) =
-            (handshake(TokioIo::new(socket)).await.unwrap(), JoinSet::new());
+        let (sender, connection) = handshake(TokioIo::new(socket)).await.unwrap();
+        let mut task = JoinSet::new();
         task.spawn(connection);
         Self::Http1 { sender, _task: task }
     }
@@ -77,22 +77,25 @@ impl HttpClient {
     pub(crate) async fn stream(&mut self, path: &str, body: &Value) -> Lines {
         let response = self.send(post(path, body.to_string())).await;
         assert_eq!(response.status(), 200);
-        Lines(response.into_body(), Vec::new())
+        Lines { body: response.into_body(), buffer: Vec::new() }
     }
 }
 
-/// The body of a stream, and its data that has arrived.
-pub(crate) struct Lines(Body, Vec<u8>);
+/// Reads the body of a stream, which has one JSON value per line.
+pub(crate) struct Lines {
+    body: Body,
+    buffer: Vec<u8>,
+}
 
 impl Lines {
     pub(crate) async fn next(&mut self) -> Option<Value> {
         loop {
-            if let Some(end) = self.1.iter().position(|&byte| byte == b'\n') {
-                let line: Vec<u8> = self.1.drain(..=end).collect();
+            if let Some(end) = self.buffer.iter().position(|&byte| byte == b'\n') {
+                let line: Vec<u8> = self.buffer.drain(..=end).collect();
                 return Some(serde_json::from_slice(&line).unwrap());
             }
-            let frame = timeout(TIME_LIMIT, self.0.frame()).await.unwrap()?.unwrap();
-            self.1.extend_from_slice(frame.data_ref().unwrap());
+            let frame = timeout(TIME_LIMIT, self.body.frame()).await.unwrap()?.unwrap();
+            self.buffer.extend_from_slice(frame.data_ref().unwrap());
         }
     }
 }
@@ -172,8 +175,8 @@ async fn refused_requests_change_nothing_and_keep_their_connection() {
             (post("maintenance/downgrade", ""), 501, "older formats"),
             (post("watch", "{"), 400, r#""grpc_code":3"#),
         ] {
-            let answer = client.text(request).await;
-            assert!(answer.0 == code && answer.1.contains(text), "{text}: {answer:?}");
+            let (status, body) = client.text(request).await;
+            assert!(status == code && body.contains(text), "{text}: {status} {body:?}");
         }
         assert_eq!(client.call("kv/range", &key("a")).await.1["kvs"], Value::Null);
     }
@@ -205,8 +208,8 @@ async fn pages_are_served_without_a_leader() {
             ("/metrics", 200, "\netcd_server_has_leader 0\n"),
             ("/v2/keys", 404, "only etcd's v3 API"),
         ] {
-            let answer = client.text(get(path)).await;
-            assert!(answer.0 == code && answer.1.contains(text), "{path}: {answer:?}");
+            let (status, body) = client.text(get(path)).await;
+            assert!(status == code && body.contains(text), "{path}: {status} {body:?}");
         }
     }
 }
@@ -248,20 +251,23 @@ async fn json_calls_have_the_rights_of_the_certificate() {
 
     let has_curl = test_support::installed("curl").is_some();
     let curl = |version: &str, path: &str| {
-        let (host, address) = ("n1.test.raft-node.internal", cluster.client_address(1));
+        let host = "n1.test.raft-node.internal";
+        let address = cluster.client_address(1);
         let mut curl = Command::new("curl");
         curl.args(["-qsS", "--noproxy", "*", "--cacert", "ca.crt", "--cert", "web.pem", version]);
         curl.args(["--connect-to", &format!("::{address}"), "-d", &key("secret").to_string()]);
         curl.arg(format!("https://{host}{path}")).args(["-o", "/dev/null", "-w", "%{http_code}"]);
         run(curl.current_dir(cluster.dir.path().join("certs")))
     };
-    for version in ["--http1.1", "--no-alpn"].into_iter().filter(|_| has_curl) {
-        assert_eq!(curl(version, "/v3/kv/range"), "403");
-        assert_eq!(curl(version, "/v3/maintenance/status"), "200");
+    if has_curl {
+        for version in ["--http1.1", "--no-alpn"] {
+            assert_eq!(curl(version, "/v3/kv/range"), "403");
+            assert_eq!(curl(version, "/v3/maintenance/status"), "200");
+        }
     }
 
     rights::edit(&cluster, |text| text.replace("web: {read: [web/], write: [web/]}, ", ""));
-    let last = timeout(TIME_LIMIT, lines.0.collect()).await.unwrap();
+    let last = timeout(TIME_LIMIT, lines.body.collect()).await.unwrap();
     assert!(last.is_err() || last.unwrap().to_bytes().starts_with(b"{\"error\":"));
     let mut web = HttpClient::Http2(tls::channel(rights::dial(&cluster, "web").await).await);
     assert_eq!(web.call("kv/range", &key("web/a")).await.0, 403);

@@ -149,9 +149,11 @@ async fn only_the_leader_moves_its_leadership_to_a_voter() {
 async fn followers_hide_a_killed_leader() {
     let (mut cluster, leader, followers) = started("").await;
     let nodes = [kv(&cluster, followers[0]).await, kv(&cluster, followers[1]).await];
-    let (writes, is_over) = (AtomicU64::new(0), AtomicBool::new(false));
+    let writes = AtomicU64::new(0);
+    let is_over = AtomicBool::new(false);
     let client = async |number: usize| {
-        let (kv, key) = (&nodes[number % 2], format!("key{number}"));
+        let kv = &nodes[number % 2];
+        let key = format!("key{number}");
         let mut version = 0;
         while !is_over.load(Ordering::Relaxed) {
             let revision = put(kv, &key, "value").await;
@@ -297,8 +299,12 @@ async fn huge_range_leaves_the_thread_of_the_heartbeats_free() {
         let success = ops(puts.map(Op::RequestPut));
         kv.txn(patient(TxnRequest { success, ..TxnRequest::default() })).await.unwrap();
     }
-    let (sort_order, sort_target) = (SortOrder::Descend.into(), SortTarget::Value.into());
-    let largest = RangeRequest { sort_order, sort_target, limit: 1, ..prefix("key") };
+    let largest = RangeRequest {
+        sort_order: SortOrder::Descend.into(),
+        sort_target: SortTarget::Value.into(),
+        limit: 1,
+        ..prefix("key")
+    };
     let before = ticks_of(&cluster, "raft-server");
     assert!(before > 0, "the main thread has another name");
     until("the thread for long reads to work", async || {
@@ -316,7 +322,8 @@ async fn huge_range_leaves_the_thread_of_the_heartbeats_free() {
 async fn reads_never_go_back_while_a_snapshot_is_loaded() {
     let more = "raft: {snapshot: {entries: 1000000, bytes: 4MiB, trailing: 1}}\n";
     let (cluster, leader, [behind, other]) = started(more).await;
-    let (reader, writer) = (kv(&cluster, behind).await, kv(&cluster, other).await);
+    let reader = kv(&cluster, behind).await;
+    let writer = kv(&cluster, other).await;
     put(&writer, "first", "value").await;
     range(&reader, prefix("first")).await;
     cluster.signal(behind, Signal::SIGSTOP);
@@ -350,7 +357,8 @@ async fn stopping_node_answers_its_open_calls() {
     let channel = channel(&cluster, follower).await;
     let kv = KvClient::new(channel.clone());
     put(&kv, "key", "first").await;
-    let ((begun_end, begun), (release, released)) = (oneshot::channel(), oneshot::channel());
+    let (begun_end, begun) = oneshot::channel();
+    let (release, released) = oneshot::channel();
     let body = stream::once(async move {
         begun_end.send(()).unwrap();
         released.await.unwrap();

@@ -28,7 +28,8 @@ impl Watcher {
         prefix: &'static str,
         start_revision: i64,
     ) -> (Self, WatchResponse) {
-        let (key, range_end) = (prefix.into(), raft_kv::prefix_end(prefix.as_bytes()));
+        let key = prefix.into();
+        let range_end = raft_kv::prefix_end(prefix.as_bytes());
         let create = WatchCreateRequest { key, range_end, start_revision, ..Default::default() };
         let request = WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) };
         let mut request = Request::new(stream::iter([request]));
@@ -69,7 +70,8 @@ fn revisions(response: &WatchResponse) -> Vec<i64> {
 
 /// Puts a key several times, and returns the revisions.
 async fn put(channel: &Channel, key: &'static str, len: usize, count: usize) -> Vec<i64> {
-    let (mut client, mut revisions) = (KvClient::new(channel.clone()), Vec::new());
+    let mut client = KvClient::new(channel.clone());
+    let mut revisions = Vec::new();
     for _ in 0..count {
         let put = PutRequest { key: key.into(), value: vec![7; len].into(), ..Default::default() };
         let mut request = Request::new(put);
@@ -111,7 +113,8 @@ async fn watcher_outlasts_a_compaction_during_a_stall_of_its_node() {
     let mut cluster = Cluster::with(3, "raft: {election_timeout: 2-3s}\n");
     cluster.start_all();
     let leader = cluster.leader().await;
-    let (follower, writer) = (leader % 3 + 1, connect(&cluster.client_address(leader)).await);
+    let follower = leader % 3 + 1;
+    let writer = connect(&cluster.client_address(leader)).await;
     let mut watcher = Watcher::at(&cluster, follower, 0).await;
     for _ in 0..3 {
         cluster.signal(follower, Signal::SIGSTOP);

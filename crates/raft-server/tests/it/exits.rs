@@ -83,7 +83,8 @@ async fn the_exit_file_names_the_cause() {
 #[tokio::test]
 async fn the_exit_file_replaces_no_other_content() {
     let mut cluster = Cluster::new(1);
-    let (path, config) = (cluster.dir.path().join("exit"), cluster.config());
+    let path = cluster.dir.path().join("exit");
+    let config = cluster.config();
     std::fs::write(&path, "something else").unwrap();
     start_reporting(&mut cluster, server(&config, 9));
     assert_eq!(cluster.ended(1).await.code(), Some(2));

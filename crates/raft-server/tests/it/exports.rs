@@ -25,9 +25,11 @@ fn spec(cluster: &Cluster, name: &str) -> ClusterSpec {
     let nodes = [(ID, &*cluster.peer_address(1))];
     let mut spec = ClusterSpec::new(name, &nodes, cluster.dir.path()).unwrap();
     let node: &mut NodeConfig = &mut spec.nodes[0];
-    (node.client, node.http) = (cluster.client_address(1), cluster.http_address(1));
+    node.client = cluster.client_address(1);
+    node.http = cluster.http_address(1);
     node.data_dir = cluster.data_dir(1);
-    let (min, max) = (Duration::from_millis(400), Duration::from_millis(800));
+    let min = Duration::from_millis(400);
+    let max = Duration::from_millis(800);
     spec.raft.election_timeout = DurationRange::new(min, max).unwrap();
     spec
 }
@@ -70,13 +72,19 @@ async fn an_application_embeds_and_recovers_a_node() {
 
 /// The remaining types. This function only has to compile.
 const _: fn(ClusterSpec, ServerError, Membership) = |spec, error, membership| {
-    let _: (ClusterId, &NodeAddresses) = (spec.cluster_id(), &spec.nodes[0].contact());
-    let _: (&RaftConfig, &StorageConfig, &RunnerConfig) = (&spec.raft, &spec.storage, &spec.runner);
-    let _: (MemoryLimits, HistoryLimits) = (spec.memory_limits, spec.history);
-    let _: (&EtcdConfig, Option<Retention>) = (&spec.etcd, spec.etcd.retention);
+    let _: ClusterId = spec.cluster_id();
+    let _: &NodeAddresses = &spec.nodes[0].contact();
+    let _: &RaftConfig = &spec.raft;
+    let _: &StorageConfig = &spec.storage;
+    let _: &RunnerConfig = &spec.runner;
+    let _: MemoryLimits = spec.memory_limits;
+    let _: HistoryLimits = spec.history;
+    let _: &EtcdConfig = &spec.etcd;
+    let _: Option<Retention> = spec.etcd.retention;
     let _: Option<&ClientRights> = spec.access.as_ref().and_then(|it: &AccessRules| it.get("web"));
     let _: bool = spec.tls == TlsMode::On(TlsFiles::new("certs", "test"));
-    let _: (Option<MemberId>, &Member) = (membership.member_id(ID), &membership.seats[&ID]);
+    let _: Option<MemberId> = membership.member_id(ID);
+    let _: &Member = &membership.seats[&ID];
     match error {
         ServerError::Newcomer { error, .. } => drop::<ConfigError>(*error),
         ServerError::Open(OpenError::Lock(LockError::Disk(error))) => drop::<DiskError>(error),

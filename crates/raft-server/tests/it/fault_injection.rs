@@ -90,7 +90,8 @@ async fn acknowledged_before_the_power_went(cluster: &mut Cluster) -> Vec<String
 pub(crate) async fn lost(cluster: &Cluster, acknowledged: &[String]) -> usize {
     cluster.put("barrier", b"passed").await;
     let mut kv = cluster.kv(cluster.leader().await).await;
-    let (mut found, mut start) = (BTreeMap::new(), Vec::new());
+    let mut found = BTreeMap::new();
+    let mut start = Vec::new();
     loop {
         let range = pb::RangeRequest { start: start.into(), ..pb::RangeRequest::default() };
         let range = kv.range(range).await.unwrap().into_inner();

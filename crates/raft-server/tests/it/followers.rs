@@ -65,9 +65,9 @@ async fn read(mut node: KvClient<Channel>, counters: Vec<Arc<Counter>>, stop: Ca
         for (at, counter) in counters.iter().enumerate() {
             let known = counter.known.load(Ordering::SeqCst);
             let request = pb::GetRequest { key: key(at), consistency: 0 };
-            let found = node.get(request).await.unwrap().into_inner();
-            let (found, begun) =
-                (number(found.value.as_ref()), counter.begun.load(Ordering::SeqCst));
+            let response = node.get(request).await.unwrap().into_inner();
+            let found = number(response.value.as_ref());
+            let begun = counter.begun.load(Ordering::SeqCst);
             assert!((known..=begun).contains(&found), "{at}: {known} ≤ {found} ≤ {begun}");
             counter.known.fetch_max(found, Ordering::SeqCst);
         }

@@ -133,8 +133,9 @@ async fn handle_counts_deletes_and_manages_leases() {
 async fn watch_and_lease_outlast_their_call_and_an_outage() {
     let cluster = Cluster::<KvStore>::start(1).await.unwrap();
     let options = cluster.raw_client().options().clone();
-    let hasty = raft_server::client::Options { operation_timeout: SHORT, ..options };
-    let (kv, hasty) = (cluster.kv(), raft_server::client::Client::new(hasty).kv());
+    let options = raft_server::client::Options { operation_timeout: SHORT, ..options };
+    let kv = cluster.kv();
+    let hasty = raft_server::client::Client::new(options).kv();
     let limit = Duration::from_secs(3);
     let mut watch = hasty.watch(Keys::one("up")).within(limit).await.unwrap();
     cluster.kill(1).await;

@@ -66,7 +66,8 @@ async fn until_key_count(node: &Channel, lease: i64, count: usize) {
 #[tokio::test]
 async fn renewed_lease_survives_a_killed_leader_and_ends_when_abandoned() {
     let (mut cluster, [leader, ..], [_, follower, other]) = started("").await;
-    let (lease, ttl) = (grant(&follower, 3).await.unwrap(), Duration::from_secs(3));
+    let lease = grant(&follower, 3).await.unwrap();
+    let ttl = Duration::from_secs(3);
     let granted = Instant::now();
     attach(&follower, lease, "key").await;
     cluster.kill(leader);
@@ -120,7 +121,8 @@ async fn restarted_follower_reports_the_time_of_the_leader() {
 #[tokio::test]
 async fn lock_passes_to_a_waiter_at_another_node_after_a_killed_leader() {
     let (mut cluster, [leader, ..], [first, second, third]) = started("").await;
-    let (holder, waiter) = (grant(&first, 600).await.unwrap(), grant(&first, 600).await.unwrap());
+    let holder = grant(&first, 600).await.unwrap();
+    let waiter = grant(&first, 600).await.unwrap();
     let lock = async |node: &Channel, lease| {
         let request = LockRequest { name: "job".into(), lease };
         LockClient::new(node.clone()).lock(request).await.unwrap().into_inner()
@@ -145,7 +147,8 @@ async fn lock_passes_to_a_waiter_at_another_node_after_a_killed_leader() {
 #[tokio::test]
 async fn observer_sees_the_successor_of_a_leader_whose_lease_ends() {
     let (_cluster, _, [first, second, third]) = started("").await;
-    let (old, new) = (grant(&first, 600).await.unwrap(), grant(&first, 600).await.unwrap());
+    let old = grant(&first, 600).await.unwrap();
+    let new = grant(&first, 600).await.unwrap();
     let campaign = async |node: &Channel, lease, value: &'static str| {
         let request = CampaignRequest { name: "boss".into(), lease, value: value.into() };
         let mut client = ElectionClient::new(node.clone());
@@ -160,7 +163,8 @@ async fn observer_sees_the_successor_of_a_leader_whose_lease_ends() {
         until_key_count(&first, new, 1).await;
         LeaseClient::new(first.clone()).lease_revoke(LeaseRevokeRequest { id: old }).await.unwrap();
     };
-    let elected = tokio::join!(campaign(&second, new, "new"), revoke).0.leader.unwrap();
+    let (response, ()) = tokio::join!(campaign(&second, new, "new"), revoke);
+    let elected = response.leader.unwrap();
     let seen = next().await;
     assert_eq!((seen.key, seen.create_revision), (elected.key, elected.rev));
     assert_eq!(seen.value, "new");
@@ -170,14 +174,16 @@ async fn observer_sees_the_successor_of_a_leader_whose_lease_ends() {
 async fn restricted_client_reaches_only_its_own_keys_through_leases() {
     let cluster = crate::rights::started().await;
     let connect = async |who| crate::tls::channel(crate::rights::dial(&cluster, who).await).await;
-    let [admin, web, reader] =
-        [connect("admin").await, connect("web").await, connect("reader").await];
+    let admin = connect("admin").await;
+    let web = connect("web").await;
+    let reader = connect("reader").await;
     let lease = grant(&web, 600).await.unwrap();
     attach(&web, lease, "web/a").await;
     attach(&admin, lease, "secret").await;
     assert_eq!(keys(&web, lease).await.unwrap(), ["web/a"]);
     let lock = |name: &'static str| LockRequest { name: name.into(), lease };
-    let (mut leases, mut locks) = (LeaseClient::new(web.clone()), LockClient::new(web));
+    let mut leases = LeaseClient::new(web.clone());
+    let mut locks = LockClient::new(web);
     let refusals = [
         leases.lease_revoke(LeaseRevokeRequest { id: lease }).await.unwrap_err().code(),
         leases.lease_leases(LeaseLeasesRequest {}).await.unwrap_err().code(),

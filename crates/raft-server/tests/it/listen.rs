@@ -20,8 +20,9 @@ async fn all_ports_of_a_node_move() {
     for (host, there) in [("127.0.0.3", "127.0.0.3"), ("::1", "[::1]")] {
         let mut cluster = listening_at(host);
         cluster.start(1);
-        let (peer, client, http) =
-            (cluster.peer_address(1), cluster.client_address(1), cluster.http_address(1));
+        let peer = cluster.peer_address(1);
+        let client = cluster.client_address(1);
+        let http = cluster.http_address(1);
         let moved = |address: &str| address.replace("127.0.0.1", there);
         for address in [&client, &http, &peer] {
             until("an open port", async || TcpStream::connect(moved(address)).await.is_ok()).await;

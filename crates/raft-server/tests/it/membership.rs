@@ -308,20 +308,22 @@ async fn a_killed_leader_is_noticed_by_its_sockets() {
         let dead = cluster.leader().await;
         let alive: Vec<u64> = cluster.ids().filter(|&id| id != dead).collect();
         let campaigns = async |cluster: &Cluster| {
-            let mut counts = (0, 0);
+            let mut lost = 0;
+            let mut silent = 0;
             for &id in &alive {
                 let status = cluster.status(id).await;
-                counts.0 += status.campaigns_leader_lost;
-                counts.1 += status.campaigns_timeout;
+                lost += status.campaigns_leader_lost;
+                silent += status.campaigns_timeout;
             }
-            counts
+            (lost, silent)
         };
         let before = campaigns(&cluster).await;
         cluster.kill(dead);
         cluster.put("key", b"other").await;
         let (lost, silent) = campaigns(&cluster).await;
         assert_eq!(lost > 0, fast, "lost {lost}, silent {silent}, before {before:?}");
-        assert!(fast || before.1 < silent);
+        let (_, silent_before) = before;
+        assert!(fast || silent_before < silent);
     }
 }
 

@@ -40,7 +40,8 @@ async fn node_closes_connections_that_fill_its_memory() {
     let mut body = vec![0];
     body.put_u32(1 << 20);
     body.put_bytes(0, (1 << 20) - 1);
-    let (body, mut calls) = (Bytes::from(body), Vec::new());
+    let body = Bytes::from(body);
+    let mut calls = Vec::new();
     for _ in 0..300 {
         let request = Request::post("http://node:1/etcdserverpb.Lease/LeaseGrant");
         let request = request.version(Version::HTTP_2).header("content-type", "application/grpc");
@@ -58,13 +59,13 @@ async fn node_closes_connections_that_fill_its_memory() {
 /// Runs a transaction, also through a shortage of memory. Returns `false` if the quota refuses it.
 async fn write(kv: &mut KvClient<Channel>, ops: impl Iterator<Item = Op>) -> bool {
     let success = ops.map(|op| RequestOp { request: Some(op) }).collect();
-    let (txn, until) =
-        (TxnRequest { success, ..TxnRequest::default() }, Instant::now() + TIME_LIMIT);
+    let txn = TxnRequest { success, ..TxnRequest::default() };
+    let deadline = Instant::now() + TIME_LIMIT;
     loop {
         match kv.txn(txn.clone()).await {
             Ok(_) => return true,
             Err(status) if status.message().ends_with("database space exceeded") => return false,
-            Err(status) => assert!(Instant::now() < until, "{status}"),
+            Err(status) => assert!(Instant::now() < deadline, "{status}"),
         }
     }
 }
@@ -86,8 +87,11 @@ async fn node_removes_the_gaps_that_deleted_values_leave() {
         assert!(batches * 128 * len > 20 << 20, "{batches} transactions with {len} bytes");
         for batch in 0..batches {
             let ranges = (0..128).step_by(16).map(|first| {
-                let (key, range_end) = (key(batch, first + 1), key(batch, first + 16));
-                Op::RequestDeleteRange(DeleteRangeRequest { key, range_end, prev_kv: false })
+                Op::RequestDeleteRange(DeleteRangeRequest {
+                    key: key(batch, first + 1),
+                    range_end: key(batch, first + 16),
+                    prev_kv: false,
+                })
             });
             assert!(write(&mut kv, ranges).await);
         }

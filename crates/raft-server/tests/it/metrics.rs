@@ -48,10 +48,11 @@ async fn counters_count_and_never_fall() {
 
     for (before, after) in [(&first, &second), (&second, &third)] {
         assert_eq!(before.series(), after.series());
-        for (series, value) in after.samples.iter().filter(|(of, _)| after.is_counter(&of.0)) {
-            let [before, after]: [f64; 2] =
-                [&before.samples[series], value].map(|value| value.parse().unwrap());
-            assert!(before <= after, "{series:?}");
+        for (series, value) in after.samples.iter().filter(|((name, _), _)| after.is_counter(name))
+        {
+            let old: f64 = before.samples[series].parse().unwrap();
+            let new: f64 = value.parse().unwrap();
+            assert!(old <= new, "{series:?}");
         }
     }
     let ended = |scrape: &Scrape, kind: &str, end: &str| {
@@ -103,7 +104,11 @@ async fn histograms_are_consistent() {
         // Each time is longer than the limit of the bucket before its own.
         let least: f64 = buckets
             .windows(2)
-            .map(|pair| pair[0].0 * f64::from(u32::try_from(pair[1].1 - pair[0].1).unwrap()))
+            .map(|pair| {
+                let (lower_limit, lower_count) = pair[0];
+                let (_, upper_count) = pair[1];
+                lower_limit * f64::from(u32::try_from(upper_count - lower_count).unwrap())
+            })
             .sum();
         assert!(least <= sum, "{name}: {least} {sum}");
     }

@@ -167,7 +167,8 @@ async fn queries_of_etcds_alerts_and_dashboard_have_results() {
     let kv = KvClient::new(connect(&cluster.client_address(leader)).await);
     let put = PutRequest { key: "k".into(), ..PutRequest::default() };
     until("a write", async || kv.clone().put(put.clone()).await.is_ok()).await;
-    let (name, to) = ("etcd_network_peer_round_trip_time_seconds_count", (3 - leader).to_string());
+    let name = "etcd_network_peer_round_trip_time_seconds_count";
+    let to = (3 - leader).to_string();
     let round_trips = |scrape: &Scrape| scrape.count(name, &[("To", &to)]);
     until("a heartbeat", async || {
         round_trips(&Scrape::of(&cluster, leader).await) > round_trips(&before)

@@ -45,9 +45,10 @@ impl Route {
 }
 
 /// Writes a key. Returns false if the session is unknown.
-async fn put(channel: &Channel, route: Route, key: &str, (id, sequence): (u64, u64)) -> bool {
-    let session = Some(pb::Session { id, sequence, first_outstanding: sequence });
-    let (key, value) = (key.to_owned().into(), "1".into());
+async fn put(channel: &Channel, route: Route, key: &str, session_id: u64, sequence: u64) -> bool {
+    let session = Some(pb::Session { id: session_id, sequence, first_outstanding: sequence });
+    let key = key.to_owned().into();
+    let value = "1".into();
     if let Route::Kv = route {
         let put = KvClient::new(channel.clone()).put(pb::PutRequest { key, value, session }).await;
         return put
@@ -102,11 +103,11 @@ async fn no_route_leads_into_the_session_of_another_client() {
         };
         let session = opened.unwrap().into_inner().session_id;
         for (sequence, (id, route)) in (1..).zip(routes) {
-            let (admin, web) =
-                (connect(&cluster, "admin", id).await, connect(&cluster, "web", id).await);
-            assert!(!put(&web, route, "web", (session, sequence)).await, "{route:?} on n{id}");
-            assert!(put(&admin, route, "admin", (session, sequence)).await, "{route:?} on n{id}");
-            assert!(!put(&web, route, "web", (session, sequence)).await, "{route:?} on n{id}");
+            let admin = connect(&cluster, "admin", id).await;
+            let web = connect(&cluster, "web", id).await;
+            assert!(!put(&web, route, "web", session, sequence).await, "{route:?} on n{id}");
+            assert!(put(&admin, route, "admin", session, sequence).await, "{route:?} on n{id}");
+            assert!(!put(&web, route, "web", session, sequence).await, "{route:?} on n{id}");
         }
     }
     // The nodes use their own sessions for the writes of all clients without one.

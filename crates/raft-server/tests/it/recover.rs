@@ -63,11 +63,13 @@ async fn recover_makes_a_cluster_from_a_survivor() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("first", b"value").await;
-    let (survivor, written) = (1, AtomicU64::new(0));
+    let survivor = 1;
+    let written = AtomicU64::new(0);
     let applied = load(&cluster, survivor, &written).await;
     let old = cluster.identity(survivor).await;
     // The new cluster contains at least the entries that the survivor had applied at this time.
-    let (config, new) = (cluster.config(), new_file(&cluster, "next"));
+    let config = cluster.config();
+    let new = new_file(&cluster, "next");
     let dir = cluster.data_dir(survivor);
     for id in [2, 3] {
         cluster.kill(id);
@@ -143,7 +145,8 @@ async fn the_new_directory_is_complete_or_does_not_count() {
     cluster.start(1);
     cluster.put("key", b"value").await;
     cluster.kill(1);
-    let (old, new) = (cluster.data_dir(1), cluster.dir.path().join("next/n1"));
+    let old = cluster.data_dir(1);
+    let new = cluster.dir.path().join("next/n1");
     let config = cluster.dir.path().join("new.yaml");
     let yaml = cluster.yaml("next", "").replace("dir: data/", "dir: next/");
     std::fs::write(&config, yaml).unwrap();
@@ -194,7 +197,7 @@ async fn the_new_directory_has_the_owner_of_the_old_one() {
         std::os::unix::fs::chown(&old, Some(4321), Some(4322)).unwrap();
     }
     std::fs::set_permissions(&old, Permissions::from_mode(0o755)).unwrap();
-    let expected = (owner_and_mode(&old).0, 0o700);
+    let (old_owner, _) = owner_and_mode(&old);
 
     let config = cluster.dir.path().join("elsewhere.yaml");
     let elsewhere = cluster.dir.path().join("next/n1");
@@ -202,12 +205,12 @@ async fn the_new_directory_has_the_owner_of_the_old_one() {
     for (config, dir) in [(config, &elsewhere), (new_file(&cluster, "another"), &old)] {
         let done = recover(&old, &config, &[YES]);
         assert_eq!(done.status.code(), Some(0), "{}", String::from_utf8_lossy(&done.stderr));
-        assert_eq!(owner_and_mode(dir), expected);
+        assert_eq!(owner_and_mode(dir), (old_owner, 0o700));
         let files = all_files(dir);
         assert!(files.len() >= 3, "{files:?}");
         for path in files.iter().flat_map(|(file, _)| [file.as_path(), file.parent().unwrap()]) {
             let (owner, mode) = owner_and_mode(path);
-            assert_eq!((owner, mode & 0o077), (expected.0, 0), "{}", path.display());
+            assert_eq!((owner, mode & 0o077), (old_owner, 0), "{}", path.display());
         }
     }
 }
@@ -271,10 +274,9 @@ async fn missing_keys(cluster: &Cluster, count: u64) -> Vec<u64> {
     for number in 0..count {
         let key = format!("key {number}");
         let request = pb::GetRequest { key: key.into(), consistency: 0 };
-        let leader = [2, 3];
         let mut found = None;
         while found.is_none() {
-            for id in leader {
+            for id in [2, 3] {
                 let answer = cluster.kv(id).await.get(request.clone()).await;
                 let answer = answer.ok().map(tonic::Response::into_inner);
                 found = found.or(answer.filter(|a| a.header.as_ref().unwrap().success));

@@ -76,7 +76,8 @@ async fn an_older_copy_of_a_disk_is_noticed() {
     assert_eq!(cluster.log(victim).matches(told).count(), 1, "{}", cluster.log(victim));
     let command = format!("set-config --file {} --reconcile", cluster.config().display());
     assert!(cluster.log(victim).contains(&command));
-    let (led, here) = (cluster.status(leader).await, cluster.status(victim).await);
+    let led = cluster.status(leader).await;
+    let here = cluster.status(victim).await;
     let peer = led.peers.iter().find(|peer| peer.id == victim).unwrap();
     assert!(here.last_index < peer.match_index, "{here:?} {peer:?}");
 }
@@ -89,7 +90,8 @@ async fn damaged_disk_gets_rejoin_commands() {
     cluster.start_all();
     cluster.put("key", b"value").await;
     let hint = cluster.hint_for_a_missing_log().await;
-    let (dir, config) = (cluster.data_dir(1), cluster.config());
+    let dir = cluster.data_dir(1);
+    let config = cluster.config();
     for command in [
         format!("move {} away and start the node with --join", dir.display()),
         format!("`raft-client set-config --file {} --reconcile`", config.display()),

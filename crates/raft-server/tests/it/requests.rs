@@ -124,7 +124,8 @@ async fn request_without_a_leader_times_out() {
     let put = pb::PutRequest { key: "key".into(), value: "value".into(), session: None };
     let get = |consistency| pb::GetRequest { key: "key".into(), consistency };
     let range = pb::RangeRequest::default();
-    let (mut second, mut third) = (kv.clone(), kv.clone());
+    let mut second = kv.clone();
+    let mut third = kv.clone();
     let (put, found, pairs) = tokio::join!(
         kv.put(with_timeout("1S", put)),
         second.get(with_timeout("1S", get(0))),
@@ -230,8 +231,8 @@ async fn each_refusal_has_its_code() {
         ("key", 1, session(7, 1), Code::FailedPrecondition, pb::Refusal::SessionUnknown),
     ];
     for (key, bytes, session, code, refusal) in cases {
-        let (key, value) = (key.into(), vec![7; bytes].into());
-        let status = kv.put(pb::PutRequest { key, value, session }).await.unwrap_err();
+        let request = pb::PutRequest { key: key.into(), value: vec![7; bytes].into(), session };
+        let status = kv.put(request).await.unwrap_err();
         assert_eq!((status.code(), header_of(&status).refusal()), (code, refusal), "{status:?}");
         assert!(!status.message().is_empty());
     }

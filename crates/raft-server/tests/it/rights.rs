@@ -61,7 +61,8 @@ pub(crate) async fn dial(cluster: &Cluster, who: &str) -> TlsStream<TcpStream> {
 
 async fn dial_at(cluster: &Cluster, who: &str, address: &str) -> TlsStream<TcpStream> {
     let read = |name: &str| fs::read(cluster.dir.path().join("certs").join(name));
-    let [chain, key] = ["crt", "key"].map(|ending| read(&format!("{who}.{ending}")));
+    let chain = read(&format!("{who}.crt"));
+    let key = read(&format!("{who}.key"));
     let (chain, key) = match read(&format!("{who}.pem")) {
         Ok(all) => (all.clone(), all),
         Err(_) => (chain.unwrap(), key.unwrap()),
@@ -128,7 +129,8 @@ impl Begun {
         method: &'static str,
         message: impl Message + 'static,
     ) -> Self {
-        let ((sent_end, sent), (release, released)) = (oneshot::channel(), oneshot::channel());
+        let (sent_end, sent) = oneshot::channel();
+        let (release, released) = oneshot::channel();
         let body = stream::once(async move {
             sent_end.send(()).unwrap();
             released.await.unwrap_or_default();
@@ -187,7 +189,8 @@ async fn every_route_checks_the_keys() {
         let writes = Request::new(stream::iter(writes));
         let answers = exchange(web.clone(), "ManagementRpc/ProposeStream", writes).await.unwrap();
         let ends = answers.iter().map(|it: &ProposeAnswer| (it.response.success, it.reason()));
-        let (done, refused) = ((true, Reason::Other), (false, Reason::Denied));
+        let done = (true, Reason::Other);
+        let refused = (false, Reason::Denied);
         assert_eq!(ends.collect::<Vec<_>>(), [done, refused, refused, done]);
 
         let reads = Request::new(stream::iter(["web/a", "secret", "web/b"].map(query)));
@@ -214,7 +217,8 @@ async fn every_route_checks_the_keys() {
 #[tokio::test]
 async fn requests_with_revisions_check_the_keys_on_every_route() {
     let cluster = started().await;
-    let (web, denied) = (connect(&cluster, "web").await, Err(Code::PermissionDenied));
+    let web = connect(&cluster, "web").await;
+    let denied = Err(Code::PermissionDenied);
     let proposal = |it: StoreRequest| pb::ProposeRequest { data: it.encode(), session: None };
     for (name, expected) in [("web/a", Ok(())), ("secret", denied)] {
         let put = etcd::PutRequest { key: name.into(), ..Default::default() };
@@ -251,7 +255,8 @@ async fn requests_with_revisions_check_the_keys_on_every_route() {
 #[tokio::test]
 async fn renewing_and_attaching_need_all_keys_of_the_lease_on_every_route() {
     let cluster = started().await;
-    let (admin, web) = (connect(&cluster, "admin").await, connect(&cluster, "web").await);
+    let admin = connect(&cluster, "admin").await;
+    let web = connect(&cluster, "web").await;
     let proposal = |it: StoreRequest| pb::ProposeRequest { data: it.encode(), session: None };
     let put = |key: &'static str, lease| etcd::PutRequest {
         key: key.into(),
@@ -292,10 +297,11 @@ async fn builder_sets_tls_rights_and_limits_without_a_file() {
     let cluster = Cluster::new(1);
     certs(&cluster, &["web"]);
     fs::remove_file(cluster.config()).unwrap();
-    let (dir, id) = (cluster.dir.path(), NodeId(1));
+    let dir = cluster.dir.path();
+    let id = NodeId(1);
     let mut spec = ClusterSpec::new("test", &[(id, &cluster.peer_address(1))], dir).unwrap();
-    (spec.nodes[0].client, spec.nodes[0].http) =
-        (cluster.client_address(1), cluster.http_address(1));
+    spec.nodes[0].client = cluster.client_address(1);
+    spec.nodes[0].http = cluster.http_address(1);
     let rights = ClientRights::Limited { read: Vec::new(), write: vec!["web/".to_owned()] };
     let rules = AccessRules::from([("web".to_owned(), rights)]);
     let builder = || ServerBuilder::new(spec.clone(), id).access(rules.clone());
@@ -350,7 +356,8 @@ async fn a_revocation_ends_the_calls_of_that_client_only() {
     let cluster = started().await;
     // This client delays the beginning of HTTP/2.
     let mut silent = dial(&cluster, "web").await;
-    let (web, backup) = (connect(&cluster, "web").await, connect(&cluster, "backup").await);
+    let web = connect(&cluster, "web").await;
+    let backup = connect(&cluster, "backup").await;
     let revoked = [
         Begun::new(&web, "ManagementRpc/Query", query("web/a")).await,
         Begun::new(&web, "ManagementRpc/Propose", propose("web/a")).await,
@@ -430,7 +437,8 @@ fn tree(path: &Path) -> Vec<PathBuf> {
 #[tokio::test]
 async fn only_the_owner_can_read_the_data() {
     let mut cluster = Cluster::with(1, "raft: {snapshot: {entries: 2, trailing: 1}}\n");
-    let (data, recordings) = (cluster.data_dir(1), cluster.recordings());
+    let data = cluster.data_dir(1);
+    let recordings = cluster.recordings();
     let open_paths = || {
         let is_open =
             |path: &PathBuf| path.metadata().is_ok_and(|it| it.permissions().mode() & 0o77 != 0);
@@ -441,7 +449,8 @@ async fn only_the_owner_can_read_the_data() {
             .filter(is_open)
             .collect::<Vec<_>>()
     };
-    let (program, mut shell) = (server(&cluster.config(), 1), Process::new("sh"));
+    let program = server(&cluster.config(), 1);
+    let mut shell = Process::new("sh");
     shell.args(["-c", "umask 0; exec \"$@\"", "sh"]).arg(program.get_program());
     shell.args(program.get_args()).arg("--record").arg(&recordings);
     cluster.run(1, shell);
@@ -456,7 +465,8 @@ async fn only_the_owner_can_read_the_data() {
     for path in tree(&data) {
         fs::set_permissions(path, Permissions::from_mode(0o755)).unwrap();
     }
-    let (link, outside) = (data.join("link"), cluster.config());
+    let link = data.join("link");
+    let outside = cluster.config();
     std::os::unix::fs::symlink(&outside, &link).unwrap();
     fs::set_permissions(&outside, Permissions::from_mode(0o644)).unwrap();
     cluster.start(1);

@@ -31,8 +31,8 @@ async fn a_transfer_goes_on_after_the_receiver_was_killed() {
 async fn a_transfer_goes_on_after_the_sender_was_killed() {
     let (mut cluster, behind) = one_is_behind().await;
     let leader = cluster.leader().await;
-    let (size, held) =
-        (snapshot_size(&cluster, leader), cluster.status(leader).await.snapshot_index);
+    let size = snapshot_size(&cluster, leader);
+    let held = cluster.status(leader).await.snapshot_index;
     cluster.start(behind);
     let before = staged_some(&cluster, behind).await;
     cluster.kill(leader);

@@ -66,7 +66,8 @@ async fn every_write_is_measured() {
         assert_eq!(times.len(), WRITES as u64, "{name}");
         // Each write's stage is shorter than the complete write, so this comparison holds on any
         // machine.
-        let (part, whole) = (times.value_at_quantile(0.5), whole.value_at_quantile(0.5));
+        let part = times.value_at_quantile(0.5);
+        let whole = whole.value_at_quantile(0.5);
         assert!(part <= whole + whole / 50, "{name}: {part} ns of {whole} ns");
         sum += part;
     }

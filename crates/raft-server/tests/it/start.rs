@@ -154,7 +154,8 @@ async fn start_data_dir_in_use() {
     cluster.start(1);
     assert_eq!(cluster.leader().await, 1);
     let (error, _) = refused(&cluster.config(), 1);
-    let (dir, pid) = (cluster.data_dir(1), cluster.pid(1));
+    let dir = cluster.data_dir(1);
+    let pid = cluster.pid(1);
     assert_eq!(error, format!("{} is in use by process {pid}", dir.display()));
 }
 
@@ -177,7 +178,8 @@ async fn start_data_dir_in_use_without_lock_file() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     cluster.put("key", b"value").await;
-    let (dir, ours) = (cluster.data_dir(1), Cluster::new(1));
+    let dir = cluster.data_dir(1);
+    let ours = Cluster::new(1);
     std::fs::remove_file(dir.join("LOCK")).unwrap();
     let elsewhere =
         ours.yaml("test", "").replace("dir: data/n{id}", &format!("dir: {}", dir.display()));

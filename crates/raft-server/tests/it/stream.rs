@@ -138,7 +138,8 @@ async fn leader_change_ends_the_stream_and_answers_accepted_writes() {
     let sending = tokio::task::JoinSet::from_iter([async move {
         while requests.send(propose(None)).await.is_ok() {}
     }]);
-    let (mut done, mut unknown) = (0, 0);
+    let mut done = 0;
+    let mut unknown = 0;
     for _ in 0..200 {
         assert!(next(&mut answers).await.unwrap().unwrap().success);
         done += 1;

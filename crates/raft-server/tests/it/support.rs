@@ -38,7 +38,10 @@ impl Drop for Cluster {
     fn drop(&mut self) {
         // The nodes must end before their directory goes.
         let count = self.nodes.drain(..).count() as u64;
-        for id in (1..=count).filter(|_| std::thread::panicking()) {
+        if !std::thread::panicking() {
+            return;
+        }
+        for id in 1..=count {
             let log = self.log(id);
             let lines: Vec<&str> = log.lines().collect();
             let from = lines.iter().position(|line| line.contains("panicked"));

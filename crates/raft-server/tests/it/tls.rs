@@ -39,7 +39,8 @@ pub(crate) async fn logged(cluster: &Cluster, words: &str) {
 /// The certificate of node 2 of one cluster, with the authorities of another.
 fn node_2_of(issuer: &Cluster, trusted: &Cluster) -> Credentials {
     let read = |of: &Cluster, name| std::fs::read(of.dir.path().join("certs").join(name)).unwrap();
-    let [chain, key] = ["n2.crt", "n2.key"].map(|name| read(issuer, name));
+    let chain = read(issuer, "n2.crt");
+    let key = read(issuer, "n2.key");
     Credentials::from_pem(&chain, &key, &read(trusted, "ca.crt")).unwrap()
 }
 
@@ -83,7 +84,8 @@ async fn a_node_cannot_speak_as_another_node() {
 
 #[tokio::test]
 async fn a_certificate_of_another_authority_is_refused() {
-    let (cluster, other) = (started().await, Cluster::new(3));
+    let cluster = started().await;
+    let other = Cluster::new(3);
     certs(&other, &[]);
     // A test of the port is no failed handshake.
     let config = raft_api::ClusterSpec::load(&cluster.config()).unwrap();
@@ -140,7 +142,8 @@ async fn removed_authority_is_trusted_only_during_the_overlap() {
 /// A copy of the files may be incomplete, or come from the wrong directory.
 #[tokio::test]
 async fn new_files_neither_open_the_node_nor_lock_everybody_out() {
-    let (cluster, other) = (started().await, Cluster::new(3));
+    let cluster = started().await;
+    let other = Cluster::new(3);
     let without_rights = std::fs::read_to_string(cluster.config()).unwrap();
     std::fs::write(cluster.config(), without_rights.clone() + "access: {admin: all}\n").unwrap();
     logged(&cluster, "uses new certificates").await;
@@ -172,7 +175,8 @@ async fn a_client_without_tls_1_3_is_logged_and_counted() {
 /// Issues a certificate for the key of node 1, with the authority of the cluster.
 fn issued(cluster: &Cluster, names: &[&str], valid: Duration) -> String {
     let read = |name| std::fs::read_to_string(cluster.dir.path().join("certs").join(name)).unwrap();
-    let [signer, key] = ["ca.key", "n1.key"].map(|name| KeyPair::from_pem(&read(name)).unwrap());
+    let signer = KeyPair::from_pem(&read("ca.key")).unwrap();
+    let key = KeyPair::from_pem(&read("n1.key")).unwrap();
     let names: Vec<String> = names.iter().map(|&name| name.to_owned()).collect();
     let mut params = CertificateParams::new(names).unwrap();
     params.not_after = OffsetDateTime::now_utc() + valid;
@@ -202,7 +206,8 @@ async fn a_node_with_an_expired_certificate_is_not_ready() {
     let is_used = || cluster.log(1).contains("expires soon");
     // On a busy machine, a certificate can expire before the node reads it.
     for seconds in [3, 10, 40] {
-        let (valid, names) = (Duration::seconds(seconds), [NODE_1, "any.test.raft-node.internal"]);
+        let valid = Duration::seconds(seconds);
+        let names = [NODE_1, "any.test.raft-node.internal"];
         let end = OffsetDateTime::now_utc() + valid;
         std::fs::write(&file, issued(&cluster, &names, valid)).unwrap();
         until("the end of the certificate", async || end < OffsetDateTime::now_utc()).await;

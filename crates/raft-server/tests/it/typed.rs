@@ -301,7 +301,8 @@ impl Typed for Stopwatch {
 
 #[tokio::test]
 async fn all_nodes_apply_by_the_time_of_the_log_which_a_test_advances() {
-    let (cluster, hour) = (Cluster::<Stopwatch>::start(3).await.unwrap(), Duration::from_hours(1));
+    let cluster = Cluster::<Stopwatch>::start(3).await.unwrap();
+    let hour = Duration::from_hours(1);
     let client = cluster.client();
     let mut before = client.propose(()).await.unwrap();
     for _ in 0..3 {

@@ -73,7 +73,8 @@ async fn unread_responses_have_a_limit() {
     let swap = Command::Cas { key: "key".into(), expected: None, value: None }.encode();
     let swap = pb::ProposeRequest { data: swap, session: None };
     let cas = pb::CasRequest { key: "key".into(), ..pb::CasRequest::default() };
-    let (mut reads, mut swaps) = (Vec::new(), Vec::new());
+    let mut reads = Vec::new();
+    let mut swaps = Vec::new();
     for _ in 0..CALLS {
         reads.push(call(&mut requests, "/raft.v1.ManagementRpc/Query", &query));
         reads.push(call(&mut requests, "/raft.v1.Kv/Get", &get));

@@ -101,10 +101,12 @@ fn incarnation_of(id: u64) -> Incarnation {
 /// same name.
 #[tokio::test]
 async fn a_new_cluster_has_an_id_of_its_own() {
-    let (mut one, mut two) = (Cluster::new(3), Cluster::new(1));
+    let mut one = Cluster::new(3);
+    let mut two = Cluster::new(1);
     one.start_all();
     two.start_all();
-    let (id, other) = (one.reaches(LEVEL_MAX).await, two.reaches(LEVEL_MAX).await);
+    let id = one.reaches(LEVEL_MAX).await;
+    let other = two.reaches(LEVEL_MAX).await;
     assert_ne!(id, other, "they have the same name");
     for id in one.ids() {
         one.kill(id);

@@ -71,8 +71,11 @@ impl Caller {
 
     /// Adds a user, and a role of the same name for the keys that begin with this name and a slash.
     async fn add_user(&self, name: &str) {
-        let (key, range_end) = (format!("{name}/").into(), format!("{name}0").into());
-        let perm = Some(Permission { perm_type: Type::Readwrite.into(), key, range_end });
+        let perm = Some(Permission {
+            perm_type: Type::Readwrite.into(),
+            key: format!("{name}/").into(),
+            range_end: format!("{name}0").into(),
+        });
         let user = etcd::AuthUserAddRequest {
             name: name.into(),
             password: PASSWORD.into(),
@@ -106,7 +109,8 @@ impl Caller {
             request.metadata_mut().insert("token", token.parse().unwrap());
         }
         let package = if method.starts_with('/') { "" } else { "/etcdserverpb." };
-        let (mut grpc, path) = (Grpc::new(self.channel.clone()), format!("{package}{method}"));
+        let mut grpc = Grpc::new(self.channel.clone());
+        let path = format!("{package}{method}");
         grpc.ready().await.map_err(|error| Status::unavailable(error.to_string()))?;
         Ok(grpc
             .streaming(request, path.try_into().unwrap(), ProstCodec::default())
@@ -144,8 +148,11 @@ impl Caller {
 
     /// Returns the stream, and the answer to the request for the watcher.
     async fn watch(&self, key: &str, range_end: &str) -> (Streaming<WatchResponse>, WatchResponse) {
-        let (key, range_end) = (key.to_owned().into(), range_end.to_owned().into());
-        let create = etcd::WatchCreateRequest { key, range_end, ..Default::default() };
+        let create = etcd::WatchCreateRequest {
+            key: key.to_owned().into(),
+            range_end: range_end.to_owned().into(),
+            ..Default::default()
+        };
         let request =
             etcd::WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) };
         let mut stream = self.begin("Watch/Watch", request, true).await.unwrap();

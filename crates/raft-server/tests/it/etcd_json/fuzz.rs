@@ -120,7 +120,8 @@ fn check(code: u16, text: &str, request: &str) -> bool {
 async fn mutated_requests_get_one_error_and_the_node_serves_on() {
     let cluster = started().await;
     for seed in 0..std::env::var("RAFT_JSON_SEEDS").map_or(1, |count| count.parse().unwrap()) {
-        let (mut random, mut successes) = (ChaCha8Rng::seed_from_u64(seed), 0);
+        let mut random = ChaCha8Rng::seed_from_u64(seed);
+        let mut successes = 0;
         let mut clients = HttpClient::both(&cluster).await;
         for number in 0..400 {
             let (path, body) = *REQUESTS.choose(&mut random).unwrap();

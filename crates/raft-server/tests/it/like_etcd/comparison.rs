@@ -48,11 +48,13 @@ async fn compare(etcd: &Path, seed: u64) -> BTreeSet<String> {
     let operations = format!("--max-txn-ops={OPERATIONS_MAX}");
     let flags =
         [&operations, &format!("--max-request-bytes={REQUEST_BYTES_MAX}"), "--unsafe-no-fsync"];
-    let (ours, theirs) = tokio::join!(start(raft_server(), 1, &flags), start(etcd, 1, &flags));
-    let (ours, theirs) =
-        (connect(&ours.client_address(1)).await, connect(&theirs.client_address(1)).await);
+    let (our_cluster, their_cluster) =
+        tokio::join!(start(raft_server(), 1, &flags), start(etcd, 1, &flags));
+    let ours = connect(&our_cluster.client_address(1)).await;
+    let theirs = connect(&their_cluster.client_address(1)).await;
     let mut generator = Generator::new(seed, version(etcd));
-    let (mut errors, mut differences) = (BTreeSet::new(), Vec::new());
+    let mut errors = BTreeSet::new();
+    let mut differences = Vec::new();
     for _ in 0..ROUNDS {
         for _ in 0..CALLS_PER_ROUND {
             let call = generator.call();
@@ -61,7 +63,9 @@ async fn compare(etcd: &Path, seed: u64) -> BTreeSet<String> {
             assert!(differences.len() < DIFFERENCES_MAX, "seed {seed}\n{}", differences.concat());
             match expected {
                 Ok((revision, _)) => generator.on_success(&call, revision),
-                Err(error) => drop(errors.insert(error)),
+                Err(error) => {
+                    errors.insert(error);
+                }
             }
         }
         let watches: Vec<_> = (0..WATCHES_PER_ROUND).map(|_| generator.watch()).collect();
@@ -71,6 +75,7 @@ async fn compare(etcd: &Path, seed: u64) -> BTreeSet<String> {
             let at = found.iter().zip(&expected).take_while(|(one, other)| one == other).count();
             differences.extend(difference(&generator, watch, &found.get(at), &expected.get(at)));
         }
+        // `watch` has put all keys and deleted them again.
         generator.revision += 2;
     }
     assert!(differences.is_empty(), "seed {seed}\n{}", differences.concat());
@@ -92,7 +97,8 @@ fn hide_documented_differences(
         let revision = ours.kv.as_ref().unwrap().mod_revision;
         let is_second = ours.prev_kv.as_ref().is_some_and(|it| it.mod_revision == revision);
         if revision == compacted || is_second {
-            (ours.prev_kv, theirs.prev_kv) = (None, None);
+            ours.prev_kv = None;
+            theirs.prev_kv = None;
         }
     }
 }
@@ -137,7 +143,8 @@ async fn answer(channel: &Channel, call: Call) -> Result<(i64, String), Status> 
             Ok((anonymize(&mut response.header), format!("{response:?}")))
         }};
     }
-    let (mut kv, mut leases) = (KvClient::new(channel.clone()), LeaseClient::new(channel.clone()));
+    let mut kv = KvClient::new(channel.clone());
+    let mut leases = LeaseClient::new(channel.clone());
     match call {
         Call::Range(request) => shown!(kv.range(request).await?.into_inner()),
         Call::Put(request) => shown!(kv.put(request).await?.into_inner()),
@@ -178,7 +185,8 @@ async fn change_all_keys(channel: &Channel) -> i64 {
     let success = KEYS.map(|key| RequestOp { request: Some(Op::RequestPut(put(key))) }).into();
     send(channel, &Call::Txn(TxnRequest { success, ..TxnRequest::default() })).await.unwrap();
     let all = DeleteRangeRequest { key: "\0".into(), range_end: "\0".into(), prev_kv: false };
-    send(channel, &Call::Delete(all)).await.unwrap().0
+    let (revision, _) = send(channel, &Call::Delete(all)).await.unwrap();
+    revision
 }
 
 /// Opens the watches in one stream, changes all keys, and returns what each watch has received up to
@@ -189,13 +197,16 @@ async fn watch(channel: &Channel, watches: &[WatchCreateRequest]) -> Vec<Vec<Wat
     let requests = stream::iter(requests).chain(stream::pending());
     let mut client = WatchClient::new(channel.clone());
     let mut responses = client.watch(requests).await.unwrap().into_inner();
-    let (mut received, mut open) = (Vec::new(), BTreeMap::new());
+    let mut received = Vec::new();
+    let mut open = BTreeMap::new();
     let mut last = i64::MAX;
     while received.len() < watches.len() || !open.is_empty() {
         let mut response = next(&mut responses).await;
         anonymize(&mut response.header);
         if response.created {
-            open.extend((!response.canceled).then_some((response.watch_id, received.len())));
+            if !response.canceled {
+                open.insert(response.watch_id, received.len());
+            }
             received.push(vec![response]);
             if received.len() == watches.len() {
                 last = change_all_keys(channel).await;
@@ -203,7 +214,8 @@ async fn watch(channel: &Channel, watches: &[WatchCreateRequest]) -> Vec<Vec<Wat
             continue;
         }
         let position = open[&response.watch_id];
-        let end = last - i64::from(watches[position].filters == [1]);
+        let omits_deletions = watches[position].filters == [1];
+        let end = if omits_deletions { last - 1 } else { last };
         if response.canceled {
             received[position].push(response.clone());
             open.remove(&response.watch_id);

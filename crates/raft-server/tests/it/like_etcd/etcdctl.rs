@@ -35,7 +35,8 @@ impl Etcdctl {
         let mut child = self.spawn(line);
         child.stdin.take().unwrap().write_all(input.as_bytes()).await.unwrap();
         let output = timeout(TIME_LIMIT, child.wait_with_output()).await.expect(line).unwrap();
-        let [out, error] = [&output.stdout, &output.stderr].map(|it| String::from_utf8_lossy(it));
+        let out = String::from_utf8_lossy(&output.stdout);
+        let error = String::from_utf8_lossy(&output.stderr);
         let words = out.split_whitespace().collect::<Vec<_>>().join(" ");
         if output.status.success() { Ok(words) } else { Err(error.into_owned()) }
     }

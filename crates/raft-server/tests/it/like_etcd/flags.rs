@@ -97,7 +97,8 @@ async fn second_start_leaves_the_cluster_file_of_the_running_member() {
 async fn peers_with_automatic_certificates_form_a_cluster() {
     let mut cluster = Cluster::new(2);
     let url = |id| format!("https://{}", cluster.peer_address(id));
-    let (list, urls) = (format!("m1={},m2={}", url(1), url(2)), [1, 2].map(url));
+    let list = format!("m1={},m2={}", url(1), url(2));
+    let urls = [1, 2].map(url);
     for (id, url) in (1..).zip(urls) {
         let mut command = restarted_member(raft_server(), &cluster, id);
         command.args(["--peer-auto-tls", "--listen-peer-urls", &url, "--initial-cluster", &list]);

@@ -81,11 +81,13 @@ const SETTINGS: [(&str, &str, &str); 11] = [
 /// A directory with the authority `ca.crt`, and with a certificate and its key in `own.pem`.
 fn prepared() -> Cluster {
     let cluster = Cluster::new(1);
-    let (mut params, key) = (CertificateParams::default(), KeyPair::generate().unwrap());
+    let mut params = CertificateParams::default();
+    let key = KeyPair::generate().unwrap();
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     params.distinguished_name.push(rcgen::DnType::CommonName, "authority");
     fs::write(cluster.dir.path().join("ca.crt"), params.self_signed(&key).unwrap().pem()).unwrap();
-    let (own, hosts) = (KeyPair::generate().unwrap(), ["127.0.0.1".to_owned()]);
+    let own = KeyPair::generate().unwrap();
+    let hosts = ["127.0.0.1".to_owned()];
     let signed = CertificateParams::new(hosts).unwrap().signed_by(&own, &Issuer::new(params, key));
     fs::write(cluster.dir.path().join("own.pem"), signed.unwrap().pem() + &own.serialize_pem())
         .unwrap();
@@ -105,7 +107,8 @@ async fn member_takes_a_write_with_each_real_configuration() {
             let text = text.replace("//HTTP", &format!("//{}", cluster.http_address(1)));
             text.replace("//DIR", &format!("//{}", dir.display()))
         };
-        let (endpoint, mut settings) = (filled(endpoint), filled(settings));
+        let endpoint = filled(endpoint);
+        let mut settings = filled(settings);
         if settings.contains('\n') {
             fs::write(dir.join("etcd.yml"), settings).unwrap();
             settings = "--config-file etcd.yml".to_owned();

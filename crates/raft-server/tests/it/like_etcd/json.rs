@@ -19,7 +19,8 @@ fn comparable(mut answer: Value) -> Value {
 }
 
 async fn answers(cluster: &Cluster) -> Vec<Value> {
-    let (a, b) = ("YQ==", "Yg==");
+    let a = "YQ==";
+    let b = "Yg==";
     let compare = json!({ "key": a, "target": "MOD", "result": "GREATER", "mod_revision": 0 });
     let success = json!([
         { "request_put": { "key": b, "lease": "7", "retry": null } },
@@ -46,7 +47,8 @@ async fn answers(cluster: &Cluster) -> Vec<Value> {
         ("kv/lease/revoke", json!({ "ID": 7 })),
         ("kv/compaction", json!({ "revision": 2 })),
     ];
-    let (mut client, mut answers) = (HttpClient::http1(cluster).await, Vec::new());
+    let mut client = HttpClient::http1(cluster).await;
+    let mut answers = Vec::new();
     for (path, body) in calls {
         let (code, answer) = client.call(path, &body).await;
         answers.push(json!([path, code, comparable(answer)]));

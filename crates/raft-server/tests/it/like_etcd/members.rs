@@ -188,7 +188,8 @@ async fn voters_that_never_start_leave_the_quorum_to_a_single_member() {
 async fn member_without_its_disk_is_refused_and_does_not_count_for_a_removal() {
     let mut cluster = start(raft_server(), 3, &[]).await;
     let leader = cluster.leader().await;
-    let (lost, other) = (leader % 3 + 1, (leader + 1) % 3 + 1);
+    let lost = leader % 3 + 1;
+    let other = (leader + 1) % 3 + 1;
     until("its name in the log", async || cluster.log(lost).contains("published")).await;
     await_voters(&cluster, other, &[1, 2, 3]).await;
     cluster.kill(lost);

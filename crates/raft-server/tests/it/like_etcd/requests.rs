@@ -101,7 +101,8 @@ impl Generator {
 
     /// Returns a watch that is refused, or sees a put or a deletion of one of the [`KEYS`].
     pub(super) fn watch(&mut self) -> WatchCreateRequest {
-        let (key, range_end) = (self.key(), self.range_end());
+        let key = self.key();
+        let range_end = self.range_end();
         let mut start_revision = self.revision().min(self.revision + 1);
         // Older versions accept a negative revision, and lose a deletion at the compacted revision.
         if self.version < [3, 5, 30] && (start_revision < 0 || start_revision == self.compacted) {
@@ -180,13 +181,15 @@ impl Generator {
             max_create_revision: self.rarely(10, Self::revision),
         };
         if self.one_in(3) {
-            (range.key, range.range_end) = ("\0".into(), "\0".into());
+            range.key = "\0".into();
+            range.range_end = "\0".into();
         }
         range
     }
 
     fn put(&mut self) -> PutRequest {
-        let [ignore_value, ignore_lease] = [(); 2].map(|()| self.keeps && self.one_in(10));
+        let ignore_value = self.keeps && self.one_in(10);
+        let ignore_lease = self.keeps && self.one_in(10);
         PutRequest {
             key: self.key(),
             value: self.rarely(if ignore_value { 10 } else { 1 }, Self::value),
@@ -221,13 +224,15 @@ impl Generator {
     }
 
     fn txn(&mut self, depth: usize) -> TxnRequest {
-        let count = if self.one_in(40) { OPERATIONS_MAX - 1 } else { 0 } + self.pick(&[0, 1, 1, 2]);
+        let count_min = if self.one_in(40) { OPERATIONS_MAX - 1 } else { 0 };
+        let count = count_min + self.pick(&[0, 1, 1, 2]);
         let compare = (0..count).map(|_| self.compare()).collect();
-        let [success, failure] = [(); 2].map(|()| {
-            let count = self.rng.random_range(0..=4 - depth);
-            (0..count).map(|_| RequestOp { request: self.operation(depth) }).collect()
-        });
-        TxnRequest { compare, success, failure }
+        TxnRequest { compare, success: self.branch(depth), failure: self.branch(depth) }
+    }
+
+    fn branch(&mut self, depth: usize) -> Vec<RequestOp> {
+        let count = self.rng.random_range(0..=4 - depth);
+        (0..count).map(|_| RequestOp { request: self.operation(depth) }).collect()
     }
 
     fn operation(&mut self, depth: usize) -> Option<Op> {

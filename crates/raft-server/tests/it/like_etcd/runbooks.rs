@@ -135,9 +135,8 @@ fn save_and_lose(cluster: &mut Cluster, etcdctl: &Path) -> std::path::PathBuf {
 
 #[tokio::test]
 async fn members_take_over_the_directories_that_etcdutl_has_restored() {
-    let (Some(etcdctl), Some(utility)) = (installed("etcdctl"), installed("etcdutl")) else {
-        return;
-    };
+    let Some(etcdctl) = installed("etcdctl") else { return };
+    let Some(utility) = installed("etcdutl") else { return };
     let mut cluster = written().await;
     let file = save_and_lose(&mut cluster, &etcdctl);
     let url = |id| format!("http://{}", cluster.peer_address(id));
@@ -166,12 +165,12 @@ async fn members_take_over_the_directories_that_etcdutl_has_restored() {
 /// Only etcd's log may have its last writes. The operator must choose to go without them.
 #[tokio::test]
 async fn directory_in_which_etcd_has_run_needs_restore() {
-    let [Some(etcd), Some(etcdctl), Some(utility)] = ["etcd", "etcdctl", "etcdutl"].map(installed)
-    else {
-        return;
-    };
+    let Some(etcd) = installed("etcd") else { return };
+    let Some(etcdctl) = installed("etcdctl") else { return };
+    let Some(utility) = installed("etcdutl") else { return };
     let mut cluster = written().await;
-    let (file, dir) = (save_and_lose(&mut cluster, &etcdctl), cluster.data_dir(1));
+    let file = save_and_lose(&mut cluster, &etcdctl);
+    let dir = cluster.data_dir(1);
     succeed(Command::new(utility).args(["snapshot", "restore", "--data-dir"]).args([&dir, &file]));
     cluster.run(1, restarted_member(&etcd, &cluster, 1));
     put(&cluster, 1, "new").await;
@@ -186,7 +185,8 @@ async fn directory_in_which_etcd_has_run_needs_restore() {
     assert!(String::from_utf8_lossy(&refused.stderr).contains("another --data-dir"), "{refused:?}");
 
     succeed(Command::new("gzip").arg(&file));
-    let (whole, cut) = (fs::read(file.with_extension("db.gz")).unwrap(), dir.join("cut.gz"));
+    let whole = fs::read(file.with_extension("db.gz")).unwrap();
+    let cut = dir.join("cut.gz");
     fs::write(&cut, &whole[..whole.len() - 20]).unwrap();
     let mut restore = Command::new(raft_server());
     let refused = restore.arg("restore").arg(cut).arg("--data-dir").arg(dir.join("cut")).output();

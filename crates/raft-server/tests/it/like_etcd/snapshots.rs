@@ -22,8 +22,12 @@ const UNIT: &str = include_str!("../../../../../deploy/raft-etcd.service");
 /// A snapshot of etcd with authentication enabled, 54 keys and two leases, at revision 1012.
 const REAL: &[u8] = include_bytes!("../../../../raft-etcd/src/snapshot/etcd-3.5.30.db");
 
-/// The keys, and the id, the TTL and the number of keys of each lease.
-type Content = (Vec<KeyValue>, BTreeSet<(i64, i64, usize)>);
+#[derive(Clone, PartialEq)]
+struct Content {
+    keys: Vec<KeyValue>,
+    /// For each lease: its id, its TTL, and the number of its keys.
+    leases: BTreeSet<(i64, i64, usize)>,
+}
 
 /// Two hosts, and a shell with the programs and the variables of the page.
 struct Hosts {
@@ -126,29 +130,33 @@ impl Hosts {
 /// The content of a member, and its revision.
 async fn content(cluster: &Cluster, id: u64) -> (Content, i64) {
     let channel = connect(&cluster.client_address(id)).await;
-    let (kv, mut leases) = (KvClient::new(channel.clone()), LeaseClient::new(channel));
+    let kv = KvClient::new(channel.clone());
+    let mut leases = LeaseClient::new(channel);
     let all = RangeRequest { key: "\0".into(), range_end: "\0".into(), ..RangeRequest::default() };
     until("a read", async || kv.clone().range(all.clone()).await.is_ok()).await;
-    let (keys, mut found) = (kv.clone().range(all).await.unwrap().into_inner(), BTreeSet::new());
+    let keys = kv.clone().range(all).await.unwrap().into_inner();
+    let mut found = BTreeSet::new();
     for lease in leases.lease_leases(LeaseLeasesRequest {}).await.unwrap().into_inner().leases {
         let request = LeaseTimeToLiveRequest { id: lease.id, keys: true };
         let lease = leases.lease_time_to_live(request).await.unwrap().into_inner();
         found.insert((lease.id, lease.granted_ttl, lease.keys.len()));
     }
-    ((keys.kvs, found), keys.header.unwrap().revision)
+    (Content { keys: keys.kvs, leases: found }, keys.header.unwrap().revision)
 }
 
 /// Writes enough keys for two levels of branches, with a new lease. The last change is a deletion.
 async fn write(cluster: &Cluster, lease: i64) {
     content(cluster, 1).await;
     let channel = connect(&cluster.client_address(1)).await;
-    let (mut kv, mut leases) = (KvClient::new(channel.clone()), LeaseClient::new(channel));
+    let mut kv = KvClient::new(channel.clone());
+    let mut leases = LeaseClient::new(channel);
     leases.lease_grant(LeaseGrantRequest { ttl: 600 + lease, id: lease }).await.unwrap();
     let put = |key: String, len: usize, lease| {
         let value = vec![b'v'; len].into();
         PutRequest { key: key.into(), value, lease, ..PutRequest::default() }
     };
-    let many = (0..120).map(|at| put(format!("many/{at}"), 2100 + at, lease * i64::from(at < 5)));
+    let many =
+        (0..120).map(|at| put(format!("many/{at}"), 2100 + at, if at < 5 { lease } else { 0 }));
     let success = many.map(|put| RequestOp { request: Some(Op::RequestPut(put)) }).collect();
     kv.txn(TxnRequest { success, ..TxnRequest::default() }).await.unwrap();
     for (name, len) in [("empty", 0), ("large", 300_000), ("twice", 1), ("twice", 2)] {
@@ -164,7 +172,7 @@ async fn procedure_of_the_manual_moves_keys_revisions_and_leases_there_and_back(
     hosts.start(1, "env -u ETCD_INITIAL_CLUSTER etcd --data-dir a.etcd");
     write(&hosts.cluster, 1).await;
     let (before, revision) = content(&hosts.cluster, 1).await;
-    assert_eq!((before.0.len(), before.1.len()), (122, 1));
+    assert_eq!((before.keys.len(), before.leases.len()), (122, 1));
     hosts.move_from_etcd().await;
     for id in [1, 2] {
         assert!(content(&hosts.cluster, id).await == (before.clone(), revision + 1_000_000_000));
@@ -185,8 +193,8 @@ async fn procedure_of_the_manual_moves_keys_revisions_and_leases_there_and_back(
 
     // etcd can change the trees, and they are still valid afterwards.
     write(&hosts.cluster, 3).await;
-    let compaction =
-        CompactionRequest { revision: content(&hosts.cluster, 1).await.1, physical: true };
+    let (_, revision) = content(&hosts.cluster, 1).await;
+    let compaction = CompactionRequest { revision, physical: true };
     let mut kv = KvClient::new(connect(&hosts.cluster.client_address(1)).await);
     kv.compact(compaction).await.unwrap();
     hosts.save_for_etcd();
@@ -208,7 +216,7 @@ async fn snapshot_from_a_pipe_restores_a_node_of_a_cluster_file() {
         shell(cluster.dir.path(), "cat etcd.db | \"$0\" restore - --id 1 --without-auth");
     assert!(code == Some(0) && output.contains("It has dropped 1 user and 1 role"), "{output}");
     cluster.start(1);
-    let ((keys, leases), revision) = content(&cluster, 1).await;
+    let (Content { keys, leases }, revision) = content(&cluster, 1).await;
     assert_eq!((keys.len(), leases.len(), revision), (54, 2, 1_000_001_012));
     assert_eq!(cluster.get("old").await.unwrap(), b"2");
 }
@@ -228,7 +236,8 @@ async fn no_node_starts_after_a_snapshot_from_a_pipe_did_not_fit_on_the_disk() {
 #[test]
 fn refused_snapshot_leaves_nothing_behind() {
     let cluster = Cluster::new(1);
-    let (dir, mut changed) = (cluster.dir.path(), REAL.to_vec());
+    let dir = cluster.dir.path();
+    let mut changed = REAL.to_vec();
     changed[20_000] ^= 1;
     let refuse = |arguments: &str, expected: &str| {
         let (code, output) = shell(dir, &format!("\"$0\" restore etcd.db {arguments}"));

@@ -25,7 +25,8 @@ const BOTH: &[ExtendedKeyUsagePurpose] = &[ServerAuth, ClientAuth];
 
 /// Creates the authority `NAME.crt` in the directory of a cluster.
 fn authority(cluster: &Cluster, name: &str) -> Issuer<'static, KeyPair> {
-    let (mut params, key) = (CertificateParams::default(), KeyPair::generate().unwrap());
+    let mut params = CertificateParams::default();
+    let key = KeyPair::generate().unwrap();
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     params.distinguished_name.push(DnType::CommonName, name);
     let file = cluster.dir.path().join(format!("{name}.crt"));
@@ -35,13 +36,15 @@ fn authority(cluster: &Cluster, name: &str) -> Issuer<'static, KeyPair> {
 
 /// Writes `NAME.pem` with a certificate that has this common name, and with its key.
 fn issue(
-    (cluster, issuer): (&Cluster, &Issuer<'_, KeyPair>),
+    cluster: &Cluster,
+    issuer: &Issuer<'_, KeyPair>,
     name: &str,
     hosts: &[&str],
     usages: &[ExtendedKeyUsagePurpose],
 ) {
     let hosts: Vec<_> = hosts.iter().map(|&host| host.to_owned()).collect();
-    let (mut params, key) = (CertificateParams::new(hosts).unwrap(), KeyPair::generate().unwrap());
+    let mut params = CertificateParams::new(hosts).unwrap();
+    let key = KeyPair::generate().unwrap();
     params.distinguished_name.push(DnType::CommonName, name);
     params.extended_key_usages = usages.to_vec();
     let pem = params.signed_by(&key, issuer).unwrap().pem() + &key.serialize_pem();
@@ -54,19 +57,14 @@ fn issue(
 fn prepared(size: usize) -> (Cluster, Issuer<'static, KeyPair>) {
     let cluster = Cluster::new(size);
     let issuer = authority(&cluster, "ca");
-    let ours = (&cluster, &issuer);
     for id in cluster.ids() {
-        issue(ours, &format!("m{id}"), &[host_of(&peer_address(&cluster, id))], BOTH);
+        issue(&cluster, &issuer, &format!("m{id}"), &[host_of(&peer_address(&cluster, id))], BOTH);
     }
-    issue(ours, "server", &["127.0.0.1"], &[ServerAuth]);
-    issue(ours, "admin", &[], &[ClientAuth]);
-    issue(ours, "web", &["127.0.1.9", "*.web.example"], &[ClientAuth]);
-    issue(
-        (&cluster, &authority(&cluster, "other")),
-        "foreign",
-        &["127.0.1.2", "a.web.example"],
-        BOTH,
-    );
+    issue(&cluster, &issuer, "server", &["127.0.0.1"], &[ServerAuth]);
+    issue(&cluster, &issuer, "admin", &[], &[ClientAuth]);
+    issue(&cluster, &issuer, "web", &["127.0.1.9", "*.web.example"], &[ClientAuth]);
+    let other_issuer = authority(&cluster, "other");
+    issue(&cluster, &other_issuer, "foreign", &["127.0.1.2", "a.web.example"], BOTH);
     (cluster, issuer)
 }
 
@@ -78,7 +76,8 @@ fn peer_address(cluster: &Cluster, id: u64) -> String {
 /// The command of a member with TLS at both ports. Later flags replace earlier ones.
 fn member(cluster: &Cluster, id: u64, more: &str) -> Command {
     let all = cluster.ids().map(|id| format!("m{id}=https://{}", peer_address(cluster, id)));
-    let (all, peer) = (all.collect::<Vec<_>>().join(","), peer_address(cluster, id));
+    let all = all.collect::<Vec<_>>().join(",");
+    let peer = peer_address(cluster, id);
     let line = format!(
         "--name m{id} --data-dir data/n{id} --heartbeat-interval 50 --election-timeout 500 \
          --initial-cluster {all} --listen-peer-urls https://{peer} --peer-trusted-ca-file ca.crt \
@@ -130,7 +129,8 @@ async fn call<A: prost::Message + Default + 'static>(
     client.ready().await.unwrap();
     let path = PathAndQuery::try_from(path).unwrap();
     let sent = client.server_streaming(Request::new(message), path, ProstCodec::default()).await;
-    let (mut stream, mut answers) = (sent?.into_inner(), Vec::new());
+    let mut stream = sent?.into_inner();
+    let mut answers = Vec::new();
     while let Some(answer) = stream.message().await? {
         answers.push(answer);
     }
@@ -158,7 +158,8 @@ async fn refusal(cluster: &Cluster, name: &str, from: u64, announced: &str) -> S
 #[tokio::test]
 async fn client_port_needs_an_allowed_certificate_except_at_its_http_url() {
     let (mut cluster, _) = prepared(1);
-    let (secure, plain) = (cluster.client_address(1), cluster.http_address(1));
+    let secure = cluster.client_address(1);
+    let plain = cluster.http_address(1);
     let flags = format!(
         "--trusted-ca-file ca.crt --client-cert-allowed-hostname a.web.example \
          --listen-client-urls https://{secure},http://{plain}"
@@ -201,7 +202,8 @@ async fn versions_and_cipher_suites_restrict_both_ports() {
 async fn peer_port_admits_only_the_certificate_for_the_host_of_a_member() {
     let (mut cluster, _) = prepared(3);
     start(&mut cluster, 1, "").await;
-    let (port, own) = (peer_address(&cluster, 1), peer_address(&cluster, 2));
+    let port = peer_address(&cluster, 1);
+    let own = peer_address(&cluster, 2);
     for name in ["", "foreign"] {
         assert!(open(&cluster, &port, name).await.is_err(), "{name}");
     }
@@ -244,7 +246,8 @@ async fn allowed_names_restrict_peers_in_both_directions() {
         let has_line = || cluster.log(1).lines().any(|it| it.contains(line) && it.contains(why));
         until(line, async || has_line()).await;
     }
-    let (port, third) = (peer_address(&cluster, 1), peer_address(&cluster, 3));
+    let port = peer_address(&cluster, 1);
+    let third = peer_address(&cluster, 3);
     assert!(open(&cluster, &port, "m2").await.is_err());
     assert!(refusal(&cluster, "m3", 2, &third).await.contains("needs a certificate of its own"));
     assert!(
@@ -271,7 +274,8 @@ async fn members_forward_writes_and_accept_an_unknown_leader() {
         start(&mut cluster, id, "").await;
     }
     let name = ClusterSpec::load(&cluster.data_dir(1).join("cluster.yaml")).unwrap().name;
-    let (peer, client) = (peer_address(&cluster, 3), cluster.client_address(3));
+    let peer = peer_address(&cluster, 3);
+    let client = cluster.client_address(3);
     let text = format!(
         "cluster: {{name: {name}}}\nnodes: [{{id: 3, peer: {peer}, client: {client}, http: 'off'}}]\n\
          tls: {{peers: {{cert: m3.pem, key: m3.pem, ca: ca.crt}}}}\n"
@@ -290,13 +294,13 @@ async fn members_forward_writes_and_accept_an_unknown_leader() {
 async fn renewed_certificate_is_used_and_a_damaged_file_is_not() {
     let (mut cluster, issuer) = prepared(1);
     start(&mut cluster, 1, "").await;
-    let (address, client) =
-        (cluster.client_address(1), credentials(&cluster, "", &Protocols::all()));
+    let address = cluster.client_address(1);
+    let client = credentials(&cluster, "", &Protocols::all());
     let names = async || dial(&address, &client).await.map(|it| it.remote_names()).ok();
     fs::write(cluster.dir.path().join("server.pem"), "damaged").unwrap();
     logged(&cluster, "keeps the old certificates").await;
     assert_eq!(names().await, Some(Vec::new()));
-    issue((&cluster, &issuer), "server", &["127.0.0.1", "new.example"], &[ServerAuth]);
+    issue(&cluster, &issuer, "server", &["127.0.0.1", "new.example"], &[ServerAuth]);
     until("the new certificate", async || names().await.is_some_and(|it| it == ["new.example"]))
         .await;
 }
@@ -305,7 +309,7 @@ async fn renewed_certificate_is_used_and_a_damaged_file_is_not() {
 async fn rights_belong_to_the_common_name() {
     let (mut cluster, issuer) = prepared(1);
     for name in ["Admin", ".nodes"] {
-        issue((&cluster, &issuer), name, &[], &[ClientAuth]);
+        issue(&cluster, &issuer, name, &[], &[ClientAuth]);
     }
     let more = "tls:\n  clients: {cert: server.pem, key: server.pem, ca: ca.crt}\n  \
                 peers: {cert: m1.pem, key: m1.pem, ca: ca.crt}\n\

@@ -36,7 +36,8 @@ fn restore(cluster: &mut Cluster, backup: &[u8], name: &str, more: &str) {
 async fn node_that_lags_neither_uses_an_old_right_nor_misses_a_new_one() {
     let (cluster, root) = started(3, "raft: {election_timeout: 2-4s}\n").await;
     let leader = cluster.leader().await;
-    let (follower, root) = (leader % 3 + 1, root.moved(&cluster, leader).await);
+    let follower = leader % 3 + 1;
+    let root = root.moved(&cluster, leader).await;
     let channel = Caller::at(&cluster, follower).await.channel;
     let resumed = async |caller: &Caller, key: &str| {
         let caller = Caller { channel: channel.clone(), ..caller.clone() };
@@ -44,7 +45,8 @@ async fn node_that_lags_neither_uses_an_old_right_nor_misses_a_new_one() {
             tokio::task::yield_now().await;
             cluster.signal(follower, Signal::SIGCONT);
         };
-        tokio::join!(caller.put(key), resume).0
+        let (result, ()) = tokio::join!(caller.put(key), resume);
+        result
     };
     for name in ["a", "b", "c"] {
         let key = format!("{name}/key");
@@ -76,7 +78,8 @@ async fn stream_ends_when_its_user_loses_the_right() {
     {
         let name = format!("user{at}");
         root.add_user(&name).await;
-        let (user, key) = (root.log_in(&name, PASSWORD).await.unwrap(), format!("{name}/key"));
+        let user = root.log_in(&name, PASSWORD).await.unwrap();
+        let key = format!("{name}/key");
         let (mut watch, _created) = user.watch(&key, "").await;
         let mut observer =
             user.begin::<()>("/v3electionpb.Election/Observe", key.clone(), false).await.unwrap();

@@ -97,9 +97,11 @@ async fn certificate_names_a_user_unless_the_file_lists_it() {
         cluster.start(1);
         logged(&cluster, "gave root the password").await;
         let named = async |name| with_certificate(&cluster, name).await;
-        let (admin, web, reader) =
-            (named("admin").await, named("web").await, named("reader").await);
-        let (denied, is_listed) = (Err(Code::PermissionDenied), !access.is_empty());
+        let admin = named("admin").await;
+        let web = named("web").await;
+        let reader = named("reader").await;
+        let denied = Err(Code::PermissionDenied);
+        let is_listed = !access.is_empty();
         assert_eq!(web.put("web/a").await, denied);
         let root = reader.log_in("root", ROOT_PASSWORD).await.unwrap();
         root.add_user("web").await;

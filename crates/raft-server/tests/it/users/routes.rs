@@ -70,7 +70,8 @@ async fn every_json_route_refuses_a_caller_without_credentials_or_is_open_on_pur
     let table = include_str!("../../../../raft-etcd/src/json/paths.rs");
     let routes =
         table.lines().filter_map(|line| line.trim().strip_prefix('"')?.split_once("\" => \""));
-    let (mut http, mut refused) = (HttpClient::http1(&cluster).await, 0);
+    let mut http = HttpClient::http1(&cluster).await;
+    let mut refused = 0;
     for (route, path) in routes.map(|(route, path)| (route, path.trim_end_matches(['"', ',']))) {
         if !OPEN.contains(&path) && path != WATCH {
             let (code, answer) = http.call(route, &json!({})).await;

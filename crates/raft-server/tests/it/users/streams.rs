@@ -67,7 +67,8 @@ async fn loss_of_an_unused_right_ends_nothing() {
         root.call("Auth/AuthDisable", ()).await.unwrap();
         web.call("/v3lockpb.Lock/Unlock", held.key).await.unwrap();
     };
-    tokio::join!(lock(&web, grant(&web).await), revocation).0.unwrap();
+    let (waited, ()) = tokio::join!(lock(&web, grant(&web).await), revocation);
+    waited.unwrap();
     web.put("web/a").await.unwrap();
     assert_eq!(watch.message().await.unwrap().unwrap().events.len(), 1);
     renewals.send(renewal).await.unwrap();
