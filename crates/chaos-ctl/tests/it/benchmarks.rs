@@ -32,10 +32,10 @@ fn printed(name: &str, args: &[&str]) -> String {
 /// The error of a script that must refuse its input.
 fn refused(name: &str, args: &[&str]) -> String {
     let output = script(name, args);
-    let said = text(&output.stderr);
-    assert!(output.status.code() == Some(2) && said.starts_with("error: "), "{said}");
-    assert!(said.matches("error: ").count() == 1 && output.stdout.is_empty(), "{said}");
-    said
+    let stderr = text(&output.stderr);
+    assert!(output.status.code() == Some(2) && stderr.starts_with("error: "), "{stderr}");
+    assert!(stderr.matches("error: ").count() == 1 && output.stdout.is_empty(), "{stderr}");
+    stderr
 }
 
 const DATA: &str = "docs/measured/etcd.json";
@@ -80,8 +80,8 @@ fn new_figures_reach_both_pages_with_the_ratios_within_each_round() {
         }
     }
     fs::write(dir.path().join(DATA), data.to_string()).unwrap();
-    let said = refused("bench-pages", &["--root", copy, "--check"]);
-    assert!(said.contains("README.md and docs/reference/performance.md"), "{said}");
+    let stderr = refused("bench-pages", &["--root", copy, "--check"]);
+    assert!(stderr.contains("README.md and docs/reference/performance.md"), "{stderr}");
     assert_eq!(pages(dir.path()), pages(&root()));
 
     printed("bench-pages", &["--root", copy]);
@@ -101,7 +101,7 @@ fn incomplete_data_or_markers_change_no_page() {
     without_kills["kills"] = json!({});
     let [_, page] = pages(&root());
     let without_end = page.replacen("<!-- end of figures -->", "", 1);
-    for (file, content, says) in [
+    for (file, content, expected) in [
         (DATA, without_kills.to_string(), "no figures for the part `headline`"),
         (DATA, "{}".to_owned(), "is not the data of a run"),
         (PAGES[1], without_end, "must contain `<!-- figures: setup -->` once"),
@@ -110,8 +110,8 @@ fn incomplete_data_or_markers_change_no_page() {
         let (dir, _) = copy_of_pages();
         fs::write(dir.path().join(file), content).unwrap();
         let before = pages(dir.path());
-        let said = refused("bench-pages", &["--root", dir.path().to_str().unwrap()]);
-        assert!(said.contains(says), "{said}");
+        let stderr = refused("bench-pages", &["--root", dir.path().to_str().unwrap()]);
+        assert!(stderr.contains(expected), "{stderr}");
         assert_eq!(pages(dir.path()), before);
     }
 }
@@ -149,9 +149,9 @@ fn benchmark_compares_with_etcd() {
     ] {
         assert!(shown.lines().any(|shown| shown.starts_with(line)), "no {line:?} in\n{shown}");
     }
-    let told: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
-    let cells = told["cells"].as_array().unwrap();
-    assert_eq!(cells.len(), 5, "{told:#}");
+    let figures: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+    let cells = figures["cells"].as_array().unwrap();
+    assert_eq!(cells.len(), 5, "{figures:#}");
     for cell in cells {
         let rates = cell["figures"]["raft"]["per_s"].as_array().unwrap();
         assert!(rates.len() == 2 && rates[0].as_f64().unwrap() > 0.0, "{cell:#}");
@@ -238,7 +238,7 @@ fn growth_is_a_table_and_a_picture_for_each_part() {
 fn benchmark_invalid_options_are_refused() {
     let dir = tempfile::tempdir().unwrap();
     let taken = dir.path().to_str().unwrap();
-    for (name, args, says) in [
+    for (name, args, expected) in [
         ("bench-growth", &[][..], "the following arguments are required: DIR"),
         ("bench-growth", &["out", "--only", "nodes all"], "unknown part `all`: expected nodes, "),
         ("bench-growth", &[taken, "--dir", taken], " already exists"),
@@ -248,7 +248,7 @@ fn benchmark_invalid_options_are_refused() {
         ("bench-vs-etcd.sh", &["--value-sizes", ""], "the list is empty"),
         ("bench-vs-etcd.sh", &["-z", "0s"], "invalid duration `0s`"),
     ] {
-        let said = refused(name, args);
-        assert!(said.contains(says), "{said}");
+        let stderr = refused(name, args);
+        assert!(stderr.contains(expected), "{stderr}");
     }
 }

@@ -36,9 +36,9 @@ fn start_run(test_dir: &TestDir, yaml: &str, args: &[&str]) -> Child {
 /// Waits for the expected exit code, and returns the output.
 fn expect(code: i32, child: Child) -> String {
     let output = finish(child);
-    let said = text(&output.stdout) + &text(&output.stderr);
-    assert_eq!(output.status.code(), Some(code), "{said}");
-    said
+    let printed = text(&output.stdout) + &text(&output.stderr);
+    assert_eq!(output.status.code(), Some(code), "{printed}");
+    printed
 }
 
 fn results(test_dir: &TestDir, dir: &str) -> Value {
@@ -51,20 +51,23 @@ fn results(test_dir: &TestDir, dir: &str) -> Value {
 fn the_same_load_runs_with_faults_and_without() {
     let _permit = Permit::acquire();
     let test_dir = TestDir::new();
-    let said = expect(0, start_run(&test_dir, KILL, &["--against-calm"]));
-    assert_eq!(said.matches(" killed; writes ").count(), 1, "{said}");
-    assert!(said.contains("\n   1 ") && !said.contains("SIGKILL"), "no events: {said}");
-    assert!(said.contains(" --seed 7 --bin ./my-server --against-calm\n"), "{said}");
+    let printed = expect(0, start_run(&test_dir, KILL, &["--against-calm"]));
+    assert_eq!(printed.matches(" killed; writes ").count(), 1, "{printed}");
+    assert!(printed.contains("\n   1 ") && !printed.contains("SIGKILL"), "no events: {printed}");
+    assert!(printed.contains(" --seed 7 --bin ./my-server --against-calm\n"), "{printed}");
     let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
-    let lines: Vec<&str> = said.lines().skip_while(|it| words(it) != "calm chaos change").collect();
-    let [_header, table @ .., "", cost, lost, "", verdict] = &lines[..] else { panic!("{said}") };
+    let lines: Vec<&str> =
+        printed.lines().skip_while(|it| words(it) != "calm chaos change").collect();
+    let [_header, table @ .., "", cost, lost, "", verdict] = &lines[..] else {
+        panic!("{printed}")
+    };
     // If the run with faults was faster, an explanation follows the figures.
     let figures = &table[..3];
-    assert!(cost.starts_with("1 leader kill: writes stopped for "), "{said}");
-    assert!(lost.starts_with("0 of ") && lost.ends_with(" lost, 0 applied twice"), "{said}");
-    assert!(!said.contains("linearizable"), "passed checks need -v: {said}");
-    assert!(figures.iter().all(|line| !line.contains(" - ")), "all is measured: {said}");
-    assert!(verdict.starts_with("PASS  short  1 fault took effect"), "{said}");
+    assert!(cost.starts_with("1 leader kill: writes stopped for "), "{printed}");
+    assert!(lost.starts_with("0 of ") && lost.ends_with(" lost, 0 applied twice"), "{printed}");
+    assert!(!printed.contains("linearizable"), "passed checks need -v: {printed}");
+    assert!(figures.iter().all(|line| !line.contains(" - ")), "all is measured: {printed}");
+    assert!(verdict.starts_with("PASS  short  1 fault took effect"), "{printed}");
 
     let chaos = results(&test_dir, "run");
     let calm = &chaos["calm"];
@@ -86,20 +89,20 @@ fn the_same_load_runs_with_faults_and_without() {
     expect(0, start(&test_dir, &["verify", "run"]));
     std::fs::rename(test_dir.path("run/calm"), test_dir.path("own")).unwrap();
     std::os::unix::fs::symlink(".", test_dir.path("run/calm")).unwrap();
-    let said = expect(10, start(&test_dir, &["verify", "run"]));
-    assert!(said.ends_with("  calm run: run/calm belongs to another run\n"), "{said}");
+    let printed = expect(10, start(&test_dir, &["verify", "run"]));
+    assert!(printed.ends_with("  calm run: run/calm belongs to another run\n"), "{printed}");
     std::fs::remove_file(test_dir.path("run/calm")).unwrap();
     std::fs::rename(test_dir.path("own"), test_dir.path("run/calm")).unwrap();
     let path = test_dir.path("run/calm/load/lists.json");
     let lists = std::fs::read_to_string(&path).unwrap();
     std::fs::write(&path, lists.replace("\"lost\":0", "\"lost\":7")).unwrap();
-    let said = expect(5, start(&test_dir, &["verify", "run"]));
-    assert!(said.contains("FAILED   the calm run passed"), "{said}");
+    let printed = expect(5, start(&test_dir, &["verify", "run"]));
+    assert!(printed.contains("FAILED   the calm run passed"), "{printed}");
     std::fs::remove_file(test_dir.path("run/calm/results.json")).unwrap();
     expect(10, start(&test_dir, &["verify", "run"]));
 
-    let said = expect(0, start(&test_dir, &["replay", "run", "--bin", "./my-server", "--json"]));
-    let again: Value = serde_json::from_str(&said).unwrap();
+    let printed = expect(0, start(&test_dir, &["replay", "run", "--bin", "./my-server", "--json"]));
+    let again: Value = serde_json::from_str(&printed).unwrap();
     assert_eq!(again, results(&test_dir, "run-again"));
     assert_eq!(again["calm"]["verdict"], "PASS");
 }
@@ -117,9 +120,9 @@ fn an_interrupted_calm_run_is_no_pass() {
         "if the program is killed now"
     );
     signal(&child, Signal::SIGINT);
-    let said = expect(130, child);
-    assert!(said.contains("SIGKILL"), "the events: {said}");
-    assert!(said.ends_with("\nINCONCLUSIVE  short  calm run: interrupted\n"), "{said}");
+    let printed = expect(130, child);
+    assert!(printed.contains("SIGKILL"), "the events: {printed}");
+    assert!(printed.ends_with("\nINCONCLUSIVE  short  calm run: interrupted\n"), "{printed}");
     assert_eq!(of_kind(&events(&test_dir.path("run/calm/events.jsonl")), "stopped").len(), 1);
 
     // The next run tells its fault long before its end. If it is interrupted then, no calm run
@@ -138,11 +141,11 @@ fn a_scenario_without_faults_passes() {
     let _permit = Permit::acquire();
     let test_dir = TestDir::new();
     let yaml = "duration: 100ms\nexpect: {answers_within: 1m}\n";
-    let said = expect(0, start_run(&test_dir, yaml, &[]));
-    assert!(said.contains("every request served"), "{said}");
+    let printed = expect(0, start_run(&test_dir, yaml, &[]));
+    assert!(printed.contains("every request served"), "{printed}");
     let skipped = "\nskipped  recovered, the faults took effect, enough load before the faults\n";
-    assert!(said.contains(skipped), "{said}");
-    assert!(said.ends_with("the load ran without faults, and all checks passed\n"), "{said}");
+    assert!(printed.contains(skipped), "{printed}");
+    assert!(printed.ends_with("the load ran without faults, and all checks passed\n"), "{printed}");
     expect(0, start(&test_dir, &["verify", "run"]));
     expect(0, start(&test_dir, &["plan", "run/executed.yaml"]));
 }
@@ -150,13 +153,13 @@ fn a_scenario_without_faults_passes() {
 #[test]
 fn a_comparison_needs_faults_and_new_clusters() {
     let test_dir = TestDir::new();
-    let said = expect(2, start_run(&test_dir, "duration: 1s\n", &["--against-calm"]));
-    assert!(said.contains("--against-calm needs faults"), "{said}");
-    let said =
+    let printed = expect(2, start_run(&test_dir, "duration: 1s\n", &["--against-calm"]));
+    assert!(printed.contains("--against-calm needs faults"), "{printed}");
+    let printed =
         expect(2, start_run(&test_dir, KILL, &["--against-calm", "--config", "cluster.yaml"]));
-    assert!(said.contains("--against-calm needs a new cluster"), "{said}");
+    assert!(printed.contains("--against-calm needs a new cluster"), "{printed}");
     assert!(!test_dir.path("run").exists());
     std::fs::create_dir_all(test_dir.path("run/calm/mine")).unwrap();
-    let said = expect(2, start_run(&test_dir, KILL, &["--against-calm"]));
-    assert!(said.contains("run/calm is not empty"), "{said}");
+    let printed = expect(2, start_run(&test_dir, KILL, &["--against-calm"]));
+    assert!(printed.contains("run/calm is not empty"), "{printed}");
 }

@@ -63,8 +63,8 @@ fn a_server_that_is_stopped_holds_up_no_command() {
     let leader =
         || json(&test_dir, &["get-leader", "--wait", "30s", "-o", "json"]).1["node"].clone();
     for leads in [false, true] {
-        let led = leader().as_u64().unwrap();
-        let id = if leads { led } else { led % 3 + 1 };
+        let leader_id = leader().as_u64().unwrap();
+        let id = if leads { leader_id } else { leader_id % 3 + 1 };
         let stopped = Stopped::node(&test_dir, id);
         for command in [
             &["put", "k", "v"][..],
@@ -80,19 +80,19 @@ fn a_server_that_is_stopped_holds_up_no_command() {
             &["set-config", "--demote", "9", "--dry-run"],
         ] {
             let output = client(&test_dir, &[&["--timeout", "20s"], command].concat());
-            let said = text(&output.stderr);
+            let stderr = text(&output.stderr);
             // The last command is invalid, and only a leader that answers can report this.
             let expected = if command[0] == "set-config" { 2 } else { 0 };
-            assert_eq!(output.status.code(), Some(expected), "{command:?}: {said}");
+            assert_eq!(output.status.code(), Some(expected), "{command:?}: {stderr}");
         }
         assert_ne!(leader(), id, "a stopped node cannot lead");
         for command in ["status", "health", "hash"] {
-            let (code, told) = json(&test_dir, &[command, "-o", "json"]);
-            let nodes = told["nodes"].as_array().unwrap();
+            let (code, report) = json(&test_dir, &[command, "-o", "json"]);
+            let nodes = report["nodes"].as_array().unwrap();
             let node = nodes.iter().find(|node| node["id"] == id).unwrap();
-            assert!(node["error"].to_string().contains("no answer in time"), "{told}");
+            assert!(node["error"].to_string().contains("no answer in time"), "{report}");
             // All three nodes are listed. The other two are healthy, or an election is in progress.
-            assert_eq!((code, nodes.len()), (Some(8), 3), "{command}: {told}");
+            assert_eq!((code, nodes.len()), (Some(8), 3), "{command}: {report}");
         }
         drop(stopped);
     }
@@ -135,9 +135,9 @@ fn a_bench_says_that_it_missed_the_faults() {
 fn the_commands_of_the_page_on_the_client_work() {
     let test_dir = up();
     let bin = built("raft-client");
-    let typed = commands("docs/guides/command-line.md");
-    assert!(typed.len() >= 8, "{typed:?}");
-    for command in typed {
+    let lines = commands("docs/guides/command-line.md");
+    assert!(lines.len() >= 8, "{lines:?}");
+    for command in lines {
         let child: Child = shell(&test_dir, bin.parent().unwrap(), &command);
         let output = finish(child);
         let out = text(&output.stdout);

@@ -34,24 +34,24 @@ fn nodes_are_killed_and_come_back_and_nothing_is_left() {
     let args = ["up", "--kill-interval", "1-2s", "--downtime", "500ms", "--first", "500ms"];
     let rest = ["--target", "leader", "--duration", "8s", "--seed", "7", "--fresh"];
     let output = test_dir.run(&with_server(&[&args[..], &rest[..]].concat()));
-    let said = text(&output.stdout);
-    assert_eq!(code(&output), 0, "{said}{}", text(&output.stderr));
+    let stdout = text(&output.stdout);
+    assert_eq!(code(&output), 0, "{stdout}{}", text(&output.stderr));
     for part in
         ["seed 7", "KILL", "LEADER", "START", "HEALTHY", "next fault in", "all processes ended"]
     {
-        assert!(said.contains(part), "{part} is in:\n{said}");
+        assert!(stdout.contains(part), "{part} is in:\n{stdout}");
     }
 
     let seen = events(&test_dir.path(".raft/test/events.jsonl"));
     let kills = of_kind(&seen, "kill");
-    assert!(!kills.is_empty(), "{said}");
+    assert!(!kills.is_empty(), "{stdout}");
     assert!(kills.iter().all(|kill| kill["role"] == "leader"), "{kills:?}");
     let after = |kind: &str| of_kind(&seen, kind).len();
-    assert_eq!((after("start"), after("healthy")), (kills.len(), kills.len()), "{said}");
+    assert_eq!((after("start"), after("healthy")), (kills.len(), kills.len()), "{stdout}");
     let elected = of_kind(&seen, "leader");
     let elected = elected.iter().filter(|event| event["after_us"].is_u64());
-    assert_eq!(elected.count(), kills.len(), "{said}");
-    assert!(said.contains("hash n1=n2=n3 @ index"), "{said}");
+    assert_eq!(elected.count(), kills.len(), "{stdout}");
+    assert!(stdout.contains("hash n1=n2=n3 @ index"), "{stdout}");
     wait_until_gone(&pids_of(&seen));
 }
 
@@ -62,11 +62,14 @@ fn a_cluster_outlives_the_disk_of_its_output() {
     let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
     let mut command = test_dir.command(&with_server(&["up", "--duration", "2s"]));
     let output = finish(command.stdout(full).spawn().unwrap());
-    let said = text(&output.stderr);
-    assert_eq!(code(&output), 1, "{said}");
+    let stderr = text(&output.stderr);
+    assert_eq!(code(&output), 1, "{stderr}");
     let what = "could not write to standard output: No space left on device (os error 28)";
-    assert!(said.starts_with(&format!("warning: {what}; the cluster keeps running\n")), "{said}");
-    assert!(said.ends_with(&format!("error: {what}\n")), "{said}");
+    assert!(
+        stderr.starts_with(&format!("warning: {what}; the cluster keeps running\n")),
+        "{stderr}"
+    );
+    assert!(stderr.ends_with(&format!("error: {what}\n")), "{stderr}");
     let seen = events(&test_dir.path(".raft/test/events.jsonl"));
     let notes = of_kind(&seen, "note");
     assert_eq!(notes[0]["text"], format!("{what}; the cluster keeps running"), "{seen:?}");
@@ -91,12 +94,13 @@ fn a_node_that_dies_by_itself_is_started_again_and_makes_the_run_fail() {
     signal(&child, Signal::SIGINT);
     let output = finish(child);
     assert_eq!(code(&output), 9, "{output:?}");
-    let said = text(&output.stdout);
-    let shown: Vec<Value> = said.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    let stdout = text(&output.stdout);
+    let shown: Vec<Value> =
+        stdout.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     assert_eq!(shown, events(&file));
     let crash = of_kind(&shown, "crash")[0];
     assert_eq!((&crash["node"], &crash["cause"]), (&Value::from(2), &Value::from("SIGABRT")));
-    assert_eq!(of_kind(&shown, "crash").len(), 1, "{said}");
+    assert_eq!(of_kind(&shown, "crash").len(), 1, "{stdout}");
     wait_until_gone(&pids_of(&events(&file)));
 }
 
@@ -168,8 +172,8 @@ fn run_without_evidence_says_so() {
         .arg(&*SERVER);
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     let output = finish(command.spawn().unwrap());
-    let said = text(&output.stdout);
-    assert_eq!(code(&output), 10, "{said}{}", text(&output.stderr));
-    assert!(said.contains("INCONCLUSIVE  calm"), "{said}");
-    assert!(said.contains("no fault took effect"), "{said}");
+    let stdout = text(&output.stdout);
+    assert_eq!(code(&output), 10, "{stdout}{}", text(&output.stderr));
+    assert!(stdout.contains("INCONCLUSIVE  calm"), "{stdout}");
+    assert!(stdout.contains("no fault took effect"), "{stdout}");
 }

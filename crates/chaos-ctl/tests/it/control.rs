@@ -16,41 +16,41 @@ fn code(output: &Output) -> i32 {
 
 /// The tests start the program by its path, so its messages contain this path in commands that the
 /// user may type. This replaces the path by the name.
-pub(crate) fn by_name(said: &str) -> String {
+pub(crate) fn by_name(printed: &str) -> String {
     let program = assert_cmd::cargo::cargo_bin!("chaos-ctl").display().to_string();
-    assert!(!said.contains("`chaos-ctl "), "without the path: {said}");
-    said.replace(&format!("`{program} "), "`chaos-ctl ")
+    assert!(!printed.contains("`chaos-ctl "), "without the path: {printed}");
+    printed.replace(&format!("`{program} "), "`chaos-ctl ")
 }
 
 /// A cluster in the background. It is stopped on drop.
-struct Served {
+struct DetachedCluster {
     test_dir: TestDir,
 }
 
-impl Served {
+impl DetachedCluster {
     fn start(more: &[&str]) -> Self {
         let test_dir = TestDir::new();
         let program = built("raft-server");
-        let served = Self { test_dir };
+        let cluster = Self { test_dir };
         let args = ["up", "--detach", "--wait", "--bin", program.to_str().unwrap()];
-        let output = served.test_dir.run(&[&args[..], more].concat());
+        let output = cluster.test_dir.run(&[&args[..], more].concat());
         assert_eq!(code(&output), 0, "{output:?}");
-        served
+        cluster
     }
 
     /// The output of a command that must succeed.
-    fn ordered(&self, args: &[&str]) -> String {
+    fn succeed(&self, args: &[&str]) -> String {
         let output = self.test_dir.run(args);
-        let said = text(&output.stdout);
-        assert_eq!(code(&output), 0, "{args:?}: {said}{}", text(&output.stderr));
+        let stdout = text(&output.stdout);
+        assert_eq!(code(&output), 0, "{args:?}: {stdout}{}", text(&output.stderr));
         assert_eq!(text(&output.stderr), "", "{args:?}");
-        by_name(&said)
+        by_name(&stdout)
     }
 
     /// The error of a command that must be refused.
-    fn refused(&self, args: &[&str], with: i32) -> String {
+    fn refused(&self, args: &[&str], exit_code: i32) -> String {
         let output = self.test_dir.run(args);
-        assert_eq!(code(&output), with, "{args:?}: {output:?}");
+        assert_eq!(code(&output), exit_code, "{args:?}: {output:?}");
         assert_eq!(text(&output.stdout), "", "{args:?}");
         by_name(&text(&output.stderr))
     }
@@ -63,7 +63,7 @@ impl Served {
         serde_json::from_slice(&self.test_dir.run(&["status", "-o", "json"]).stdout).unwrap()
     }
 
-    fn wait_until_whole(&self) {
+    fn wait_until_healthy(&self) {
         wait_for("a cluster that is whole", || {
             (code(&self.test_dir.run(&["status"])) == 0).then_some(())
         });
@@ -78,7 +78,7 @@ impl Served {
     }
 }
 
-impl Drop for Served {
+impl Drop for DetachedCluster {
     fn drop(&mut self) {
         let down = self.test_dir.run(&["down"]);
         assert!(down.status.success() || std::thread::panicking(), "{down:?}");
@@ -87,66 +87,72 @@ impl Drop for Served {
 
 #[test]
 fn commands_stop_start_and_pause_nodes() {
-    let served = Served::start(&[]);
-    let socket = served.test_dir.path(".raft/test/control.sock");
+    let cluster = DetachedCluster::start(&[]);
+    let socket = cluster.test_dir.path(".raft/test/control.sock");
     assert_eq!(fs::metadata(&socket).unwrap().permissions().mode() & 0o777, 0o600);
 
-    let pid = served.pid(2).unwrap();
-    let said = served.ordered(&["stop", "n2"]);
-    assert!(said.contains(&format!("pid {pid}, SIGTERM; ended after")), "{said}");
-    assert!(said.contains("exit code 0\n2 of 3 nodes up; down until `chaos-ctl start n"), "{said}");
-    assert!(served.pid(2).is_none());
-    assert_eq!(served.ordered(&["stop", "2"]), "n2 is already down, and stays down\n");
-    let hint = served.refused(&["kill", "n2"], 2);
+    let pid = cluster.pid(2).unwrap();
+    let printed = cluster.succeed(&["stop", "n2"]);
+    assert!(printed.contains(&format!("pid {pid}, SIGTERM; ended after")), "{printed}");
+    assert!(
+        printed.contains("exit code 0\n2 of 3 nodes up; down until `chaos-ctl start n"),
+        "{printed}"
+    );
+    assert!(cluster.pid(2).is_none());
+    assert_eq!(cluster.succeed(&["stop", "2"]), "n2 is already down, and stays down\n");
+    let hint = cluster.refused(&["kill", "n2"], 2);
     assert!(hint.starts_with("error: n2 is already down\n\nhint: "), "{hint}");
-    let said = served.ordered(&["start", "n2"]);
-    assert!(said.starts_with("n2 started, pid ") && said.contains("was down"), "{said}");
-    served.wait_until_whole();
-    let pid = served.pid(2).unwrap();
-    assert_eq!(served.ordered(&["start", "n2"]), format!("n2 is already running, pid {pid}\n"));
+    let printed = cluster.succeed(&["start", "n2"]);
+    assert!(printed.starts_with("n2 started, pid ") && printed.contains("was down"), "{printed}");
+    cluster.wait_until_healthy();
+    let pid = cluster.pid(2).unwrap();
+    assert_eq!(cluster.succeed(&["start", "n2"]), format!("n2 is already running, pid {pid}\n"));
 
-    let leader = served.leader();
-    let said = served.ordered(&["kill", "leader", "--restart-after", "200ms"]);
-    assert!(said.starts_with(&format!("n{leader} leader, pid ")), "{said}");
-    assert!(said.contains("SIGKILL; ended after"), "{said}");
-    assert!(said.contains("starts again 200 ms after the signal"), "{said}");
-    served.wait_until_whole();
-    let said = served.ordered(&["kill", "n1", "--signal", "abrt", "--restart-after", "0s"]);
-    assert!(said.contains("SIGABRT"), "{said}");
-    served.wait_until_whole();
+    let leader = cluster.leader();
+    let printed = cluster.succeed(&["kill", "leader", "--restart-after", "200ms"]);
+    assert!(printed.starts_with(&format!("n{leader} leader, pid ")), "{printed}");
+    assert!(printed.contains("SIGKILL; ended after"), "{printed}");
+    assert!(printed.contains("starts again 200 ms after the signal"), "{printed}");
+    cluster.wait_until_healthy();
+    let printed = cluster.succeed(&["kill", "n1", "--signal", "abrt", "--restart-after", "0s"]);
+    assert!(printed.contains("SIGABRT"), "{printed}");
+    cluster.wait_until_healthy();
 
-    let said = served.ordered(&["restart", "follower"]);
-    assert!(said.contains("SIGTERM; ended after") && said.contains("started, pid"), "{said}");
-    served.wait_until_whole();
+    let printed = cluster.succeed(&["restart", "follower"]);
+    assert!(
+        printed.contains("SIGTERM; ended after") && printed.contains("started, pid"),
+        "{printed}"
+    );
+    cluster.wait_until_healthy();
 
-    let said = served.ordered(&["pause", "n3"]);
-    assert!(said.contains("SIGSTOP, seen stopped; until `chaos-ctl resume`"), "{said}");
-    let paused = served.status()["nodes"][2].clone();
+    let printed = cluster.succeed(&["pause", "n3"]);
+    assert!(printed.contains("SIGSTOP, seen stopped; until `chaos-ctl resume`"), "{printed}");
+    let paused = cluster.status()["nodes"][2].clone();
     assert_eq!((&paused["role"], paused["pid"].is_u64()), (&"stands still".into(), true));
-    assert!(served.refused(&["pause", "n3"], 2).contains("already paused"));
-    let said = served.ordered(&["kill", "n2"]);
-    assert!(said.contains("\n1 of 3 nodes up"), "a paused node does not answer: {said}");
-    wait_for("the loss of the leader", || served.status()["leader"].is_null().then_some(()));
-    let said = served.refused(&["kill", "leader"], 2);
-    assert!(said.starts_with("error: there is no leader (n1: "), "{said}");
-    assert!(said.contains("; n2: down; n3: no answer in 1000 ms)\n"), "{said}");
-    served.ordered(&["start", "n2"]);
-    let said = served.ordered(&["resume", "n3"]);
-    assert!(said.contains("SIGCONT; was paused"), "{said}");
-    assert!(served.refused(&["resume", "n3"], 2).contains("n3 is not paused"));
-    served.ordered(&["pause", "n3", "--for", "100ms"]);
-    let resumed = || (of_kind(&served.events(), "resume").len() == 2).then_some(());
+    assert!(cluster.refused(&["pause", "n3"], 2).contains("already paused"));
+    let printed = cluster.succeed(&["kill", "n2"]);
+    assert!(printed.contains("\n1 of 3 nodes up"), "a paused node does not answer: {printed}");
+    wait_for("the loss of the leader", || cluster.status()["leader"].is_null().then_some(()));
+    let printed = cluster.refused(&["kill", "leader"], 2);
+    assert!(printed.starts_with("error: there is no leader (n1: "), "{printed}");
+    assert!(printed.contains("; n2: down; n3: no answer in 1000 ms)\n"), "{printed}");
+    cluster.succeed(&["start", "n2"]);
+    let printed = cluster.succeed(&["resume", "n3"]);
+    assert!(printed.contains("SIGCONT; was paused"), "{printed}");
+    assert!(cluster.refused(&["resume", "n3"], 2).contains("n3 is not paused"));
+    cluster.succeed(&["pause", "n3", "--for", "100ms"]);
+    let resumed = || (of_kind(&cluster.events(), "resume").len() == 2).then_some(());
     wait_for("the end of the pause", resumed);
 
-    let hint = served.refused(&["kill", "n9"], 2);
+    let hint = cluster.refused(&["kill", "n9"], 2);
     assert_eq!(hint, "error: there is no node n9; the nodes are n1 n2 n3\n");
     for lab in [&["partition", "leader"][..], &["link", "1:2", "--hang"], &["power-loss", "any"]] {
-        let hint = served.refused(lab, 2);
+        let hint = cluster.refused(lab, 2);
         assert!(hint.ends_with("hint: start it with `chaos-ctl up --lab`\n"), "{hint}");
     }
-    assert_eq!(served.ordered(&["heal"]), "there are no faults to end\n");
+    assert_eq!(cluster.succeed(&["heal"]), "there are no faults to end\n");
 
-    let seen = served.events();
+    let seen = cluster.events();
     assert_eq!(of_kind(&seen, "crash").len(), 0, "an order is no crash: {seen:?}");
     let orders = of_kind(&seen, "order");
     assert_eq!(orders[0]["what"], "stop n2");
@@ -159,51 +165,54 @@ fn commands_stop_start_and_pause_nodes() {
 
 #[test]
 fn commands_break_and_heal_links_and_disks() {
-    let served = Served::start(&["--lab"]);
-    let leader = served.leader();
-    let said = served.ordered(&["partition", "leader"]);
+    let cluster = DetachedCluster::start(&["--lab"]);
+    let leader = cluster.leader();
+    let printed = cluster.succeed(&["partition", "leader"]);
     let first = format!("partition 1: n{leader} cut off from all others, until `chaos-ctl heal`");
-    assert!(said.starts_with(&first) && said.contains("4 links"), "{said}");
-    assert!(said.contains("bytes held back"), "{said}");
-    assert_eq!(served.status()["in_force"][0], first);
-    wait_for("another leader", || (served.leader() != leader).then_some(()));
-    let said = served.ordered(&["heal", "links"]);
-    assert!(said.starts_with("partition 1 ended after ") && said.contains("held back"), "{said}");
-    assert_eq!(served.status()["in_force"], serde_json::json!([]));
-    served.wait_until_whole();
+    assert!(printed.starts_with(&first) && printed.contains("4 links"), "{printed}");
+    assert!(printed.contains("bytes held back"), "{printed}");
+    assert_eq!(cluster.status()["in_force"][0], first);
+    wait_for("another leader", || (cluster.leader() != leader).then_some(()));
+    let printed = cluster.succeed(&["heal", "links"]);
+    assert!(
+        printed.starts_with("partition 1 ended after ") && printed.contains("held back"),
+        "{printed}"
+    );
+    assert_eq!(cluster.status()["in_force"], serde_json::json!([]));
+    cluster.wait_until_healthy();
 
-    let said = served.ordered(&["partition", "1/n2,n3", "--refuse", "--for", "300ms"]);
-    assert!(said.contains("n1 | n2 n3, connections refused, for 300 ms"), "{said}");
-    let over = || (of_kind(&served.events(), "over").len() == 2).then_some(());
+    let printed = cluster.succeed(&["partition", "1/n2,n3", "--refuse", "--for", "300ms"]);
+    assert!(printed.contains("n1 | n2 n3, connections refused, for 300 ms"), "{printed}");
+    let over = || (of_kind(&cluster.events(), "over").len() == 2).then_some(());
     wait_for("the end of the partition", over);
-    served.wait_until_whole();
+    cluster.wait_until_healthy();
 
-    let said = served.ordered(&["link", "all", "--delay", "5ms", "--jitter", "3ms"]);
-    assert!(said.contains("delayed by 5-8ms"), "{said}");
-    assert!(said.contains("chunks delayed"), "{said}");
-    let said = served.ordered(&["disk", "all", "--slow-fsync", "1-2ms"]);
-    assert!(said.contains("in force on n1 n2 n3"), "{said}");
-    let said = served.ordered(&["heal", "faults"]);
-    assert!(said.contains("link 3 ended") && said.contains("slow_disk 4 ended"), "{said}");
+    let printed = cluster.succeed(&["link", "all", "--delay", "5ms", "--jitter", "3ms"]);
+    assert!(printed.contains("delayed by 5-8ms"), "{printed}");
+    assert!(printed.contains("chunks delayed"), "{printed}");
+    let printed = cluster.succeed(&["disk", "all", "--slow-fsync", "1-2ms"]);
+    assert!(printed.contains("in force on n1 n2 n3"), "{printed}");
+    let printed = cluster.succeed(&["heal", "faults"]);
+    assert!(printed.contains("link 3 ended") && printed.contains("slow_disk 4 ended"), "{printed}");
 
-    let said = served.ordered(&["disk", "n2", "--full", "--for", "20s"]);
-    assert!(said.contains("the disk of n2 ") && said.contains("in force on n2"), "{said}");
-    assert!(served.ordered(&["heal", "faults"]).starts_with("disk_full 5 ended after "));
-    let said = served.ordered(&["disk", "all", "--io-error", "--for", "5s"]);
-    assert!(said.contains("in force on n1 n2 n3"), "{said}");
+    let printed = cluster.succeed(&["disk", "n2", "--full", "--for", "20s"]);
+    assert!(printed.contains("the disk of n2 ") && printed.contains("in force on n2"), "{printed}");
+    assert!(cluster.succeed(&["heal", "faults"]).starts_with("disk_full 5 ended after "));
+    let printed = cluster.succeed(&["disk", "all", "--io-error", "--for", "5s"]);
+    assert!(printed.contains("in force on n1 n2 n3"), "{printed}");
     // A write makes the nodes sync. It may fail, because all syncs fail.
     let mut put = std::process::Command::new(built("raft-client"));
-    put.arg("-f").arg(served.test_dir.path("cluster.yaml")).args(["put", "a", "b"]);
+    put.arg("-f").arg(cluster.test_dir.path("cluster.yaml")).args(["put", "a", "b"]);
     put.output().unwrap();
-    let gone = || (!of_kind(&served.events(), "ended").is_empty()).then_some(());
+    let gone = || (!of_kind(&cluster.events(), "ended").is_empty()).then_some(());
     wait_for("a node that ended for want of a sync", gone);
-    served.wait_until_whole();
+    cluster.wait_until_healthy();
 
-    let said = served.ordered(&["power-loss", "follower"]);
-    assert!(said.contains("lost its unsynced data: "), "{said}");
-    let said = served.ordered(&["heal"]);
-    assert!(said.contains("started, pid"), "{said}");
-    served.wait_until_whole();
+    let printed = cluster.succeed(&["power-loss", "follower"]);
+    assert!(printed.contains("lost its unsynced data: "), "{printed}");
+    let printed = cluster.succeed(&["heal"]);
+    assert!(printed.contains("started, pid"), "{printed}");
+    cluster.wait_until_healthy();
 
     for (args, what) in [
         (&["partition", "1,2"][..], "`1,2` is not a single node"),
@@ -213,10 +222,10 @@ fn commands_break_and_heal_links_and_disks() {
         (&["link", "1", "--hang"], "`1` is not a link: use '1>2' (in quotes"),
         (&["link", "1:2"], "choose a fault"),
     ] {
-        let said = served.refused(args, 2);
-        assert!(said.starts_with(&format!("error: {what}")), "{args:?}: {said}");
+        let printed = cluster.refused(args, 2);
+        assert!(printed.starts_with(&format!("error: {what}")), "{args:?}: {printed}");
     }
-    let seen = served.events();
+    let seen = cluster.events();
     assert_eq!(of_kind(&seen, "crash").len(), 0, "{seen:?}");
     let over = of_kind(&seen, "over");
     assert_eq!(over.len(), 6, "{over:?}");
@@ -226,9 +235,9 @@ fn commands_break_and_heal_links_and_disks() {
 #[test]
 fn invalid_commands_are_refused() {
     let test_dir = TestDir::new();
-    let refused = |args: &[&str], with: i32| {
+    let refused = |args: &[&str], exit_code: i32| {
         let output = test_dir.run(args);
-        assert_eq!(code(&output), with, "{args:?}: {output:?}");
+        assert_eq!(code(&output), exit_code, "{args:?}: {output:?}");
         by_name(&text(&output.stderr))
     };
     assert_eq!(
@@ -248,21 +257,21 @@ fn invalid_commands_are_refused() {
         &["disk", "n1", "--full", "--io-error"],
         &["heal", "wounds"],
     ] {
-        let said = refused(args, 2);
-        assert!(said.starts_with("error: "), "{args:?}: {said}");
+        let printed = refused(args, 2);
+        assert!(printed.starts_with("error: "), "{args:?}: {printed}");
     }
     // A supervisor that was killed leaves its socket behind. Other commands must ignore it.
     fs::create_dir_all(test_dir.path(".raft/test")).unwrap();
     drop(std::os::unix::net::UnixListener::bind(test_dir.path(".raft/test/control.sock")).unwrap());
-    let said = refused(&["heal"], 3);
-    assert!(said.starts_with("error: chaos-ctl does not run cluster test"), "{said}");
+    let printed = refused(&["heal"], 3);
+    assert!(printed.starts_with("error: chaos-ctl does not run cluster test"), "{printed}");
 }
 
 /// Starts clients that write. A bench reports nothing during its warm-up, so that the supervisor must
 /// measure with the commit index.
-fn bench(served: &Served, warmup: &str) -> std::process::Child {
+fn bench(cluster: &DetachedCluster, warmup: &str) -> std::process::Child {
     let mut bench = std::process::Command::new(built("raft-client"));
-    bench.arg("-f").arg(served.test_dir.path("cluster.yaml"));
+    bench.arg("-f").arg(cluster.test_dir.path("cluster.yaml"));
     bench.args(["bench", "-c", "8", "-z", "10m", "--warmup", warmup, "--no-files"]);
     bench.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
 }
@@ -270,29 +279,29 @@ fn bench(served: &Served, warmup: &str) -> std::process::Child {
 /// If clients write, the answer tells how long they could not, and who leads now.
 #[test]
 fn the_cost_of_a_fault_under_load_is_told() {
-    let served = Served::start(&[]);
-    served.wait_until_whole();
-    let bench = bench(&served, "10m");
+    let cluster = DetachedCluster::start(&[]);
+    cluster.wait_until_healthy();
+    let bench = bench(&cluster, "10m");
     // On a busy machine, a single fault may find too little load.
     let cost = wait_for("a fault under load", || {
-        let said = served.ordered(&["kill", "leader", "--restart-after", "1s"]);
-        served.wait_until_whole();
-        said.lines().last().filter(|line| line.contains("; writes ")).map(str::to_owned)
+        let printed = cluster.succeed(&["kill", "leader", "--restart-after", "1s"]);
+        cluster.wait_until_healthy();
+        printed.lines().last().filter(|line| line.contains("; writes ")).map(str::to_owned)
     });
     signal(&bench, Signal::SIGKILL);
     finish(bench);
     assert!(cost.starts_with('n') && cost.contains(" killed; writes "), "{cost}");
-    let seen = served.events();
+    let seen = cluster.events();
     assert!(of_kind(&seen, "note").iter().any(|note| note["text"] == *cost), "{cost}: {seen:?}");
 }
 
 /// Nobody waits for an answer here, so only the log tells the cost.
 #[test]
 fn the_log_tells_the_cost_of_random_faults() {
-    let served = Served::start(&["--kill-interval", "500ms", "--downtime", "200ms"]);
-    let bench = bench(&served, "0s");
+    let cluster = DetachedCluster::start(&["--kill-interval", "500ms", "--downtime", "200ms"]);
+    let bench = bench(&cluster, "0s");
     wait_for("the cost of a random fault", || {
-        let seen = served.events();
+        let seen = cluster.events();
         let mut notes = of_kind(&seen, "note").into_iter().filter_map(|it| it["text"].as_str());
         notes.any(|text| text.contains(" killed; writes ")).then_some(())
     });
@@ -303,19 +312,19 @@ fn the_log_tells_the_cost_of_random_faults() {
 /// The answer does not wait for the end of an outage that lasts until nodes are started.
 #[test]
 fn the_log_tells_the_length_of_an_outage_after_its_end() {
-    let served = Served::start(&[]);
-    served.wait_until_whole();
-    let bench = bench(&served, "10m");
+    let cluster = DetachedCluster::start(&[]);
+    cluster.wait_until_healthy();
+    let bench = bench(&cluster, "10m");
     // On a busy machine, a single fault may find too little load.
     wait_for("the length of an outage", || {
-        let said = served.ordered(&["kill", "majority"]);
-        served.ordered(&["heal"]);
-        served.wait_until_whole();
-        let is_stopped = said.contains("; writes have been stopped for ");
-        (is_stopped && said.contains(", with 1 of 3 nodes up")).then_some(())
+        let printed = cluster.succeed(&["kill", "majority"]);
+        cluster.succeed(&["heal"]);
+        cluster.wait_until_healthy();
+        let is_stopped = printed.contains("; writes have been stopped for ");
+        (is_stopped && printed.contains(", with 1 of 3 nodes up")).then_some(())
     });
     wait_for("its length", || {
-        let seen = served.events();
+        let seen = cluster.events();
         let texts = of_kind(&seen, "note").into_iter().filter_map(|it| it["text"].as_str());
         let mut after = texts.skip_while(|text| !text.contains(", with 1 of 3 nodes up"));
         after.any(|text| text.contains("; writes stopped for ")).then_some(())
@@ -328,15 +337,15 @@ fn the_log_tells_the_length_of_an_outage_after_its_end() {
 /// client has given up.
 #[test]
 fn command_to_a_stopped_supervisor_fails() {
-    let served = Served::start(&[]);
-    served.wait_until_whole();
-    let state = fs::read_to_string(served.test_dir.path(".raft/test/state.json")).unwrap();
+    let cluster = DetachedCluster::start(&[]);
+    cluster.wait_until_healthy();
+    let state = fs::read_to_string(cluster.test_dir.path(".raft/test/state.json")).unwrap();
     let state: Value = serde_json::from_str(&state).unwrap();
     let supervisor = i32::try_from(state["runner"]["pid"].as_i64().unwrap()).unwrap();
     let send = |signal| nix::sys::signal::kill(nix::unistd::Pid::from_raw(supervisor), signal);
     send(Signal::SIGSTOP).unwrap();
     let orders = [&["kill", "n1"][..], &["restart", "n2"], &["pause", "n3"], &["heal"]];
-    let asked = orders.map(|order| served.test_dir.command(order).spawn().unwrap());
+    let asked = orders.map(|order| cluster.test_dir.command(order).spawn().unwrap());
     let outputs = asked.map(finish);
     send(Signal::SIGCONT).unwrap();
     for output in outputs {
@@ -347,10 +356,10 @@ fn command_to_a_stopped_supervisor_fails() {
         );
         assert_eq!(text(&output.stderr), expected);
     }
-    let refused = || (of_kind(&served.events(), "refused").len() == 4).then_some(());
+    let refused = || (of_kind(&cluster.events(), "refused").len() == 4).then_some(());
     wait_for("four orders that have no effect", refused);
-    assert_eq!(served.ordered(&["heal"]), "there are no faults to end\n");
-    let seen = served.events();
+    assert_eq!(cluster.succeed(&["heal"]), "there are no faults to end\n");
+    let seen = cluster.events();
     for kind in ["kill", "terminate", "pause"] {
         assert_eq!(of_kind(&seen, kind).len(), 0, "{seen:?}");
     }
@@ -382,9 +391,9 @@ fn random_faults_wait_for_manual_faults() {
     wait_for("another kill", || (stopped < kills()).then_some(()));
     signal(&child, Signal::SIGINT);
     let output = finish(child);
-    let said = text(&output.stdout);
-    assert!([0, 8].contains(&code(&output)), "{said}{}", text(&output.stderr));
-    assert!(said.contains("0 unexpected exits"), "{said}");
+    let stdout = text(&output.stdout);
+    assert!([0, 8].contains(&code(&output)), "{stdout}{}", text(&output.stderr));
+    assert!(stdout.contains("0 unexpected exits"), "{stdout}");
     let pids: Vec<i32> = of_kind(&seen(), "start")
         .iter()
         .filter_map(|event| i32::try_from(event["pid"].as_i64()?).ok())
@@ -397,16 +406,16 @@ fn random_faults_wait_for_manual_faults() {
 /// was down when syncs began to work again.
 #[test]
 fn a_crash_after_a_disk_error_counts() {
-    let served = Served::start(&["--lab"]);
-    served.wait_until_whole();
-    served.ordered(&["disk", "n2", "--io-error", "--for", "2s"]);
+    let cluster = DetachedCluster::start(&["--lab"]);
+    cluster.wait_until_healthy();
+    cluster.succeed(&["disk", "n2", "--io-error", "--for", "2s"]);
     // Without load, the node may not have noticed the error yet.
-    served.test_dir.run(&["kill", "n2"]);
-    wait_for("syncs that work", || (!of_kind(&served.events(), "over").is_empty()).then_some(()));
-    served.test_dir.run(&["start", "n2"]);
-    served.wait_until_whole();
-    assert_eq!(of_kind(&served.events(), "crash").len(), 0);
-    let pid = i32::try_from(served.pid(2).unwrap()).unwrap();
+    cluster.test_dir.run(&["kill", "n2"]);
+    wait_for("syncs that work", || (!of_kind(&cluster.events(), "over").is_empty()).then_some(()));
+    cluster.test_dir.run(&["start", "n2"]);
+    cluster.wait_until_healthy();
+    assert_eq!(of_kind(&cluster.events(), "crash").len(), 0);
+    let pid = i32::try_from(cluster.pid(2).unwrap()).unwrap();
     nix::sys::signal::kill(nix::unistd::Pid::from_raw(pid), Signal::SIGKILL).unwrap();
-    wait_for("a crash", || (!of_kind(&served.events(), "crash").is_empty()).then_some(()));
+    wait_for("a crash", || (!of_kind(&cluster.events(), "crash").is_empty()).then_some(()));
 }

@@ -17,9 +17,9 @@ pub(crate) fn wiped() -> (TestDir, PathBuf) {
     let server = built("raft-server");
     let yaml = fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
     let first = test_dir.run(&["up", "--duration", "1s", "--bin", server.to_str().unwrap()]);
-    let said = text(&first.stdout);
-    assert_eq!(first.status.code(), Some(0), "{said}{}", text(&first.stderr));
-    assert!(said.contains("hash n1=n2=n3 @ index"), "{said}");
+    let stdout = text(&first.stdout);
+    assert_eq!(first.status.code(), Some(0), "{stdout}{}", text(&first.stderr));
+    assert!(stdout.contains("hash n1=n2=n3 @ index"), "{stdout}");
     fs::remove_dir_all(test_dir.path(".raft/test/n2")).unwrap();
     let yaml = yaml.replace("ready_timeout: 50s", "ready_timeout: 5s");
     fs::write(test_dir.path("cluster.yaml"), yaml).unwrap();
@@ -33,9 +33,9 @@ fn a_cluster_with_a_wiped_node_serves_and_names_the_node() {
     let server = server.to_str().unwrap();
     let output = test_dir.run(&["up", "--duration", "5s", "--bin", server]);
     assert_eq!(output.status.code(), Some(3), "{output:?}");
-    let said = text(&output.stderr);
-    assert!(said.contains("n2 answers, but is at index 0 of "), "{said}");
-    assert!(said.contains(": its data directory may have been replaced"), "{said}");
+    let printed = text(&output.stderr);
+    assert!(printed.contains("n2 answers, but is at index 0 of "), "{printed}");
+    assert!(printed.contains(": its data directory may have been replaced"), "{printed}");
 
     // In the foreground, the supervisor reports the node and goes on.
     let child = test_dir.command(&["up", "--bin", server]).spawn().unwrap();
@@ -48,15 +48,15 @@ fn a_cluster_with_a_wiped_node_serves_and_names_the_node() {
     let note = of_kind(&seen[since..], "note")[0]["text"].as_str().unwrap().to_owned();
     assert!(note.starts_with("n2 answers, but is at index 0 of "), "{note}");
     signal(&child, Signal::SIGINT);
-    let said = text(&finish(child).stdout);
-    assert!(said.contains(&note), "{said}");
+    let printed = text(&finish(child).stdout);
+    assert!(printed.contains(&note), "{printed}");
 
     // In the background, the output must explain what to do.
     let output = test_dir.run(&["up", "--detach", "--wait", "--bin", server]);
-    let said = text(&output.stdout);
+    let printed = text(&output.stdout);
     assert_eq!(output.status.code(), Some(8), "{output:?}");
-    assert!(said.contains("n2 answers, but is at index 0 of "), "{said}");
-    assert!(said.contains("--join"), "{said}");
+    assert!(printed.contains("n2 answers, but is at index 0 of "), "{printed}");
+    assert!(printed.contains("--join"), "{printed}");
     // The majority needs both other nodes, so a short stall of either one causes an election.
     wait_for("a leader", || {
         let status = test_dir.run(&["status"]);
@@ -75,9 +75,9 @@ fn expect_status_while_it_starts(test_dir: &TestDir, server: &str) {
         let child = test_dir.command(&["up", "--bin", server]).spawn().unwrap();
         let line = wait_for("the reason", || {
             let status = test_dir.run(&["status"]);
-            let said = text(&status.stdout);
-            assert_ne!(status.status.code(), Some(0), "{said}");
-            let line = said.lines().find(|line| line.contains(part));
+            let stdout = text(&status.stdout);
+            assert_ne!(status.status.code(), Some(0), "{stdout}");
+            let line = stdout.lines().find(|line| line.contains(part));
             line.map(|line| line.trim().to_owned())
         });
         (child, line)
@@ -118,11 +118,11 @@ fn a_node_that_is_wiped_while_it_is_down_is_missing_at_the_end() {
     let data = test_dir.path(&format!(".raft/test/n{victim}"));
     fs::rename(&data, test_dir.path("gone")).unwrap();
     let output = finish(child);
-    let said = text(&output.stdout);
-    assert_eq!(output.status.code(), Some(6), "{said}{}", text(&output.stderr));
+    let stdout = text(&output.stdout);
+    assert_eq!(output.status.code(), Some(6), "{stdout}{}", text(&output.stderr));
     let expected = format!("n{victim} answers, but is at index 0 of ");
     let seen = events(&file);
     let mut notes = of_kind(&seen, "note").into_iter().map(|note| note["text"].as_str().unwrap());
-    assert!(notes.any(|note| note.starts_with(&expected)), "{said}");
-    assert!(said.contains("hash not compared"), "{said}");
+    assert!(notes.any(|note| note.starts_with(&expected)), "{stdout}");
+    assert!(stdout.contains("hash not compared"), "{stdout}");
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use raft_api::cluster::ClusterSpec;
 
-use super::tools::{refused, said};
+use super::tools::{refused, succeed};
 
 fn names(dir: &Path) -> Vec<String> {
     let entries = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().file_name());
@@ -26,7 +26,7 @@ fn cluster_file_has_the_defaults() {
     };
     for (nodes, base_port) in [(1, "7000"), (3, "7000"), (5, "9000")] {
         let args = ["init", "-n", &nodes.to_string(), "--base-port", base_port, "--name", "mine"];
-        let whole = load(&said(dir.path(), &args));
+        let whole = load(&succeed(dir.path(), &args));
         let listed: Vec<String> = (1..=nodes).map(|id| format!("{{id: {id}}}")).collect();
         let listed = listed.join(", ");
         let brief = load(&format!(
@@ -40,12 +40,12 @@ fn cluster_file_has_the_defaults() {
 #[test]
 fn new_system_passes_check_system() {
     let dir = tempfile::tempdir().unwrap();
-    let next = said(dir.path(), &["init", "--system", "my-db.yaml"]);
+    let next = succeed(dir.path(), &["init", "--system", "my-db.yaml"]);
     assert!(next.contains("chaos-ctl check-system my-db.yaml\n"), "{next}");
     assert_eq!(names(dir.path()), ["my-db.yaml", "my-db_client.py", "my-db_server.py"]);
     let system = fs::read_to_string(dir.path().join("my-db.yaml")).unwrap();
     assert!(system.contains("\nname: my-db\n") && system.contains("/my-db_server.py"), "{system}");
-    let checked = said(dir.path(), &["check-system", "my-db.yaml"]);
+    let checked = succeed(dir.path(), &["check-system", "my-db.yaml"]);
     assert!(checked.contains("put and get work"), "{checked}");
 }
 

@@ -32,7 +32,7 @@ fn run(dir: &Path, line: &str) -> Output {
     finish(command(dir, line).spawn().unwrap())
 }
 
-fn said(dir: &Path, line: &str) -> String {
+fn succeed(dir: &Path, line: &str) -> String {
     let output = run(dir, line);
     assert!(output.status.success(), "{line}: {output:?}");
     text(&output.stdout)
@@ -74,13 +74,13 @@ fn up_starts_three_nodes_in_an_empty_directory() {
         "{banner}"
     );
     assert!(banner.contains("chaos-ctl status\n") && !banner.contains("cluster.yaml"), "{banner}");
-    said(dir, "raft-client put greeting hello");
+    succeed(dir, "raft-client put greeting hello");
     assert!(refused(dir, "chaos-ctl up").contains("already runs this cluster"));
     stop(up);
-    assert!(said(dir, "chaos-ctl logs n1").contains("ready"), "the logs outlast the cluster");
+    assert!(succeed(dir, "chaos-ctl logs n1").contains("ready"), "the logs outlast the cluster");
 
     let (up, _) = start(dir, "chaos-ctl up", "Ctrl-C stops all");
-    assert_eq!(said(dir, "raft-client get greeting").trim_end(), "hello");
+    assert_eq!(succeed(dir, "raft-client get greeting").trim_end(), "hello");
     stop(up);
 }
 
@@ -92,8 +92,8 @@ fn dev_runs_one_node_and_keeps_its_data() {
     let (node, log) = start(dir, "raft-server --dev", "ready");
     assert!(log.contains("Its data is in .raft/dev-node"), "{log}");
     assert!(refused(dir, "raft-server --dev").contains("already runs in this directory"));
-    said(dir, "raft-client put greeting hello");
-    let cleaned = said(dir, "chaos-ctl clean --yes");
+    succeed(dir, "raft-client put greeting hello");
+    let cleaned = succeed(dir, "chaos-ctl clean --yes");
     assert!(cleaned.contains("kept: a process has locked it"), "{cleaned}");
     stop(node);
 
@@ -113,7 +113,7 @@ fn dev_runs_one_node_and_keeps_its_data() {
     fs::write(dir.join("cluster.yaml"), "nodes: [{id: 1}, {id: 2}, {id: 3}]").unwrap();
     let (node, log) = start(dir, "raft-server --dev", "ready");
     assert!(log.contains("--dev does not use the cluster file cluster.yaml"), "{log}");
-    assert_eq!(said(dir, "raft-client get greeting").trim_end(), "hello");
+    assert_eq!(succeed(dir, "raft-client get greeting").trim_end(), "hello");
     stop(node);
 }
 

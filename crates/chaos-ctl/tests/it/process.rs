@@ -44,18 +44,18 @@ async fn run(test_dir: &TestDir, script: &str, signals: &[Signal]) -> Exit {
 #[test]
 fn exit_is_expected_only_after_its_signal() {
     let test_dir = TestDir::new();
-    let stubborn = "trap 'exit 3' TERM; echo up; while :; do sleep 0.01; done";
-    let polite = "trap 'exit 0' TERM; echo up; while :; do sleep 0.01; done";
+    let fails_on_sigterm = "trap 'exit 3' TERM; echo up; while :; do sleep 0.01; done";
+    let exits_on_sigterm = "trap 'exit 0' TERM; echo up; while :; do sleep 0.01; done";
     let cases = [
         ("echo up; exit 0", &[][..], false, "exit code 0"),
         ("echo up; kill -ABRT $$", &[], false, "SIGABRT"),
         ("echo up; kill -KILL $$", &[], false, "SIGKILL"),
         ("echo up; exec sleep 1000", &[Signal::SIGKILL], true, "SIGKILL"),
         ("echo up; exec sleep 1000", &[Signal::SIGSTOP, Signal::SIGKILL], true, "SIGKILL"),
-        (polite, &[Signal::SIGTERM], true, "exit code 0"),
+        (exits_on_sigterm, &[Signal::SIGTERM], true, "exit code 0"),
         // The process has just started, and has no signal handler yet.
         ("echo up; exec sleep 1000", &[Signal::SIGTERM], true, "SIGTERM"),
-        (stubborn, &[Signal::SIGTERM], false, "exit code 3"),
+        (fails_on_sigterm, &[Signal::SIGTERM], false, "exit code 3"),
     ];
     for (script, signals, expected, cause) in cases {
         let exit = in_runtime(run(&test_dir, script, signals));

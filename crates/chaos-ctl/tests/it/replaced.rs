@@ -17,7 +17,7 @@ fn client(test_dir: &TestDir, args: &[&str]) -> Output {
 }
 
 /// The exit code and the whole output.
-fn said(test_dir: &TestDir, args: &[&str]) -> (Option<i32>, String) {
+fn code_and_output(test_dir: &TestDir, args: &[&str]) -> (Option<i32>, String) {
     let output = client(test_dir, args);
     (output.status.code(), text(&output.stdout) + &text(&output.stderr))
 }
@@ -29,16 +29,16 @@ fn member_with_a_lost_disk_stays_a_member() {
     let (test_dir, server) = wiped();
     let up = ["up", "--detach", "--wait", "--bin", server.to_str().unwrap()];
     assert_eq!(test_dir.run(&up).status.code(), Some(8));
-    let (code, told) = said(&test_dir, &["set-config", "--add", "2"]);
-    assert_eq!(code, Some(2), "{told}");
-    assert!(told.contains("error: n2 is a voter already\n"), "{told}");
-    let way = "the cluster still expects the lost disk: --remove 2 first, then start it with an \
+    let (code, printed) = code_and_output(&test_dir, &["set-config", "--add", "2"]);
+    assert_eq!(code, Some(2), "{printed}");
+    assert!(printed.contains("error: n2 is a voter already\n"), "{printed}");
+    let advice = "the cluster still expects the lost disk: --remove 2 first, then start it with an \
                empty directory and --join, then --add 2";
-    assert!(told.contains(way), "{told}");
+    assert!(printed.contains(advice), "{printed}");
     assert_eq!(client(&test_dir, &["set-config", "--demote", "2"]).status.code(), Some(0));
-    let (code, told) = said(&test_dir, &["set-config", "--add", "2"]);
-    assert_eq!(code, Some(4), "{told}");
-    assert!(told.contains("hint: n2 answers at ") && told.contains(way), "{told}");
+    let (code, printed) = code_and_output(&test_dir, &["set-config", "--add", "2"]);
+    assert_eq!(code, Some(4), "{printed}");
+    assert!(printed.contains("hint: n2 answers at ") && printed.contains(advice), "{printed}");
     assert_eq!(test_dir.run(&["down"]).status.code(), Some(0));
 }
 
@@ -66,8 +66,8 @@ fn replaced() -> (TestDir, Vec<Node>) {
     let old = (1..=3).map(|id| start(&test_dir, "cluster.yaml", id, &[]));
     let new = (4..=6).map(|id| start(&test_dir, "new.yaml", id, &["--join"]));
     let servers = old.chain(new).collect();
-    let (code, told) = said(&test_dir, &["put", "key", "value", "--timeout", "50s"]);
-    assert_eq!(code, Some(0), "{told}");
+    let (code, printed) = code_and_output(&test_dir, &["put", "key", "value", "--timeout", "50s"]);
+    assert_eq!(code, Some(0), "{printed}");
     let mut change = Command::new(built("raft-client"));
     change.arg("--config").arg(test_dir.path("new.yaml"));
     change.args(["set-config", "--add", "4,5,6", "--remove", "1,2,3", "--wait"]);
@@ -81,28 +81,28 @@ fn replaced() -> (TestDir, Vec<Node>) {
 #[test]
 fn removed_nodes_lead_to_their_replacements() {
     let (test_dir, _servers) = replaced();
-    let (code, told) = said(&test_dir, &["get-leader"]);
-    assert_eq!(code, Some(0), "{told}");
-    assert!(["n4 ", "n5 ", "n6 "].iter().any(|name| told.starts_with(name)), "{told}");
+    let (code, printed) = code_and_output(&test_dir, &["get-leader"]);
+    assert_eq!(code, Some(0), "{printed}");
+    assert!(["n4 ", "n5 ", "n6 "].iter().any(|name| printed.starts_with(name)), "{printed}");
     assert_eq!(text(&client(&test_dir, &["get", "key"]).stdout), "value");
     let output = client(&test_dir, &["get-config", "-o", "json"]);
     let config: Value = serde_json::from_slice(&output.stdout).unwrap();
     let members = config["members"].as_array().unwrap();
     let ids: Vec<u64> = members.iter().map(|member| member["id"].as_u64().unwrap()).collect();
     assert_eq!((ids, &config["outdated_by"]), (vec![4, 5, 6], &Value::Null));
-    let (code, told) = said(&test_dir, &["get-config"]);
-    assert_eq!(code, Some(0), "{told}");
+    let (code, printed) = code_and_output(&test_dir, &["get-config"]);
+    assert_eq!(code, Some(0), "{printed}");
     assert!(
-        told.contains("\nn1 is listed in ") && told.contains(" but is not a member\n"),
-        "{told}"
+        printed.contains("\nn1 is listed in ") && printed.contains(" but is not a member\n"),
+        "{printed}"
     );
-    let told = wait_for("a status without a flaw", || {
-        let (code, told) = said(&test_dir, &["status"]);
-        (code == Some(0)).then_some(told)
+    let printed = wait_for("a status without a flaw", || {
+        let (code, printed) = code_and_output(&test_dir, &["status"]);
+        (code == Some(0)).then_some(printed)
     });
-    let rows: Vec<&str> = told.lines().skip(1).take(3).map(|row| &row[..3]).collect();
-    assert_eq!(rows, ["n4 ", "n5 ", "n6 "], "{told}");
-    assert!(told.contains("   3/3 up   "), "{told}");
+    let rows: Vec<&str> = printed.lines().skip(1).take(3).map(|row| &row[..3]).collect();
+    assert_eq!(rows, ["n4 ", "n5 ", "n6 "], "{printed}");
+    assert!(printed.contains("   3/3 up   "), "{printed}");
 }
 
 /// If the current members are gone, the removed nodes form no cluster. The client must show their
@@ -111,14 +111,14 @@ fn removed_nodes_lead_to_their_replacements() {
 fn answers_of_removed_nodes_are_marked() {
     let (test_dir, mut servers) = replaced();
     servers.truncate(3);
-    let (code, told) = said(&test_dir, &["get-config"]);
-    assert_eq!(code, Some(8), "{told}");
-    assert!(told.contains("\nn4 ") && told.contains("knew when it was removed"), "{told}");
-    let (code, told) = said(&test_dir, &["status"]);
-    assert_eq!(code, Some(8), "{told}");
-    assert!(told.contains("  removed  "), "{told}");
+    let (code, printed) = code_and_output(&test_dir, &["get-config"]);
+    assert_eq!(code, Some(8), "{printed}");
+    assert!(printed.contains("\nn4 ") && printed.contains("knew when it was removed"), "{printed}");
+    let (code, printed) = code_and_output(&test_dir, &["status"]);
+    assert_eq!(code, Some(8), "{printed}");
+    assert!(printed.contains("  removed  "), "{printed}");
     for part in ["\nn4 ", "  DOWN  ", "   no leader", "knew when it was removed"] {
-        assert!(told.contains(part), "no {part} in:\n{told}");
+        assert!(printed.contains(part), "no {part} in:\n{printed}");
     }
 }
 
@@ -128,11 +128,11 @@ fn cluster_file_with_only_removed_nodes() {
     let (test_dir, mut servers) = replaced();
     servers.drain(..3);
     for command in [&["get-config"][..], &["get", "key"], &["get-leader"]] {
-        let (code, told) = said(&test_dir, &[command, &["--timeout", "1s"]].concat());
-        assert_eq!(code, Some(3), "{told}");
-        assert!(told.contains("no node could be reached in 1"), "{told}");
+        let (code, printed) = code_and_output(&test_dir, &[command, &["--timeout", "1s"]].concat());
+        assert_eq!(code, Some(3), "{printed}");
+        assert!(printed.contains("no node could be reached in 1"), "{printed}");
         let hint = "If all these nodes were replaced by others, name one of those with --endpoints";
-        assert!(told.trim_end().ends_with(hint), "{told}");
+        assert!(printed.trim_end().ends_with(hint), "{printed}");
     }
     let yaml = fs::read_to_string(test_dir.path("new.yaml")).unwrap();
     let node = yaml.lines().find(|line| line.contains("{id: 5,")).unwrap();

@@ -61,16 +61,16 @@ fn two_runs_are_compared_in_the_terminal_and_on_a_page() {
 #[test]
 fn report_hint_names_the_missing_file() {
     let dir = tempfile::tempdir().unwrap();
-    let said = || {
+    let error = || {
         let output = chaos(dir.path(), &["report", "."]);
         assert_eq!(output.status.code(), Some(2), "{output:?}");
         text(&output.stderr)
     };
-    assert!(said().contains("RUN_DIR is a directory that"), "{}", said());
+    assert!(error().contains("RUN_DIR is a directory that"), "{}", error());
     std::fs::write(dir.path().join("events.jsonl"), "").unwrap();
-    assert!(said().contains("it is still going on, or it was killed"), "{}", said());
+    assert!(error().contains("it is still going on, or it was killed"), "{}", error());
     std::fs::write(dir.path().join("results.json"), "{").unwrap();
-    assert!(said().contains("which a run writes at its end"), "{}", said());
+    assert!(error().contains("which a run writes at its end"), "{}", error());
 }
 
 /// A bench has an event log, too, as a run has before its end.

@@ -17,18 +17,18 @@ fn code(output: &Output) -> i32 {
     output.status.code().unwrap_or_else(|| panic!("{output:?}"))
 }
 
-fn of(child: &std::process::Child) -> i32 {
+fn pid_of(child: &std::process::Child) -> i32 {
     i32::try_from(child.id()).unwrap()
 }
 
 /// A server that exits after SIGTERM, but leaves a child process behind.
-const FORGETFUL: &str = "echo $$ >> $(dirname $0)/pids; sleep 1000 & echo $! >> $(dirname \
+const LEAVES_A_CHILD: &str = "echo $$ >> $(dirname $0)/pids; sleep 1000 & echo $! >> $(dirname \
                          $0)/pids; trap 'exit 0' TERM; while :; do sleep 0.01; done";
 
 #[test]
 fn children_of_nodes_end_with_them() {
     let test_dir = TestDir::new();
-    let server = test_dir.script("server", FORGETFUL);
+    let server = test_dir.script("server", LEAVES_A_CHILD);
     let child = test_dir.command(&["up", "--bin", server.to_str().unwrap()]).spawn().unwrap();
     let pids = test_dir.pids(6);
     assert_alive(&pids);
@@ -43,8 +43,8 @@ fn children_of_nodes_end_with_them() {
 #[test]
 fn reused_pid_gets_no_signal() {
     let test_dir = TestDir::new();
-    let mut stranger = Command::new("sleep").arg("1000").stdin(Stdio::null()).spawn().unwrap();
-    let real = ProcessIdentity::of(of(&stranger)).unwrap();
+    let mut unrelated = Command::new("sleep").arg("1000").stdin(Stdio::null()).spawn().unwrap();
+    let real = ProcessIdentity::of(pid_of(&unrelated)).unwrap();
     let other = ProcessIdentity { start_ticks: real.start_ticks - 1, ..real.clone() };
     let rebooted = ProcessIdentity { boot: "another".to_owned(), ..real };
     for identity in [other, rebooted] {
@@ -62,10 +62,10 @@ fn reused_pid_gets_no_signal() {
         fs::write(test_dir.path(".raft/test/state.json"), record.to_string()).unwrap();
         let server = test_dir.script("server", "exit 2");
         assert_eq!(code(&test_dir.run(&["up", "--bin", server.to_str().unwrap()])), 3);
-        assert_alive(&[of(&stranger)]);
+        assert_alive(&[pid_of(&unrelated)]);
     }
-    stranger.kill().unwrap();
-    stranger.wait().unwrap();
+    unrelated.kill().unwrap();
+    unrelated.wait().unwrap();
 }
 
 #[test]
@@ -73,8 +73,9 @@ fn a_second_signal_does_not_wait_for_the_grace() {
     let test_dir = TestDir::new();
     let yaml = fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
     fs::write(test_dir.path("cluster.yaml"), yaml.replace("grace: 500ms", "grace: 5m")).unwrap();
-    let deaf = "echo $$ >> $(dirname $0)/pids; trap '' TERM; while :; do sleep 0.01; done";
-    let server = test_dir.script("server", deaf);
+    let ignores_sigterm =
+        "echo $$ >> $(dirname $0)/pids; trap '' TERM; while :; do sleep 0.01; done";
+    let server = test_dir.script("server", ignores_sigterm);
     let mut child = test_dir.command(&["up", "--bin", server.to_str().unwrap()]).spawn().unwrap();
     let pids = test_dir.pids(3);
     let file = test_dir.path(".raft/test/events.jsonl");
@@ -119,15 +120,15 @@ fn faults_are_drawn_counted_and_end() {
     let args = ["up", "--kill-interval", "100ms", "--downtime", "100ms", "--faults", "pause"];
     let more = ["--max-faults", "2", "--duration", "6s", "--fresh", "--bin"];
     let output = test_dir.run(&[&args[..], &more, &[program.to_str().unwrap()]].concat());
-    let said = text(&output.stdout);
-    assert_eq!(code(&output), 0, "{said}{}", text(&output.stderr));
+    let stdout = text(&output.stdout);
+    assert_eq!(code(&output), 0, "{stdout}{}", text(&output.stderr));
     for part in
         ["empty data directories", "SIGSTOP one of 3 every 100ms", "2 times", "0 kills, 2 pauses"]
     {
-        assert!(said.contains(part), "{part} is in:\n{said}");
+        assert!(stdout.contains(part), "{part} is in:\n{stdout}");
     }
     let seen = events(&test_dir.path(".raft/test/events.jsonl"));
-    assert_eq!((of_kind(&seen, "pause").len(), of_kind(&seen, "resume").len()), (2, 2), "{said}");
+    assert_eq!((of_kind(&seen, "pause").len(), of_kind(&seen, "resume").len()), (2, 2), "{stdout}");
     assert_eq!(of_kind(&seen, "kill").len(), 0);
     let times: Vec<u64> = seen.iter().map(|event| event["mono_ns"].as_u64().unwrap()).collect();
     assert!(times.is_sorted() && seen.iter().all(|event| event["wall"].is_string()));
@@ -148,11 +149,11 @@ fn a_run_heals_before_its_end() {
         assert_eq!(code(&output), 0, "{output:?}");
     }
     let output = finish(child);
-    let said = text(&output.stdout);
-    assert_eq!(code(&output), 0, "{said}{}", text(&output.stderr));
-    assert!(said.contains("hash n1=n2=n3 @ index"), "{said}");
+    let stdout = text(&output.stdout);
+    assert_eq!(code(&output), 0, "{stdout}{}", text(&output.stderr));
+    assert!(stdout.contains("hash n1=n2=n3 @ index"), "{stdout}");
     let seen: Vec<Value> = seen();
     for kind in ["start", "over", "resume"] {
-        assert_eq!(of_kind(&seen, kind).len(), 1, "{kind}: {said}");
+        assert_eq!(of_kind(&seen, kind).len(), 1, "{kind}: {stdout}");
     }
 }

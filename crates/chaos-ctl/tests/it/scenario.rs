@@ -41,8 +41,8 @@ fn scenario(test_dir: &TestDir, args: &[&str]) -> (Output, Value) {
 
 /// Expects that every check passed, and that there is evidence for each fault.
 fn expect_pass(output: &Output, results: &Value) {
-    let said = text(&output.stderr);
-    assert_eq!(output.status.code(), Some(0), "{results:#}{said}");
+    let stderr = text(&output.stderr);
+    assert_eq!(output.status.code(), Some(0), "{results:#}{stderr}");
     assert_eq!(results["verdict"], "PASS", "{results:#}");
     for it in results["claims"].as_array().unwrap() {
         // Times are not checked in debug builds.
@@ -147,9 +147,9 @@ fn a_run_that_cannot_write_its_output_says_so() {
     let mut command = chaos(&["run", "kill-leader"]);
     command.arg("--dir").arg(test_dir.path("run")).arg("--bin").arg(built("raft-server"));
     let output = finish(command.stdout(full).spawn().unwrap());
-    let said = text(&output.stderr);
-    assert_eq!(output.status.code(), Some(1), "{said}");
-    assert!(said.starts_with("error: could not write to standard output: "), "{said}");
+    let stderr = text(&output.stderr);
+    assert_eq!(output.status.code(), Some(1), "{stderr}");
+    assert!(stderr.starts_with("error: could not write to standard output: "), "{stderr}");
     let results = std::fs::read(test_dir.path("run/results.json")).unwrap();
     let results: Value = serde_json::from_slice(&results).unwrap();
     assert_eq!(results["code"], 1, "{results:#}");
@@ -175,9 +175,9 @@ fn every_node_is_restarted_in_turn() {
     let test_dir = TestDir::new();
     let (output, results) = scenario(&test_dir, &["rolling-restart", "--rounds", "3"]);
     expect_pass(&output, &results);
-    let whom: Vec<u64> =
+    let restarted: Vec<u64> =
         faults(&results).iter().map(|fault| fault["nodes"][0].as_u64().unwrap()).collect();
-    assert_eq!(whom, [1, 2, 3]);
+    assert_eq!(restarted, [1, 2, 3]);
     assert_eq!(test_dir.processes(), []);
 }
 
@@ -223,7 +223,7 @@ fn a_cluster_that_is_cut_in_two_has_one_history() {
 type Change<'a> = &'a dyn Fn(&mut Vec<Value>);
 
 /// The files besides the history that `verify` reads.
-const LOOKED_AT: [&str; 6] = [
+const VERIFIED_FILES: [&str; 6] = [
     "results.json",
     "store.jsonl",
     "certificate.json",
@@ -237,7 +237,7 @@ fn tampered(test_dir: &TestDir, change: impl FnOnce(&mut Vec<Value>)) -> std::pa
     let from = test_dir.path("run");
     let to = test_dir.path("tampered");
     std::fs::create_dir_all(to.join("load")).unwrap();
-    for name in LOOKED_AT {
+    for name in VERIFIED_FILES {
         std::fs::copy(from.join(name), to.join(name)).unwrap();
     }
     // The Raft logs are not copied. The new cluster file refers to their old place.
@@ -264,16 +264,16 @@ fn verdicts(run: &std::path::Path) -> (Option<i32>, Option<i32>, String) {
         .args([run.join("certificate.json"), run.join("history.jsonl")])
         .output()
         .unwrap();
-    let said = text(&ours.stdout) + &text(&ours.stderr) + &text(&theirs.stdout);
-    (ours.status.code(), theirs.status.code(), said)
+    let printed = text(&ours.stdout) + &text(&ours.stderr) + &text(&theirs.stdout);
+    (ours.status.code(), theirs.status.code(), printed)
 }
 
 /// `verify` accepts the files of a run, and detects each change to them.
 fn expect_changes_detected(test_dir: &TestDir, results: &Value) {
     assert!(test_dir.path("run/report.html").is_file());
-    let (ours, theirs, said) = verdicts(&test_dir.path("run"));
-    assert_eq!((ours, theirs), (Some(0), Some(0)), "{said}");
-    assert!(said.contains("PASS"), "{said}");
+    let (ours, theirs, printed) = verdicts(&test_dir.path("run"));
+    assert_eq!((ours, theirs), (Some(0), Some(0)), "{printed}");
+    assert!(printed.contains("PASS"), "{printed}");
     let read = |line: &Value| line["outcome"]["ok"]["value"].is_string();
     let write =
         |line: &Value| line["input"]["put"].is_object() && line["outcome"]["ok"].is_string();
@@ -316,13 +316,13 @@ fn expect_changes_detected(test_dir: &TestDir, results: &Value) {
     ];
     for (what, change, expected) in changes {
         let run = tampered(test_dir, |lines| change(lines));
-        let (ours, theirs, said) = verdicts(&run);
-        assert_eq!(ours, Some(expected), "{what}: {said}");
-        assert!(theirs.is_some_and(|code| code != 0), "{what}: {said}");
+        let (ours, theirs, printed) = verdicts(&run);
+        assert_eq!(ours, Some(expected), "{what}: {printed}");
+        assert!(theirs.is_some_and(|code| code != 0), "{what}: {printed}");
         let word = if expected == 5 { "UNSAFE" } else { "damaged  the history is intact" };
-        assert!(said.contains(word), "{what}: {said}");
+        assert!(printed.contains(word), "{what}: {printed}");
         // The output must fit on a screen, so no line may list many operations.
-        assert!(said.lines().all(|line| line.len() < 1000), "{what}: {said}");
+        assert!(printed.lines().all(|line| line.len() < 1000), "{what}: {printed}");
     }
     expect_other_files_judged(test_dir);
     expect_store_history_judged(test_dir);
@@ -338,33 +338,34 @@ fn expect_other_files_judged(test_dir: &TestDir) {
         let changed = change(&text);
         assert_ne!(changed, text, "{name}");
         std::fs::write(&path, changed).unwrap();
-        let (ours, _, said) = verdicts(&run);
-        (ours, said)
+        let (ours, _, printed) = verdicts(&run);
+        (ours, printed)
     };
-    let (code, said) = judged("load/lists.json", &|text| text.replace("\"lost\":0", "\"lost\":7"));
-    assert_eq!(code, Some(5), "{said}");
-    assert!(said.contains("FAILED   no acknowledged write lost"), "{said}");
-    let (code, said) = judged("states.jsonl", &|text| {
+    let (code, printed) =
+        judged("load/lists.json", &|text| text.replace("\"lost\":0", "\"lost\":7"));
+    assert_eq!(code, Some(5), "{printed}");
+    assert!(printed.contains("FAILED   no acknowledged write lost"), "{printed}");
+    let (code, printed) = judged("states.jsonl", &|text| {
         let led = text.lines().find(|line| line.contains("\"role\":\"leader\"")).unwrap();
         let node = led.split_once("\"node\":").unwrap().1.chars().next().unwrap();
         let other = if node == '1' { '2' } else { '1' };
         let other = led.replace(&format!("\"node\":{node}"), &format!("\"node\":{other}"));
         format!("{text}{other}\n")
     });
-    assert_eq!(code, Some(5), "{said}");
-    assert!(said.contains("FAILED   one leader per term"), "{said}");
-    let (code, said) =
+    assert_eq!(code, Some(5), "{printed}");
+    assert!(printed.contains("FAILED   one leader per term"), "{printed}");
+    let (code, printed) =
         judged("certificate.json", &|text| text.split_at(text.len() / 2).0.to_owned());
-    assert_eq!(code, Some(10), "{said}");
-    assert!(said.contains("damaged  proof file"), "{said}");
-    let (code, said) = judged("events.jsonl", &|text| text.replace("\"kind\":\"stopped\"", ""));
-    assert_eq!(code, Some(10), "{said}");
+    assert_eq!(code, Some(10), "{printed}");
+    assert!(printed.contains("damaged  proof file"), "{printed}");
+    let (code, printed) = judged("events.jsonl", &|text| text.replace("\"kind\":\"stopped\"", ""));
+    assert_eq!(code, Some(10), "{printed}");
     // If a run was too slow, later checks must not turn this into a violation.
-    let (code, said) = judged("results.json", &|text| {
+    let (code, printed) = judged("results.json", &|text| {
         text.replace("\"verdict\": \"PASS\"", "\"verdict\": \"FAIL\"")
             .replace("\"code\": 0", "\"code\": 6")
     });
-    assert_eq!(code, Some(6), "{said}");
+    assert_eq!(code, Some(6), "{printed}");
 }
 
 /// Changes the history of transactions, watches, leases and locks.
@@ -377,10 +378,10 @@ fn expect_store_history_judged(test_dir: &TestDir) {
         (output.status.code(), text(&output.stdout))
     };
     let run = path.parent().unwrap();
-    let (code, said) = verify(&intact, &path);
-    assert_eq!(code, Some(0), "{said}");
-    let (code, said) = verify(intact.split_once('\n').unwrap().1, run);
-    assert_eq!(code, Some(10), "{said}");
+    let (code, printed) = verify(&intact, &path);
+    assert_eq!(code, Some(0), "{printed}");
+    let (code, printed) = verify(intact.split_once('\n').unwrap().1, run);
+    assert_eq!(code, Some(10), "{printed}");
 
     let mut lines: Vec<Value> =
         intact.lines().map(|it| serde_json::from_str(it).unwrap()).collect();
@@ -391,10 +392,10 @@ fn expect_store_history_judged(test_dir: &TestDir) {
     let mut events = responses.filter_map(|it| it.pointer_mut("/1/events")?.as_array_mut());
     events.find(|events| events.len() > 1).unwrap().remove(0);
     let lines: Vec<String> = lines.iter().map(ToString::to_string).collect();
-    let (code, said) = verify(&lines.join("\n"), run);
-    assert_eq!(code, Some(5), "{said}");
-    assert!(said.contains("FAILED   complete watches"), "{said}");
-    assert!(said.contains("violations in store.jsonl"), "{said}");
+    let (code, printed) = verify(&lines.join("\n"), run);
+    assert_eq!(code, Some(5), "{printed}");
+    assert!(printed.contains("FAILED   complete watches"), "{printed}");
+    assert!(printed.contains("violations in store.jsonl"), "{printed}");
 }
 
 /// A change to the results of a run, and the expected exit code of `verify`.
@@ -407,8 +408,8 @@ fn expect_missing_parts_found(test_dir: &TestDir, results: &Value) {
         let output = chaos(&["verify"]).arg(&run).output().unwrap();
         (output.status.code(), text(&output.stdout) + &text(&output.stderr))
     };
-    let (code, said) = verify();
-    assert_eq!(code, Some(0), "{said}");
+    let (code, printed) = verify();
+    assert_eq!(code, Some(0), "{printed}");
     let changes: [Forgery<'_>; 3] = [
         (&|it| it["claims"][7]["verdict"] = "fail".into(), 5),
         (&|it| it["claims"] = Value::Array(Vec::new()), 10),
@@ -418,27 +419,27 @@ fn expect_missing_parts_found(test_dir: &TestDir, results: &Value) {
         let mut other = results.clone();
         change(&mut other);
         std::fs::write(run.join("results.json"), other.to_string()).unwrap();
-        let (code, said) = verify();
-        assert_eq!(code, Some(expected), "{said}");
+        let (code, printed) = verify();
+        assert_eq!(code, Some(expected), "{printed}");
     }
     std::fs::write(run.join("results.json"), results.to_string()).unwrap();
     std::fs::rename(run.join("n2"), run.join("gone")).unwrap();
-    let (code, said) = verify();
-    assert_eq!(code, Some(10), "{said}");
-    assert!(said.contains("the logs agree"), "{said}");
+    let (code, printed) = verify();
+    assert_eq!(code, Some(10), "{printed}");
+    assert!(printed.contains("the logs agree"), "{printed}");
     std::fs::rename(run.join("gone"), run.join("n2")).unwrap();
 
     let states = std::fs::read_to_string(run.join("states.jsonl")).unwrap();
     let first: String = states.split_inclusive('\n').take(11).collect();
     std::fs::write(run.join("states.jsonl"), first).unwrap();
-    let (code, said) = verify();
-    assert_eq!(code, Some(10), "{said}");
-    assert!(said.contains("states.jsonl has 11 of "), "{said}");
+    let (code, printed) = verify();
+    assert_eq!(code, Some(10), "{printed}");
+    assert!(printed.contains("states.jsonl has 11 of "), "{printed}");
     std::fs::write(run.join("states.jsonl"), states).unwrap();
     std::fs::write(run.join("results.json"), "{").unwrap();
-    let (code, said) = verify();
-    assert_eq!(code, Some(10), "{said}");
-    assert!(said.contains("results.json is damaged"), "{said}");
+    let (code, printed) = verify();
+    assert_eq!(code, Some(10), "{printed}");
+    assert!(printed.contains("results.json is damaged"), "{printed}");
     std::fs::write(run.join("results.json"), results.to_string()).unwrap();
 
     for entry in std::fs::read_dir(run.join("n1/wal")).unwrap() {
@@ -450,8 +451,8 @@ fn expect_missing_parts_found(test_dir: &TestDir, results: &Value) {
             std::fs::write(&path, bytes).unwrap();
         }
     }
-    let (code, said) = verify();
-    assert_eq!(code, Some(10), "{said}");
+    let (code, printed) = verify();
+    assert_eq!(code, Some(10), "{printed}");
 }
 
 /// A run that cannot begin must keep the files of the earlier run. The same is true if another run
@@ -484,10 +485,10 @@ fn only_a_run_that_begins_replaces_the_earlier_run() {
     let config = config.to_str().unwrap();
     let output =
         run("pause-leader", &["--bin", built("raft-server").to_str().unwrap(), "-f", config]);
-    let said = text(&output.stderr);
-    assert_eq!(output.status.code(), Some(2), "{said}");
-    assert!(said.contains("lock is locked"), "{said}");
-    assert!(before == kept(), "{said}");
+    let stderr = text(&output.stderr);
+    assert_eq!(output.status.code(), Some(2), "{stderr}");
+    assert!(stderr.contains("lock is locked"), "{stderr}");
+    assert!(before == kept(), "{stderr}");
 
     drop(lock);
     scenario(&test_dir, &["kill-random", "--rounds", "1"]);
@@ -509,11 +510,11 @@ fn a_refused_run_leaves_nothing() {
         finish(command.current_dir(test_dir.path("")).spawn().unwrap())
     };
     let output = run();
-    let said = text(&output.stderr);
-    assert_eq!(output.status.code(), Some(2), "{said}");
-    assert!(said.contains("is used by process"), "{said}");
-    assert!(said.contains("run the scenario without --config"), "{said}");
-    assert!(!said.contains("--port-offset"), "`run` has no such option: {said}");
+    let stderr = text(&output.stderr);
+    assert_eq!(output.status.code(), Some(2), "{stderr}");
+    assert!(stderr.contains("is used by process"), "{stderr}");
+    assert!(stderr.contains("run the scenario without --config"), "{stderr}");
+    assert!(!stderr.contains("--port-offset"), "`run` has no such option: {stderr}");
     assert!(!test_dir.path(".raft").exists());
 
     // Earlier versions have left these files.
@@ -609,9 +610,9 @@ fn invalid_run_is_a_usage_error() {
         let output = command.output().unwrap();
         assert_eq!(output.status.code(), Some(2), "{args:?}: {output:?}");
     }
-    let said = text(&chaos(&["list"]).output().unwrap().stdout);
-    let names: Vec<&str> = said.lines().filter_map(|line| line.split(' ').next()).collect();
-    assert!(names.contains(&"kill-leader") && names.contains(&"overlap"), "{said}");
+    let stdout = text(&chaos(&["list"]).output().unwrap().stdout);
+    let names: Vec<&str> = stdout.lines().filter_map(|line| line.split(' ').next()).collect();
+    assert!(names.contains(&"kill-leader") && names.contains(&"overlap"), "{stdout}");
     let plan =
         |seed: &str| text(&chaos(&["plan", "overlap", "--seed", seed]).output().unwrap().stdout);
     assert_eq!(plan("7"), plan("7"));

@@ -9,15 +9,15 @@ use super::readme::{root, shell};
 use super::test_dir::{TestDir, finish, text, wait_for};
 
 /// Runs a command of the script.
-fn typed(test_dir: &TestDir, bin: &Path, command: &str) -> Output {
+fn run_script(test_dir: &TestDir, bin: &Path, command: &str) -> Output {
     finish(shell(test_dir, bin, &format!("scripts/local-cluster.sh {command}")))
 }
 
 fn expect(code: i32, words: &[&str], output: &Output) {
-    let said = text(&output.stdout) + &text(&output.stderr);
-    assert_eq!(output.status.code(), Some(code), "{said}");
+    let printed = text(&output.stdout) + &text(&output.stderr);
+    assert_eq!(output.status.code(), Some(code), "{printed}");
     for words in words {
-        assert!(said.contains(words), "{words} is in:\n{said}");
+        assert!(printed.contains(words), "{words} is in:\n{printed}");
     }
 }
 
@@ -40,8 +40,8 @@ fn the_demo_uses_the_usual_directory() {
     assert_eq!(demo(&[]), format!("{root}: run scripts/demo.yaml --against-calm\n"));
     let link = std::fs::read_link(format!("{root}/.raft/demo-run")).unwrap();
     assert_eq!(link, Path::new(&root).join(".raft/run-kill-leader"));
-    let said = demo(&["--dir", "mine", "--rounds", "2"]);
-    assert_eq!(said, format!("{other}: run kill-leader --against-calm --dir mine --rounds 2\n"));
+    let printed = demo(&["--dir", "mine", "--rounds", "2"]);
+    assert_eq!(printed, format!("{other}: run kill-leader --against-calm --dir mine --rounds 2\n"));
     let mut plan = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
     let plan = plan.args(["plan", "scripts/demo.yaml"]).current_dir(&root).output().unwrap();
     assert!(plan.status.success(), "{}", text(&plan.stderr));
@@ -54,10 +54,10 @@ fn the_script_stops_at_once_on_another_system() {
     let path = format!("{}:{}", test_dir.path("").display(), std::env::var("PATH").unwrap());
     let mut command = Command::new(root().join("scripts/local-cluster.sh"));
     let output = command.arg("demo").env("PATH", path).output().unwrap();
-    let said = text(&output.stderr);
+    let stderr = text(&output.stderr);
     assert!(
-        said.starts_with("error: the programs run only on Linux") && said.lines().count() == 1,
-        "{said}"
+        stderr.starts_with("error: the programs run only on Linux") && stderr.lines().count() == 1,
+        "{stderr}"
     );
     assert_eq!(output.status.code(), Some(2));
 }
@@ -68,24 +68,24 @@ fn a_node_is_killed_and_restarted_by_the_script_and_all_is_cleaned() {
     let server = built("raft-server");
     built("raft-client");
     let bin = server.parent().unwrap();
-    let typed = |command: &str| typed(&test_dir, bin, command);
-    expect(0, &["ready in"], &typed("start"));
-    expect(2, &["needs a node"], &typed("kill"));
-    expect(2, &["no node n9"], &typed("kill 9"));
-    expect(2, &["one node"], &typed("kill 1 2"));
-    expect(2, &["chaos-ctl up --kill-interval"], &typed("start --kill-interval 15-30s"));
-    expect(0, &["n2", "SIGKILL"], &typed("kill 2"));
-    expect(8, &["down"], &typed("status"));
-    expect(0, &["n2 started"], &typed("start 2"));
-    wait_for("a whole cluster", || typed("status").status.success().then_some(()));
-    expect(0, &["n1", "SIGTERM", "n1 started"], &typed("restart 1"));
+    let run_script = |command: &str| run_script(&test_dir, bin, command);
+    expect(0, &["ready in"], &run_script("start"));
+    expect(2, &["needs a node"], &run_script("kill"));
+    expect(2, &["no node n9"], &run_script("kill 9"));
+    expect(2, &["one node"], &run_script("kill 1 2"));
+    expect(2, &["chaos-ctl up --kill-interval"], &run_script("start --kill-interval 15-30s"));
+    expect(0, &["n2", "SIGKILL"], &run_script("kill 2"));
+    expect(8, &["down"], &run_script("status"));
+    expect(0, &["n2 started"], &run_script("start 2"));
+    wait_for("a whole cluster", || run_script("status").status.success().then_some(()));
+    expect(0, &["n1", "SIGTERM", "n1 started"], &run_script("restart 1"));
     let home = test_dir.path(".raft/test");
-    expect(0, &["kept", "removed 0"], &typed("clean --yes"));
+    expect(0, &["kept", "removed 0"], &run_script("clean --yes"));
     assert!(home.is_dir());
-    expect(0, &["all processes ended"], &typed("stop"));
-    expect(0, &["--yes removes"], &typed("clean"));
+    expect(0, &["all processes ended"], &run_script("stop"));
+    expect(0, &["--yes removes"], &run_script("clean"));
     assert!(home.is_dir());
-    expect(0, &["removed 1"], &typed("clean --yes"));
+    expect(0, &["removed 1"], &run_script("clean --yes"));
     assert!(!home.exists());
-    expect(0, &["nothing in"], &typed("clean"));
+    expect(0, &["nothing in"], &run_script("clean"));
 }

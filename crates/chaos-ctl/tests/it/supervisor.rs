@@ -14,10 +14,11 @@ use super::test_dir::{
 };
 
 /// A script that exits cleanly after SIGTERM.
-const POLITE: &str =
+const EXITS_ON_SIGTERM: &str =
     "echo $$ >> $(dirname $0)/pids; trap 'exit 0' TERM; while :; do sleep 0.01; done";
 /// A script that ignores SIGTERM.
-const DEAF: &str = "echo $$ >> $(dirname $0)/pids; trap '' TERM; while :; do sleep 0.01; done";
+const IGNORES_SIGTERM: &str =
+    "echo $$ >> $(dirname $0)/pids; trap '' TERM; while :; do sleep 0.01; done";
 
 /// Starts a cluster of three scripts. It never becomes ready.
 fn up(test_dir: &TestDir, server: &str) -> (Child, Vec<i32>) {
@@ -36,7 +37,7 @@ fn code(output: &Output) -> i32 {
 fn stop_signals_end_the_nodes() {
     for number in [Signal::SIGINT, Signal::SIGTERM, Signal::SIGHUP] {
         let test_dir = TestDir::new();
-        let (child, pids) = up(&test_dir, POLITE);
+        let (child, pids) = up(&test_dir, EXITS_ON_SIGTERM);
         signal(&child, number);
         let output = finish(child);
         assert_eq!(code(&output), 130, "{output:?}");
@@ -51,7 +52,7 @@ fn stop_signals_end_the_nodes() {
 #[test]
 fn killed_supervisor_ends_its_nodes() {
     let test_dir = TestDir::new();
-    let (child, pids) = up(&test_dir, DEAF);
+    let (child, pids) = up(&test_dir, IGNORES_SIGTERM);
     signal(&child, Signal::SIGKILL);
     finish(child);
     wait_until_gone(&pids);
@@ -64,7 +65,7 @@ fn killed_supervisor_ends_its_nodes() {
 #[test]
 fn nodes_that_do_not_listen_are_killed_after_the_grace() {
     let test_dir = TestDir::new();
-    let (child, pids) = up(&test_dir, DEAF);
+    let (child, pids) = up(&test_dir, IGNORES_SIGTERM);
     signal(&child, Signal::SIGTERM);
     finish(child);
     wait_until_gone(&pids);
@@ -76,7 +77,7 @@ fn nodes_that_do_not_listen_are_killed_after_the_grace() {
 #[test]
 fn a_closed_output_does_not_keep_nodes_alive() {
     let test_dir = TestDir::new();
-    let (mut child, pids) = up(&test_dir, DEAF);
+    let (mut child, pids) = up(&test_dir, IGNORES_SIGTERM);
     drop((child.stdout.take(), child.stderr.take()));
     signal(&child, Signal::SIGHUP);
     assert_eq!(code(&finish(child)), 130);
@@ -91,7 +92,7 @@ fn blocked_output_does_not_keep_nodes_alive() {
     fcntl(&writer, FcntlArg::F_SETFL(OFlag::O_NONBLOCK)).unwrap();
     while writer.write(b"\n").is_ok() {}
     fcntl(&writer, FcntlArg::F_SETFL(OFlag::empty())).unwrap();
-    let server = test_dir.script("server", POLITE);
+    let server = test_dir.script("server", EXITS_ON_SIGTERM);
     let mut command = test_dir.command(&["up", "--log-format", "json", "--bin"]);
     command.arg(server).stdout(writer.try_clone().unwrap()).stderr(writer);
     let child = command.spawn().unwrap();
@@ -104,11 +105,11 @@ fn blocked_output_does_not_keep_nodes_alive() {
 #[test]
 fn second_supervisor_is_refused() {
     let test_dir = TestDir::new();
-    let (child, pids) = up(&test_dir, POLITE);
+    let (child, pids) = up(&test_dir, EXITS_ON_SIGTERM);
     let second = test_dir.run(&["up", "--bin", test_dir.path("server").to_str().unwrap()]);
     assert_eq!(code(&second), 2, "{second:?}");
-    let said = text(&second.stderr);
-    assert!(said.contains(&format!("process {}", child.id())), "{said}");
+    let stderr = text(&second.stderr);
+    assert!(stderr.contains(&format!("process {}", child.id())), "{stderr}");
     assert_alive(&pids);
 
     let down = test_dir.run(&["down"]);
@@ -125,9 +126,9 @@ fn early_exit_of_a_node_shows_its_log() {
     let server = test_dir.script("server", "echo 'error: no such luck' >&2; exit 2");
     let output = test_dir.run(&["up", "--bin", server.to_str().unwrap()]);
     assert_eq!(code(&output), 3, "{output:?}");
-    let said = text(&output.stderr);
-    assert!(said.contains("exited before it was ready: exit code 2"), "{said}");
-    assert!(said.contains("no such luck"), "{said}");
+    let stderr = text(&output.stderr);
+    assert!(stderr.contains("exited before it was ready: exit code 2"), "{stderr}");
+    assert!(stderr.contains("no such luck"), "{stderr}");
 }
 
 #[test]
@@ -136,8 +137,8 @@ fn detached_start_reports_its_failure() {
     let server = test_dir.script("server", "echo 'error: no such luck' >&2; exit 2");
     let output = test_dir.run(&["up", "-d", "--wait", "--bin", server.to_str().unwrap()]);
     assert_eq!(code(&output), 3, "{output:?}");
-    let said = text(&output.stderr);
-    assert!(said.starts_with("error: n") && said.contains("no such luck"), "{said}");
+    let stderr = text(&output.stderr);
+    assert!(stderr.starts_with("error: n") && stderr.contains("no such luck"), "{stderr}");
 }
 
 /// The supervisor cannot log the reason of its end if the disk with its log is full. A limit on the size
@@ -145,27 +146,27 @@ fn detached_start_reports_its_failure() {
 #[test]
 fn detached_start_reports_an_unwritable_log() {
     let test_dir = TestDir::new();
-    let server = test_dir.script("server", POLITE);
+    let server = test_dir.script("server", EXITS_ON_SIGTERM);
     let up = test_dir.command(&["up", "-d", "--wait", "--bin", server.to_str().unwrap()]);
     let mut command = Command::new("env");
     command.args(["--ignore-signal=XFSZ", "prlimit", "--fsize=10"]);
     command.arg(up.get_program()).args(up.get_args());
     let output = finish(command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap());
     assert_eq!(code(&output), 1, "{output:?}");
-    let said = text(&output.stderr);
+    let stderr = text(&output.stderr);
     assert!(
-        said.starts_with("error: the cluster did not start (exit status: 1): could not"),
-        "{said}"
+        stderr.starts_with("error: the cluster did not start (exit status: 1): could not"),
+        "{stderr}"
     );
     let log = test_dir.path(".raft/test/runner.log");
-    assert!(said.contains(&format!("{}: File too large", log.display())), "{said}");
-    assert!(said.contains("\n\nhint: free some space"), "{said}");
+    assert!(stderr.contains(&format!("{}: File too large", log.display())), "{stderr}");
+    assert!(stderr.contains("\n\nhint: free some space"), "{stderr}");
 }
 
 #[test]
 fn killed_detached_supervisor_ends_its_nodes() {
     let test_dir = TestDir::new();
-    let server = test_dir.script("server", DEAF);
+    let server = test_dir.script("server", IGNORES_SIGTERM);
     let output = test_dir.run(&["up", "-d", "--bin", server.to_str().unwrap()]);
     assert_eq!(code(&output), 0, "{output:?}");
     let pids = test_dir.pids(3);
@@ -185,14 +186,17 @@ fn a_taken_port_is_named_with_its_holder_before_anything_starts() {
     let client = yaml.split("id: 2").nth(1).unwrap().split("client: ").nth(1).unwrap();
     let client = client.split(',').next().unwrap();
     let _holder = TcpListener::bind(client).unwrap();
-    let server = test_dir.script("server", POLITE);
+    let server = test_dir.script("server", EXITS_ON_SIGTERM);
     let output = test_dir.run(&["up", "--bin", server.to_str().unwrap()]);
     assert_eq!(code(&output), 2, "{output:?}");
-    let said = text(&output.stderr);
+    let stderr = text(&output.stderr);
     let expected =
         format!("n2's client address {client} is used by process {}", std::process::id());
-    assert!(said.contains(&expected), "{said}");
-    assert!(said.contains("hint: stop that process") && said.contains("--port-offset"), "{said}");
+    assert!(stderr.contains(&expected), "{stderr}");
+    assert!(
+        stderr.contains("hint: stop that process") && stderr.contains("--port-offset"),
+        "{stderr}"
+    );
     assert!(!test_dir.path("pids").exists());
 }
 
@@ -230,8 +234,8 @@ fn foreign_directory_is_left_alone() {
     command.args(["run", "kill-leader", "--dir"]).arg(&dir);
     let output = finish(command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap());
     assert_eq!(code(&output), 2, "{output:?}");
-    let said = by_name(&text(&output.stderr));
-    assert!(said.contains("is not empty, and was not created by `chaos-ctl run`"), "{said}");
+    let stderr = by_name(&text(&output.stderr));
+    assert!(stderr.contains("is not empty, and was not created by `chaos-ctl run`"), "{stderr}");
     let left: Vec<_> = std::fs::read_dir(&dir).unwrap().flatten().collect();
     assert_eq!(left.len(), 1, "{left:?}");
     assert_eq!(std::fs::read_to_string(left[0].path()).unwrap(), "version: 1\n");

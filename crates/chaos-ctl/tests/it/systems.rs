@@ -73,9 +73,9 @@ impl Lab {
         let runs_load = args.iter().any(|it| ["short.yaml", "replay", "search"].contains(it));
         let _permit = runs_load.then(Permit::acquire);
         let output = finish(self.command(program, args).spawn().unwrap());
-        let said = text(&output.stdout) + &text(&output.stderr);
-        assert_eq!(output.status.code(), Some(code), "{said}");
-        said.split_whitespace().collect::<Vec<_>>().join(" ")
+        let printed = text(&output.stdout) + &text(&output.stderr);
+        assert_eq!(output.status.code(), Some(code), "{printed}");
+        printed.split_whitespace().collect::<Vec<_>>().join(" ")
     }
 
     fn expect(&self, code: i32, args: &[&str]) -> String {
@@ -103,11 +103,11 @@ impl Lab {
 }
 
 #[track_caller]
-fn assert_says(said: &str, present: &[&str], absent: &[&str]) {
+fn assert_output(printed: &str, present: &[&str], absent: &[&str]) {
     for words in present {
-        assert!(said.contains(words), "`{words}` is missing in: {said}");
+        assert!(printed.contains(words), "`{words}` is missing in: {printed}");
     }
     for words in absent {
-        assert!(!said.contains(words), "`{words}` is in: {said}");
+        assert!(!printed.contains(words), "`{words}` is in: {printed}");
     }
 }

@@ -147,11 +147,11 @@ pub(crate) fn signal(child: &Child, signal: Signal) {
 }
 
 /// Repeats a check until it has a result.
-pub(crate) fn wait_for<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
+pub(crate) fn wait_for<T>(what: &str, mut check: impl FnMut() -> Option<T>) -> T {
     let deadline = Instant::now() + TIME_LIMIT;
     let (_never, pause) = mpsc::channel::<()>();
     loop {
-        if let Some(found) = look() {
+        if let Some(found) = check() {
             return found;
         }
         assert!(Instant::now() < deadline, "there never was: {what}");

@@ -25,15 +25,19 @@ fn code(output: &Output) -> i32 {
 }
 
 /// The output of a command that must succeed without a warning.
-pub(super) fn said(dir: &Path, args: &[&str]) -> String {
+pub(super) fn succeed(dir: &Path, args: &[&str]) -> String {
     let output = run_in(dir, args);
     assert_eq!((code(&output), text(&output.stderr).as_str()), (0, ""), "{args:?}: {output:?}");
     text(&output.stdout)
 }
 
-pub(super) fn refused(dir: &Path, args: &[&str], with: i32) -> String {
+pub(super) fn refused(dir: &Path, args: &[&str], exit_code: i32) -> String {
     let output = run_in(dir, args);
-    assert_eq!((code(&output), text(&output.stdout).as_str()), (with, ""), "{args:?}: {output:?}");
+    assert_eq!(
+        (code(&output), text(&output.stdout).as_str()),
+        (exit_code, ""),
+        "{args:?}: {output:?}"
+    );
     by_name(&text(&output.stderr))
 }
 
@@ -59,19 +63,17 @@ fn output_without_space_is_no_success() {
         command.args(args).stdin(Stdio::null()).stdout(full).stderr(Stdio::piped());
         let output = finish(command.spawn().unwrap());
         assert_eq!(code(&output), 1, "{args:?}");
-        let complaint = text(&output.stderr);
-        assert!(
-            complaint.starts_with("error: could not write to standard output: "),
-            "{complaint}"
-        );
+        let stderr = text(&output.stderr);
+        assert!(stderr.starts_with("error: could not write to standard output: "), "{stderr}");
     }
 }
 
 #[test]
 fn shipped_files_match_their_schemas() {
     let dir = tempfile::tempdir().unwrap();
-    let load =
-        |of: &str| -> Value { serde_json::from_str(&said(dir.path(), &["schema", of])).unwrap() };
+    let load = |of: &str| -> Value {
+        serde_json::from_str(&succeed(dir.path(), &["schema", of])).unwrap()
+    };
     let folders =
         [("cluster", "configs"), ("scenario", "configs/scenarios"), ("system", "configs/systems")];
     for (of, folder) in folders {
@@ -82,7 +84,7 @@ fn shipped_files_match_their_schemas() {
         }
     }
     let cluster = load("cluster");
-    let init = parsed(&said(dir.path(), &["init", "-n", "5"]));
+    let init = parsed(&succeed(dir.path(), &["init", "-n", "5"]));
     assert_eq!(schema::faults(&cluster, &init), Vec::<String>::new());
     let system = load("system");
     let mut file = json!({"version": 1, "name": "a", "ports": ["A"], "start": "b", "client": "c"});
@@ -113,7 +115,7 @@ fn shipped_files_match_their_schemas() {
 #[test]
 fn init_prints_a_cluster_file() {
     let dir = tempfile::tempdir().unwrap();
-    let yaml = said(dir.path(), &["init", "--base-port", "9000", "--name", "mine"]);
+    let yaml = succeed(dir.path(), &["init", "--base-port", "9000", "--name", "mine"]);
     assert!(yaml.starts_with("# yaml-language-server: $schema=cluster.schema.json\n"), "{yaml}");
     fs::write(dir.path().join("cluster.yaml"), &yaml).unwrap();
     let status = run_in(dir.path(), &["status"]);
@@ -131,10 +133,10 @@ fn init_prints_a_cluster_file() {
 fn completions_and_manual_pages() {
     let dir = tempfile::tempdir().unwrap();
     for shell in ["bash", "zsh", "fish"] {
-        let script = said(dir.path(), &["completions", shell]);
+        let script = succeed(dir.path(), &["completions", shell]);
         assert!(script.contains("power-loss") && script.contains("restart-after"), "{shell}");
     }
-    said(dir.path(), &["man", "pages"]);
+    succeed(dir.path(), &["man", "pages"]);
     for page in ["chaos-ctl.1", "chaos-ctl-up.1", "chaos-ctl-partition.1"] {
         assert!(dir.path().join("pages").join(page).is_file(), "{page}");
     }
@@ -147,10 +149,10 @@ fn completions_and_manual_pages() {
 #[test]
 fn doctor_and_list_faults_describe_the_machine() {
     let dir = tempfile::tempdir().unwrap();
-    let listed = said(dir.path(), &["list-faults"]);
+    let listed = succeed(dir.path(), &["list-faults"]);
     assert_eq!(listed.lines().count(), 17, "{listed}");
     let faults: Value =
-        serde_json::from_str(&said(dir.path(), &["list-faults", "-o", "json"])).unwrap();
+        serde_json::from_str(&succeed(dir.path(), &["list-faults", "-o", "json"])).unwrap();
     let clock = faults.as_array().unwrap().iter().find(|it| it["fault"] == "clock").unwrap();
     assert!(clock["how"].as_str().unwrap().contains("libfaketime"), "{clock}");
 
@@ -201,7 +203,7 @@ fn doctor_says_whether_the_machine_forbids_the_filter() {
 #[test]
 fn clean_lists_before_it_removes() {
     let dir = tempfile::tempdir().unwrap();
-    assert_eq!(said(dir.path(), &["clean"]), "nothing in .raft\n");
+    assert_eq!(succeed(dir.path(), &["clean"]), "nothing in .raft\n");
     let make = |name: &str, files: &[&str]| {
         for file in files {
             let path = dir.path().join(".raft").join(name).join(file);
@@ -218,7 +220,7 @@ fn clean_lists_before_it_removes() {
     // A running server holds this lock, even if no supervisor has started it.
     let held = fs::File::open(here("by-hand/n2/LOCK")).unwrap();
     held.lock().unwrap();
-    let listed = said(dir.path(), &["clean"]);
+    let listed = succeed(dir.path(), &["clean"]);
     let expected = "     10 B      2 files  by-hand                  kept: a process has locked \
                     it\n     10 B      2 files  demo                     a cluster and its \
                     data\n      5 B       1 file  photos                   kept: not created by \
@@ -228,9 +230,9 @@ fn clean_lists_before_it_removes() {
     assert!(
         refused(dir.path(), &["clean", "nothing"], 2).starts_with("error: there is no nothing")
     );
-    let one = said(dir.path(), &["clean", "run-old", "--yes"]);
+    let one = succeed(dir.path(), &["clean", "run-old", "--yes"]);
     assert!(one.ends_with("\nremoved 1, 15 B\n"), "{one}");
-    let all = said(dir.path(), &["clean", "--yes"]);
+    let all = succeed(dir.path(), &["clean", "--yes"]);
     assert!(all.ends_with("\nremoved 1, 10 B\n"), "{all}");
     for (name, stays) in
         [("run-old", false), ("demo", false), ("by-hand", true), ("photos", true), ("linked", true)]
@@ -258,18 +260,18 @@ fn a_cluster_needs_no_file() {
     let program = built("raft-server");
     let server = program.to_str().unwrap();
     assert!(refused(dir.path(), &["status"], 2).contains("`chaos-ctl up` needs none"));
-    let up = said(dir.path(), &["up", "--nodes", "3", "-d", "--wait", "--bin", server]);
+    let up = succeed(dir.path(), &["up", "--nodes", "3", "-d", "--wait", "--bin", server]);
     assert!(up.contains("cluster local, 3 nodes"), "{up}");
     let outcome = std::panic::catch_unwind(|| {
-        assert!(said(dir.path(), &["status"]).contains(" leads (term "));
-        let live = said(dir.path(), &["clean", "--yes"]);
+        assert!(succeed(dir.path(), &["status"]).contains(" leads (term "));
+        let live = succeed(dir.path(), &["clean", "--yes"]);
         assert!(live.contains("kept: process ") && live.ends_with("removed 0, 0 B\n"), "{live}");
-        assert!(said(dir.path(), &["stop", "n3"]).contains("SIGTERM"));
-        assert!(said(dir.path(), &["heal"]).contains("n3 started"));
-        assert!(!said(dir.path(), &["logs", "n1", "-n", "1"]).is_empty());
+        assert!(succeed(dir.path(), &["stop", "n3"]).contains("SIGTERM"));
+        assert!(succeed(dir.path(), &["heal"]).contains("n3 started"));
+        assert!(!succeed(dir.path(), &["logs", "n1", "-n", "1"]).is_empty());
     });
     // The command finds the cluster only through the current directory.
-    assert!(said(dir.path(), &["down"]).contains("all processes ended"));
+    assert!(succeed(dir.path(), &["down"]).contains("all processes ended"));
     outcome.unwrap();
     let hint = refused(dir.path(), &["up", "--nodes", "5"], 2);
     assert!(hint.contains("contains a cluster of 3 nodes"), "{hint}");
@@ -296,12 +298,12 @@ fn a_second_cluster_of_the_same_file_has_ports_and_data_of_its_own() {
         let output = test_dir.run(&[&["status", "-o", "json"], args].concat());
         serde_json::from_slice(&output.stdout).unwrap()
     };
-    let whole = |args: &[&str]| {
+    let await_healthy = |args: &[&str]| {
         wait_for("a whole cluster", || status(args)["healthy"].as_bool().filter(|it| *it))
     };
     let ended = std::panic::catch_unwind(|| {
-        whole(&[]);
-        whole(&["--port-offset", "2000"]);
+        await_healthy(&[]);
+        await_healthy(&["--port-offset", "2000"]);
         let first = status(&[]);
         let second = status(&["--port-offset", "2000"]);
         assert_eq!((&first["cluster"], &second["cluster"]), (&json!("test"), &json!("test-p2000")));

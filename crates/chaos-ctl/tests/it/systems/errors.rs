@@ -1,14 +1,14 @@
 //! A wrong system file or client is a usage error with its cause, and never an accusation.
 
-use super::{Lab, assert_says};
+use super::{Lab, assert_output};
 
 const CHECK: [&str; 2] = ["check-system", "star.yaml"];
 
 /// Expects that `check-system` refuses the changed file with these words.
 #[track_caller]
 fn assert_refused(change: (&str, &str), words: &[&str]) {
-    let said = Lab::new(&[("ports:", "nodes: 2\nports:"), change]).expect(2, &CHECK);
-    assert_says(&said, words, &["UNSAFE"]);
+    let printed = Lab::new(&[("ports:", "nodes: 2\nports:"), change]).expect(2, &CHECK);
+    assert_output(&printed, words, &["UNSAFE"]);
 }
 
 #[test]
@@ -17,7 +17,7 @@ fn good_file_and_template_pass_the_check() {
         ("ports: [CLIENT, PEER]", "nodes: 2\nports: {CLIENT: any, PEER: CLIENT + 1}"),
         ("start: exec", "start: test $PEER = $((CLIENT + 1)); exec"),
     ]);
-    assert_says(
+    assert_output(
         &lab.expect(0, &CHECK),
         &["put and get work", "n1 leads", "the load had", "was killed", "was cut off"],
         &["error"],
@@ -33,8 +33,8 @@ fn fixed_port_that_is_in_use_is_named() {
         "nodes: 1\nports: {{CLIENT: any, PEER: {}}}",
         listener.local_addr().unwrap().port()
     );
-    let said = Lab::new(&[("ports: [CLIENT, PEER]", &ports)]).expect(2, &CHECK);
-    assert_says(&said, &["n1's PEER address", "is used by", "change `ports`"], &[]);
+    let printed = Lab::new(&[("ports: [CLIENT, PEER]", &ports)]).expect(2, &CHECK);
+    assert_output(&printed, &["n1's PEER address", "is used by", "change `ports`"], &[]);
 }
 
 #[test]
@@ -68,8 +68,8 @@ fn node_that_stores_its_values_elsewhere_is_refused() {
 #[test]
 fn system_file_in_the_directory_of_the_run_is_refused() {
     let lab = Lab::new(&[]);
-    let said = lab.expect(2, &["check-system", "star.yaml", "--dir", "."]);
-    assert_says(&said, &["star.yaml is in the directory of the run"], &[]);
+    let printed = lab.expect(2, &["check-system", "star.yaml", "--dir", "."]);
+    assert_output(&printed, &["star.yaml is in the directory of the run"], &[]);
 }
 
 #[test]
@@ -87,8 +87,8 @@ fn client_that_logs_to_standard_output_gets_a_hint() {
 #[test]
 fn nodes_without_connections_are_refused() {
     let lab = Lab::new(&[("ports:", "nodes: 2\nports:"), (", status", "")]);
-    let said = lab.expect(2, &[&CHECK[..], &["--set", "BUG=bypass"]].concat());
-    assert_says(&said, &["no connection between the nodes"], &[]);
+    let printed = lab.expect(2, &[&CHECK[..], &["--set", "BUG=bypass"]].concat());
+    assert_output(&printed, &["no connection between the nodes"], &[]);
 }
 
 #[test]
@@ -100,7 +100,11 @@ fn node_that_writes_outside_its_data_directory_is_refused() {
 fn client_that_reports_timeouts_as_failures_is_blamed() {
     let lab = Lab::new(&[]);
     lab.scenario(1, "pause: {target: n1, for: 200ms}");
-    let said = lab.run(2, &["--set", "BUG=timeout"]);
-    assert_says(&said, &["error: ", "`fail`", "hint: ", "timed out", "`unknown`"], &["UNSAFE"]);
-    assert_says(&lab.read("run/report.html"), &["timed out"], &["UNSAFE", "class=\"violation"]);
+    let printed = lab.run(2, &["--set", "BUG=timeout"]);
+    assert_output(
+        &printed,
+        &["error: ", "`fail`", "hint: ", "timed out", "`unknown`"],
+        &["UNSAFE"],
+    );
+    assert_output(&lab.read("run/report.html"), &["timed out"], &["UNSAFE", "class=\"violation"]);
 }

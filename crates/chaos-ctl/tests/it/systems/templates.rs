@@ -3,7 +3,7 @@
 
 use std::fs;
 
-use super::{Lab, assert_says};
+use super::{Lab, assert_output};
 
 const SYSTEM: &str = include_str!("../../../../raft-server/examples/bank/bank.yaml");
 const POWER_LOSS: &str = "power_loss: {target: all, downtime: 100ms}";
@@ -40,7 +40,7 @@ fn template_that_does_not_fit_is_refused_with_the_words_of_the_server() {
         ("Notes", "Balance", r#"got the answer `{"Balance":"#),
     ] {
         fs::write(lab.test_dir.path("star.yaml"), SYSTEM.replace(old, new)).unwrap();
-        assert_says(&lab.run(2, &["--bin", &program]), &[words, "hint: "], &["UNSAFE", "lost"]);
+        assert_output(&lab.run(2, &["--bin", &program]), &[words, "hint: "], &["UNSAFE", "lost"]);
         assert!(!lab.test_dir.path("run/results.json").exists());
     }
 }
@@ -49,6 +49,10 @@ fn template_that_does_not_fit_is_refused_with_the_words_of_the_server() {
 fn own_state_machine_without_a_system_file_is_refused() {
     let program = example();
     let lab = Lab::new(&[]);
-    let said = lab.expect(2, &["run", "kill-leader", "--bin", &program]);
-    assert_says(&said, &["its own state machine", "--system FILE", "append:"], &["INCONCLUSIVE"]);
+    let printed = lab.expect(2, &["run", "kill-leader", "--bin", &program]);
+    assert_output(
+        &printed,
+        &["its own state machine", "--system FILE", "append:"],
+        &["INCONCLUSIVE"],
+    );
 }

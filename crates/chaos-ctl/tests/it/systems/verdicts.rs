@@ -4,7 +4,7 @@ use std::fs;
 
 use chaos_intercept::Launcher;
 
-use super::{CHAOS_CTL, Lab, RUN, assert_says};
+use super::{CHAOS_CTL, Lab, RUN, assert_output};
 
 const POWER_LOSS: &str = "power_loss: {target: all, downtime: 100ms}";
 const PARTITION: &str = "partition: {shape: isolate, target: n3, for: 450ms}";
@@ -16,14 +16,14 @@ const NO_STATUS: (&str, &str) = (", status", "");
 fn power_loss_without_syncs_is_unsafe() {
     let lab = Lab::new(&[]);
     lab.scenario(1, POWER_LOSS);
-    let said = lab.run(5, &["--set", "SYNC=no"]);
+    let printed = lab.run(5, &["--set", "SYNC=no"]);
     let present = ["UNSAFE short on star", "star (SYNC=no)", "lost writes, for example"];
-    assert_says(&said, &["faults at that time 1 ", " s n1 lost power"], &[]);
-    assert_says(&said, &present, &["term 0", "lists", "raft-server"]);
+    assert_output(&printed, &["faults at that time 1 ", " s n1 lost power"], &[]);
+    assert_output(&printed, &present, &["term 0", "lists", "raft-server"]);
     let results = lab.results("run");
     let first = results["lists"]["verify"]["findings"][0].as_str().unwrap();
-    assert_says(&said, &[first], &[]);
-    assert_says(&lab.read("run/report.html"), &["before fault #1", "id=\"t-lost\""], &[]);
+    assert_output(&printed, &[first], &[]);
+    assert_output(&lab.read("run/report.html"), &["before fault #1", "id=\"t-lost\""], &[]);
     lab.expect(5, &["verify", "run"]);
 }
 
@@ -31,19 +31,23 @@ fn power_loss_without_syncs_is_unsafe() {
 fn unpromised_loss_passes_and_is_shown() {
     let lab = Lab::new(&[("ports:", "promises: []\nports:")]);
     lab.scenario(1, POWER_LOSS);
-    let said = lab.run(0, &["--set", "SYNC=no"]);
+    let printed = lab.run(0, &["--set", "SYNC=no"]);
     let failed = format!("failed {LOST} (not promised)");
-    assert_says(&said, &[&failed, "PASS"], &["all checks passed", "No write was lost"]);
+    assert_output(&printed, &[&failed, "PASS"], &["all checks passed", "No write was lost"]);
     assert_eq!(lab.check(LOST), "not_promised");
-    assert_says(&lab.expect(0, &["verify", "run"]), &[&failed], &[]);
+    assert_output(&lab.expect(0, &["verify", "run"]), &[&failed], &[]);
 }
 
 #[test]
 fn power_loss_with_syncs_passes_and_can_be_checked_and_repeated() {
     let lab = Lab::new(&[("\"yes\"", "\"no\"")]);
     lab.scenario(1, POWER_LOSS);
-    let said = lab.run(0, &["--set", "SYNC=yes", "--against-calm"]);
-    assert_says(&said, &["acknowledged writes lost", "all checks passed", "--set SYNC=yes"], &[]);
+    let printed = lab.run(0, &["--set", "SYNC=yes", "--against-calm"]);
+    assert_output(
+        &printed,
+        &["acknowledged writes lost", "all checks passed", "--set SYNC=yes"],
+        &[],
+    );
     assert_eq!([lab.check(LOST), lab.check("linearizable")], ["pass"; 2]);
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scripts/verify_certificate.py");
     lab.expect_of(0, "python3", &[script, "run/certificate.json", "run/history.jsonl"]);
@@ -58,23 +62,23 @@ fn pass_names_exits_of_the_client_and_files_that_no_power_loss_reaches() {
     let start = "start: trap '' TERM; while echo >> elsewhere; do sleep 0.01; done & exec";
     let lab = Lab::new(&[("start: exec", start)]);
     lab.scenario(1, POWER_LOSS);
-    let said = lab.run(0, &["--set", "BUG=exit"]);
-    assert_says(&said, &["a client exited", "n1 writes $DIR/elsewhere"], &["SIGTERM"]);
+    let printed = lab.run(0, &["--set", "BUG=exit"]);
+    assert_output(&printed, &["a client exited", "n1 writes $DIR/elsewhere"], &["SIGTERM"]);
 }
 
 #[test]
 fn server_may_refuse_writes_after_a_failed_sync_but_not_ignore_it() {
     let lab = Lab::new(&[]);
     lab.scenario(1, "disk_error: {target: all, for: 500ms}");
-    assert_says(&lab.run(0, &[]), &["a power loss follows"], &[]);
-    assert_says(&lab.run(5, &["--set", "SYNC=ignore"]), &["acknowledged writes lost: "], &[]);
+    assert_output(&lab.run(0, &[]), &["a power loss follows"], &[]);
+    assert_output(&lab.run(5, &["--set", "SYNC=ignore"]), &["acknowledged writes lost: "], &[]);
 }
 
 #[test]
 fn node_that_lacks_keys_is_named() {
     let lab = Lab::new(&[]);
     lab.scenario(2, "kill: {target: 2, downtime: 100ms}");
-    assert_says(&lab.run(5, &["--set", "BUG=forget"]), &[" is missing at n2"], &[]);
+    assert_output(&lab.run(5, &["--set", "BUG=forget"]), &[" is missing at n2"], &[]);
     assert_eq!([lab.check(LOST), lab.check("linearizable")], ["pass", "fail"]);
 }
 
@@ -85,7 +89,7 @@ fn run_without_a_needed_fault_or_check_is_inconclusive() {
     let needs = "needs: {checks: [one leader per term]}\n";
     fs::write(lab.test_dir.path("short.yaml"), lab.read("short.yaml") + needs).unwrap();
     let reasons = ["no fault of kind membership was injected", "needs this check, but the client"];
-    assert_says(&lab.run(10, &[]), &reasons, &[]);
+    assert_output(&lab.run(10, &[]), &reasons, &[]);
 }
 
 #[test]
@@ -93,7 +97,7 @@ fn run_without_a_complete_sequence_is_inconclusive() {
     let lab = Lab::new(&[(", status", "")]);
     let then = "then: [{after: new_leader, kill: {target: all}}]";
     lab.scenario(1, &format!("kill: {{target: all, downtime: 100ms}}, {then}"));
-    assert_says(&lab.run(10, &[]), &["no sequence reached its last step: "], &[]);
+    assert_output(&lab.run(10, &[]), &["no sequence reached its last step: "], &[]);
 }
 
 /// The nodes of this system never elect another leader.
@@ -102,7 +106,7 @@ fn sequence_ends_with_the_fault_that_should_cause_its_event() {
     let lab = Lab::new(&[]);
     let then = "then: [{after: new_leader, kill: {target: all}}]";
     lab.scenario(3, &format!("until: next_step, {PARTITION}, {then}"));
-    assert_says(&lab.run(10, &[]), &["did not come while the earlier faults lasted"], &[]);
+    assert_output(&lab.run(10, &[]), &["did not come while the earlier faults lasted"], &[]);
 }
 
 #[test]
@@ -110,8 +114,8 @@ fn run_ends_at_the_first_divergence() {
     let lab = Lab::new(&[]);
     let later = "{at: 50s, pause: {target: 1, for: 100ms}";
     lab.scenario(2, &format!("kill: {{target: 2, downtime: 100ms}}}}, {later}"));
-    let said = lab.run(5, &["--set", "BUG=diverge"]);
-    assert_says(&said, &["have different states at index 1"], &["n1 paused"]);
+    let printed = lab.run(5, &["--set", "BUG=diverge"]);
+    assert_output(&printed, &["have different states at index 1"], &["n1 paused"]);
 }
 
 #[test]
@@ -122,37 +126,37 @@ fn random_fault_without_a_target_is_skipped_in_the_end() {
         "random: {every: 100ms, faults: [{slow_disk: {target: follower, sync: 1ms, for: 1s}}]}";
     let scenario = format!("version: 1\nname: short\nshows: x\nnodes: 1\nrounds: 1\n{random}\n");
     fs::write(lab.test_dir.path("short.yaml"), scenario).unwrap();
-    assert_says(&lab.run(10, &[]), &["the guards did not allow it"], &[]);
+    assert_output(&lab.run(10, &[]), &["the guards did not allow it"], &[]);
 }
 
 #[test]
 fn search_stops_at_a_violation_and_its_command_repeats_the_run() {
     let lab = Lab::new(&[("ports:", "nodes: 1\nports:")]);
-    let said =
+    let printed =
         lab.expect(5, &["search", "--system", "star.yaml", "--set", "SYNC=no", "--seed", "7"]);
     let again = "run .raft/run-search-star/scenario.yaml --system star.yaml --set SYNC=no ";
-    assert_says(
-        &said,
+    assert_output(
+        &printed,
         &["UNSAFE power-loss-all", "first lost write was acknowledged", "report.html", again],
         &["PASS"],
     );
     let scenario = lab.read(".raft/run-search-star/scenario.yaml");
-    assert_says(&scenario, &["seed: 7"], &["strict_names: true"]);
+    assert_output(&scenario, &["seed: 7"], &["strict_names: true"]);
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn search_without_a_violation_says_what_it_has_not_tested() {
     let lab = Lab::new(&[("ports:", "nodes: 1\nports:")]);
-    let said = lab.expect(0, &["search", "--system", "star.yaml", "--for", "1s"]);
+    let printed = lab.expect(0, &["search", "--system", "star.yaml", "--for", "1s"]);
     let untested = [
         "applied twice, snapshot-storm: the client has no",
         "fewer than three nodes",
         "their turn",
     ];
-    assert_says(&said, &untested, &[]);
-    assert_says(
-        &said,
+    assert_output(&printed, &untested, &[]);
+    assert_output(
+        &printed,
         &["power-loss-all 1 0 ", "PASS star no violation in 1 run; 36 of 37 scenarios did not run"],
         &[],
     );
@@ -161,17 +165,17 @@ fn search_without_a_violation_says_what_it_has_not_tested() {
 #[test]
 fn search_skips_scenarios_and_lists_its_findings_as_json() {
     let lab = Lab::new(&[("ports:", "nodes: 1\nload: {rate: 200, value: 32}\nports:")]);
-    assert_says(&lab.expect(2, &["search", "--skip", "power"]), &["power_loss"], &[]);
+    assert_output(&lab.expect(2, &["search", "--skip", "power"]), &["power_loss"], &[]);
     let search = ["search", "--system", "star.yaml", "--for", "1s", "--set", "SYNC=no"];
-    let said =
+    let printed =
         lab.expect(5, &[&search[..], &["--skip", "kill-all", "--keep-going", "--json"]].concat());
-    let result: serde_json::Value = serde_json::from_str(&said).unwrap();
+    let result: serde_json::Value = serde_json::from_str(&printed).unwrap();
     let script = lab.read(".raft/run-search-star/n1/start.sh");
     let has_threshold = |entries| script.contains(&format!("export SNAPSHOT_ENTRIES={entries}\n"));
     assert!([20, 50, 200].into_iter().any(has_threshold), "{script}");
     assert_eq!(result["findings"][0]["scenario"], "power-loss-all", "{result:#}");
     assert_eq!(result["not_tested"]["kill-all"], "--skip names it, or its fault");
-    assert_says(
+    assert_output(
         &lab.read(".raft/run-search-star/scenario.yaml"),
         &["rate: '200'", "value: '32'"],
         &[],
@@ -205,7 +209,7 @@ fn a_node_that_fails_on_a_full_disk_is_not_accused() {
         "--system",
         "star.yaml",
     ];
-    assert_says(&lab.expect_of(1, "unshare", &run), &["HARNESS ERROR", "small/run is full"], &[]);
+    assert_output(&lab.expect_of(1, "unshare", &run), &["HARNESS ERROR", "small/run is full"], &[]);
 }
 
 #[test]
@@ -225,7 +229,7 @@ fn lists_pass_a_partition() {
     let lab = Lab::new(&[LISTS]);
     // A longer partition lasts until writes were acknowledged, so it has an effect on a slow machine too.
     lab.scenario(3, &PARTITION.replace("450ms", "1s"));
-    assert_says(&lab.run(0, &[]), &["append"], &["read-write"]);
+    assert_output(&lab.run(0, &[]), &["append"], &["read-write"]);
     for claim in [LOST, "no write applied twice", "equal states", "the faults bit"] {
         assert_eq!(lab.check(claim), "pass", "{claim}");
     }
@@ -236,17 +240,17 @@ fn lists_pass_a_partition() {
 fn lists_without_syncs_are_unsafe() {
     let lab = Lab::new(&[LISTS]);
     lab.scenario(1, POWER_LOSS);
-    assert_says(&lab.run(5, &["--set", "SYNC=no"]), &["acknowledged writes lost: "], &[]);
+    assert_output(&lab.run(5, &["--set", "SYNC=no"]), &["acknowledged writes lost: "], &[]);
     assert_eq!(lab.check(LOST), "fail");
-    assert_says(&lab.read("run/report.html"), &["before fault #1"], &[]);
+    assert_output(&lab.read("run/report.html"), &["before fault #1"], &[]);
 }
 
 #[test]
 fn nodes_without_status_take_turns_as_leader() {
     let lab = Lab::new(&[NO_STATUS]);
     lab.scenario(2, "kill: {target: leader, downtime: 100ms}");
-    assert_says(&lab.run(0, &["-v"]), &["turns"], &["n0", " leads", "(term", "entries"]);
-    assert_says(&lab.read("run/report.html"), &["turns"], &["leader changes", "<th>Leader"]);
+    assert_output(&lab.run(0, &["-v"]), &["turns"], &["n0", " leads", "(term", "entries"]);
+    assert_output(&lab.read("run/report.html"), &["turns"], &["leader changes", "<th>Leader"]);
 }
 
 #[test]
@@ -271,7 +275,7 @@ fn forbidden_filter_allows_kills_and_never_passes_other_faults() {
     // The kill takes effect, but the run must not pass without its other faults.
     let kill = "kill: {target: n2, downtime: 100ms}";
     lab.scenario(3, &format!("{kill}}}, {{at: 0s, {PARTITION}}}, {{at: 0s, {POWER_LOSS}"));
-    assert_says(&lab.expect(10, &args), &["not exercised", "seccomp"], &["PASS"]);
+    assert_output(&lab.expect(10, &args), &["not exercised", "seccomp"], &["PASS"]);
     let results = lab.results("run");
     let outcomes = [0, 1, 2].map(|place| &results["faults"][place]["outcome"]);
     assert_eq!(outcomes, ["installed", "skipped", "skipped"]);
