@@ -175,13 +175,14 @@ async fn wrong_incarnation_is_ignored() {
     cluster.kill(3);
     std::fs::rename(cluster.data_dir(3), cluster.dir.path().join("old")).unwrap();
     cluster.start(3);
-    let says = |id, what: &str| cluster.log(id).lines().filter(|line| line.contains(what)).count();
+    let count_lines =
+        |id, what: &str| cluster.log(id).lines().filter(|line| line.contains(what)).count();
     until("the node says it", async || {
-        says(3, "a peer knows another data directory of this node") != 0
+        count_lines(3, "a peer knows another data directory of this node") != 0
     })
     .await;
     let member = "ignoring a peer with another data directory";
-    until("a member says it", async || says(1, member) + says(2, member) != 0).await;
+    until("a member says it", async || count_lines(1, member) + count_lines(2, member) != 0).await;
     cluster.kill(3);
     std::fs::remove_dir_all(cluster.data_dir(3)).unwrap();
     std::fs::rename(cluster.dir.path().join("old"), cluster.data_dir(3)).unwrap();

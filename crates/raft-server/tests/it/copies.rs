@@ -37,7 +37,7 @@ async fn cluster_with_a_key() -> Cluster {
 }
 
 /// Checks that a process on a copy has exited and has logged the reason and the remedy.
-async fn assert_gave_way(copy: &mut Cluster, original: &Cluster, id: u64, code: i32) {
+async fn assert_copy_exited(copy: &mut Cluster, original: &Cluster, id: u64, code: i32) {
     let status: ExitStatus = copy.ended(id).await;
     let log = copy.log(id);
     assert_eq!(status.code(), Some(code), "{log}");
@@ -52,7 +52,7 @@ async fn a_copy_does_not_start_beside_its_original() {
     let mut copy = copy_of(&original, &[1, 2, 3]);
     copy.start_all();
     for id in copy.ids() {
-        assert_gave_way(&mut copy, &original, id, 2).await;
+        assert_copy_exited(&mut copy, &original, id, 2).await;
     }
     original.put("other", b"value").await;
 }
@@ -77,7 +77,7 @@ async fn a_copy_does_not_stand_in_for_its_original() {
 
     original.start(1);
     original.put("other", b"value").await;
-    assert_gave_way(&mut copy, &original, 1, 1).await;
+    assert_copy_exited(&mut copy, &original, 1, 1).await;
 }
 
 /// The copies of all nodes start first and serve clients. The original nodes do not connect to
@@ -95,7 +95,7 @@ async fn copies_exit_when_the_originals_start() {
     original.put("in the original", b"value").await;
     assert_eq!(original.get("in the copy").await, None);
     for id in copy.ids() {
-        assert_gave_way(&mut copy, &original, id, 1).await;
+        assert_copy_exited(&mut copy, &original, id, 1).await;
     }
 }
 

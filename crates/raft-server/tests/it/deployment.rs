@@ -29,10 +29,10 @@ fn assert_systemd_accepts(name: &str) {
     std::fs::write(&file, adapted).unwrap();
     let Some(analyze) = installed("systemd-analyze") else { return };
     let output = Command::new(analyze).args(["verify", "--man=no"]).arg(&file).output().unwrap();
-    let said = text(&output.stderr);
+    let stderr = text(&output.stderr);
     let about_unit: Vec<_> =
-        said.lines().filter(|line| line.contains(name.trim_end_matches(".service"))).collect();
-    assert!(output.status.success() && about_unit.is_empty(), "{said}");
+        stderr.lines().filter(|line| line.contains(name.trim_end_matches(".service"))).collect();
+    assert!(output.status.success() && about_unit.is_empty(), "{stderr}");
 }
 
 /// The chart and the manifests have this version.

@@ -30,14 +30,14 @@ impl Relay {
             loop {
                 let (inner, _) = listener.accept().await.unwrap();
                 counter.fetch_add(1, Ordering::Relaxed);
-                pairs.spawn(hand_on(inner, target.clone()));
+                pairs.spawn(forward(inner, target.clone()));
             }
         });
         Self { address, count, _work: work }
     }
 }
 
-async fn hand_on(mut inner: TcpStream, target: String) {
+async fn forward(mut inner: TcpStream, target: String) {
     if let Ok(mut outer) = TcpStream::connect(target).await {
         drop(tokio::io::copy_bidirectional(&mut inner, &mut outer).await);
     }
@@ -75,8 +75,8 @@ async fn dial_overrides_peer_addresses() {
     assert!(relays.iter().all(|relay| relay.count.load(Ordering::Relaxed) > 0));
     let others = cluster.ids().filter(|&id| id != leader);
     let mut follower = cluster.management(others.last().unwrap()).await;
-    let told = follower.get_leader(pb::GetLeaderRequest {}).await.unwrap().into_inner();
-    assert_eq!(told.leader_addr, cluster.client_address(leader));
+    let response = follower.get_leader(pb::GetLeaderRequest {}).await.unwrap().into_inner();
+    assert_eq!(response.leader_addr, cluster.client_address(leader));
 
     drop(relays);
     for id in cluster.ids() {
@@ -99,15 +99,15 @@ fn dial_invalid_option_is_refused() {
             "error: --dial has two addresses for node 2: 127.0.0.1:1 and 127.0.0.1:2\nhint: ",
         ),
     ];
-    for (ways, why) in table {
+    for (options, why) in table {
         let mut command = Command::from_std(server(&cluster.config(), 1));
-        for way in ways {
-            command.args(["--dial", way]);
+        for option in options {
+            command.args(["--dial", option]);
         }
         let output = command.timeout(crate::support::TIME_LIMIT).output().unwrap();
-        let said = String::from_utf8(output.stderr).unwrap();
-        assert_eq!(output.status.code(), Some(2), "{said}");
-        assert!(said.contains(why), "{said}");
+        let stderr = String::from_utf8(output.stderr).unwrap();
+        assert_eq!(output.status.code(), Some(2), "{stderr}");
+        assert!(stderr.contains(why), "{stderr}");
         assert!(!cluster.data_dir(1).exists());
     }
 }

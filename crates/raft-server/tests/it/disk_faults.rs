@@ -213,7 +213,7 @@ async fn full_disk_transfers_leadership() {
 
 /// Waits until all nodes have applied the same entries, and compares their states.
 async fn agree(cluster: &Cluster) {
-    let give_up = Instant::now() + TIME_LIMIT;
+    let deadline = Instant::now() + TIME_LIMIT;
     loop {
         let mut all = Vec::new();
         for id in cluster.ids() {
@@ -225,7 +225,7 @@ async fn agree(cluster: &Cluster) {
             assert!(all.iter().all(|&(_, hash)| hash == first_hash), "replicas differ: {all:?}");
             return;
         }
-        assert!(Instant::now() < give_up, "{all:?}");
+        assert!(Instant::now() < deadline, "{all:?}");
         sleep(Duration::from_millis(50)).await;
     }
 }
@@ -234,7 +234,7 @@ async fn agree(cluster: &Cluster) {
 /// nodes continue, and after its restart the node reaches the same state.
 #[tokio::test]
 async fn an_error_of_the_disk_ends_the_process_without_an_acknowledgement() {
-    for (call, when, said) in [
+    for (call, when, expected) in [
         ("fdatasync", 60, "could not sync"),
         ("pwrite64", 60, "could not append to"),
         ("fdatasync", 61, "could not sync"),
@@ -254,7 +254,7 @@ async fn an_error_of_the_disk_ends_the_process_without_an_acknowledgement() {
         }
         assert_eq!(cluster.ended(1).await.code(), Some(1), "{}", cluster.log(1));
         let log = cluster.log(1);
-        assert!(log.contains(said) && log.contains("Input/output error"), "{call}:\n{log}");
+        assert!(log.contains(expected) && log.contains("Input/output error"), "{call}:\n{log}");
         cluster.start(1);
         for number in 0..written {
             let key = format!("key {number}");
@@ -303,7 +303,7 @@ async fn a_read_error_is_refused_at_the_start() {
     cluster.start(1);
     cluster.put("key", b"value").await;
     cluster.kill(1);
-    cluster.forget_log(1);
+    cluster.clear_log(1);
     let mut failed = 0;
     // The system loads the program and its libraries with the same call, so the injected fault hits
     // them first.
@@ -313,7 +313,7 @@ async fn a_read_error_is_refused_at_the_start() {
         cluster.run(1, command);
         let status = cluster.ended_or_ready(1).await;
         let log = cluster.log(1);
-        cluster.forget_log(1);
+        cluster.clear_log(1);
         if status == Some(2) && log.contains("could not read ") {
             assert!(log.contains("Input/output error"), "{log}");
             assert!(!log.contains("is damaged") && log.contains("hint: the disk failed"), "{log}");
@@ -348,22 +348,22 @@ fn a_read_only_disk_is_refused_at_the_start() {
     let cluster = Cluster::new(1);
     let Some(_disk) = SmallDisk::mount(&cluster.data_dir(1), "size=8m,ro") else { return };
     let output = server(&cluster.config(), 1).output().unwrap();
-    let said = String::from_utf8(output.stderr).unwrap();
-    assert_eq!(output.status.code(), Some(2), "{said}");
-    assert!(said.contains("Read-only file system") && said.contains("hint: "), "{said}");
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert_eq!(output.status.code(), Some(2), "{stderr}");
+    assert!(stderr.contains("Read-only file system") && stderr.contains("hint: "), "{stderr}");
 }
 
 impl Cluster {
     /// Sets a key through any available node, while nodes stop and start.
     async fn put_anywhere(&self, key: &str) {
-        let give_up = Instant::now() + TIME_LIMIT;
+        let deadline = Instant::now() + TIME_LIMIT;
         loop {
             for id in self.ids() {
                 if self.put_if_there(id, key).await {
                     return;
                 }
             }
-            assert!(Instant::now() < give_up, "{}", self.log(2));
+            assert!(Instant::now() < deadline, "{}", self.log(2));
         }
     }
 
@@ -380,7 +380,7 @@ impl Cluster {
 
     /// Returns the exit code of a node that failed to start, or `None` if it started.
     async fn ended_or_ready(&mut self, id: u64) -> Option<i32> {
-        let give_up = Instant::now() + TIME_LIMIT;
+        let deadline = Instant::now() + TIME_LIMIT;
         loop {
             if let Some(status) = self.has_ended(id) {
                 return status.code();
@@ -388,7 +388,7 @@ impl Cluster {
             if self.log(id).contains("ready") {
                 return None;
             }
-            assert!(Instant::now() < give_up, "{}", self.log(id));
+            assert!(Instant::now() < deadline, "{}", self.log(id));
             sleep(Duration::from_millis(10)).await;
         }
     }

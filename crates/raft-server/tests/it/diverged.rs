@@ -32,13 +32,14 @@ async fn a_node_with_another_state_ends() {
     let status = cluster.ended(victim).await;
     assert_eq!(status.code(), Some(1), "{}", cluster.log(victim));
     let log = cluster.log(victim);
-    let said = log.lines().find(|line| line.contains("the replicated state has diverged")).unwrap();
-    assert!(said.contains("after entry 4096, its hash is"), "{said}");
-    assert!(said.contains(&format!("set-config --remove {victim}")), "{said}");
-    assert!(said.ends_with("; exiting cause=diverged"), "{said}");
+    let error =
+        log.lines().find(|line| line.contains("the replicated state has diverged")).unwrap();
+    assert!(error.contains("after entry 4096, its hash is"), "{error}");
+    assert!(error.contains(&format!("set-config --remove {victim}")), "{error}");
+    assert!(error.ends_with("; exiting cause=diverged"), "{error}");
 
     // After a restart, the node finds the published hash in its own log.
-    cluster.forget_log(victim);
+    cluster.clear_log(victim);
     cluster.start(victim);
     assert_eq!(cluster.ended(victim).await.code(), Some(1));
     assert!(cluster.log(victim).contains("has diverged"), "{}", cluster.log(victim));

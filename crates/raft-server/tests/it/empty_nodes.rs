@@ -14,7 +14,7 @@ use crate::support::{Cluster, connect, server, until};
 
 const IGNORED: &str = "the node has lost data, and counts for no majority";
 
-async fn is_told(cluster: &Cluster, id: u64, text: &str) {
+async fn await_log(cluster: &Cluster, id: u64, text: &str) {
     until(text, async || cluster.log(id).contains(text)).await;
 }
 
@@ -33,14 +33,14 @@ async fn with_data() -> Cluster {
 fn lose_disk(cluster: &mut Cluster, id: u64) {
     cluster.kill(id);
     std::fs::remove_dir_all(cluster.data_dir(id)).unwrap();
-    cluster.forget_log(id);
+    cluster.clear_log(id);
 }
 
 #[tokio::test]
 async fn a_lone_node_says_what_it_waits_for() {
     let mut cluster = Cluster::new(3);
     cluster.start(1);
-    is_told(&cluster, 1, "reaches 1 of 3 nodes, itself included, and a leader needs 2").await;
+    await_log(&cluster, 1, "reaches 1 of 3 nodes, itself included, and a leader needs 2").await;
     assert!(cluster.log(1).contains("`raft-server --id 2`"), "{}", cluster.log(1));
 }
 
@@ -58,12 +58,12 @@ async fn two_empty_nodes_wait_for_a_frozen_third() {
         cluster.start(id);
     }
     for &id in &lost {
-        is_told(&cluster, id, "not forming a new cluster").await;
+        await_log(&cluster, id, "not forming a new cluster").await;
     }
     tokio::time::sleep(Duration::from_secs(8)).await;
     cluster.signal(survivor, Signal::SIGCONT);
     for &id in &lost {
-        is_told(&cluster, id, "a peer knows another data directory").await;
+        await_log(&cluster, id, "a peer knows another data directory").await;
         assert_eq!(cluster.status(id).await.last_index, 0, "{}", cluster.log(id));
     }
 }
@@ -112,7 +112,7 @@ async fn a_node_that_never_was_a_member_is_told_how_to_join() {
         cluster.run(id, server(&all, id));
     }
     for id in [2, 3] {
-        is_told(&cluster, id, "the cluster exists already, and this node is not a member").await;
+        await_log(&cluster, id, "the cluster exists already, and this node is not a member").await;
         assert!(!cluster.log(id).contains("was removed"), "{}", cluster.log(id));
     }
 }

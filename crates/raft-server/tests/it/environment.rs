@@ -27,9 +27,9 @@ async fn the_id_can_come_from_the_environment() {
         ("7", "error: node 7 is not in "),
     ] {
         let output = program(&cluster, id).output().unwrap();
-        let said = String::from_utf8(output.stderr).unwrap();
-        assert!(output.status.code() == Some(2) && said.starts_with(error), "{said}");
-        assert!(said.contains("\nhint: "), "{said}");
+        let stderr = String::from_utf8(output.stderr).unwrap();
+        assert!(output.status.code() == Some(2) && stderr.starts_with(error), "{stderr}");
+        assert!(stderr.contains("\nhint: "), "{stderr}");
     }
     let mut command = program(&cluster, "7");
     command.args(["--id", "1"]);

@@ -46,7 +46,7 @@ async fn started(more: &str) -> (Cluster, u64, [u64; 2]) {
     (cluster, leader, followers.try_into().unwrap())
 }
 
-fn patient<T>(message: T) -> Request<T> {
+fn with_long_timeout<T>(message: T) -> Request<T> {
     let mut request = Request::new(message);
     request.set_timeout(TIME_LIMIT);
     request
@@ -57,7 +57,7 @@ fn put_of(key: &str, value: impl Into<Bytes>) -> PutRequest {
 }
 
 async fn put(kv: &KvClient<Channel>, key: &str, value: impl Into<Bytes>) -> i64 {
-    let response = kv.clone().put(patient(put_of(key, value))).await.unwrap();
+    let response = kv.clone().put(with_long_timeout(put_of(key, value))).await.unwrap();
     response.into_inner().header.unwrap().revision
 }
 
@@ -71,7 +71,7 @@ fn serializable(key: &'static str) -> RangeRequest {
 }
 
 async fn range(kv: &KvClient<Channel>, request: RangeRequest) -> RangeResponse {
-    kv.clone().range(patient(request)).await.unwrap().into_inner()
+    kv.clone().range(with_long_timeout(request)).await.unwrap().into_inner()
 }
 
 fn ops(ops: impl IntoIterator<Item = Op>) -> Vec<RequestOp> {
@@ -189,7 +189,7 @@ async fn node_without_a_leader_serves_only_serializable_reads() {
     until("the node to miss its leader", async || status().await.leader == 0).await;
     assert_eq!(status().await.errors, ["etcdserver: no leader"]);
     assert_eq!(range(&kv, serializable("key")).await.count, 1);
-    let mut strict = patient(serializable("key"));
+    let mut strict = with_long_timeout(serializable("key"));
     strict.metadata_mut().insert("hasleader", "true".parse().unwrap());
     assert_error(kv.range(strict).await, Code::Unavailable, "etcdserver: no leader");
 }
@@ -208,9 +208,9 @@ async fn restarted_node_shows_no_older_state_than_before() {
     }
     cluster.start(left);
     let mut kv = kv(&cluster, left).await;
-    let mut impatient = Request::new(serializable("key"));
-    impatient.set_timeout(std::time::Duration::from_millis(200));
-    assert!(kv.range(impatient).await.is_err());
+    let mut with_short_timeout = Request::new(serializable("key"));
+    with_short_timeout.set_timeout(std::time::Duration::from_millis(200));
+    assert!(kv.range(with_short_timeout).await.is_err());
     let mut maintenance = MaintenanceClient::new(channel(&cluster, left).await);
     let status = maintenance.status(StatusRequest {}).await.unwrap().into_inner();
     assert_eq!((status.leader, status.header.unwrap().revision), (0, 0));
@@ -236,7 +236,7 @@ async fn full_quota_shows_at_every_node_until_keys_are_deleted() {
         put(&kv, key, vec![0; 30_000]).await;
     }
     assert_eq!(alarms(leader).await, (vec![], 0));
-    let refused = kv.put(patient(put_of("d", vec![0; 30_000]))).await;
+    let refused = kv.put(with_long_timeout(put_of("d", vec![0; 30_000]))).await;
     assert_error(refused, Code::ResourceExhausted, "etcdserver: mvcc: database space exceeded");
     let full = (vec![format!("memberID:{leader} alarm:NOSPACE ")], 1);
     for id in cluster.ids() {
@@ -272,7 +272,7 @@ async fn large_requests_are_refused_and_large_responses_are_not() {
         success: ops([Op::RequestPut(put_of("key00", ""))]),
         failure: ops([Op::RequestRange(prefix("key00"))]),
     };
-    let lost = kv.txn(patient(create)).await.unwrap().into_inner();
+    let lost = kv.txn(with_long_timeout(create)).await.unwrap().into_inner();
     let Some(OpResult::ResponseRange(found)) = &lost.responses[0].response else { panic!() };
     assert!(!lost.succeeded && found.kvs[0].value == value);
 }
@@ -297,7 +297,7 @@ async fn huge_range_leaves_the_thread_of_the_heartbeats_free() {
     for batch in 0..40 {
         let puts = (0..1000).map(|key| put_of(&format!("key{batch}/{key}"), key.to_string()));
         let success = ops(puts.map(Op::RequestPut));
-        kv.txn(patient(TxnRequest { success, ..TxnRequest::default() })).await.unwrap();
+        kv.txn(with_long_timeout(TxnRequest { success, ..TxnRequest::default() })).await.unwrap();
     }
     let largest = RangeRequest {
         sort_order: SortOrder::Descend.into(),
@@ -395,7 +395,15 @@ async fn old_cluster_names_the_upgrade() {
     for id in cluster.ids() {
         let mut kv = kv(&cluster, id).await;
         let hint = "`raft-client upgrade`";
-        assert_error(kv.put(patient(put_of("key", ""))).await, Code::FailedPrecondition, hint);
-        assert_error(kv.range(patient(prefix("key"))).await, Code::FailedPrecondition, hint);
+        assert_error(
+            kv.put(with_long_timeout(put_of("key", ""))).await,
+            Code::FailedPrecondition,
+            hint,
+        );
+        assert_error(
+            kv.range(with_long_timeout(prefix("key"))).await,
+            Code::FailedPrecondition,
+            hint,
+        );
     }
 }

@@ -16,7 +16,7 @@ use crate::rights::{dial, edit, started};
 use crate::scrape::Scrape;
 use crate::support::{Cluster, TIME_LIMIT, connect, until};
 use crate::tls;
-use crate::unread::most_memory;
+use crate::unread::peak_memory;
 
 /// A stream with one watcher.
 struct Watcher(Streaming<WatchResponse>);
@@ -139,7 +139,7 @@ async fn slow_watchers_delay_no_other_watcher_and_need_little_memory() {
         slow.push(Watcher::at(&cluster, 1, 0).await);
     }
     let mut fast = Watcher::at(&cluster, 1, 0).await;
-    let before = most_memory(&cluster, 1);
+    let before = peak_memory(&cluster, 1);
     let mut written = Vec::new();
     for _ in 0..640 {
         let revisions = put(&writer, "key", VALUE_BYTES, 1).await;
@@ -147,7 +147,7 @@ async fn slow_watchers_delay_no_other_watcher_and_need_little_memory() {
         written.extend(revisions);
     }
     // The log alone needs 80 MiB.
-    let needed = most_memory(&cluster, 1) - before;
+    let needed = peak_memory(&cluster, 1) - before;
     assert!(needed < 140 << 20, "{} MiB", needed >> 20);
 
     // A slow watcher gets its events without a gap, and then learns that the others are gone.

@@ -7,7 +7,7 @@ use raft_api::pb;
 use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit};
 use serde_json::{Value, json};
 
-use crate::fault_injection::{control, laboratory};
+use crate::fault_injection::{control, with_simulated_disk};
 use crate::support::{Cluster, server, until};
 
 /// Starts node 1 with a file for the cause of its exit, and without log lines.
@@ -57,7 +57,7 @@ async fn a_node_waits_for_file_descriptors() {
 #[tokio::test]
 async fn the_exit_file_names_the_cause() {
     let mut cluster = Cluster::new(1);
-    let command = laboratory(&cluster, 1);
+    let command = with_simulated_disk(&cluster, 1);
     start_reporting(&mut cluster, command);
     cluster.put("key", b"value").await;
     control(&cluster, 1, &json!({"generation": 1, "sync_error": true}));

@@ -18,31 +18,31 @@ use tonic::transport::Channel;
 use crate::support::{Cluster, is_gone, server, until};
 
 /// Returns the directory with the control files of a node.
-fn place(cluster: &Cluster, id: u64) -> PathBuf {
+fn control_dir(cluster: &Cluster, id: u64) -> PathBuf {
     cluster.dir.path().join(format!("lab{id}"))
 }
 
-pub(crate) fn laboratory(cluster: &Cluster, id: u64) -> Command {
+pub(crate) fn with_simulated_disk(cluster: &Cluster, id: u64) -> Command {
     let mut command = server(&cluster.config(), id);
-    command.arg("--debug-faults").arg(place(cluster, id));
+    command.arg("--debug-faults").arg(control_dir(cluster, id));
     command
 }
 
 pub(crate) fn control(cluster: &Cluster, id: u64, control: &Value) {
-    let dir = place(cluster, id);
+    let dir = control_dir(cluster, id);
     std::fs::create_dir_all(&dir).unwrap();
     std::fs::write(dir.join("control.json.new"), control.to_string()).unwrap();
     std::fs::rename(dir.join("control.json.new"), dir.join("control.json")).unwrap();
 }
 
 pub(crate) fn ledger(cluster: &Cluster, id: u64) -> Value {
-    let bytes = std::fs::read(place(cluster, id).join("ledger.json")).unwrap();
+    let bytes = std::fs::read(control_dir(cluster, id).join("ledger.json")).unwrap();
     assert_eq!(bytes.len(), 1024);
     serde_json::from_slice(&bytes).unwrap()
 }
 
 /// Waits until the node has applied this control.
-pub(crate) async fn in_force(cluster: &Cluster, id: u64, generation: u64) {
+pub(crate) async fn await_control(cluster: &Cluster, id: u64, generation: u64) {
     until("the control is in force", async || ledger(cluster, id)["generation"] == generation)
         .await;
 }
@@ -68,7 +68,7 @@ async fn write_until_gone(mut kv: KvClient<Channel>, writer: u64) -> Vec<String>
 }
 
 /// Writes to a cluster until all nodes are killed, and returns the acknowledged keys.
-async fn acknowledged_before_the_power_went(cluster: &mut Cluster) -> Vec<String> {
+async fn write_until_power_loss(cluster: &mut Cluster) -> Vec<String> {
     let leader = cluster.leader().await;
     let mut writers = JoinSet::new();
     for writer in 0..8 {
@@ -112,13 +112,13 @@ async fn survives(size: usize, writeback: f64) {
     for round in 0..2 {
         for id in cluster.ids() {
             control(&cluster, id, &json!({"generation": 7, "writeback": writeback, "seed": round}));
-            cluster.run(id, laboratory(&cluster, id));
+            cluster.run(id, with_simulated_disk(&cluster, id));
         }
-        let acknowledged = acknowledged_before_the_power_went(&mut cluster).await;
+        let acknowledged = write_until_power_loss(&mut cluster).await;
         for id in cluster.ids() {
             let ledger = ledger(&cluster, id);
             assert!(ledger["generation"] == 7 && ledger["syncs"].as_u64().unwrap() > 0, "{ledger}");
-            cluster.run(id, laboratory(&cluster, id));
+            cluster.run(id, with_simulated_disk(&cluster, id));
         }
         assert_eq!(lost(&cluster, &acknowledged).await, 0, "of {}", acknowledged.len());
         for id in cluster.ids() {
@@ -142,31 +142,32 @@ async fn power_loss_of_all_nodes_keeps_acknowledged_writes() {
 /// ends.
 #[tokio::test]
 async fn slow_syncs_only_take_longer() {
-    let cluster = waited_for(&json!({"generation": 1, "slow_sync_ms": [600_000, 600_000]})).await;
+    let cluster =
+        assert_writes_wait(&json!({"generation": 1, "slow_sync_ms": [600_000, 600_000]})).await;
     assert!(ledger(&cluster, 1)["syncs_slowed"].as_u64().unwrap() > 0);
 }
 
 /// While a sync hangs, no write is acknowledged, because its data could still be lost.
 #[tokio::test]
 async fn a_sync_that_hangs_acknowledges_nothing() {
-    waited_for(&json!({"generation": 1, "sync_hangs": true})).await;
+    assert_writes_wait(&json!({"generation": 1, "sync_hangs": true})).await;
 }
 
 /// Checks that a node acknowledges nothing while this fault applies, and continues afterwards.
 /// Returns its cluster.
-async fn waited_for(trouble: &Value) -> Cluster {
+async fn assert_writes_wait(fault: &Value) -> Cluster {
     let mut cluster = Cluster::new(1);
-    cluster.run(1, laboratory(&cluster, 1));
+    cluster.run(1, with_simulated_disk(&cluster, 1));
     cluster.put("before", b"value").await;
-    control(&cluster, 1, trouble);
-    in_force(&cluster, 1, 1).await;
+    control(&cluster, 1, fault);
+    await_control(&cluster, 1, 1).await;
     let mut kv = cluster.kv(1).await;
     let put = pb::PutRequest { key: "a".into(), value: "b".into(), session: None };
     let put = tokio::time::timeout(Duration::from_millis(300), kv.put(put)).await;
     assert!(put.is_err(), "acknowledged before it was durable: {put:?}");
     assert!(ledger(&cluster, 1)["unsynced_bytes"].as_u64().unwrap() > 0, "nothing would be lost");
     control(&cluster, 1, &json!({"generation": 2}));
-    in_force(&cluster, 1, 2).await;
+    await_control(&cluster, 1, 2).await;
     cluster.put("after", b"value").await;
     assert_eq!(cluster.get("a").await.as_deref(), Some(&b"b"[..]));
     cluster
@@ -176,20 +177,20 @@ async fn waited_for(trouble: &Value) -> Cluster {
 #[tokio::test]
 async fn a_failed_sync_ends_the_node() {
     let mut cluster = Cluster::new(1);
-    cluster.run(1, laboratory(&cluster, 1));
+    cluster.run(1, with_simulated_disk(&cluster, 1));
     cluster.put("key", b"value").await;
     // The node may exit before a client writes, because it prepares the next segment in the
     // background.
     let kv = cluster.kv(1).await;
     control(&cluster, 1, &json!({"generation": 1, "sync_error": true}));
-    in_force(&cluster, 1, 1).await;
+    await_control(&cluster, 1, 1).await;
     let acknowledged = write_until_gone(kv, 1).await;
     assert_eq!(acknowledged, [""; 0]);
     assert_eq!(cluster.ended(1).await.code(), Some(1));
     assert!(cluster.log(1).contains("(os error 5); exiting"), "{}", cluster.log(1));
     assert!(ledger(&cluster, 1)["syncs_failed"].as_u64().unwrap() > 0);
     control(&cluster, 1, &json!({"generation": 2}));
-    cluster.run(1, laboratory(&cluster, 1));
+    cluster.run(1, with_simulated_disk(&cluster, 1));
     assert_eq!(cluster.get("key").await.as_deref(), Some(&b"value"[..]));
 }
 
@@ -197,10 +198,10 @@ async fn a_failed_sync_ends_the_node() {
 #[tokio::test]
 async fn a_full_disk_refuses_until_there_is_space() {
     let mut cluster = Cluster::new(1);
-    cluster.run(1, laboratory(&cluster, 1));
+    cluster.run(1, with_simulated_disk(&cluster, 1));
     cluster.put("key", b"value").await;
     control(&cluster, 1, &json!({"generation": 1, "full": true}));
-    in_force(&cluster, 1, 1).await;
+    await_control(&cluster, 1, 1).await;
     let acknowledged = write_until_gone(cluster.kv(1).await, 1).await;
     assert_eq!(cluster.status(1).await.disk_space(), pb::DiskSpace::Short);
     assert!(ledger(&cluster, 1)["refused_full"].as_u64().unwrap() > 0);
@@ -213,14 +214,14 @@ async fn a_full_disk_refuses_until_there_is_space() {
 #[tokio::test]
 async fn flipped_bit_prevents_the_start() {
     let mut cluster = Cluster::new(1);
-    cluster.run(1, laboratory(&cluster, 1));
+    cluster.run(1, with_simulated_disk(&cluster, 1));
     for key in ["a", "b", "c"] {
         cluster.put(key, b"value").await;
     }
     cluster.kill(1);
     let flip = json!({"file": "wal/0000000000000001.log", "offset": 1030, "bits": 4});
     control(&cluster, 1, &json!({"generation": 1, "read_flip": flip}));
-    cluster.run(1, laboratory(&cluster, 1));
+    cluster.run(1, with_simulated_disk(&cluster, 1));
     assert_eq!(cluster.ended(1).await.code(), Some(2), "{}", cluster.log(1));
     assert!(cluster.log(1).contains("is damaged at byte 1024"), "{}", cluster.log(1));
     assert!(ledger(&cluster, 1)["reads_flipped"].as_u64().unwrap() > 0);
@@ -244,17 +245,17 @@ async fn invalid_control_file_is_refused() {
             "control.json: `slow_sync_ms` cannot be [2,1]",
         ),
     ];
-    std::fs::create_dir_all(place(&cluster, 1)).unwrap();
+    std::fs::create_dir_all(control_dir(&cluster, 1)).unwrap();
     for (text, why) in table {
-        std::fs::write(place(&cluster, 1).join("control.json"), text).unwrap();
-        let output = Run::from_std(laboratory(&cluster, 1)).output().unwrap();
-        let said = String::from_utf8(output.stderr).unwrap();
-        assert_eq!(output.status.code(), Some(2), "{said}");
-        assert!(said.contains("error: --debug-faults ") && said.contains(why), "{said}");
-        assert!(said.contains("\nhint: "), "{said}");
+        std::fs::write(control_dir(&cluster, 1).join("control.json"), text).unwrap();
+        let output = Run::from_std(with_simulated_disk(&cluster, 1)).output().unwrap();
+        let stderr = String::from_utf8(output.stderr).unwrap();
+        assert_eq!(output.status.code(), Some(2), "{stderr}");
+        assert!(stderr.contains("error: --debug-faults ") && stderr.contains(why), "{stderr}");
+        assert!(stderr.contains("\nhint: "), "{stderr}");
     }
     control(&cluster, 1, &json!({"generation": 1}));
-    cluster.run(1, laboratory(&cluster, 1));
+    cluster.run(1, with_simulated_disk(&cluster, 1));
     cluster.put("key", b"value").await;
     control(&cluster, 1, &json!({"generation": 2, "nonsense": true}));
     until("it is rejected", async || ledger(&cluster, 1)["rejected"] == 1).await;

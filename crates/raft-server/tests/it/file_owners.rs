@@ -92,8 +92,8 @@ async fn an_error_about_permissions_names_the_file_and_its_owner() {
     cluster.kill(1);
     let names_root = |path: &Path| {
         let output = as_service(&cluster).output().unwrap();
-        let said = String::from_utf8_lossy(&output.stderr);
-        assert!(said.contains(&format!("{} belongs to root", path.display())), "{said}");
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        assert!(stderr.contains(&format!("{} belongs to root", path.display())), "{stderr}");
     };
     let dir = cluster.data_dir(1);
     for path in [dir.join("LOCK"), dir.join("IDENTITY"), dir.join("wal"), dir] {

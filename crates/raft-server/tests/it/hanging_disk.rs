@@ -7,7 +7,7 @@ use serde_json::json;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use crate::fault_injection::{control, in_force, laboratory};
+use crate::fault_injection::{await_control, control, with_simulated_disk};
 use crate::http::{answers, get};
 use crate::scrape::Scrape;
 use crate::support::{Cluster, TIME_LIMIT, until};
@@ -19,13 +19,13 @@ type WaitingPut = JoinSet<Result<tonic::Response<pb::PutResponse>, tonic::Status
 /// Starts a node whose disk hangs, and a write that waits for the disk.
 async fn hanging() -> (Cluster, WaitingPut) {
     let mut cluster = Cluster::new(1);
-    cluster.run(1, laboratory(&cluster, 1));
+    cluster.run(1, with_simulated_disk(&cluster, 1));
     // These writes come one after the other, so the node is idle between them.
     for _ in 0..100 {
         cluster.put("one at a time", b"value").await;
     }
     control(&cluster, 1, &json!({"generation": 1, "sync_hangs": true}));
-    in_force(&cluster, 1, 1).await;
+    await_control(&cluster, 1, 1).await;
     let put = begin_put(&cluster, 1).await;
     (cluster, put)
 }
@@ -84,13 +84,13 @@ async fn a_cluster_outlasts_a_pause_of_all_disks() {
     // A busy machine must not cause an election.
     let mut cluster = Cluster::with(3, "raft: {election_timeout: 400-800ms}");
     for id in cluster.ids() {
-        cluster.run(id, laboratory(&cluster, id));
+        cluster.run(id, with_simulated_disk(&cluster, id));
     }
     cluster.put("before", b"value").await;
     let leader = cluster.leader().await;
     for id in cluster.ids() {
         control(&cluster, id, &json!({"generation": 1, "sync_hangs": true}));
-        in_force(&cluster, id, 1).await;
+        await_control(&cluster, id, 1).await;
     }
     let mut put = begin_put(&cluster, leader).await;
     for id in cluster.ids() {
@@ -130,7 +130,7 @@ async fn signal_ends_a_starting_node() {
     for signal in [Signal::SIGTERM, Signal::SIGINT] {
         let mut cluster = Cluster::new(1);
         control(&cluster, 1, &json!({"generation": 1, "sync_hangs": true}));
-        cluster.run(1, laboratory(&cluster, 1));
+        cluster.run(1, with_simulated_disk(&cluster, 1));
         until("it to wait for its disk", async || cluster.data_dir(1).join("LOCK").exists()).await;
         cluster.signal(1, signal);
         assert_eq!(cluster.ended(1).await.code(), Some(0), "{}", cluster.log(1));

@@ -49,7 +49,7 @@ pub(crate) async fn stream(
 }
 
 /// Sends frames to a node. Returns its first and its last notice.
-pub(crate) async fn speak(
+pub(crate) async fn send_frames(
     cluster: &Cluster,
     to: u64,
     frames: Vec<Frame>,
@@ -106,7 +106,7 @@ async fn foreign_frames_are_refused() {
         (Frame { from: 1, ..good.clone() }, "n1 knows no peer n1"),
     ];
     for (frame, refusal) in cases {
-        let (greeting, last) = speak(&cluster, 1, vec![frame]).await;
+        let (greeting, last) = send_frames(&cluster, 1, vec![frame]).await;
         assert_eq!((greeting.cluster, greeting.node_id), (good.cluster, 1));
         assert_eq!(greeting.refusal, "");
         assert_eq!(last.unwrap().refusal, refusal);
@@ -121,7 +121,7 @@ async fn peer_refusals_are_logged_rarely() {
     cluster.start(1);
     let stranger = Frame { cluster: 1, ..frame(&cluster) };
     for _ in 0..20 {
-        let (_, last) = speak(&cluster, 1, vec![stranger.clone()]).await;
+        let (_, last) = send_frames(&cluster, 1, vec![stranger.clone()]).await;
         assert_eq!(last.unwrap().refusal, "n1 belongs to another cluster");
     }
     let log = cluster.log(1);
@@ -198,7 +198,7 @@ async fn invalid_frames_do_not_stop_the_cluster() {
     let term = cluster.status(1).await.term;
     // While the real node runs, no other process is accepted as this member.
     let impostor = Frame { incarnation, ..frame(&cluster) };
-    let (_, last) = speak(&cluster, 1, vec![impostor]).await;
+    let (_, last) = send_frames(&cluster, 1, vec![impostor]).await;
     let refusal = last.unwrap().refusal;
     let address = cluster.peer_address(2);
     assert!(refusal.starts_with(&format!("another process runs as n2 at {address}")), "{refusal}");
@@ -225,7 +225,7 @@ async fn invalid_frames_do_not_stop_the_cluster() {
     for message in [nothing, garbled, ahead, chunk] {
         frames.push(Frame { messages: vec![message], ..good.clone() });
     }
-    let (_, last) = speak(&cluster, 1, frames).await;
+    let (_, last) = send_frames(&cluster, 1, frames).await;
     assert_eq!(last, None, "the stream ended because its sender ended it");
     cluster.start(2);
     cluster.put("key", b"other").await;

@@ -10,7 +10,7 @@ use serde_json::json;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use crate::fault_injection::{control, in_force, laboratory};
+use crate::fault_injection::{await_control, control, with_simulated_disk};
 use crate::support::{Cluster, until};
 
 /// Sends this request unchanged. Returns the status code and the body, or `None` if the node does
@@ -32,7 +32,7 @@ pub(crate) fn get(cluster: &Cluster, id: u64, path: &str) -> Option<(u16, String
 
 pub(crate) async fn answers(cluster: &Cluster, id: u64, path: &str, code: u16, text: &str) {
     until(&format!("{path} to say {code} {text}"), async || {
-        get(cluster, id, path).is_some_and(|said| said == (code, text.to_owned()))
+        get(cluster, id, path).is_some_and(|response| response == (code, text.to_owned()))
     })
     .await;
 }
@@ -83,7 +83,7 @@ async fn a_node_that_serves_no_read_is_not_ready() {
 async fn a_node_that_starts_or_ends_is_alive_and_not_ready() {
     let mut cluster = Cluster::new(1);
     control(&cluster, 1, &json!({"generation": 1, "sync_hangs": true}));
-    cluster.run(1, laboratory(&cluster, 1));
+    cluster.run(1, with_simulated_disk(&cluster, 1));
     answers(&cluster, 1, "/readyz", 503, "the node is starting").await;
     assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
     control(&cluster, 1, &json!({"generation": 2}));
@@ -91,7 +91,7 @@ async fn a_node_that_starts_or_ends_is_alive_and_not_ready() {
 
     // The node cannot exit at once, because its disk does not finish a write.
     control(&cluster, 1, &json!({"generation": 3, "sync_hangs": true}));
-    in_force(&cluster, 1, 3).await;
+    await_control(&cluster, 1, 3).await;
     let mut kv = cluster.kv(1).await;
     let put = pb::PutRequest { key: "key".into(), value: "value".into(), session: None };
     let mut writer = JoinSet::new();
@@ -134,9 +134,9 @@ async fn other_requests_are_refused() {
         assert_eq!(send(&cluster, 1, &request), Some((405, only.to_owned())), "{method}");
     }
     for path in ["/", "/metrics/", "/livez/", "/%2e%2e/etc/passwd"] {
-        let (code, said) = get(&cluster, 1, path).unwrap();
+        let (code, response) = get(&cluster, 1, path).unwrap();
         assert_eq!(
-            (code, said.as_str()),
+            (code, response.as_str()),
             (404, "there are /livez, /readyz, /health, /metrics and /status"),
             "{path}"
         );
@@ -162,8 +162,8 @@ async fn a_taken_port_keeps_no_node_from_serving() {
     let taken = TcpListener::bind(cluster.http_address(1)).unwrap();
     cluster.start(1);
     cluster.put("key", b"value").await;
-    let said = "could not open the port for HTTP";
-    until("the warning", async || cluster.log(1).contains(said)).await;
+    let warning = "could not open the port for HTTP";
+    until("the warning", async || cluster.log(1).contains(warning)).await;
     drop(taken);
     answers(&cluster, 1, "/readyz", 200, "ok").await;
 }

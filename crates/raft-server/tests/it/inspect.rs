@@ -52,10 +52,13 @@ async fn output_that_cannot_be_written_is_an_error() {
             let Output { status, stderr, .. } = command.output().unwrap();
             (status.code(), String::from_utf8(stderr).unwrap())
         };
-        let (code, said) = run(File::options().write(true).open("/dev/full").unwrap().into());
-        assert_eq!(code, Some(2), "{said}");
-        assert!(said.starts_with("error: could not write to standard output: No space"), "{said}");
-        assert_eq!(said.lines().count(), 1, "{said}");
+        let (code, printed) = run(File::options().write(true).open("/dev/full").unwrap().into());
+        assert_eq!(code, Some(2), "{printed}");
+        assert!(
+            printed.starts_with("error: could not write to standard output: No space"),
+            "{printed}"
+        );
+        assert_eq!(printed.lines().count(), 1, "{printed}");
         let (reader, writer) = std::io::pipe().unwrap();
         drop(reader);
         assert_eq!(run(writer.into()), (Some(0), String::new()));
@@ -99,11 +102,11 @@ async fn inspect_shows_a_data_dir() {
     for part in ["can start from it if it is the original", "from it with `raft-server recover`"] {
         assert!(verdict.contains(part), "the directory may be a copy: {verdict}");
     }
-    let told = json(&dir);
-    assert_eq!((&told["log"]["last"]["index"], &told["in_use"]), (&last.into(), &false.into()));
-    assert_eq!(told["members"]["voters"], serde_json::json!([1]));
-    assert!(told["rules"] == 3 && shown.contains("\nrules       version 3\n"), "{shown}");
-    assert_eq!(told["identity"]["cluster_id"], *id);
+    let report = json(&dir);
+    assert_eq!((&report["log"]["last"]["index"], &report["in_use"]), (&last.into(), &false.into()));
+    assert_eq!(report["members"]["voters"], serde_json::json!([1]));
+    assert!(report["rules"] == 3 && shown.contains("\nrules       version 3\n"), "{shown}");
+    assert_eq!(report["identity"]["cluster_id"], *id);
     assert!(all_files(&dir) == before, "a look changes nothing");
 
     let segment = dir.join("wal/0000000000000001.log");
@@ -115,12 +118,12 @@ async fn inspect_shows_a_data_dir() {
     let (code, shown) = text(&dir);
     let error = format!("error: {} is damaged at byte ", segment.display());
     assert!(code == 1 && shown.contains(&error) && shown.contains("hint: "), "{shown}");
-    let told = json(&dir);
+    let report = json(&dir);
     assert_eq!(
-        (&told["can_start"], &told["problems"][0]["kind"]),
+        (&report["can_start"], &report["problems"][0]["kind"]),
         (&false.into(), &"damaged".into())
     );
-    assert!(told["problems"][0]["whole_up_to"]["index"].as_u64().unwrap() < last);
+    assert!(report["problems"][0]["whole_up_to"]["index"].as_u64().unwrap() < last);
     assert!(all_files(&dir) == before, "a look changes nothing");
 }
 
@@ -157,8 +160,8 @@ async fn inspect_reports_data_after_damage_as_unknown() {
     assert!(shown.contains("\nDAMAGED: the log cannot be read to its end."), "{shown}");
     let as_of = "unknown; before the damaged part: ";
     for line in ["hard state  ", "members     ", "log         "] {
-        let told = shown.lines().find_map(|shown| shown.strip_prefix(line)).unwrap();
-        assert!(told.starts_with(as_of), "{line}{told}");
+        let report = shown.lines().find_map(|shown| shown.strip_prefix(line)).unwrap();
+        assert!(report.starts_with(as_of), "{line}{report}");
     }
     assert!(
         shown.contains("0000000000000002.log  unknown: it comes after the damaged part"),
@@ -176,15 +179,15 @@ async fn inspect_reports_data_after_damage_as_unknown() {
     );
     assert_eq!(shown.matches("\nerror: ").count(), 1, "{shown}");
 
-    let told = json(&dir);
-    assert_eq!(told["problems"].as_array().unwrap().len(), 1, "{told:#}");
-    for place in [&told["log"]["as_of_damage"], &told["hard_state"]["as_of_damage"]] {
-        assert_eq!(place, &true, "{told:#}");
+    let report = json(&dir);
+    assert_eq!(report["problems"].as_array().unwrap().len(), 1, "{report:#}");
+    for place in [&report["log"]["as_of_damage"], &report["hard_state"]["as_of_damage"]] {
+        assert_eq!(place, &true, "{report:#}");
     }
-    assert_eq!(told["members_as_of_damage"], true);
-    assert_eq!(told["safe_up_to"], newest["last"]);
-    assert_eq!(told["log"]["unread"][0], behind.to_str().unwrap());
-    assert_eq!(told["snapshots"][0]["named_by_log"], serde_json::Value::Null);
+    assert_eq!(report["members_as_of_damage"], true);
+    assert_eq!(report["safe_up_to"], newest["last"]);
+    assert_eq!(report["log"]["unread"][0], behind.to_str().unwrap());
+    assert_eq!(report["snapshots"][0]["named_by_log"], serde_json::Value::Null);
 
     // `recover` does not describe a new cluster from this directory either.
     let mut recover = Command::new(env!("CARGO_BIN_EXE_raft-server"));

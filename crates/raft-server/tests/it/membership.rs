@@ -30,13 +30,13 @@ impl Cluster {
 
     /// Requests a configuration again and again until the leader accepts it.
     async fn reconfigure(&self, members: Vec<pb::Member>) -> pb::SetConfigurationResponse {
-        let give_up = Instant::now() + TIME_LIMIT;
+        let deadline = Instant::now() + TIME_LIMIT;
         loop {
             let answer = self.try_reconfigure(members.clone(), Vec::new()).await;
             if answer.header.as_ref().unwrap().success {
                 return answer;
             }
-            assert!(Instant::now() < give_up, "{answer:?}");
+            assert!(Instant::now() < deadline, "{answer:?}");
             sleep(Duration::from_millis(50)).await;
         }
     }

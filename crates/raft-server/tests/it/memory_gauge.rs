@@ -10,7 +10,7 @@ use tonic::codegen::http::{Request, Version};
 use tonic::transport::Channel;
 
 use crate::support::{Cluster, TIME_LIMIT, connect};
-use crate::unread::most_memory;
+use crate::unread::peak_memory;
 
 async fn started() -> Cluster {
     let mut cluster = Cluster::with(1, "  memory: 64MiB\n");
@@ -27,7 +27,7 @@ fn assert_within_limit(cluster: &Cluster) {
         line.strip_prefix("RssFile:")?.trim().strip_suffix(" kB")?.parse::<usize>().ok()
     });
     let program = 1024 * kibibytes.expect("the kernel reports the pages of files");
-    let peak = most_memory(cluster, 1) - program;
+    let peak = peak_memory(cluster, 1) - program;
     assert!(peak <= 128 << 20, "{} MiB", peak >> 20);
 }
 

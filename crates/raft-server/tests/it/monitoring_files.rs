@@ -84,8 +84,8 @@ async fn alerts_and_dashboard_use_existing_series() {
         std::io::Write::write_all(&mut check.stdin.take().unwrap(), scrape.text.as_bytes())
             .unwrap();
         let output = check.wait_with_output().unwrap();
-        let said = String::from_utf8_lossy(&output.stdout);
-        assert!(output.status.success() && said.is_empty(), "{said}");
+        let stdout = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success() && stdout.is_empty(), "{stdout}");
     }
 }
 

@@ -6,7 +6,7 @@ use std::process::Command;
 use raft_api::pb;
 use serde_json::json;
 
-use crate::fault_injection::{control, in_force, laboratory, ledger, lost};
+use crate::fault_injection::{await_control, control, ledger, lost, with_simulated_disk};
 use crate::inspect;
 use crate::support::{Cluster, server, until};
 
@@ -120,7 +120,7 @@ async fn mutant_keeps_session_results_only_on_the_leader() {
 #[ignore = "only for the copy of the sources with deliberate bugs"]
 async fn mutant_compacts_before_the_snapshot_is_durable() {
     let mut cluster = Cluster::with(1, "raft: {snapshot: {entries: 10, trailing: 1}}\n");
-    let command = with_bug(laboratory(&cluster, 1), "a snapshot is not synced");
+    let command = with_bug(with_simulated_disk(&cluster, 1), "a snapshot is not synced");
     cluster.run(1, command);
     for number in 0..30 {
         cluster.put(&format!("{number}"), b"value").await;
@@ -131,7 +131,7 @@ async fn mutant_compacts_before_the_snapshot_is_durable() {
     .await;
     cluster.kill(1);
     assert!(ledger(&cluster, 1)["unsynced_bytes"].as_u64().unwrap() > 0);
-    let command = laboratory(&cluster, 1);
+    let command = with_simulated_disk(&cluster, 1);
     cluster.run(1, command);
     assert_eq!(cluster.ended(1).await.code(), Some(2), "{}", cluster.log(1));
 }
@@ -173,7 +173,7 @@ async fn mutant_truncates_a_damaged_log() {
 #[ignore = "only for the copy of the sources with deliberate bugs"]
 async fn mutant_ignores_a_failed_sync() {
     let mut cluster = Cluster::new(1);
-    let command = with_bug(laboratory(&cluster, 1), "a failed sync is ignored");
+    let command = with_bug(with_simulated_disk(&cluster, 1), "a failed sync is ignored");
     cluster.run(1, command);
     cluster.put("before", b"value").await;
     // No other sync may be in progress, because the thread that prepares segments would report the
@@ -184,11 +184,11 @@ async fn mutant_ignores_a_failed_sync() {
     })
     .await;
     control(&cluster, 1, &json!({"generation": 1, "sync_error": true}));
-    in_force(&cluster, 1, 1).await;
+    await_control(&cluster, 1, 1).await;
     assert!(put(&cluster, 1, "lost").await);
     cluster.kill(1);
     control(&cluster, 1, &json!({"generation": 2}));
-    let command = laboratory(&cluster, 1);
+    let command = with_simulated_disk(&cluster, 1);
     cluster.run(1, command);
     assert_eq!(cluster.get("before").await.as_deref(), Some(&b"value"[..]));
     assert_eq!(cluster.get("lost").await, None);
@@ -201,8 +201,10 @@ async fn mutant_ignores_a_failed_sync() {
 async fn mutant_without_sync_loses_writes() {
     let mut cluster = Cluster::new(3);
     for id in cluster.ids() {
-        let command =
-            with_bug(laboratory(&cluster, id), "nodes acknowledge entries before they are synced");
+        let command = with_bug(
+            with_simulated_disk(&cluster, id),
+            "nodes acknowledge entries before they are synced",
+        );
         cluster.run(id, command);
     }
     cluster.put("before", b"value").await;
@@ -210,7 +212,7 @@ async fn mutant_without_sync_loses_writes() {
     for id in cluster.ids() {
         until("everybody has it", async || cluster.status(id).await.keys == 1).await;
         control(&cluster, id, &json!({"generation": 1, "slow_sync_ms": [600_000, 600_000]}));
-        in_force(&cluster, id, 1).await;
+        await_control(&cluster, id, 1).await;
     }
     cluster.put("one", b"value").await;
     cluster.put("two", b"value").await;
@@ -222,7 +224,7 @@ async fn mutant_without_sync_loses_writes() {
     }
     for id in cluster.ids() {
         control(&cluster, id, &json!({"generation": 2}));
-        cluster.run(id, laboratory(&cluster, id));
+        cluster.run(id, with_simulated_disk(&cluster, id));
     }
     assert_eq!(lost(&cluster, &acknowledged).await, 2);
     assert_eq!(cluster.get("before").await.as_deref(), Some(&b"value"[..]));

@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_api::pb;
 use serde_json::json;
 
-use crate::fault_injection::{control, in_force, laboratory, ledger};
+use crate::fault_injection::{await_control, control, ledger, with_simulated_disk};
 use crate::support::{Cluster, until};
 
 const VALUE_BYTES: usize = 5_000;
@@ -16,7 +16,7 @@ const VALUE_BYTES: usize = 5_000;
 #[tokio::test]
 async fn a_power_loss_destroys_only_unsynced_data() {
     let mut cluster = Cluster::new(1);
-    cluster.run(1, laboratory(&cluster, 1));
+    cluster.run(1, with_simulated_disk(&cluster, 1));
     cluster.put("synced", b"value").await;
     until("all data is synced", async || {
         let ledger = ledger(&cluster, 1);
@@ -24,7 +24,7 @@ async fn a_power_loss_destroys_only_unsynced_data() {
     })
     .await;
     control(&cluster, 1, &json!({"generation": 1, "sync_hangs": true}));
-    in_force(&cluster, 1, 1).await;
+    await_control(&cluster, 1, 1).await;
 
     let mut kv = cluster.kv(1).await;
     let value = vec![b'v'; VALUE_BYTES].into();
@@ -39,7 +39,7 @@ async fn a_power_loss_destroys_only_unsynced_data() {
 
     cluster.kill(1);
     control(&cluster, 1, &json!({"generation": 2}));
-    cluster.run(1, laboratory(&cluster, 1));
+    cluster.run(1, with_simulated_disk(&cluster, 1));
     assert_eq!(cluster.get("unsynced").await, None);
     assert_eq!(cluster.get("synced").await.as_deref(), Some(&b"value"[..]));
 }

@@ -27,15 +27,18 @@ fn probe_reports_and_removes_its_files() {
     let dir = tempfile::tempdir().unwrap();
     let output = probe(dir.path(), &["-n", "25", "--size", "3k", "-o", "json"]);
     assert!(output.status.success() && output.stderr.is_empty(), "{output:?}");
-    let told: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
-    assert_eq!((&told["block_bytes"], &told["count"]), (&3072.into(), &25.into()));
+    let report: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!((&report["block_bytes"], &report["count"]), (&3072.into(), &25.into()));
     let number = |value: &serde_json::Value| value.as_f64().unwrap();
-    let trips = &told["round_trip"];
-    assert_eq!((&told["sync"][0]["writers"], &told["sync"][1]["writers"]), (&1.into(), &3.into()));
+    let trips = &report["round_trip"];
+    assert_eq!(
+        (&report["sync"][0]["writers"], &report["sync"][1]["writers"]),
+        (&1.into(), &3.into())
+    );
     let trip = |between: &str| &trips[between];
     let all = [
-        &told["sync"][0],
-        &told["sync"][1],
+        &report["sync"][0],
+        &report["sync"][1],
         trip("threads"),
         trip("processes"),
         trip("one_processor"),
@@ -46,11 +49,11 @@ fn probe_reports_and_removes_its_files() {
         let [p50, p99, max] = ["p50_us", "p99_us", "max_us"].map(|name| number(&figures[name]));
         assert!(
             p50 > 0.0 && p50 <= p99 && p99 <= max && number(&figures["per_s"]) > 0.0,
-            "{told:#}"
+            "{report:#}"
         );
     }
-    let floor = 2.0 * number(&trips["processes"]["p50_us"]) + number(&told["sync"][0]["p50_us"]);
-    assert!((number(&told["floor_us"]) - floor).abs() < 0.5, "{told:#}");
+    let floor = 2.0 * number(&trips["processes"]["p50_us"]) + number(&report["sync"][0]["p50_us"]);
+    assert!((number(&report["floor_us"]) - floor).abs() < 0.5, "{report:#}");
     assert!(is_empty(dir.path()));
 
     let output = probe(dir.path(), &["-n", "3"]);
@@ -75,7 +78,7 @@ fn probe_unusable_directory_is_one_error() {
     let file = dir.path().join("file");
     std::fs::write(&file, "").unwrap();
     let none = dir.path().join("none");
-    for (place, more, says) in [
+    for (place, more, expected) in [
         (
             &none,
             &[][..],
@@ -89,7 +92,7 @@ fn probe_unusable_directory_is_one_error() {
         let Output { status, stdout, stderr } = probe(place, more);
         let stderr = String::from_utf8(stderr).unwrap();
         assert_eq!((status.code(), stdout.len()), (Some(2), 0), "{stderr}");
-        assert!(stderr.contains(&says) && stderr.matches("error: ").count() == 1, "{stderr}");
+        assert!(stderr.contains(&expected) && stderr.matches("error: ").count() == 1, "{stderr}");
     }
 }
 

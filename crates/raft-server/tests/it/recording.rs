@@ -52,17 +52,20 @@ async fn every_recording_replays() {
     cluster.put("after", b"the crash").await;
     let killed = replay(&file, &[]);
     assert!(killed.status.success(), "{}", text(&killed.stdout));
-    let told = text(&killed.stdout);
-    assert!(told.contains("replayed: state and effects are identical"), "{told}");
-    assert!(told.contains("has no end"), "{told}");
-    assert!(told.contains("is Leader in term"), "{told}");
+    let printed = text(&killed.stdout);
+    assert!(printed.contains("replayed: state and effects are identical"), "{printed}");
+    assert!(printed.contains("has no end"), "{printed}");
+    assert!(printed.contains("is Leader in term"), "{printed}");
     for more in [&[][..], &["--trace"]] {
         let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));
         let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
         let lost = command.arg("replay").arg(&file).args(more).stdout(full).output().unwrap();
-        let told = text(&lost.stderr);
-        assert!(told.starts_with("error: could not write to standard output: No space"), "{told}");
-        assert_eq!((lost.status.code(), told.lines().count()), (Some(2), 1), "{told}");
+        let printed = text(&lost.stderr);
+        assert!(
+            printed.starts_with("error: could not write to standard output: No space"),
+            "{printed}"
+        );
+        assert_eq!((lost.status.code(), printed.lines().count()), (Some(2), 1), "{printed}");
     }
 
     cluster.start_recorded(victim);
@@ -74,11 +77,15 @@ async fn every_recording_replays() {
         assert!(cluster.ended(id).await.success(), "{}", cluster.log(id));
         let file = recordings(&cluster, id).pop().unwrap();
         let whole = replay(&file, &["--trace"]);
-        let told = text(&whole.stdout);
-        assert!(whole.status.success(), "n{id}: {}", &told[told.len().saturating_sub(2000)..]);
-        assert!(told.contains("the recording is complete"), "n{id}: {told}");
+        let printed = text(&whole.stdout);
+        assert!(
+            whole.status.success(),
+            "n{id}: {}",
+            &printed[printed.len().saturating_sub(2000)..]
+        );
+        assert!(printed.contains("the recording is complete"), "n{id}: {printed}");
         for word in ["recorded by version", "Append prev=", "persist #", "! "] {
-            assert!(told.contains(word), "n{id} lacks {word:?}");
+            assert!(printed.contains(word), "n{id} lacks {word:?}");
         }
     }
     assert_eq!(recordings(&cluster, victim).len(), 2, "each start has a file of its own");
@@ -100,11 +107,11 @@ async fn replay_detects_a_changed_recording() {
     std::fs::write(&file, &bytes).unwrap();
     let changed = replay(&file, &[]);
     assert_eq!(changed.status.code(), Some(1), "{}", text(&changed.stdout));
-    let said = text(&changed.stderr);
-    assert!(said.starts_with("error: ") && said.contains("damaged at byte"), "{said}");
+    let stderr = text(&changed.stderr);
+    assert!(stderr.starts_with("error: ") && stderr.contains("damaged at byte"), "{stderr}");
     assert!(
-        said.contains("\nhint: use an unchanged file that `raft-server --record` has written"),
-        "{said}"
+        stderr.contains("\nhint: use an unchanged file that `raft-server --record` has written"),
+        "{stderr}"
     );
 
     std::fs::write(&file, b"nonsense").unwrap();

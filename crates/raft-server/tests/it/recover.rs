@@ -80,16 +80,16 @@ async fn recover_makes_a_cluster_from_a_survivor() {
     cluster.kill(survivor);
 
     let before = json(&dir);
-    refuse_what_makes_no_sense(&cluster, &dir, &new);
+    assert_invalid_recoveries_are_refused(&cluster, &dir, &new);
     assert_eq!(json(&dir), before, "nothing has changed");
 
     let done = recover(&dir, &new, &[YES]);
-    let said = String::from_utf8(done.stdout).unwrap();
+    let stdout = String::from_utf8(done.stdout).unwrap();
     assert_eq!(done.status.code(), Some(0), "{}", String::from_utf8_lossy(&done.stderr));
-    assert!(said.contains("is now the only member of the new cluster `next`"), "{said}");
-    assert!(!said.contains("raft-client upgrade"), "the data has the newest rules: {said}");
+    assert!(stdout.contains("is now the only member of the new cluster `next`"), "{stdout}");
+    assert!(!stdout.contains("raft-client upgrade"), "the data has the newest rules: {stdout}");
     let backup =
-        said.lines().find_map(|line| line.strip_prefix("The old data directory is kept as "));
+        stdout.lines().find_map(|line| line.strip_prefix("The old data directory is kept as "));
     let backup = backup.unwrap();
     let backup = Path::new(backup.trim_end_matches('.'));
     assert_eq!(json(backup)["log"], repath(&before["log"], &dir, backup), "the old one is kept");
@@ -106,7 +106,7 @@ async fn recover_makes_a_cluster_from_a_survivor() {
     let new = cluster.identity(survivor).await;
     assert!(new.cluster_id != 0 && new.cluster_id != old.cluster_id, "{old:?} {new:?}");
     let id = format!("new cluster `next` (id {:016x}).", new.cluster_id);
-    assert!(said.contains(&id), "{said}");
+    assert!(stdout.contains(&id), "{stdout}");
     assert!(applied.applied_index <= now.applied_index);
     assert!(applied.keys <= now.keys, "{} keys of {}", now.keys, applied.keys);
     cluster.kill(2);
@@ -153,9 +153,9 @@ async fn the_new_directory_is_complete_or_does_not_count() {
     let before = all_files(&old);
 
     let failed = recover_with_small_files(&old, &config, false);
-    let said = String::from_utf8(failed.stderr).unwrap();
-    assert_eq!(failed.status.code(), Some(2), "{said}");
-    assert!(said.contains("File too large"), "{said}");
+    let printed = String::from_utf8(failed.stderr).unwrap();
+    assert_eq!(failed.status.code(), Some(2), "{printed}");
+    assert!(printed.contains("File too large"), "{printed}");
     cluster.start_from(1, &config);
     assert_eq!(cluster.ended(1).await.code(), Some(2));
 
@@ -163,10 +163,10 @@ async fn the_new_directory_is_complete_or_does_not_count() {
     assert_eq!(killed.status.code(), None, "{}", String::from_utf8_lossy(&killed.stderr));
     cluster.start_from(1, &config);
     assert_eq!(cluster.ended(1).await.code(), Some(2));
-    let said = cluster.log(1);
+    let printed = cluster.log(1);
     assert!(
-        said.contains("`raft-server recover` or `restore` did not finish there: repeat"),
-        "{said}"
+        printed.contains("`raft-server recover` or `restore` did not finish there: repeat"),
+        "{printed}"
     );
 
     let done = recover(&old, &config, &[YES]);
@@ -289,7 +289,7 @@ async fn missing_keys(cluster: &Cluster, count: u64) -> Vec<u64> {
     missing
 }
 
-fn refuse_what_makes_no_sense(cluster: &Cluster, dir: &Path, new: &Path) {
+fn assert_invalid_recoveries_are_refused(cluster: &Cluster, dir: &Path, new: &Path) {
     let output = recover(dir, new, &[]);
     assert_eq!(output.status.code(), Some(2));
     let outlook = String::from_utf8(output.stdout).unwrap();

@@ -70,16 +70,16 @@ async fn an_older_copy_of_a_disk_is_noticed() {
     std::fs::rename(&copy, cluster.data_dir(victim)).unwrap();
     cluster.start(victim);
 
-    let told = "its data directory is an old copy";
-    until("it to say so", async || cluster.log(victim).contains(told)).await;
+    let message = "its data directory is an old copy";
+    until("it to say so", async || cluster.log(victim).contains(message)).await;
     until("more heartbeats", async || cluster.status(victim).await.messages_dropped > 10).await;
-    assert_eq!(cluster.log(victim).matches(told).count(), 1, "{}", cluster.log(victim));
+    assert_eq!(cluster.log(victim).matches(message).count(), 1, "{}", cluster.log(victim));
     let command = format!("set-config --file {} --reconcile", cluster.config().display());
     assert!(cluster.log(victim).contains(&command));
-    let led = cluster.status(leader).await;
-    let here = cluster.status(victim).await;
-    let peer = led.peers.iter().find(|peer| peer.id == victim).unwrap();
-    assert!(here.last_index < peer.match_index, "{here:?} {peer:?}");
+    let at_leader = cluster.status(leader).await;
+    let at_victim = cluster.status(victim).await;
+    let peer = at_leader.peers.iter().find(|peer| peer.id == victim).unwrap();
+    assert!(at_victim.last_index < peer.match_index, "{at_victim:?} {peer:?}");
 }
 
 /// For a damaged data directory, the hint contains the same commands, after the advice to restore

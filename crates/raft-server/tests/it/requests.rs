@@ -265,8 +265,8 @@ async fn shutdown_answers_open_requests() {
     cluster.signal(leader, Signal::SIGTERM);
     let header = header_of(&writing.await.unwrap_err());
     assert!(!header.success);
-    let told = [pb::Refusal::OutcomeUnknown, pb::Refusal::Stopping, pb::Refusal::NotLeader];
-    assert!(told.contains(&header.refusal()), "{header:?}");
+    let allowed = [pb::Refusal::OutcomeUnknown, pb::Refusal::Stopping, pb::Refusal::NotLeader];
+    assert!(allowed.contains(&header.refusal()), "{header:?}");
     assert_eq!(cluster.ended(leader).await.code(), Some(0));
 }
 

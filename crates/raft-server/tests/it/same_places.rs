@@ -56,9 +56,9 @@ async fn renamed() -> Cluster {
 async fn reset_keeps_the_old_data_and_the_nodes_form_no_cluster() {
     let mut cluster = renamed().await;
     let old = json(&cluster.data_dir(2))["identity"].clone();
-    let said = done(&cluster, &["reset", "--id", "2"]);
+    let printed = done(&cluster, &["reset", "--id", "2"]);
     let kept =
-        said.lines().find_map(|line| line.strip_prefix("The old data directory is kept as "));
+        printed.lines().find_map(|line| line.strip_prefix("The old data directory is kept as "));
     assert_eq!(json(kept.unwrap().as_ref())["identity"], old);
     fs::remove_dir_all(cluster.data_dir(3)).unwrap();
     done(&cluster, &["reset", "--id", "3"]);
@@ -75,8 +75,8 @@ async fn reset_leaves_the_data_of_its_cluster_and_of_a_running_node() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     cluster.put("key", b"value").await;
-    let said = done(&cluster, &["reset", "--id", "1"]);
-    assert!(said.contains("nothing was changed"), "{said}");
+    let printed = done(&cluster, &["reset", "--id", "1"]);
+    assert!(printed.contains("nothing was changed"), "{printed}");
 
     fs::write(cluster.config(), cluster.yaml("next", "")).unwrap();
     let output = run(&cluster, &["reset", "--id", "1"]);
@@ -144,8 +144,8 @@ async fn restore_replaces_a_directory_only_until_its_node_has_served() {
     cluster.kill(1);
     done(&cluster, &restore);
     refused(&cluster, &["restore", "cluster.yaml", "--id", "1"]);
-    let said = done(&cluster, &restore);
-    let (_, kept) = said.lines().find_map(|line| line.split_once(" is kept as ")).unwrap();
+    let printed = done(&cluster, &restore);
+    let (_, kept) = printed.lines().find_map(|line| line.split_once(" is kept as ")).unwrap();
     assert_eq!(json(kept.as_ref())["identity"]["cluster_name"], "next", "restore deletes nothing");
 
     cluster.start(1);

@@ -17,7 +17,7 @@ use crate::support::{Cluster, until};
 struct SlowDisk {
     tracer: Child,
     /// The error output of strace. strace would exit if the pipe were closed.
-    _words: BufReader<ChildStderr>,
+    _stderr: BufReader<ChildStderr>,
 }
 
 impl SlowDisk {
@@ -38,10 +38,10 @@ impl SlowDisk {
         command.arg("-p").arg(cluster.pid(id).to_string());
         #[expect(clippy::zombie_processes, reason = "dropping the result waits for it")]
         let mut child = command.stdin(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
-        let mut words = BufReader::new(child.stderr.take()?);
+        let mut stderr = BufReader::new(child.stderr.take()?);
         let mut line = String::new();
-        words.read_line(&mut line).unwrap();
-        let tracer = Self { tracer: child, _words: words };
+        stderr.read_line(&mut line).unwrap();
+        let tracer = Self { tracer: child, _stderr: stderr };
         if !line.contains("attached") {
             skip(format_args!("strace cannot attach: {line}"));
             return None;

@@ -14,7 +14,7 @@ use crate::support::{Cluster, until};
 const WRITES: usize = 200;
 
 /// Returns the measurements of a node since its start.
-async fn told(cluster: &Cluster, id: u64) -> BTreeMap<String, Histogram<u64>> {
+async fn measurements(cluster: &Cluster, id: u64) -> BTreeMap<String, Histogram<u64>> {
     let request = pb::StatusRequest { stages: true };
     let status = cluster.management(id).await.status(request).await.unwrap().into_inner();
     let stages = status.stages.into_iter().map(|stage| {
@@ -45,7 +45,7 @@ async fn every_write_is_measured() {
     // The first write without a session makes the node open a session.
     cluster.put("typed", b"0").await;
     let mut client = cluster.management(leader).await;
-    let before = told(&cluster, leader).await;
+    let before = measurements(&cluster, leader).await;
     let mut whole = Histogram::<u64>::new(3).unwrap();
     for _ in 0..WRITES {
         let began = Instant::now();
@@ -59,7 +59,7 @@ async fn every_write_is_measured() {
         times.subtract(&before[name]).unwrap();
         times
     };
-    let after = told(&cluster, leader).await;
+    let after = measurements(&cluster, leader).await;
     let mut sum = 0;
     for name in ["queue", "commit", "reply"] {
         let times = since(&after, name);
@@ -78,8 +78,8 @@ async fn every_write_is_measured() {
     }
     for id in cluster.ids().filter(|&id| id != leader) {
         until("a follower has measured its part", || async {
-            let told = told(&cluster, id).await;
-            let counted = |name: &str| !told[name].is_empty();
+            let measurements = measurements(&cluster, id).await;
+            let counted = |name: &str| !measurements[name].is_empty();
             counted("follow") && counted("fsync") && counted("apply") && !counted("queue")
         })
         .await;
@@ -89,7 +89,7 @@ async fn every_write_is_measured() {
         client.propose_stream(iter(vec![write(); WRITES])).await.unwrap().into_inner();
     while answers.message().await.unwrap().is_some() {}
     cluster.put("typed", b"1").await;
-    let last = told(&cluster, leader).await;
+    let last = measurements(&cluster, leader).await;
     for name in ["queue", "commit", "reply"] {
         assert_eq!(since(&last, name).len(), 2 * WRITES as u64 + 1, "{name}");
     }

@@ -18,8 +18,8 @@ fn refused(config: &Path, id: u64) -> (String, String) {
     let output = command.timeout(crate::support::TIME_LIMIT).output().unwrap();
     let stderr = String::from_utf8(output.stderr).unwrap();
     assert_eq!(output.status.code(), Some(2), "{stderr}");
-    let said: Vec<_> = stderr.lines().filter(|line| !line.contains("INFO")).collect();
-    let [error, hint] = said.as_slice() else { panic!("not one line and a hint:\n{stderr}") };
+    let printed: Vec<_> = stderr.lines().filter(|line| !line.contains("INFO")).collect();
+    let [error, hint] = printed.as_slice() else { panic!("not one line and a hint:\n{stderr}") };
     let error = error.strip_prefix("error: ").unwrap_or_else(|| panic!("{stderr}"));
     let hint = hint.strip_prefix("hint: ").unwrap_or_else(|| panic!("{stderr}"));
     (error.to_owned(), hint.to_owned())
@@ -43,13 +43,13 @@ fn start_unreachable_joining_node() {
     std::fs::write(&file, "nodes: [{id: 1, addr: '192.0.2.1:7001'}]").unwrap();
     let mut command = Command::from_std(server(&file, 4));
     let output = command.arg("--join").output().unwrap();
-    let said = String::from_utf8(output.stderr).unwrap();
-    assert_eq!(output.status.code(), Some(2), "{said}");
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert_eq!(output.status.code(), Some(2), "{stderr}");
     assert!(
-        said.contains("n1 at 192.0.2.1:7001 could not connect to this address\nhint: "),
-        "{said}"
+        stderr.contains("n1 at 192.0.2.1:7001 could not connect to this address\nhint: "),
+        "{stderr}"
     );
-    assert!(said.ends_with("with --addr HOST:PORT\n"), "{said}");
+    assert!(stderr.ends_with("with --addr HOST:PORT\n"), "{stderr}");
 }
 
 /// An error in an address from the command line is not reported as an error in the cluster file.
@@ -67,21 +67,21 @@ fn start_invalid_address() {
     for (addr, why) in table {
         let mut command = Command::from_std(server(&cluster.config(), 4));
         let output = command.args(["--join", "--addr", addr]).output().unwrap();
-        let said = String::from_utf8(output.stderr).unwrap();
-        assert_eq!(output.status.code(), Some(2), "{said}");
+        let stderr = String::from_utf8(output.stderr).unwrap();
+        assert_eq!(output.status.code(), Some(2), "{stderr}");
         assert!(
-            said.starts_with(&format!("error: --addr {addr} cannot be the address of node 4: ")),
-            "{said}"
+            stderr.starts_with(&format!("error: --addr {addr} cannot be the address of node 4: ")),
+            "{stderr}"
         );
-        assert!(said.contains(why) && said.contains("\nhint: "), "{said}");
-        assert!(!said.contains(&file), "{said}");
+        assert!(stderr.contains(why) && stderr.contains("\nhint: "), "{stderr}");
+        assert!(!stderr.contains(&file), "{stderr}");
     }
     let mut command = Command::from_std(server(&cluster.config(), 70_000));
     let output = command.arg("--join").output().unwrap();
-    let said = String::from_utf8(output.stderr).unwrap();
+    let stderr = String::from_utf8(output.stderr).unwrap();
     let error = format!("error: node 70000 is not in {file}, and its default address is invalid: ");
-    assert!(output.status.code() == Some(2) && said.starts_with(&error), "{said}");
-    assert!(said.ends_with("\nhint: set its address with --addr HOST:PORT\n"), "{said}");
+    assert!(output.status.code() == Some(2) && stderr.starts_with(&error), "{stderr}");
+    assert!(stderr.ends_with("\nhint: set its address with --addr HOST:PORT\n"), "{stderr}");
 }
 
 #[test]
@@ -129,10 +129,10 @@ fn start_data_dir_with_tilde() {
     let yaml = cluster.yaml("test", "").replace("dir: data/n{id}", "dir: ~/raft/n{id}");
     std::fs::write(cluster.config(), yaml).unwrap();
     let output = Command::from_std(server(&cluster.config(), 1)).output().unwrap();
-    let said = String::from_utf8(output.stderr).unwrap();
-    assert_eq!(output.status.code(), Some(2), "{said}");
-    assert!(said.contains(": `~` is not replaced in this file\n"), "{said}");
-    assert!(said.contains("\nhint: write the whole path"), "{said}");
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert_eq!(output.status.code(), Some(2), "{stderr}");
+    assert!(stderr.contains(": `~` is not replaced in this file\n"), "{stderr}");
+    assert!(stderr.contains("\nhint: write the whole path"), "{stderr}");
     assert!(!cluster.config().with_file_name("~").exists());
 }
 

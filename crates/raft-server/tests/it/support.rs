@@ -85,11 +85,11 @@ impl Cluster {
         cluster.founders = size;
         let all = cluster.yaml("test", "");
         std::fs::write(cluster.newcomers_config(), &all).unwrap();
-        let later = |line: &&str| {
+        let is_for_founders = |line: &&str| {
             let id = line.trim().strip_prefix("- {id: ").and_then(|rest| rest.split(',').next());
             id.is_none_or(|id| id.parse::<usize>().unwrap() <= size)
         };
-        let founders: Vec<&str> = all.lines().filter(later).collect();
+        let founders: Vec<&str> = all.lines().filter(is_for_founders).collect();
         std::fs::write(cluster.config(), founders.join("\n")).unwrap();
         cluster
     }
@@ -135,15 +135,15 @@ impl Cluster {
     }
 
     pub(crate) fn peer_address(&self, id: u64) -> String {
-        format!("127.0.0.1:{}", self.ports[3 * at(id)])
+        format!("127.0.0.1:{}", self.ports[3 * index_of(id)])
     }
 
     pub(crate) fn client_address(&self, id: u64) -> String {
-        format!("127.0.0.1:{}", self.ports[3 * at(id) + 1])
+        format!("127.0.0.1:{}", self.ports[3 * index_of(id) + 1])
     }
 
     pub(crate) fn http_address(&self, id: u64) -> String {
-        format!("127.0.0.1:{}", self.ports[3 * at(id) + 2])
+        format!("127.0.0.1:{}", self.ports[3 * index_of(id) + 2])
     }
 
     /// Starts a node. Does not wait until it serves.
@@ -163,7 +163,7 @@ impl Cluster {
 
     /// Starts a node with this command, and writes its log to `stderr`.
     pub(crate) fn run_with_stderr(&mut self, id: u64, mut command: Command, stderr: Stdio) {
-        self.nodes[at(id)] = Some(Node(command.stderr(stderr).spawn().unwrap()));
+        self.nodes[index_of(id)] = Some(Node(command.stderr(stderr).spawn().unwrap()));
     }
 
     /// Starts a node that writes a recording.
@@ -196,7 +196,7 @@ impl Cluster {
 
     /// Kills a node with SIGKILL, and waits until it has exited.
     pub(crate) fn kill(&mut self, id: u64) {
-        self.nodes[at(id)] = None;
+        self.nodes[index_of(id)] = None;
     }
 
     pub(crate) fn signal(&self, id: u64, signal: Signal) {
@@ -204,30 +204,30 @@ impl Cluster {
     }
 
     pub(crate) fn pid(&self, id: u64) -> Pid {
-        let node = self.nodes[at(id)].as_ref().unwrap();
+        let node = self.nodes[index_of(id)].as_ref().unwrap();
         Pid::from_raw(i32::try_from(node.0.id()).unwrap())
     }
 
     /// Waits until a node exits without being killed.
     pub(crate) async fn ended(&mut self, id: u64) -> ExitStatus {
-        let give_up = Instant::now() + TIME_LIMIT;
+        let deadline = Instant::now() + TIME_LIMIT;
         loop {
-            let node = self.nodes[at(id)].as_mut().unwrap();
+            let node = self.nodes[index_of(id)].as_mut().unwrap();
             if let Some(status) = node.0.try_wait().unwrap() {
                 return status;
             }
-            assert!(Instant::now() < give_up, "still there:\n{}", self.log(id));
+            assert!(Instant::now() < deadline, "still there:\n{}", self.log(id));
             sleep(Duration::from_millis(10)).await;
         }
     }
 
     /// Returns the exit status of a node, or `None` if it still runs.
     pub(crate) fn has_ended(&mut self, id: u64) -> Option<ExitStatus> {
-        self.nodes[at(id)].as_mut().unwrap().0.try_wait().unwrap()
+        self.nodes[index_of(id)].as_mut().unwrap().0.try_wait().unwrap()
     }
 
     /// Deletes the log of a node.
-    pub(crate) fn forget_log(&self, id: u64) {
+    pub(crate) fn clear_log(&self, id: u64) {
         std::fs::write(self.log_path(id), "").unwrap();
     }
 
@@ -249,30 +249,30 @@ impl Cluster {
 
     /// Waits until a running node leads and the other running nodes know it as their leader.
     pub(crate) async fn leader(&self) -> u64 {
-        let give_up = Instant::now() + TIME_LIMIT;
+        let deadline = Instant::now() + TIME_LIMIT;
         loop {
             let mut known = Vec::new();
-            for id in self.ids().filter(|&id| self.nodes[at(id)].is_some()) {
+            for id in self.ids().filter(|&id| self.nodes[index_of(id)].is_some()) {
                 let mut client = self.management(id).await;
                 let leader = client.get_leader(pb::GetLeaderRequest {}).await.unwrap();
                 let leader = leader.into_inner().leader_id;
                 // A joining node need not be a member yet.
-                if leader != 0 || at(id) < self.founders {
+                if leader != 0 || index_of(id) < self.founders {
                     known.push(leader);
                 }
             }
-            let runs = |id: u64| id != 0 && self.nodes[at(id)].is_some();
+            let runs = |id: u64| id != 0 && self.nodes[index_of(id)].is_some();
             if known.first().is_some_and(|&id| runs(id)) && known.iter().all(|&id| id == known[0]) {
                 return known[0];
             }
-            assert!(Instant::now() < give_up, "no leader:\n{}", self.log(1));
+            assert!(Instant::now() < deadline, "no leader:\n{}", self.log(1));
             sleep(Duration::from_millis(20)).await;
         }
     }
 
     /// Sets a key on the current leader.
     pub(crate) async fn put(&self, key: &str, value: &[u8]) {
-        let give_up = Instant::now() + TIME_LIMIT;
+        let deadline = Instant::now() + TIME_LIMIT;
         loop {
             let leader = self.leader().await;
             let request = pb::PutRequest {
@@ -282,14 +282,14 @@ impl Cluster {
             };
             match self.kv(leader).await.put(request).await {
                 Ok(response) if response.get_ref().header.as_ref().unwrap().success => return,
-                outcome => assert!(Instant::now() < give_up, "{outcome:?}\n{}", self.log(leader)),
+                outcome => assert!(Instant::now() < deadline, "{outcome:?}\n{}", self.log(leader)),
             }
         }
     }
 
     /// Reads a key on the current leader.
     pub(crate) async fn get(&self, key: &str) -> Option<Vec<u8>> {
-        let give_up = Instant::now() + TIME_LIMIT;
+        let deadline = Instant::now() + TIME_LIMIT;
         loop {
             let leader = self.leader().await;
             let request = pb::GetRequest { key: key.to_owned().into(), consistency: 0 };
@@ -297,7 +297,7 @@ impl Cluster {
                 Ok(response) if response.get_ref().header.as_ref().unwrap().success => {
                     return response.into_inner().value.map(Vec::from);
                 }
-                outcome => assert!(Instant::now() < give_up, "{outcome:?}\n{}", self.log(leader)),
+                outcome => assert!(Instant::now() < deadline, "{outcome:?}\n{}", self.log(leader)),
             }
         }
     }
@@ -314,11 +314,11 @@ impl Cluster {
 /// Connects to an address, and tries again until a server answers.
 pub(crate) async fn connect(address: &str) -> Channel {
     let endpoint = Endpoint::from_shared(format!("http://{address}")).unwrap();
-    let give_up = Instant::now() + TIME_LIMIT;
+    let deadline = Instant::now() + TIME_LIMIT;
     loop {
         match endpoint.connect().await {
             Ok(channel) => return channel,
-            Err(error) => assert!(Instant::now() < give_up, "{address}: {error:?}"),
+            Err(error) => assert!(Instant::now() < deadline, "{address}: {error:?}"),
         }
         sleep(Duration::from_millis(20)).await;
     }
@@ -326,9 +326,9 @@ pub(crate) async fn connect(address: &str) -> Channel {
 
 /// Waits until a condition holds.
 pub(crate) async fn until<F: Future<Output = bool>>(what: &str, mut condition: impl FnMut() -> F) {
-    let give_up = Instant::now() + TIME_LIMIT;
+    let deadline = Instant::now() + TIME_LIMIT;
     while !condition().await {
-        assert!(Instant::now() < give_up, "waited in vain for: {what}");
+        assert!(Instant::now() < deadline, "waited in vain for: {what}");
         sleep(Duration::from_millis(20)).await;
     }
 }
@@ -338,6 +338,6 @@ pub(crate) fn is_gone(status: &tonic::Status) -> bool {
     matches!(status.code(), Code::Unavailable | Code::Unknown | Code::Cancelled)
 }
 
-fn at(id: u64) -> usize {
+fn index_of(id: u64) -> usize {
     usize::try_from(id).unwrap() - 1
 }

@@ -151,17 +151,17 @@ fn check_names_each_fault() {
         for (command, words) in cases {
             threads.spawn(move || {
                 let check = || assert_deterministic::<Faulty>((0..30).map(command), [()]);
-                let said = message(&*catch_unwind(check).unwrap_err());
-                assert!(said.contains(words), "{said}");
+                let text = message(&*catch_unwind(check).unwrap_err());
+                assert!(text.contains(words), "{text}");
             });
         }
         threads.spawn(|| {
             assert_deterministic::<Faulty>((0..=255).map(|key| Command::Sound { key }), [()]);
         });
     });
-    let said =
+    let text =
         message(&*catch_unwind(|| assert_deterministic_raw::<KvStore>(["?"], ["?"])).unwrap_err());
-    assert!(said.contains("no command was applied"), "{said}");
+    assert!(text.contains("no command was applied"), "{text}");
 }
 
 #[tokio::test]
@@ -244,8 +244,8 @@ async fn panic_of_a_node_fails_the_test() {
     let cluster = Cluster::<Faulty>::start(1).await.unwrap();
     let proposed = cluster.client().propose(Command::Panic).within(Duration::from_secs(3)).await;
     assert!(proposed.is_err());
-    let said = message(&*catch_unwind(AssertUnwindSafe(|| drop(cluster))).unwrap_err());
-    assert!(said.contains("node 1 has ended") && said.contains("a bug"), "{said}");
+    let text = message(&*catch_unwind(AssertUnwindSafe(|| drop(cluster))).unwrap_err());
+    assert!(text.contains("node 1 has ended") && text.contains("a bug"), "{text}");
 }
 
 #[tokio::test]

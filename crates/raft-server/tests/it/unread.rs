@@ -47,7 +47,7 @@ async fn read(response: ResponseFuture) -> (String, usize) {
 }
 
 /// Returns the maximum memory that the process has used so far, in bytes.
-pub(crate) fn most_memory(cluster: &Cluster, id: u64) -> usize {
+pub(crate) fn peak_memory(cluster: &Cluster, id: u64) -> usize {
     let status = std::fs::read_to_string(format!("/proc/{}/status", cluster.pid(id))).unwrap();
     let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).unwrap();
     1024 * line.trim().strip_suffix(" kB").unwrap().parse::<usize>().unwrap()
@@ -60,7 +60,7 @@ async fn unread_responses_have_a_limit() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     cluster.put("key", &vec![7; VALUE_BYTES]).await;
-    let before = most_memory(&cluster, 1);
+    let before = peak_memory(&cluster, 1);
 
     let socket = TcpStream::connect(cluster.client_address(1)).await.unwrap();
     let (requests, connection) = h2::client::handshake(socket).await.unwrap();
@@ -89,7 +89,7 @@ async fn unread_responses_have_a_limit() {
         assert_eq!(cluster.get("key").await.unwrap().len(), VALUE_BYTES);
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    let needed = most_memory(&cluster, 1) - before;
+    let needed = peak_memory(&cluster, 1) - before;
     assert!(needed < MEMORY_MAX, "{} MiB", needed >> 20);
 
     // The responses are read at the same time, because they share the flow-control window of the
@@ -104,6 +104,6 @@ async fn unread_responses_have_a_limit() {
     for (status, length) in swaps {
         assert!(status == "0" || status == "8" && length == 0, "{status}, {length} bytes");
     }
-    let needed = most_memory(&cluster, 1) - before;
+    let needed = peak_memory(&cluster, 1) - before;
     assert!(needed < MEMORY_MAX, "{} MiB", needed >> 20);
 }

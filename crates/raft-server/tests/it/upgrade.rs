@@ -10,7 +10,7 @@ use raft_kv::messages::LeaseGrantRequest;
 use raft_kv::request::{Request, StoreError};
 use raft_replica::{Identity, LEVEL_MAX, RealDisk};
 
-use crate::hostile::{Frame, frame, speak};
+use crate::hostile::{Frame, frame, send_frames};
 use crate::support::{Cluster, connect, until};
 
 impl Cluster {
@@ -206,7 +206,7 @@ async fn a_node_with_an_older_program_is_named_and_then_refused() {
     let first_frame = Frame { from: 3, incarnation, level: 0, ..frame(&cluster) };
     let as_older_program = |to| vec![Frame { to, ..first_frame.clone() }];
     for id in [1, 2] {
-        assert_eq!(speak(&cluster, id, as_older_program(id)).await.1, None, "it is a member");
+        assert_eq!(send_frames(&cluster, id, as_older_program(id)).await.1, None, "it is a member");
     }
     assert_eq!(cluster.refusal_to_upgrade().await, "n3 runs an older program");
 
@@ -218,7 +218,7 @@ async fn a_node_with_an_older_program_is_named_and_then_refused() {
     .await;
     cluster.reaches(LEVEL_MAX).await;
     cluster.kill(3);
-    let (_, last) = speak(&cluster, 1, as_older_program(1)).await;
+    let (_, last) = send_frames(&cluster, 1, as_older_program(1)).await;
     let refusal =
         "n3 runs an older program that cannot read this cluster's log: upgrade it first".to_owned();
     assert_eq!(last.map(|last| last.refusal), Some(refusal));

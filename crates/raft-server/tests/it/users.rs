@@ -119,7 +119,7 @@ impl Caller {
     }
 
     /// Opens a stream of etcd's package, or with a whole path. Returns the sender for its further requests, too.
-    async fn talk<Q: Message + 'static, A: Message + Default + 'static>(
+    async fn open_stream<Q: Message + 'static, A: Message + Default + 'static>(
         &self,
         method: &str,
         first: Q,

@@ -10,7 +10,7 @@ use tokio::task::JoinSet;
 use tonic::transport::Channel;
 use tonic::{Request, Status};
 
-use crate::fault_injection::{control, in_force, laboratory};
+use crate::fault_injection::{await_control, control, with_simulated_disk};
 use crate::scrape::Scrape;
 use crate::support::{Cluster, TIME_LIMIT, connect, until};
 
@@ -27,7 +27,7 @@ impl Members {
         let mut cluster = Cluster::with(3, "  memory: 1GiB\nraft: {election_timeout: 2-3s}\n");
         for id in cluster.ids() {
             control(&cluster, id, &json!({"generation": 1}));
-            cluster.run(id, laboratory(&cluster, id));
+            cluster.run(id, with_simulated_disk(&cluster, id));
         }
         let mut clients = Vec::new();
         for id in cluster.ids() {
@@ -48,7 +48,7 @@ impl Members {
     async fn set_disks(&self, ids: &[u64], generation: u64, hangs: bool) {
         for &id in ids {
             control(&self.cluster, id, &json!({"generation": generation, "sync_hangs": hangs}));
-            in_force(&self.cluster, id, generation).await;
+            await_control(&self.cluster, id, generation).await;
         }
     }
 
@@ -91,31 +91,31 @@ async fn writes_wait_for_stalled_disks_as_long_as_their_clients() {
     let members = Members::start().await;
     let nodes = [members.leader, members.followers[0]];
     members.set_disks(&members.followers, 2, true).await;
-    let mut patient = JoinSet::new();
+    let mut pending = JoinSet::new();
     for _ in 0..33 {
-        patient.spawn(members.put(members.leader, "filler", 1 << 20));
-        members.await_waiting(patient.len()).await;
+        pending.spawn(members.put(members.leader, "filler", 1 << 20));
+        members.await_waiting(pending.len()).await;
     }
     for id in nodes {
         for (number, size) in LARGE.into_iter().chain([10; 500]).enumerate() {
-            patient.spawn(members.put(id, &format!("done/{id}/{number}"), size));
+            pending.spawn(members.put(id, &format!("done/{id}/{number}"), size));
         }
     }
-    members.await_waiting(patient.len()).await;
+    members.await_waiting(pending.len()).await;
 
     // Some clients cancel their calls, and others have little time.
     let mut cancelled: JoinSet<_> =
         nodes.map(|id| members.put(id, "never", LARGE[1])).into_iter().collect();
-    members.await_waiting(patient.len() + cancelled.len()).await;
+    members.await_waiting(pending.len() + cancelled.len()).await;
     cancelled.shutdown().await;
-    let hurried =
+    let expiring =
         nodes.into_iter().flat_map(|id| LARGE.map(|size| (id, size))).map(|(id, size)| {
             let mut client = members.client(id);
             let mut request = Request::new(put_of("never", size));
             request.metadata_mut().insert("grpc-timeout", "300m".parse().unwrap());
             async move { client.put(request).await }
         });
-    assert!(join_all(hurried).await.iter().all(Result::is_err));
+    assert!(join_all(expiring).await.iter().all(Result::is_err));
 
     // The project's own client repeats a write itself, and must learn that an attempt had no effect.
     let command = raft_kv::Command::Put { key: "never".into(), value: vec![7; LARGE[0]].into() };
@@ -123,10 +123,10 @@ async fn writes_wait_for_stalled_disks_as_long_as_their_clients() {
     let answer = members.cluster.management(members.leader).await.propose(request).await;
     assert_eq!(answer.unwrap().get_ref().refusal(), pb::Refusal::Overloaded);
 
-    assert!(patient.try_join_next().is_none());
-    members.await_waiting(patient.len()).await;
+    assert!(pending.try_join_next().is_none());
+    members.await_waiting(pending.len()).await;
     members.set_disks(&members.followers, 3, false).await;
-    for ended in patient.join_all().await {
+    for ended in pending.join_all().await {
         ended.unwrap();
     }
     for (prefix, count) in [("done/", 2 * 502), ("never", 0)] {

@@ -12,7 +12,7 @@ use crate::support::{Cluster, connect, until};
 const CLAIM: &str = "another cluster with the same name has this node as its member";
 
 fn start(cluster: &mut Cluster, id: u64) {
-    cluster.forget_log(id);
+    cluster.clear_log(id);
     cluster.run(id, restarted_member(raft_server(), cluster, id));
 }
 

@@ -204,7 +204,7 @@ async fn member_without_its_disk_is_refused_and_does_not_count_for_a_removal() {
     for state in ["new", "existing"] {
         let mut command = member(raft_server(), &cluster, lost);
         command.args(["--initial-cluster-state", state]);
-        cluster.forget_log(lost);
+        cluster.clear_log(lost);
         cluster.run(lost, command);
         assert_eq!(cluster.ended(lost).await.code(), Some(2));
         let error = format!("error: member {lost} (m{lost}) has run before, but ");

@@ -22,7 +22,7 @@ async fn written() -> Cluster {
 fn lose(cluster: &mut Cluster, lost: &[u64]) {
     for id in cluster.ids() {
         cluster.kill(id);
-        cluster.forget_log(id);
+        cluster.clear_log(id);
     }
     for &id in lost {
         fs::remove_dir_all(cluster.data_dir(id)).unwrap();
@@ -90,10 +90,10 @@ async fn recover_takes_the_directory_of_a_member() {
         command.env_clear().arg("recover").arg(cluster.data_dir(2)).arg("--accept-data-loss");
         command
     };
-    let said = succeed(recover().args(["--name", "m1", "--data-dir"]).arg(cluster.data_dir(1)));
+    let printed = succeed(recover().args(["--name", "m1", "--data-dir"]).arg(cluster.data_dir(1)));
     assert!(
-        said.contains(&format!("Its data directory is {}\n", cluster.data_dir(1).display())),
-        "{said}"
+        printed.contains(&format!("Its data directory is {}\n", cluster.data_dir(1).display())),
+        "{printed}"
     );
     succeed(&mut recover());
     for id in [1, 2] {

@@ -14,7 +14,7 @@ use super::*;
 const WAITING: Duration = Duration::from_millis(2500);
 
 /// Repeats a write during an election.
-async fn put_patiently(caller: &Caller, key: &str) -> Result<(), Code> {
+async fn put_with_retries(caller: &Caller, key: &str) -> Result<(), Code> {
     until("a leader", async || caller.put(key).await != Err(Code::Unavailable)).await;
     caller.put(key).await
 }
@@ -105,7 +105,7 @@ async fn stream_ends_when_its_user_loses_the_right() {
 async fn token_and_rights_survive_an_election_a_received_snapshot_and_a_restart_of_all_nodes() {
     let (mut cluster, root) = started(3, "raft: {snapshot: {entries: 10, trailing: 0}}\n").await;
     cluster.kill(3);
-    put_patiently(&root, "key").await.unwrap();
+    put_with_retries(&root, "key").await.unwrap();
     root.add_user("late").await;
     let late = root.log_in("late", PASSWORD).await.unwrap();
     for _ in 0..40 {
@@ -114,7 +114,8 @@ async fn token_and_rights_survive_an_election_a_received_snapshot_and_a_restart_
     cluster.start(3);
     let check = async |cluster: &Cluster, id| {
         let late = late.moved(cluster, id).await;
-        let answers = [put_patiently(&late, "late/a").await, put_patiently(&late, "web/a").await];
+        let answers =
+            [put_with_retries(&late, "late/a").await, put_with_retries(&late, "web/a").await];
         assert_eq!(answers, [Ok(()), Err(Code::PermissionDenied)], "n{id}");
     };
     check(&cluster, 3).await;
@@ -142,7 +143,7 @@ async fn restored_cluster_has_the_passwords_but_no_tokens_and_its_leases_expire(
     for (at, file) in files.into_iter().enumerate() {
         restore(&mut cluster, &file, &format!("new{at}"), "");
         let old = root.moved(&cluster, 1).await;
-        assert_eq!(put_patiently(&old, "key").await, Err(Code::Unauthenticated));
+        assert_eq!(put_with_retries(&old, "key").await, Err(Code::Unauthenticated));
         let web = old.log_in("web", PASSWORD).await.unwrap();
         let count = async || {
             web.ask::<etcd::RangeResponse>("KV/Range", "web/a".to_owned()).await.unwrap().count

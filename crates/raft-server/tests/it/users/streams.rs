@@ -48,7 +48,8 @@ async fn loss_of_an_unused_right_ends_nothing() {
     let web = root.log_in("web", PASSWORD).await.unwrap();
 
     // The stream has used the right, but only for a watcher that is cancelled.
-    let (requests, mut watch) = web.talk::<_, WatchResponse>("Watch/Watch", create("old/a")).await;
+    let (requests, mut watch) =
+        web.open_stream::<_, WatchResponse>("Watch/Watch", create("old/a")).await;
     let cancel = RequestUnion::CancelRequest(etcd::WatchCancelRequest { watch_id: 0 });
     for request in [etcd::WatchRequest { request_union: Some(cancel) }, create("web/a")] {
         requests.send(request).await.unwrap();
@@ -57,7 +58,7 @@ async fn loss_of_an_unused_right_ends_nothing() {
         watch.message().await.unwrap();
     }
     let renewal = etcd::LeaseKeepAliveRequest { id: grant(&web).await };
-    let (renewals, mut renewed) = web.talk::<_, ()>("Lease/LeaseKeepAlive", renewal).await;
+    let (renewals, mut renewed) = web.open_stream::<_, ()>("Lease/LeaseKeepAlive", renewal).await;
     renewed.message().await.unwrap();
     let held = lock(&web, renewal.id).await.unwrap();
 
@@ -80,7 +81,7 @@ async fn lock_and_renewal_end_with_the_right_that_they_use() {
     let (_cluster, root) = started(1, "").await;
     let web = root.log_in("web", PASSWORD).await.unwrap();
     let renewal = etcd::LeaseKeepAliveRequest { id: grant(&web).await };
-    let (renewals, mut renewed) = web.talk::<_, ()>("Lease/LeaseKeepAlive", renewal).await;
+    let (renewals, mut renewed) = web.open_stream::<_, ()>("Lease/LeaseKeepAlive", renewal).await;
     renewed.message().await.unwrap();
     lock(&web, renewal.id).await.unwrap();
     let revocation = async {
@@ -98,7 +99,7 @@ const TOKEN_TTL: Duration = Duration::from_secs(3);
 /// Sends only these messages for longer than a token lasts, and then writes with the token.
 async fn write_after<Q: Message + Clone + 'static>(caller: Caller, method: &str, message: Q) {
     let began = Instant::now();
-    let (requests, mut answers) = caller.talk::<_, ()>(method, message.clone()).await;
+    let (requests, mut answers) = caller.open_stream::<_, ()>(method, message.clone()).await;
     // The time in the token is up to a second longer.
     while began.elapsed() < TOKEN_TTL + Duration::from_millis(1500) {
         answers.message().await.unwrap().unwrap();
@@ -139,9 +140,9 @@ async fn end_of_authentication_lifts_the_limits_of_a_user_that_writes_on_a_strea
     let own = etcd::LeaseKeepAliveRequest { id: grant(&web).await };
     let foreign = etcd::LeaseKeepAliveRequest { id: grant(&root).await };
     root.call("KV/Put", etcd::PutRequest { lease: foreign.id, ..put("secret") }).await.unwrap();
-    let (renewals, mut renewed) = web.talk::<_, ()>("Lease/LeaseKeepAlive", own).await;
+    let (renewals, mut renewed) = web.open_stream::<_, ()>("Lease/LeaseKeepAlive", own).await;
     renewed.message().await.unwrap().unwrap();
-    let (_writes, mut written) = web.talk::<_, ()>(PROPOSE_STREAM, deletion()).await;
+    let (_writes, mut written) = web.open_stream::<_, ()>(PROPOSE_STREAM, deletion()).await;
     written.message().await.unwrap().unwrap();
 
     root.call("Auth/AuthDisable", ()).await.unwrap();
