@@ -41,7 +41,7 @@ fn refused(name: &str, args: &[&str]) -> String {
 const DATA: &str = "docs/measured/etcd.json";
 const PAGES: [&str; 2] = ["README.md", "docs/reference/performance.md"];
 
-/// A copy of the pages and their data, and the data.
+/// Copies the pages and their data into a new directory. Also returns the parsed data.
 fn copy_of_pages() -> (tempfile::TempDir, Value) {
     let dir = tempfile::tempdir().unwrap();
     let outputs = [
@@ -68,7 +68,8 @@ fn the_pages_show_the_figures_of_the_published_run() {
     assert_eq!(about["profile_guided"], true);
 }
 
-/// The ratio of the medians of these rounds would be 2.
+/// The pages show the median of the ratios within each round, which is 3 here. The ratio of the
+/// medians would be 2.
 #[test]
 fn new_figures_reach_both_pages_with_the_ratios_within_each_round() {
     let (dir, mut data) = copy_of_pages();
@@ -186,7 +187,7 @@ fn leaders_are_frozen_and_killed_with_data_in_both_systems() {
     assert!(!place.exists());
 }
 
-/// The output becomes a part of a page, so it must have nothing of the other parts.
+/// A page includes this output, so the output must contain no other part of the benchmark.
 #[test]
 fn distant_members_are_measured_alone() {
     let _permit = Permit::acquire();

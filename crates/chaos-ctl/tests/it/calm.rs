@@ -125,8 +125,8 @@ fn an_interrupted_calm_run_is_no_pass() {
     assert!(printed.ends_with("\nINCONCLUSIVE  short  calm run: interrupted\n"), "{printed}");
     assert_eq!(of_kind(&events(&test_dir.path("run/calm/events.jsonl")), "stopped").len(), 1);
 
-    // The next run tells its fault long before its end. If it is interrupted then, no calm run
-    // follows, and the earlier calm run is gone.
+    // The next run prints its fault long before its end. If the run is interrupted then, no calm
+    // run follows, and the earlier calm run is gone.
     let mut child = start_run(&test_dir, &format!("{KILL}duration: 1m\n"), &["--against-calm"]);
     let mut lines = BufReader::new(child.stdout.as_mut().unwrap()).lines();
     assert!(lines.any(|line| line.unwrap().contains(" killed; writes ")));

@@ -99,8 +99,8 @@ fn a_server_that_is_stopped_holds_up_no_command() {
     assert!(test_dir.run(&["down"]).status.success());
 }
 
-/// A short bench must not pass for a run with faults. After the last fault, a longer run would not
-/// help.
+/// A bench that saw no fault says so, and advises how to see one. After the cluster's last fault,
+/// the bench gives no such advice, because a longer run would not help.
 #[test]
 fn a_bench_says_that_it_missed_the_faults() {
     let test_dir = TestDir::new();

@@ -295,7 +295,7 @@ fn the_cost_of_a_fault_under_load_is_told() {
     assert!(of_kind(&seen, "note").iter().any(|note| note["text"] == *cost), "{cost}: {seen:?}");
 }
 
-/// Nobody waits for an answer here, so only the log tells the cost.
+/// No command waits for a random fault, so only the event log reports its cost.
 #[test]
 fn the_log_tells_the_cost_of_random_faults() {
     let cluster = DetachedCluster::start(&["--kill-interval", "500ms", "--downtime", "200ms"]);
@@ -309,7 +309,8 @@ fn the_log_tells_the_cost_of_random_faults() {
     finish(bench);
 }
 
-/// The answer does not wait for the end of an outage that lasts until nodes are started.
+/// If an outage lasts until the user starts nodes, the command answers without its length. The
+/// event log reports the length later.
 #[test]
 fn the_log_tells_the_length_of_an_outage_after_its_end() {
     let cluster = DetachedCluster::start(&[]);

@@ -249,7 +249,7 @@ fn page_needs_an_address_and_a_terminal() {
     assert_eq!(output.status.code(), Some(2), "{output:?}");
 }
 
-/// Starts a scenario with one round and a dashboard.
+/// Starts a short scenario with a dashboard.
 fn scenario(test_dir: &TestDir, args: &[&str]) -> (Child, Page) {
     built("raft-client");
     let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));

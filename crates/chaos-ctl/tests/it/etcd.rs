@@ -66,8 +66,8 @@ fn leaders_of_etcd_are_killed_and_its_promises_kept() {
     }
 }
 
-/// Runs stale reads while a follower is cut off. With only two keys, even a slow load changes each key that the
-/// follower then reads. The follower cannot serve the requests that must succeed.
+/// Runs stale reads while a follower is cut off. With only two keys, even a slow load changes each
+/// key that the follower then reads. The follower also misses the deadline `answers_within`.
 fn run_stale_reads(system: &str) -> (Output, Value) {
     let test_dir = TestDir::new();
     let file = test_dir.path("stale.yaml");

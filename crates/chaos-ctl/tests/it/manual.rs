@@ -9,7 +9,8 @@ use super::no_file::usual_ports;
 use super::readme::{commands, root};
 use super::test_dir::{Permit, TestDir, finish, text};
 
-/// Stands for systemd on the machines of the guides. `scripts/try_guides.py` follows the guides with a real one.
+/// Imitates systemd on the machines of the guides. `scripts/try_guides.py` follows the guides with
+/// the real systemd.
 const SYSTEMD: &str = r#"
 set -eu
 stop() {

@@ -35,7 +35,7 @@ fn plan(command: &str) -> Plan {
         _ if command.contains("chaos-ctl up") => {
             Plan::Background(command.replace("15-30s", "3s --kill-target leader"))
         }
-        // The second run may be worse, or may look so.
+        // The comparison fails if the second run is or looks worse, so only its output counts.
         "raft-client bench compare" => {
             Plan::Run(format!("sh -c '{command} | grep \"longest failover\"'"))
         }

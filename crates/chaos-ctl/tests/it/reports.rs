@@ -73,7 +73,8 @@ fn report_hint_names_the_missing_file() {
     assert!(error().contains("which a run writes at its end"), "{}", error());
 }
 
-/// A bench has an event log, too, as a run has before its end.
+/// The directory of a bench has `events.jsonl` and no `results.json`, like that of an unfinished
+/// run.
 #[test]
 fn a_bench_is_not_taken_for_an_unfinished_run() {
     let dir = tempfile::tempdir().unwrap();

@@ -1,5 +1,5 @@
-//! Rules for the supervisor: it ends all processes that it started, leaves other processes alone, and
-//! keeps data unless the user decides otherwise. Each rule was broken once.
+//! Rules for the supervisor: it ends all processes that it started, leaves other processes alone,
+//! and keeps data unless the user decides otherwise.
 
 use std::fs;
 use std::process::{Command, Output, Stdio};

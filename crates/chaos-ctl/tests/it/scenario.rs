@@ -525,8 +525,8 @@ fn a_refused_run_leaves_nothing() {
     assert_eq!(output.status.code(), Some(0), "{output:?}");
 }
 
-/// The events of such a run are in the run directory of the cluster. `verify` must work without
-/// this directory.
+/// With `--config`, the supervisor writes its events into the directory of the cluster. `verify`
+/// must work without that directory.
 #[test]
 fn a_run_of_a_cluster_with_a_file_is_judged_again() {
     let test_dir = TestDir::new();

@@ -101,8 +101,9 @@ impl Drop for TestDir {
     }
 }
 
-/// The right to run a load. Without optimization, a run needs a core even while its cluster has no leader.
-/// With more runs than cores, a build beside them delays the messages beyond the election timeout.
+/// Limits the concurrent loads to the number of cores. Without optimization, each run needs a core,
+/// even while its cluster has no leader. With more runs than cores, a concurrent build would delay
+/// the messages of the nodes beyond the election timeout.
 pub(crate) struct Permit;
 
 static RUNNING_LOADS: Mutex<usize> = Mutex::new(0);

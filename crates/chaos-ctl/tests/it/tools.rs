@@ -181,7 +181,7 @@ fn doctor_and_list_faults_describe_the_machine() {
     assert!(ports["text"].as_str().unwrap().starts_with(&own), "{ports}");
 }
 
-/// Below a launcher with a filter, the kernel refuses a second one.
+/// Below a launcher with a seccomp filter, the kernel refuses a second filter.
 #[test]
 fn doctor_says_whether_the_machine_forbids_the_filter() {
     let dir = tempfile::tempdir().unwrap();

@@ -1,4 +1,5 @@
-//! A wrong system file or client is a usage error with its cause, and never an accusation.
+//! A wrong system file or client is a usage error that names its cause. The system under test is
+//! never reported as unsafe because of it.
 
 use super::{Lab, assert_output};
 

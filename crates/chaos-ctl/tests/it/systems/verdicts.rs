@@ -264,7 +264,8 @@ fn partition_that_no_connection_crosses_is_inconclusive() {
 #[test]
 fn forbidden_filter_allows_kills_and_never_passes_other_faults() {
     let lab = Lab::new(&[]);
-    // Below a launcher with a filter, the kernel refuses a second one. Nobody dials this port.
+    // Below a launcher with a seccomp filter, the kernel refuses a second filter. The redirect only
+    // makes the launcher install its filter: no process dials this port.
     let redirects = [(1, "127.0.0.1:1".parse().unwrap())].into();
     let run: Vec<_> = [CHAOS_CTL].iter().chain(&RUN).map(Into::into).collect();
     let args = Launcher { redirects, disk: None }.args(&run);
