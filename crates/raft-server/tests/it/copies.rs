@@ -149,7 +149,7 @@ async fn a_copy_that_replaces_its_original() {
     copy(&dir, &backup);
     std::fs::remove_dir_all(&dir).unwrap();
     copy(&backup, &dir);
-    // This makes the inodes equal on every file system.
+    // Not every file system reuses the inode, so the test writes the new inode into `ORIGIN`.
     let origin = dir.join("ORIGIN");
     let inode = dir.join("IDENTITY").metadata().unwrap().ino();
     let text = std::fs::read_to_string(&origin).unwrap();

@@ -74,7 +74,7 @@ async fn a_counter_is_replicated() {
     assert_eq!(query(&cluster, 3, "largest").await.result, "32");
 }
 
-/// The counter has a log and no snapshot.
+/// The counter has no snapshot, so only its log names its state machine.
 #[tokio::test]
 async fn the_store_refuses_the_data_of_the_counter() {
     let mut cluster = Cluster::new(1);

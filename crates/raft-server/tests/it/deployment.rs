@@ -35,7 +35,7 @@ fn assert_systemd_accepts(name: &str) {
     assert!(output.status.success() && about_unit.is_empty(), "{stderr}");
 }
 
-/// The chart and the manifests have this version.
+/// The chart and the manifests name the version of this crate.
 #[test]
 fn the_image_has_the_current_version() {
     let chart = std::fs::read_to_string(root().join("deploy/Chart.yaml")).unwrap();

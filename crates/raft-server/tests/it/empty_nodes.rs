@@ -1,4 +1,4 @@
-//! No node with an empty data directory passes for the cluster.
+//! A node with an empty data directory never acts as if it had the data of the cluster.
 
 use std::process::Command;
 use std::time::Duration;

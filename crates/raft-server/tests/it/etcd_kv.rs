@@ -317,7 +317,7 @@ async fn huge_range_leaves_the_thread_of_the_heartbeats_free() {
     assert!(main < 30, "{main}");
 }
 
-/// A node frees its state before it loads a snapshot.
+/// A node frees its state before it loads a snapshot. No read may see the empty state in between.
 #[tokio::test]
 async fn reads_never_go_back_while_a_snapshot_is_loaded() {
     let more = "raft: {snapshot: {entries: 1000000, bytes: 4MiB, trailing: 1}}\n";
@@ -327,7 +327,8 @@ async fn reads_never_go_back_while_a_snapshot_is_loaded() {
     put(&writer, "first", "value").await;
     range(&reader, prefix("first")).await;
     cluster.signal(behind, Signal::SIGSTOP);
-    // The leader sends a silent follower at most 32 MiB and one further message.
+    // The leader sends a silent follower at most 32 MiB and one further message, even if the leader
+    // compacts its log meanwhile.
     for key in 0..36 {
         put(&writer, &format!("key{}", key % 8), vec![7; MIB]).await;
     }

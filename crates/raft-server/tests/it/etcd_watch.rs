@@ -107,7 +107,8 @@ async fn watch_at_a_follower_survives_the_leader_and_resumes_at_another_node() {
     watcher.expect(&written[15..]).await;
 }
 
-/// The follower applies the writes and the compaction at once.
+/// After its pause, the follower applies the writes together with their compaction. Its watcher
+/// must still get all events.
 #[tokio::test]
 async fn watcher_outlasts_a_compaction_during_a_stall_of_its_node() {
     let mut cluster = Cluster::with(3, "raft: {election_timeout: 2-3s}\n");

@@ -29,7 +29,8 @@ fn limit_files(cluster: &Cluster, current: Option<u64>) {
     prlimit(Pid::from_raw(cluster.pid(1).as_raw()), Resource::Nofile, limit).unwrap();
 }
 
-/// The writes need new segments of the log.
+/// The writes need new segments of the log while the node can open no file. The node waits, and
+/// does not exit.
 #[tokio::test]
 async fn a_node_waits_for_file_descriptors() {
     let mut cluster = Cluster::new(1);

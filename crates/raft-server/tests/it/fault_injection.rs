@@ -22,12 +22,14 @@ fn control_dir(cluster: &Cluster, id: u64) -> PathBuf {
     cluster.dir.path().join(format!("lab{id}"))
 }
 
+/// The command of a node whose disk takes faults from [`control`].
 pub(crate) fn with_simulated_disk(cluster: &Cluster, id: u64) -> Command {
     let mut command = server(&cluster.config(), id);
     command.arg("--debug-faults").arg(control_dir(cluster, id));
     command
 }
 
+/// Sets the faults of a node's disk. [`await_control`] waits until the node applies them.
 pub(crate) fn control(cluster: &Cluster, id: u64, control: &Value) {
     let dir = control_dir(cluster, id);
     std::fs::create_dir_all(&dir).unwrap();
@@ -35,13 +37,14 @@ pub(crate) fn control(cluster: &Cluster, id: u64, control: &Value) {
     std::fs::rename(dir.join("control.json.new"), dir.join("control.json")).unwrap();
 }
 
+/// Reads the counters of a node's simulated disk.
 pub(crate) fn ledger(cluster: &Cluster, id: u64) -> Value {
     let bytes = std::fs::read(control_dir(cluster, id).join("ledger.json")).unwrap();
     assert_eq!(bytes.len(), 1024);
     serde_json::from_slice(&bytes).unwrap()
 }
 
-/// Waits until the node has applied this control.
+/// Waits until the node has applied the control file with this generation.
 pub(crate) async fn await_control(cluster: &Cluster, id: u64, generation: u64) {
     until("the control is in force", async || ledger(cluster, id)["generation"] == generation)
         .await;
@@ -87,6 +90,7 @@ async fn write_until_power_loss(cluster: &mut Cluster) -> Vec<String> {
     acknowledged
 }
 
+/// Counts the acknowledged keys that the cluster does not have.
 pub(crate) async fn lost(cluster: &Cluster, acknowledged: &[String]) -> usize {
     cluster.put("barrier", b"passed").await;
     let mut kv = cluster.kv(cluster.leader().await).await;

@@ -74,8 +74,8 @@ pub(crate) fn frame(cluster: &Cluster) -> Frame {
     }
 }
 
-/// A stream without a first frame is closed after a while, because it would permanently occupy a
-/// place.
+/// The node closes a stream that sends no first frame, because the stream would otherwise hold
+/// resources for ever.
 #[tokio::test]
 async fn silent_peer_stream_is_closed() {
     let mut cluster = Cluster::new(3);

@@ -30,6 +30,7 @@ pub(crate) fn get(cluster: &Cluster, id: u64, path: &str) -> Option<(u16, String
     send(cluster, id, &format!("GET {path} HTTP/1.1\r\nHost: node\r\n\r\n"))
 }
 
+/// Waits until the node answers a request for this path with this code and text.
 pub(crate) async fn answers(cluster: &Cluster, id: u64, path: &str, code: u16, text: &str) {
     until(&format!("{path} to say {code} {text}"), async || {
         get(cluster, id, path).is_some_and(|response| response == (code, text.to_owned()))
@@ -144,7 +145,8 @@ async fn other_requests_are_refused() {
     let long = format!("GET /livez HTTP/1.1\r\nX: {}\r\n\r\n", "x".repeat(100_000));
     assert!(send(&cluster, 1, &long).is_none_or(|(code, _)| code == 431));
     assert!(send(&cluster, 1, "nonsense\r\n\r\n").is_none_or(|(code, _)| code == 400));
-    // The node does not wait for the time limit of idle connections, 5 s for every 32 of them.
+    // Idle connections do not delay a health check. Otherwise the check would wait 5 s, their time
+    // limit, for every 32 of them.
     let silent: Vec<_> =
         (0..400).map(|_| TcpStream::connect(cluster.http_address(1)).unwrap()).collect();
     let began = std::time::Instant::now();

@@ -44,7 +44,8 @@ async fn idle_cluster_costs_little() {
     assert!(used < LITTLE, "{used:?}");
 }
 
-/// Writes, backups and peers wait for the snapshot thread, also on a busy machine.
+/// Writes, backups and peers wait for the snapshot thread. With a low priority, that thread would
+/// stall them on a busy machine.
 #[tokio::test]
 async fn the_snapshot_thread_has_the_normal_priority() {
     let mut cluster = Cluster::new(1);

@@ -128,7 +128,8 @@ async fn handle_counts_deletes_and_manages_leases() {
     assert_eq!(kv.renew(lease).await, Err(StoreError::LeaseNotFound));
 }
 
-/// The calls have short time limits, which must not apply to the later work of their results.
+/// The time limit of the call that creates a watch or a lease must not apply to the later life of
+/// that watch or lease.
 #[tokio::test]
 async fn watch_and_lease_outlast_their_call_and_an_outage() {
     let cluster = Cluster::<KvStore>::start(1).await.unwrap();

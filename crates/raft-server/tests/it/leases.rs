@@ -100,7 +100,8 @@ async fn lease_is_not_confirmed_without_a_majority_and_survives_a_restart() {
     assert_eq!(renew(&node, long, true).await.unwrap(), 600);
 }
 
-/// The follower's own timer begins again at the full TTL.
+/// After a restart, the follower's own timer begins again at the full TTL. So the follower must
+/// report the leader's time instead.
 #[tokio::test]
 async fn restarted_follower_reports_the_time_of_the_leader() {
     let (mut cluster, [_, follower, _], [leader, ..]) =
@@ -223,7 +224,8 @@ async fn flood_of_leases_causes_no_election_and_stops_at_the_quota() {
     assert_eq!(cluster.status(leader).await.term, term);
 }
 
-/// The key would otherwise get the lock later, and block it until its lease ends.
+/// If the key of a waiting call stayed, the key would get the lock later, and hold the lock until
+/// its lease ends.
 #[tokio::test]
 async fn stopping_node_deletes_the_keys_of_its_waiting_calls() {
     let (mut cluster, ids, nodes) = started("raft: {election_timeout: 2-4s}\n").await;

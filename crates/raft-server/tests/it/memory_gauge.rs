@@ -1,4 +1,5 @@
-//! Loads that no estimate counts. The node must measure them, and stay within twice `storage.memory`.
+//! Loads whose memory the node's estimates miss. The node must measure its process, and stay within
+//! twice `storage.memory`.
 
 use bytes::{BufMut as _, Bytes};
 use raft_api::etcd::kv_client::KvClient;
@@ -70,7 +71,8 @@ async fn write(kv: &mut KvClient<Channel>, ops: impl Iterator<Item = Op>) -> boo
     }
 }
 
-/// Each round leaves one of 16 values on the pages for its size, which no later size can use.
+/// Each round fills the quota with values of one size, and deletes 15 of every 16. The allocator
+/// cannot use the resulting gaps for the values of later rounds, which have other sizes.
 #[tokio::test]
 async fn node_removes_the_gaps_that_deleted_values_leave() {
     let cluster = started().await;

@@ -154,7 +154,7 @@ const ETCD_QUERIES: [&str; 14] = [
     "etcd_server_proposals_pending + rate(etcd_mvcc_put_total[5m]) > 0",
 ];
 
-/// Prometheus evaluates them on two scrapes of a real leader, before and after some writes.
+/// Prometheus evaluates [`ETCD_QUERIES`] on two scrapes of a real leader, before and after a write.
 #[tokio::test]
 async fn queries_of_etcds_alerts_and_dashboard_have_results() {
     if installed("promtool").is_none() {

@@ -26,7 +26,7 @@ async fn lost_disk_rejoins_with_the_logged_commands() {
         format!("`raft-client set-config --file {} --reconcile`", cluster.config().display());
     assert!(cluster.log(3).contains(&command), "{}", cluster.log(3));
 
-    // The node keeps running, as under this command.
+    // These two changes are what `--reconcile` does. The node keeps running meanwhile.
     cluster.set_members(&[(1, Voter), (2, Voter)]).await;
     cluster.set_members(&[(1, Voter), (2, Voter), (3, Voter)]).await;
 

@@ -1,5 +1,5 @@
-//! No route passes the check of the rights, lost rights end the calls that have begun, and other users
-//! cannot read the data.
+//! No route bypasses the check of the rights. A client that loses its rights also loses its open
+//! calls. Other users of the machine cannot read the data.
 
 use std::fs::{self, Permissions};
 use std::io::Write as _;
@@ -251,7 +251,8 @@ async fn requests_with_revisions_check_the_keys_on_every_route() {
     assert_eq!(call(&admin, "/etcdserverpb.KV/Compact", compact).await, Ok(()));
 }
 
-/// Otherwise a client could keep the lock of a dead client alive, or prevent a revocation.
+/// To renew a lease or to attach a key to it, a client needs the right to revoke the lease.
+/// Otherwise it could keep the lock of a dead client alive, or prevent a revocation.
 #[tokio::test]
 async fn renewing_and_attaching_need_all_keys_of_the_lease_on_every_route() {
     let cluster = started().await;

@@ -108,7 +108,8 @@ async fn stalled_disk_transfers_leadership() {
     }
 }
 
-/// The log of this leader could not shrink, and its memory would soon hold up all writes.
+/// Without snapshots, the leader cannot compact its log. The log would soon fill the leader's
+/// memory, and delay all writes.
 #[tokio::test]
 async fn stalled_snapshots_are_reported_and_transfer_leadership() {
     let mut cluster = Cluster::with(3, "raft: {snapshot: {entries: 20}}\n");

@@ -267,7 +267,8 @@ async fn start_data_dir_damaged() {
     assert!(!hint.is_empty());
 }
 
-/// When the recovery removes a removed an incomplete write from the log, the node logs the file and the position.
+/// When the recovery removes an incomplete write from the log, the node logs the file and the
+/// position.
 #[tokio::test]
 async fn start_torn_log() {
     let mut cluster = Cluster::new(1);

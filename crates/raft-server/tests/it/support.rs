@@ -153,7 +153,8 @@ impl Cluster {
 
     /// Starts a node with this command.
     pub(crate) fn run(&mut self, id: u64, mut command: Command) {
-        // So all tests with several nodes cover both ways to serve connections.
+        // Only node 2 gets threads for connections, so that each test with several nodes covers
+        // both ways to serve connections.
         if id == 2 {
             command.env("RAFT_CONNECTION_THREADS", "2");
         }

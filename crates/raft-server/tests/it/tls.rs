@@ -87,7 +87,7 @@ async fn a_certificate_of_another_authority_is_refused() {
     let cluster = started().await;
     let other = Cluster::new(3);
     certs(&other, &[]);
-    // A test of the port is no failed handshake.
+    // A connection that closes without sending data does not count as a failed handshake.
     let config = raft_api::ClusterSpec::load(&cluster.config()).unwrap();
     drop(TcpStream::connect(&config.nodes[0].peer).await.unwrap());
     let refusal = dial(&cluster, &node_2_of(&other, &cluster)).await.unwrap_err().to_string();
@@ -97,8 +97,8 @@ async fn a_certificate_of_another_authority_is_refused() {
     assert_eq!(Scrape::of(&cluster, 1).await.count("raft_connections_refused_total", &labels), 1);
 }
 
-/// The node has checked the certificate of such a connection against the old authorities. SIGHUP, which
-/// tools send after a renewal, does not end the node.
+/// A handshake that began before a renewal uses the old authorities, so the node must not accept
+/// its connection. SIGHUP, which tools send after a renewal, does not end the node.
 #[tokio::test]
 async fn a_handshake_that_outlasts_the_certificates_opens_no_connection() {
     let cluster = started().await;
@@ -113,7 +113,8 @@ async fn a_handshake_that_outlasts_the_certificates_opens_no_connection() {
     dial(&cluster, &credentials).await.unwrap();
 }
 
-/// The node gets only the files of the last step, while node 2 still has those from before the first.
+/// An authority is replaced in three steps. Node 1 sees only the files of the last step, while node
+/// 2 still has the files from before the first step.
 #[tokio::test]
 async fn removed_authority_is_trusted_only_during_the_overlap() {
     let try_overlap = async |overlap: &str, changes: usize| {

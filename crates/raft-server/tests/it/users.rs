@@ -88,7 +88,8 @@ impl Caller {
         self.call("Auth/UserGrantRole", role_of(name, name)).await.unwrap();
     }
 
-    /// Begins a call of etcd's package, or with a whole path. With `stays_open`, its requests do not end.
+    /// Begins a call. `method` is a whole path, or a method of etcd's package, such as `KV/Put`.
+    /// With `stays_open`, the stream of requests does not end.
     async fn begin<A: Message + Default + 'static>(
         &self,
         method: &str,
@@ -118,7 +119,7 @@ impl Caller {
             .into_inner())
     }
 
-    /// Opens a stream of etcd's package, or with a whole path. Returns the sender for its further requests, too.
+    /// Like [`Self::begin`], but also returns a sender for further requests.
     async fn open_stream<Q: Message + 'static, A: Message + Default + 'static>(
         &self,
         method: &str,

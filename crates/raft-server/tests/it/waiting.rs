@@ -135,7 +135,8 @@ async fn writes_wait_for_stalled_disks_as_long_as_their_clients() {
     }
 }
 
-/// The follower cannot acknowledge the entry, so no heartbeat tells it of the commit.
+/// The follower's disk hangs, so the follower does not acknowledge the entry, and no heartbeat
+/// tells it of the commit. The follower must still show the write that it has answered.
 #[tokio::test]
 async fn last_member_shows_the_write_that_it_has_answered() {
     let members = Members::start().await;

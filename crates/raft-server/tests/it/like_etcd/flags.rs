@@ -120,7 +120,9 @@ fn refused_flag_leaves_no_directory() {
     assert_eq!((output.status.code(), cluster.data_dir(1).exists()), (Some(2), false));
 }
 
-/// The released programs refuse a directory in which `member` exists, and they create no link.
+/// The link `member` keeps etcd from starting. Older versions of this program create no link, so a
+/// restart must add it. They also refuse a directory in which `member` exists, so the link must
+/// lead nowhere.
 #[tokio::test]
 async fn etcd_cannot_start_beside_the_data() {
     let mut cluster = start(raft_server(), 1, &[]).await;

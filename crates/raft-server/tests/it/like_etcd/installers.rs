@@ -30,7 +30,8 @@ const RKE2_FILE: &str = "listen-client-urls: https://CLIENT\nlisten-client-http-
     {cert-file: own.pem, key-file: own.pem, trusted-ca-file: ca.crt, client-cert-auth: true}\n\
     peer-transport-security: *tls";
 
-/// Who uses the settings, the endpoint of the client, and the variables and flags, or a file.
+/// Each row has the tool that uses the settings, the endpoint for the client, and the settings. The
+/// settings are either variables and flags, or the text of a file.
 const SETTINGS: [(&str, &str, &str); 11] = [
     ("etcd's sample file", "http://CLIENT", SAMPLE_FILE),
     ("k3s and RKE2", "https://CLIENT", RKE2_FILE),

@@ -64,8 +64,8 @@ async fn assert_exit(cluster: &mut Cluster, code: i32, text: &str) {
     assert!(cluster.log(1).contains(text), "{}", cluster.log(1));
 }
 
-/// Starts the first member without data, until its peers are in time to keep it from founding. On a busy
-/// machine they can be late. Then the member must stop.
+/// Starts the first member without data, again and again, until its peers dial it before it founds
+/// a cluster. On a busy machine, the peers can be too late. The member must then exit.
 async fn start_until_found_by_peers(cluster: &mut Cluster) {
     loop {
         lose_directory(cluster);
@@ -113,8 +113,8 @@ async fn empty_member_stops_for_a_single_peer_and_does_not_start_again() {
     put(&cluster, 1, "new").await;
 }
 
-/// The single peer has not applied its log, and must not take the list of the second cluster for its own
-/// removal.
+/// Member 2 first returns alone, so it cannot apply its log. The second cluster does not list
+/// member 2, which must not conclude from this that it was removed.
 #[tokio::test]
 async fn member_with_data_stops_only_for_peers_with_a_leader() {
     let mut cluster = grown().await;

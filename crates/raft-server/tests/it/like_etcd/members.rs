@@ -1,4 +1,8 @@
 //! Members that are added, promoted, moved and removed through etcd's API.
+//!
+//! An added member gets its `id` from the cluster. So the tests name a process by its `place`: its
+//! number in [`Cluster`], which selects its ports and its directory. `at` is the place of the
+//! member that gets a request.
 
 use std::process::Command;
 

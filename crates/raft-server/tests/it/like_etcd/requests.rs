@@ -114,7 +114,7 @@ impl Generator {
             start_revision,
             filters: self.pick(&[&[][..], &[], &[0], &[1]]).to_vec(),
             prev_kv: self.one_in(2),
-            // The time decides whether the id of a cancelled watch is free again.
+            // It depends on the timing whether the id of a cancelled watch is free again.
             watch_id: if start_revision < self.compacted {
                 0
             } else {

@@ -18,7 +18,7 @@ async fn written() -> Cluster {
     cluster
 }
 
-/// Stops all members, and removes the directories of these.
+/// Stops all members, and removes the directories of the `lost` members.
 fn lose(cluster: &mut Cluster, lost: &[u64]) {
     for id in cluster.ids() {
         cluster.kill(id);
@@ -162,7 +162,8 @@ async fn members_take_over_the_directories_that_etcdutl_has_restored() {
     assert_eq!(get(&cluster, 2).await, "new");
 }
 
-/// Only etcd's log may have its last writes. The operator must choose to go without them.
+/// etcd's last writes may be only in its log, and not in its database. So the operator must accept
+/// their loss by running `restore`.
 #[tokio::test]
 async fn directory_in_which_etcd_has_run_needs_restore() {
     let Some(etcd) = installed("etcd") else { return };
@@ -178,7 +179,7 @@ async fn directory_in_which_etcd_has_run_needs_restore() {
     cluster.ended(1).await;
     let refused = restarted_member(raft_server(), &cluster, 1).output().unwrap();
     assert!(String::from_utf8_lossy(&refused.stderr).contains("member/snap/db"), "{refused:?}");
-    // The rest of a failed restoration is no second store.
+    // The leftover of a failed restoration does not count as a store.
     fs::create_dir_all(dir.join("raft/recovery-unfinished")).unwrap();
     let mut restore = Command::new(raft_server());
     let refused = restore.arg("restore").arg(&file).arg("--data-dir").arg(&dir).output().unwrap();

@@ -293,6 +293,7 @@ fn inspect_describes_a_snapshot_and_its_damage() {
     }
 }
 
+/// `restore` prints the path for `--data-dir`, and not that of the node's directory inside it.
 #[test]
 fn restore_prints_the_directory_that_the_flags_need() {
     let dir = tempfile::tempdir().unwrap();

@@ -53,7 +53,8 @@ fn issue(
     fs::rename(file("new"), file("pem")).unwrap();
 }
 
-/// A cluster with one authority for all certificates, as kubeadm makes it. `foreign` has another one.
+/// A cluster with one authority for all certificates, as kubeadm makes it. Only the certificate
+/// `foreign` comes from another authority.
 fn prepared(size: usize) -> (Cluster, Issuer<'static, KeyPair>) {
     let cluster = Cluster::new(size);
     let issuer = authority(&cluster, "ca");

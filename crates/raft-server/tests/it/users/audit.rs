@@ -1,4 +1,4 @@
-//! Events of security leave a trace, and no trace has a secret.
+//! Nodes log the changes of users and the failed logins, and no such line contains a secret.
 
 use super::*;
 use crate::scrape::Scrape;

@@ -10,7 +10,7 @@ use tokio::time::timeout;
 
 use super::*;
 
-/// A call without an answer in this time waits.
+/// A call counts as waiting if it has no answer after this time.
 const WAITING: Duration = Duration::from_millis(2500);
 
 /// Repeats a write during an election.
@@ -170,7 +170,7 @@ async fn file_replaces_a_lost_password_of_root() {
     );
 }
 
-/// The hash of this cost takes days.
+/// With this cost, bcrypt needs days to hash the password of root.
 #[tokio::test]
 async fn new_cluster_serves_no_client_before_root_has_its_password() {
     let mut cluster = Cluster::with(1, "auth: {root_password_file: root.txt, bcrypt_cost: 31}\n");
@@ -180,7 +180,7 @@ async fn new_cluster_serves_no_client_before_root_has_its_password() {
     timeout(WAITING, Caller::at(&cluster, 1).await.put("key")).await.unwrap_err();
 }
 
-/// With `hasleader`, a client asks to be sent away by a node that cannot reach a leader.
+/// With `hasleader`, a client asks for an error if its node cannot reach a leader.
 #[tokio::test]
 async fn wait_for_the_users_ends_without_a_leader_if_the_client_asks_for_that() {
     let mut cluster = Cluster::with(3, AUTH);

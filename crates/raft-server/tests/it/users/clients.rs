@@ -86,7 +86,8 @@ async fn certificate_names_no_user_if_the_file_says_so() {
     }
 }
 
-/// The file precedes the users, and a token precedes the certificate.
+/// The rights in the cluster file take precedence over those of a user. A token takes precedence
+/// over the certificate.
 #[tokio::test]
 async fn certificate_names_a_user_unless_the_file_lists_it() {
     for access in ["", "access: {admin: all, reader: {read: ['']}}\n"] {

@@ -11,7 +11,8 @@ use super::*;
 
 const SETTINGS: &str = "auth: {bcrypt_cost: 4}\n";
 
-/// A call without an answer in this time waits. A node gives up looking for a leader much earlier.
+/// A call counts as waiting if it has no answer after this time. A node gives up looking for a
+/// leader much earlier.
 const WAITING: Duration = Duration::from_millis(2500);
 
 /// Starts three nodes with a key. Returns a client at node 1.
@@ -28,7 +29,7 @@ async fn take_snapshot(cluster: &Cluster, admin: &Caller) {
     let parts = admin.begin::<()>("/raft.v1.ClusterRpc/Backup", (), false).await.unwrap();
     parts.for_each(async |part| part.unwrap()).await;
     until("a snapshot", async || cluster.status(1).await.snapshot_index > 0).await;
-    // The disk has the snapshot's marker when it has a later entry.
+    // Once a later entry is durable, the log's record of the snapshot is durable too.
     admin.put("later").await.unwrap();
     let last = cluster.status(1).await.last_index;
     until("the disk", async || last <= cluster.status(1).await.durable_index).await;

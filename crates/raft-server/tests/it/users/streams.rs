@@ -100,7 +100,7 @@ const TOKEN_TTL: Duration = Duration::from_secs(3);
 async fn write_after<Q: Message + Clone + 'static>(caller: Caller, method: &str, message: Q) {
     let began = Instant::now();
     let (requests, mut answers) = caller.open_stream::<_, ()>(method, message.clone()).await;
-    // The time in the token is up to a second longer.
+    // The expiry in a token can be up to a second later than its TTL says.
     while began.elapsed() < TOKEN_TTL + Duration::from_millis(1500) {
         answers.message().await.unwrap().unwrap();
         sleep(TOKEN_TTL / 30).await;
@@ -132,7 +132,8 @@ async fn message_on_a_stream_prolongs_its_token() {
     assert_eq!(idle.put("web/a").await, Err(Code::Unauthenticated));
 }
 
-/// The commands of these streams would otherwise still name the user.
+/// A stream that was opened with a token must not keep the limits of that user after authentication
+/// has ended.
 #[tokio::test]
 async fn end_of_authentication_lifts_the_limits_of_a_user_that_writes_on_a_stream() {
     let (_cluster, root) = started(1, "").await;
