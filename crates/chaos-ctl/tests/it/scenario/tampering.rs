@@ -1,0 +1,244 @@
+//! Changes the files of a finished run. `chaos-ctl verify` must detect each change.
+
+use std::process::Command;
+
+use serde_json::Value;
+
+use super::chaos;
+use crate::test_dir::{TestDir, text};
+
+/// A change to the lines of a history.
+type Change<'a> = &'a dyn Fn(&mut Vec<Value>);
+
+/// The files besides the history that `verify` reads.
+const VERIFIED_FILES: [&str; 6] = [
+    "results.json",
+    "store.jsonl",
+    "certificate.json",
+    "states.jsonl",
+    "events.jsonl",
+    "load/lists.json",
+];
+
+/// Copies the files of a run, and changes the lines of the history.
+fn tampered(test_dir: &TestDir, change: impl FnOnce(&mut Vec<Value>)) -> std::path::PathBuf {
+    let from = test_dir.path("run");
+    let to = test_dir.path("tampered");
+    std::fs::create_dir_all(to.join("load")).unwrap();
+    for name in VERIFIED_FILES {
+        std::fs::copy(from.join(name), to.join(name)).unwrap();
+    }
+    // The Raft logs are not copied. The new cluster file refers to their old place.
+    let yaml = std::fs::read_to_string(from.join("cluster.yaml")).unwrap();
+    let yaml = yaml.replace("'n{id}'", &format!("'{}'", from.join("n{id}").display()));
+    std::fs::write(to.join("cluster.yaml"), yaml).unwrap();
+    let text = std::fs::read_to_string(from.join("history.jsonl")).unwrap();
+    let mut lines: Vec<Value> =
+        text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    change(&mut lines);
+    let lines: Vec<String> = lines.iter().map(ToString::to_string).collect();
+    std::fs::write(to.join("history.jsonl"), lines.join("\n") + "\n").unwrap();
+    to
+}
+
+/// The exit codes of `chaos-ctl verify` and of the Python script for the files of a run, and their
+/// output.
+fn verdicts(run: &std::path::Path) -> (Option<i32>, Option<i32>, String) {
+    let ours = chaos(&["verify"]).arg(run).output().unwrap();
+    let script = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
+    let script = script.join("../../scripts/verify_certificate.py");
+    let theirs = Command::new("python3")
+        .arg(script)
+        .args([run.join("certificate.json"), run.join("history.jsonl")])
+        .output()
+        .unwrap();
+    let printed = text(&ours.stdout) + &text(&ours.stderr) + &text(&theirs.stdout);
+    (ours.status.code(), theirs.status.code(), printed)
+}
+
+/// `verify` accepts the files of a run, and detects each change to them.
+pub(super) fn expect_changes_detected(test_dir: &TestDir, results: &Value) {
+    assert!(test_dir.path("run/report.html").is_file());
+    let (ours, theirs, printed) = verdicts(&test_dir.path("run"));
+    assert_eq!((ours, theirs), (Some(0), Some(0)), "{printed}");
+    assert!(printed.contains("PASS"), "{printed}");
+    let read = |line: &Value| line["outcome"]["ok"]["value"].is_string();
+    let write =
+        |line: &Value| line["input"]["put"].is_object() && line["outcome"]["ok"].is_string();
+    let changes: [(&str, Change<'_>, i32); 4] = [
+        (
+            "one read is changed",
+            &|lines| {
+                let line = lines.iter_mut().rfind(|line| read(line)).unwrap();
+                line["outcome"]["ok"]["value"] = "nobody wrote this".into();
+            },
+            5,
+        ),
+        // A missing write could explain the remaining answers. So the files count as damaged, and
+        // there is no violation.
+        (
+            "one acknowledged write is removed",
+            &|lines| {
+                let place = lines.iter().position(write).unwrap();
+                lines.remove(place);
+            },
+            10,
+        ),
+        ("the end is missing", &|lines| lines.truncate(lines.len() - 10), 10),
+        (
+            "two results are swapped",
+            &|lines| {
+                let places: Vec<usize> = (0..lines.len()).filter(|&it| read(&lines[it])).collect();
+                let first = places[0];
+                let other = places
+                    .iter()
+                    .copied()
+                    .find(|&it| lines[it]["outcome"] != lines[first]["outcome"]);
+                let other = other.unwrap();
+                let outcome = lines[first]["outcome"].take();
+                lines[first]["outcome"] = lines[other]["outcome"].take();
+                lines[other]["outcome"] = outcome;
+            },
+            5,
+        ),
+    ];
+    for (what, change, expected) in changes {
+        let run = tampered(test_dir, |lines| change(lines));
+        let (ours, theirs, printed) = verdicts(&run);
+        assert_eq!(ours, Some(expected), "{what}: {printed}");
+        assert!(theirs.is_some_and(|code| code != 0), "{what}: {printed}");
+        let word = if expected == 5 { "UNSAFE" } else { "damaged  the history is intact" };
+        assert!(printed.contains(word), "{what}: {printed}");
+        // The output must fit on a screen, so no line may list many operations.
+        assert!(printed.lines().all(|line| line.len() < 1000), "{what}: {printed}");
+    }
+    expect_other_files_judged(test_dir);
+    expect_store_history_judged(test_dir);
+    expect_missing_parts_found(test_dir, results);
+}
+
+/// Changes one of the other files of the run, but not the history.
+fn expect_other_files_judged(test_dir: &TestDir) {
+    let judged = |name: &str, change: &dyn Fn(&str) -> String| {
+        let run = tampered(test_dir, |_| ());
+        let path = run.join(name);
+        let text = std::fs::read_to_string(&path).unwrap();
+        let changed = change(&text);
+        assert_ne!(changed, text, "{name}");
+        std::fs::write(&path, changed).unwrap();
+        let (ours, _, printed) = verdicts(&run);
+        (ours, printed)
+    };
+    let (code, printed) =
+        judged("load/lists.json", &|text| text.replace("\"lost\":0", "\"lost\":7"));
+    assert_eq!(code, Some(5), "{printed}");
+    assert!(printed.contains("FAILED   no acknowledged write lost"), "{printed}");
+    let (code, printed) = judged("states.jsonl", &|text| {
+        let led = text.lines().find(|line| line.contains("\"role\":\"leader\"")).unwrap();
+        let node = led.split_once("\"node\":").unwrap().1.chars().next().unwrap();
+        let other = if node == '1' { '2' } else { '1' };
+        let other = led.replace(&format!("\"node\":{node}"), &format!("\"node\":{other}"));
+        format!("{text}{other}\n")
+    });
+    assert_eq!(code, Some(5), "{printed}");
+    assert!(printed.contains("FAILED   one leader per term"), "{printed}");
+    let (code, printed) =
+        judged("certificate.json", &|text| text.split_at(text.len() / 2).0.to_owned());
+    assert_eq!(code, Some(10), "{printed}");
+    assert!(printed.contains("damaged  proof file"), "{printed}");
+    let (code, printed) = judged("events.jsonl", &|text| text.replace("\"kind\":\"stopped\"", ""));
+    assert_eq!(code, Some(10), "{printed}");
+    // If a run was too slow, later checks must not turn this into a violation.
+    let (code, printed) = judged("results.json", &|text| {
+        text.replace("\"verdict\": \"PASS\"", "\"verdict\": \"FAIL\"")
+            .replace("\"code\": 0", "\"code\": 6")
+    });
+    assert_eq!(code, Some(6), "{printed}");
+}
+
+/// Changes the history of transactions, watches, leases and locks.
+fn expect_store_history_judged(test_dir: &TestDir) {
+    let path = tampered(test_dir, |_| ()).join("store.jsonl");
+    let intact = std::fs::read_to_string(&path).unwrap();
+    let verify = |content: &str, target: &std::path::Path| {
+        std::fs::write(&path, content).unwrap();
+        let output = chaos(&["verify"]).arg(target).output().unwrap();
+        (output.status.code(), text(&output.stdout))
+    };
+    let run = path.parent().unwrap();
+    let (code, printed) = verify(&intact, &path);
+    assert_eq!(code, Some(0), "{printed}");
+    let (code, printed) = verify(intact.split_once('\n').unwrap().1, run);
+    assert_eq!(code, Some(10), "{printed}");
+
+    let mut lines: Vec<Value> =
+        intact.lines().map(|it| serde_json::from_str(it).unwrap()).collect();
+    let first_ns = lines[0]["called_ns"].as_u64().unwrap();
+    assert!(first_ns < 60_000_000_000, "the times count from the start of the load: {first_ns}");
+    let watches = lines.iter_mut().filter_map(|it| it.pointer_mut("/action/watch/responses"));
+    let responses = watches.flat_map(|it| it.as_array_mut().unwrap());
+    let mut events = responses.filter_map(|it| it.pointer_mut("/1/events")?.as_array_mut());
+    events.find(|events| events.len() > 1).unwrap().remove(0);
+    let lines: Vec<String> = lines.iter().map(ToString::to_string).collect();
+    let (code, printed) = verify(&lines.join("\n"), run);
+    assert_eq!(code, Some(5), "{printed}");
+    assert!(printed.contains("FAILED   complete watches"), "{printed}");
+    assert!(printed.contains("violations in store.jsonl"), "{printed}");
+}
+
+/// A change to the results of a run, and the expected exit code of `verify`.
+type Forgery<'a> = (&'a dyn Fn(&mut Value), i32);
+
+/// If a check can no longer be repeated from the files, its recorded result must not be trusted.
+fn expect_missing_parts_found(test_dir: &TestDir, results: &Value) {
+    let run = test_dir.path("run");
+    let verify = || {
+        let output = chaos(&["verify"]).arg(&run).output().unwrap();
+        (output.status.code(), text(&output.stdout) + &text(&output.stderr))
+    };
+    let (code, printed) = verify();
+    assert_eq!(code, Some(0), "{printed}");
+    let changes: [Forgery<'_>; 3] = [
+        (&|it| it["claims"][7]["verdict"] = "fail".into(), 5),
+        (&|it| it["claims"] = Value::Array(Vec::new()), 10),
+        (&|it| it["judgement"] = Value::Null, 10),
+    ];
+    for (change, expected) in changes {
+        let mut other = results.clone();
+        change(&mut other);
+        std::fs::write(run.join("results.json"), other.to_string()).unwrap();
+        let (code, printed) = verify();
+        assert_eq!(code, Some(expected), "{printed}");
+    }
+    std::fs::write(run.join("results.json"), results.to_string()).unwrap();
+    std::fs::rename(run.join("n2"), run.join("gone")).unwrap();
+    let (code, printed) = verify();
+    assert_eq!(code, Some(10), "{printed}");
+    assert!(printed.contains("the logs agree"), "{printed}");
+    std::fs::rename(run.join("gone"), run.join("n2")).unwrap();
+
+    let states = std::fs::read_to_string(run.join("states.jsonl")).unwrap();
+    let first: String = states.split_inclusive('\n').take(11).collect();
+    std::fs::write(run.join("states.jsonl"), first).unwrap();
+    let (code, printed) = verify();
+    assert_eq!(code, Some(10), "{printed}");
+    assert!(printed.contains("states.jsonl has 11 of "), "{printed}");
+    std::fs::write(run.join("states.jsonl"), states).unwrap();
+    std::fs::write(run.join("results.json"), "{").unwrap();
+    let (code, printed) = verify();
+    assert_eq!(code, Some(10), "{printed}");
+    assert!(printed.contains("results.json is damaged"), "{printed}");
+    std::fs::write(run.join("results.json"), results.to_string()).unwrap();
+
+    for entry in std::fs::read_dir(run.join("n1/wal")).unwrap() {
+        let path = entry.unwrap().path();
+        let mut bytes = std::fs::read(&path).unwrap();
+        // Zeros between frames are never read, so a change there would have no effect.
+        if let Some(at) = (10_000..bytes.len()).find(|&at| bytes[at] != 0) {
+            bytes[at] ^= 1;
+            std::fs::write(&path, bytes).unwrap();
+        }
+    }
+    let (code, printed) = verify();
+    assert_eq!(code, Some(10), "{printed}");
+}
