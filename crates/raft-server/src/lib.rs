@@ -41,7 +41,7 @@
 //! one owner, and the owners exchange messages through bounded queues:
 //!
 //! ```text
-//! clients ──▶ service ──▶ handle ──▶ ┌────────┐ ──▶ writer (thread: log) ──▶ peers
+//! clients ──▶ service ──▶ handle ──▶ ┌────────┐ ──▶ writer (thread: log)
 //!                    answers ◀────── │ driver │ ──▶ snapshots (thread)
 //! peers ───▶ inbound ──────────────▶ │ replica│ ──▶ outboxes ──▶ outbound ──▶ peers
 //!                                    └────────┘ ◀── completions of both threads

@@ -1,4 +1,15 @@
-//! The gRPC services. They convert requests for the driver and its answers, and make no decisions.
+//! The gRPC services at the port for clients and at the port for peers.
+//!
+//! A service converts a request, passes it to the driver through the [`Handle`], and converts the
+//! result. The services also decide:
+//!
+//! * who a client is and what it may do: [`admission`], [`rights`] and [`owners`];
+//! * whether a request is forwarded to the leader or repeated: [`forwarding`];
+//! * which configuration follows from a change of the members in etcd's terms: [`members`];
+//! * whether this node may found a cluster: [`lifecycle`].
+//!
+//! [`routes`] assembles the services of each port. This file has their shared context, and converts
+//! outcomes and refusals into responses.
 
 mod admission;
 pub(crate) mod backup;
@@ -105,7 +116,8 @@ impl ServiceContext {
         id.map(|id| self.node.address_book.client_address(id)).unwrap_or_default()
     }
 
-    /// The shortest election timeout. The services take it for at least three round trips between the members.
+    /// The shortest election timeout. The services assume that it covers at least three round trips
+    /// between the members.
     pub(crate) fn election_timeout(&self) -> Duration {
         self.node.config.raft.election_timeout.min()
     }
@@ -122,7 +134,7 @@ impl ServiceContext {
         let mut files = pin!(self.node.security.changes());
         let mut members = self.node.address_book.watch();
         while self.access_of(remote) == *access && !self.node.security.is_outdated(remote) {
-            // `self` contains the senders of both, so neither ends.
+            // `self` holds the senders of both channels, so neither channel closes.
             tokio::select! {
                 _ = files.next() => (),
                 _ = members.changed() => (),

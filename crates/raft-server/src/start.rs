@@ -1,4 +1,39 @@
 //! Starts a node from its configuration, runs it and stops it.
+//!
+//! [`run_once`] has the steps of a start in their order. [`Running`] connects the parts below, and
+//! ends them when the node stops.
+//!
+//! # Ports
+//!
+//! * The port for peers receives Raft messages, and the requests that followers forward to the
+//!   leader. The node sends its own messages on the connections that it dials.
+//! * The port for clients serves the gRPC services. With the key-value store, it also serves etcd's
+//!   API and the pages of the HTTP port.
+//! * The HTTP port serves health checks and metrics. It opens first, so that it answers while the
+//!   node reads its log.
+//!
+//! # Threads
+//!
+//! * The caller's runtime runs the driver, which owns the replica, and the connections to peers. It
+//!   also runs the connections of clients, unless they have [`connection_threads`].
+//! * `log` writes and syncs the log, and `segments` prepares the next log file.
+//! * `snapshots` reads and writes snapshot files.
+//! * `http` serves the HTTP port.
+//! * `tls peers` and `tls clients` perform the handshakes of a port that uses TLS.
+//!
+//! # Channels
+//!
+//! The other parts exchange messages with the driver through bounded channels and queues:
+//!
+//! | from | to | content |
+//! |---|---|---|
+//! | services | driver | requests and inquiries, each with a channel for its answer |
+//! | streams from peers | driver | batches of Raft messages |
+//! | dialers | driver | peers whose processes have exited |
+//! | `http` | driver | health queries |
+//! | `log`, `snapshots` | driver | finished jobs, and the messages that waited for a sync |
+//! | driver | `log`, `snapshots` | jobs |
+//! | driver | dialers | Raft messages, in one outbox for each peer |
 
 mod addresses;
 mod announced;
@@ -13,7 +48,6 @@ mod preflight;
 mod running;
 
 use std::collections::BTreeSet;
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, OnceLock};
@@ -30,12 +64,12 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use self::addresses::describe;
+use self::addresses::{BoundAddresses, describe};
 pub use self::builder::ServerBuilder;
 pub(crate) use self::joining::{ask_members, first_start};
 pub(crate) use self::preflight::check_memory;
 pub(crate) use self::running::panic_error;
-use self::running::{BoundPorts, FLUSH_MAX, Running};
+use self::running::{FLUSH_MAX, OpenPorts, OpenedNode, Running};
 use crate::driver::STALLED_AFTER;
 use crate::error::ServerError;
 use crate::identity::{ClusterIdentity, used};
@@ -54,6 +88,9 @@ use crate::transport::ports::Port;
 use crate::transport::{LocalNode, inflight_bytes_max};
 
 /// Runs a node until `stop` is cancelled, and cancels `serving` when the node begins to serve.
+///
+/// A client can ask a node that waits to join a cluster to found one instead. The node then stops,
+/// makes itself the only member in its data directory, and starts again.
 pub(crate) async fn run<S: StateMachine + Default>(
     options: ServerBuilder,
     stop: CancellationToken,
@@ -61,22 +98,25 @@ pub(crate) async fn run<S: StateMachine + Default>(
 ) -> Result<(), ServerError> {
     preflight::check_settings(&options.config)?;
     preflight::check_auth(&options.config, Services::of::<S>())?;
+
     let mut disk = None;
     loop {
-        let (node, lifecycle) = (find_node(&options)?, Arc::new(Lifecycle::new(&stop)));
+        let node = find_node(&options)?;
+        let lifecycle = Arc::new(Lifecycle::new(&stop));
         preflight::check_former_data_dir(&options.config, &node)?;
         claims::refuse_claimed(&node.data_dir)?;
         Box::pin(run_once::<S>(&options, &node, &mut disk, &lifecycle, &serving)).await?;
-        let Some(disk) = disk.as_ref().filter(|_| lifecycle.founds() && !stop.is_cancelled())
-        else {
+        if !lifecycle.founds() || stop.is_cancelled() {
             tracing::info!(node = %node.id, "stopped");
             return Ok(());
-        };
+        }
+
         // No thread may write to the directory while it is prepared, however slow the disk is.
         options.threads.close();
         if stop.run_until_cancelled(options.threads.wait()).await.is_none() {
             return Ok(());
         }
+        let disk = disk.as_ref().expect("the first run has created the disk");
         founder::prepare_directory(&options.config, &node, disk)?;
     }
 }
@@ -87,43 +127,52 @@ pub(crate) async fn wait_for_threads(threads: &TaskTracker) {
     drop(timeout(FLUSH_MAX, threads.wait()).await);
 }
 
-/// Runs a node until it is stopped, or shall found a cluster. `disk` is created in the first run.
+/// Starts a node, and runs it until it is stopped or asked to found a cluster. The first run stores
+/// its disk in `kept_disk`, and later runs use the same disk.
 async fn run_once<S: StateMachine + Default>(
     options: &ServerBuilder,
     node: &NodeConfig,
-    disk: &mut Option<Arc<dyn Disk>>,
+    kept_disk: &mut Option<Arc<dyn Disk>>,
     lifecycle: &Arc<Lifecycle>,
     serving: &CancellationToken,
 ) -> Result<(), ServerError> {
-    let (config, id) = (&options.config, options.id);
+    let config = &options.config;
+    let id = options.id;
+
+    // Read the certificates, determine the limits, and check that the node may start.
     let security = preflight::security(config, id)?;
     let clock = Clock::start();
-    let owns_process = options.owns_process && Services::of::<S>() == Services::WithKv;
-    let budget = Arc::new(MemoryBudget::of(config, node).enforced_if(owns_process));
+    let enforces_budget = options.owns_process && Services::of::<S>() == Services::WithKv;
+    let budget = Arc::new(MemoryBudget::of(config, node).enforced_if(enforces_budget));
     let limits = Limits::raise(connection_threads::count(options, node, &budget))?;
     if options.joins && options.join_address.is_none() {
         preflight::check_address(config, node).await?;
     }
     preflight::wait_for_data_dir(node).await?;
-    // The ports are bound now, so that a node without a port creates no data directory. They are
-    // opened only after the log is read: a peer can handle a refused connection, but would treat a
-    // silent connection as a fault.
+
+    // Bind the ports now, so that a node that cannot get them creates no data directory. They
+    // accept connections only after the log is read: a peer can handle a refused connection, but
+    // would treat a silent connection as a fault.
     let listen = config.listen_lists(node);
     let peers = Port::bind("peers", &listen.peer, &[], id).await?;
     let plain = config.tls.plain_client_addresses();
     let clients = Port::bind("clients", &listen.client, plain, id).await?;
+
+    // Answer health checks from now on. Metrics need the `instruments` of the running node.
     let instruments = Arc::new(OnceLock::new());
     let election_timeout = config.raft.election_timeout.min();
     let (_http, health_queries, pages) =
         http::start(id, listen.http, election_timeout, Arc::clone(&instruments))
             .map_err(ServerError::Thread)?;
+
+    // Read the snapshot and the log.
     let recording = options.record.clone().map(|dir| record_into(dir, id)).transpose()?;
     let sink = recording.as_ref().map(Recording::sink);
-    let faults = options.debug_faults.as_deref();
-    let new_disk = || fault_injection::disk(Arc::<NodeDisk>::default(), node, faults);
-    let disk = &*disk.insert(disk.clone().map_or_else(new_disk, Ok)?);
-    let opened = reporting_delay(id, || open::<S>(options, node, disk, sink, clock, &budget))
+    let disk = reuse_or_create_disk(kept_disk, options, node)?;
+    let opened = warn_if_slow(id, || open::<S>(options, node, &disk, sink, clock, &budget))
         .map_err(|error| open_error(error, config, node))?;
+
+    // Find out who this node is, and whether its data directory is a copy.
     let identity = Arc::new(identify(&opened.replica));
     let me = LocalNode::new(config, id, opened.report.incarnation, identity, security);
     preflight::check_alone(&me, node, opened.replica.node().membership()).await?;
@@ -131,34 +180,30 @@ async fn run_once<S: StateMachine + Default>(
     if options.debug_faults.is_none() {
         note_origin(node, &me.identity);
     }
-    let bound = [peers.bound(), clients.bound()];
+
+    // Open the ports.
+    let bound = BoundAddresses { peers: peers.bound(), clients: clients.bound() };
     preflight::warn_of_ports(config, node, &bound, &me.identity).await;
-    let threads = connection_threads::start(options, limits.threads, &budget)?;
-    let clients = LimitedPort::new(clients.listen()?, budget.connection_limit(limits.clients));
-    let ports = BoundPorts {
-        peers: LimitedPort::new(peers.listen()?, limits.peers),
-        clients: LimitedPort { threads, ..clients },
-    };
+    let ports = open_ports(options, peers, clients, &limits, &budget)?;
     preflight::warn_of_settings(config, id);
     report_cut(id, &opened.report);
-    let (report, waits) = (opened.report.clone(), opened.replica.node().membership().is_empty());
-    let running = Running::start(
-        options,
-        node.clone(),
-        me,
-        opened,
-        (budget, Arc::clone(lifecycle)),
-        health_queries,
-        clock,
-    )?;
+
+    // Start the threads for the disk, and connect the driver with them and with the network.
+    let report = opened.report.clone();
+    let waits_to_join = opened.replica.node().membership().is_empty();
+    let opened = OpenedNode { node: node.clone(), me, opened, budget, clock };
+    let running = Running::start(options, opened, Arc::clone(lifecycle), health_queries)?;
     instruments.get_or_init(|| running.instruments(&ports));
+
     // All threads run and the ports are open, so the start can no longer fail.
     log_ready(config, node, &bound, &report, limits.threads);
-    if waits && options.etcd_flags.is_none() {
+    if waits_to_join && options.etcd_flags.is_none() {
         log_waiting(node);
     }
     options.handle.get_or_init(|| running.context.handle.clone());
     serving.cancel();
+
+    // Serve until the node stops.
     let _tasks = announced::spawn(options, node, &running.context, &lifecycle.stop);
     let ended = running.until_stopped(ports, pages, lifecycle.stop.clone()).await;
     if let Some(recording) = recording {
@@ -167,9 +212,41 @@ async fn run_once<S: StateMachine + Default>(
     ended
 }
 
+/// Returns the disk of an earlier run. The first run creates the disk and stores it in `kept`.
+fn reuse_or_create_disk(
+    kept: &mut Option<Arc<dyn Disk>>,
+    options: &ServerBuilder,
+    node: &NodeConfig,
+) -> Result<Arc<dyn Disk>, ServerError> {
+    if let Some(disk) = kept {
+        return Ok(Arc::clone(disk));
+    }
+    let faults = options.debug_faults.as_deref();
+    let disk = fault_injection::disk(Arc::<NodeDisk>::default(), node, faults)?;
+    *kept = Some(Arc::clone(&disk));
+    Ok(disk)
+}
+
+/// Starts the threads for the connections of clients, and lets the bound ports listen.
+fn open_ports(
+    options: &ServerBuilder,
+    peers: Port,
+    clients: Port,
+    limits: &Limits,
+    budget: &Arc<MemoryBudget>,
+) -> Result<OpenPorts, ServerError> {
+    let threads = connection_threads::start(options, limits.threads, budget)?;
+    let clients = LimitedPort::new(clients.listen()?, budget.connection_limit(limits.clients));
+    Ok(OpenPorts {
+        peers: LimitedPort::new(peers.listen()?, limits.peers),
+        clients: LimitedPort { threads, ..clients },
+    })
+}
+
 /// Returns the configuration of this node, which need not be in the cluster file.
 fn find_node(options: &ServerBuilder) -> Result<NodeConfig, ServerError> {
-    let (config, id) = (&options.config, options.id);
+    let config = &options.config;
+    let id = options.id;
     if let Some(addr) = &options.join_address {
         let error =
             |error| ServerError::Newcomer { id, addr: addr.clone(), error: Box::new(error) };
@@ -223,8 +300,8 @@ pub(crate) fn unknown_node(config: &ClusterSpec, id: NodeId) -> ServerError {
     ServerError::UnknownNode { id: id.0, file, known }
 }
 
-/// Opens the data directory, and says so in the log if that takes long.
-fn reporting_delay<T>(id: NodeId, open: impl FnOnce() -> T) -> T {
+/// Calls `open`, and logs a warning while it runs if it takes long.
+fn warn_if_slow<T>(id: NodeId, open: impl FnOnce() -> T) -> T {
     let (is_open, opening) = mpsc::channel::<()>();
     let report = move || {
         if opening.recv_timeout(STALLED_AFTER) == Err(RecvTimeoutError::Timeout) {
@@ -232,7 +309,7 @@ fn reporting_delay<T>(id: NodeId, open: impl FnOnce() -> T) -> T {
             tracing::warn!(node = %id, "still opening the data directory after {seconds} s: it has much data, or its disk stalls");
         }
     };
-    // The node also starts without this thread.
+    // An error is ignored, because the node can start without the warning.
     drop(std::thread::Builder::new().spawn(report));
     let opened = open();
     drop(is_open);
@@ -243,6 +320,7 @@ fn record_into(dir: PathBuf, id: NodeId) -> Result<Recording, ServerError> {
     Recording::start(&dir, id).map_err(|error| ServerError::Record { dir, error })
 }
 
+/// Opens the data directory, or creates it, and restores the replica from it.
 fn open<S: StateMachine + Default>(
     options: &ServerBuilder,
     node: &NodeConfig,
@@ -255,7 +333,7 @@ fn open<S: StateMachine + Default>(
     let cluster = config.cluster_id();
     let fresh_incarnation = Incarnation(rand::random());
     let raft = &config.raft;
-    let usual = raft_core::Config::new(cluster, node.id, fresh_incarnation);
+    let defaults = raft_core::Config::new(cluster, node.id, fresh_incarnation);
     let core = raft_core::Config {
         // After each start, the node uses different random timeouts.
         seed: rand::random(),
@@ -266,8 +344,8 @@ fn open<S: StateMachine + Default>(
         failover_stagger: raft.heartbeat.mul_f64(FAILOVER_STAGGER),
         trailing_entries: raft.trailing_entries,
         inflight_bytes_max: inflight_bytes_max(budget),
-        uncommitted_bytes_max: usual.uncommitted_bytes_max.min(2 * budget.for_buffers()),
-        ..usual
+        uncommitted_bytes_max: defaults.uncommitted_bytes_max.min(2 * budget.for_buffers()),
+        ..defaults
     };
     let options = raft_replica::Options {
         cluster,
@@ -317,7 +395,7 @@ const CHECK_ENTRIES: u64 = 4096;
 fn log_ready(
     config: &ClusterSpec,
     node: &NodeConfig,
-    [peers, clients]: &[Vec<SocketAddr>; 2],
+    bound: &BoundAddresses,
     report: &OpenReport,
     connection_threads: usize,
 ) {
@@ -325,8 +403,8 @@ fn log_ready(
     tracing::info!(
         node = %node.id,
         cluster = %config.name,
-        peers = %describe(&node.peer, peers),
-        clients = %describe(&node.client, clients),
+        peers = %describe(&node.peer, &bound.peers),
+        clients = %describe(&node.client, &bound.clients),
         data_dir = %node.data_dir.display(),
         incarnation = %report.incarnation,
         last_index = %report.last,
@@ -337,9 +415,10 @@ fn log_ready(
     );
 }
 
-/// Logs how a node becomes a member that has never been one.
+/// Tells the operator how to add a node that has never been a member.
 fn log_waiting(node: &NodeConfig) {
-    let (id, address) = (node.id, preflight::address_to_add(node));
+    let id = node.id;
+    let address = preflight::address_to_add(node);
     tracing::info!(
         node = %id,
         "waiting to join a cluster: `raft-client set-config --add {}={address}` adds a new node. With \
@@ -348,10 +427,12 @@ fn log_waiting(node: &NodeConfig) {
     );
 }
 
-/// Logs a warning if the data directory is a copy. The original node does not run now, but it may have
-/// run after the copy was made, or start again later.
+/// Logs a warning if the data directory is a copy: the original node does not run now, but it may
+/// have run after the copy was made, or start again later. Then makes the files private and writes
+/// `ORIGIN`.
 fn note_origin(node: &NodeConfig, identity: &ClusterIdentity) {
-    let (id, data_dir) = (node.id, node.data_dir.display());
+    let id = node.id;
+    let data_dir = node.data_dir.display();
     if let Some(original) = origin::of_copy(&node.data_dir) {
         identity.note_copy();
         tracing::warn!(
@@ -361,7 +442,8 @@ fn note_origin(node: &NodeConfig, identity: &ClusterIdentity) {
             crate::program::name()
         );
     }
-    // A change of mode changes the time by which `ORIGIN` can recognise a copy, so it belongs here.
+    // `ORIGIN` can recognise a copy by the time at which an inode changed, and a new mode changes
+    // that time. So the modes must change after `ORIGIN` is read and before it is written.
     if let Err((path, error)) = private_files::narrow(&node.data_dir) {
         tracing::warn!(node = %id, path = %path.display(), %error, "could not take the permissions from other users");
     }
@@ -373,7 +455,8 @@ fn note_origin(node: &NodeConfig, identity: &ClusterIdentity) {
 /// Logs which data was removed after the log's last batch.
 fn report_cut(node: NodeId, report: &OpenReport) {
     let Some(Cut { path, offset, torn }) = &report.log.cut else { return };
-    let (file, last_index) = (path.display(), report.last);
+    let file = path.display();
+    let last_index = report.last;
     if *torn {
         tracing::warn!(
             %node, %file, offset, %last_index,
@@ -426,7 +509,9 @@ fn is_only_member(config: &ClusterSpec, node: &NodeConfig) -> bool {
 
 /// Returns the steps with which a node that lost its data directory becomes a member again.
 fn rejoin_commands(config: &ClusterSpec, node: &NodeConfig) -> String {
-    let (id, file, dir) = (node.id, config.path.display(), node.data_dir.display());
+    let id = node.id;
+    let file = config.path.display();
+    let dir = node.data_dir.display();
     let list =
         if config.node(id).is_some() { String::new() } else { format!("write {id} into {file}, ") };
     format!(

@@ -1,4 +1,7 @@
-//! Passes each call at the port for clients through the [gate](crate::security::gate), and gets what the gate lacks.
+//! Passes each call at the port for clients through the [gate](crate::security::gate).
+//!
+//! If the gate cannot decide yet, the node verifies the token, waits for the password of root, or
+//! catches up with the leader. Then it asks the gate again.
 
 use std::sync::{Arc, LazyLock};
 
@@ -58,6 +61,7 @@ impl Calls {
         }
     }
 
+    /// Obtains the information that the gate lacks, until the gate admits or refuses the call.
     async fn admit_later(
         self,
         etcd: Backend,
@@ -88,7 +92,7 @@ impl Calls {
                     call.has_caught_up = true;
                 }
             }
-            // The node may know further keys by now.
+            // The node may have learned further keys for tokens while it waited.
             call.token = state_of(&etcd, token.as_ref());
         }
     }
@@ -96,7 +100,8 @@ impl Calls {
     /// Asks the gate, with the users that the node knows now.
     fn decide(&self, call: &Call) -> Decision {
         let etcd = self.connection.etcd.as_ref();
-        // The users only get newer, so these properties also hold for users that are read after them.
+        // The node's users only become newer. So `recency` and `root` are read first, and still
+        // hold for the users in `auth`.
         let recency = match etcd {
             Some(_) if call.has_caught_up => Recency::Current,
             Some(etcd) if etcd.has_caught_up() => Recency::Running,

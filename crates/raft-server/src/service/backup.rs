@@ -43,7 +43,7 @@ const UNREAD_MAX: Duration = Duration::from_mins(1);
 /// Sends one backup at a time, because each may need the space of another snapshot.
 #[derive(Debug)]
 pub(crate) struct BackupSender {
-    place: Arc<Semaphore>,
+    slot: Arc<Semaphore>,
     /// Tells the snapshot thread that a client waits for it.
     waiting: TaskTracker,
     /// Ends the transfer when the node stops.
@@ -62,7 +62,7 @@ enum BackupEnd {
 
 impl BackupSender {
     pub(crate) fn new(waiting: TaskTracker, stop: CancellationToken) -> Self {
-        Self { place: Arc::new(Semaphore::new(1)), waiting, stop }
+        Self { slot: Arc::new(Semaphore::new(1)), waiting, stop }
     }
 
     /// Starts a backup, and returns the responses for the client.
@@ -72,11 +72,12 @@ impl BackupSender {
         identity: Identity,
     ) -> BoxStream<pb::BackupResponse> {
         let (parts, mut received) = mpsc::channel(PARTS_MAX);
-        let (place, stop) = (Arc::clone(&self.place).try_acquire_owned(), self.stop.clone());
+        let slot = Arc::clone(&self.slot).try_acquire_owned();
+        let stop = self.stop.clone();
         let mut task = JoinSet::new();
         task.spawn(async move {
             let sending = async {
-                let Ok(_place) = place else { return Err(BackupEnd::Refused(busy(&context))) };
+                let Ok(_permit) = slot else { return Err(BackupEnd::Refused(busy(&context))) };
                 send_file(&context, &identity, &parts).await
             };
             let ended = tokio::select! {
@@ -91,10 +92,10 @@ impl BackupSender {
                 }
                 Err(BackupEnd::Failed(status)) => Err(status),
             };
-            // If the client does not read it, the stream ends without a checksum.
+            // If the client does not read this last response, the stream ends without a checksum.
             drop(parts.send_timeout(last, KEEPALIVE_INTERVAL).await);
         });
-        // The task ends when the client no longer needs the responses.
+        // The stream owns the task, so dropping the stream aborts the task.
         Box::pin(stream::poll_fn(move |context| {
             let _task = &task;
             received.poll_recv(context)
@@ -114,7 +115,8 @@ async fn send_file(
     parts: &Parts,
 ) -> Result<(), BackupEnd> {
     let mut file = prepare(context, parts).await?;
-    // The node now knows all changes of the users that precede the request. It also follows later changes.
+    // The node now knows all changes of the users that precede the request. The check is repeated
+    // for each part, so a later change takes effect too.
     let check = || context.check_admin(identity).map_err(|denial| BackupEnd::Failed(denial.into()));
     check()?;
     let header = Some(context.header(file.last()));
@@ -136,7 +138,8 @@ async fn send_file(
 /// Waits until the snapshot is written.
 async fn prepare(context: &ServiceContext, parts: &Parts) -> Result<BackupFile, BackupEnd> {
     let _waiting = context.node.backups.waiting.token();
-    let (backup, began) = (Backup::default(), Instant::now());
+    let backup = Backup::default();
+    let began = Instant::now();
     let refused = |rejection| BackupEnd::Refused(refusal(context, rejection));
     let mut pending = context.handle.back_up(backup.clone()).map_err(refused)?;
     let ended = loop {

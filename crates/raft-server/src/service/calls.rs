@@ -30,7 +30,7 @@ use crate::handle::{Operation, OperationKind, Rejection, ReplyMessage, Write};
 use crate::security::access::Access;
 use crate::transport::security::Remote;
 
-/// A client that has not read an answer after this time loses it if memory is short.
+/// If memory is short, the node drops an answer that the client has not read within this time.
 const SLOW_ANSWER: Duration = Duration::from_secs(1);
 
 /// Serves the calls that only involve the replica. A call with a token has a clone with another identity.
@@ -90,7 +90,12 @@ impl Handler for Calls {
     }
 
     fn permit(&self, path: &str) -> Result<(), Status> {
-        self.connection.etcd.as_ref().and_then(|_| raft_etcd::unsupported(path)).map_or(Ok(()), Err)
+        if self.connection.etcd.is_some()
+            && let Some(error) = raft_etcd::unsupported(path)
+        {
+            return Err(error);
+        }
+        Ok(())
     }
 
     fn unary_handler(&self, path: &str, headers: &HeaderMap) -> Option<UnaryHandler> {
@@ -101,20 +106,28 @@ impl Handler for Calls {
         let shared = Arc::new((self.connection.etcd.clone()?, self.clone()));
         Some(HttpHandler::new(self.connection.http_version, move |request| {
             let shared = Arc::clone(&shared);
-            async move { pages::respond(&shared.1, &shared.0, request).await }
+            async move {
+                let (etcd, calls) = &*shared;
+                pages::respond(calls, etcd, request).await
+            }
         }))
     }
 
     fn message_check(&self, path: &str) -> Option<MessageCheck> {
-        // The store checks the keys of a user.
-        self.identity.is_listed().then(|| self.connection.access.message_check(path))?
+        // This check is for the clients in the cluster file. For users, the store checks the keys.
+        if !self.identity.is_listed() {
+            return None;
+        }
+        self.connection.access.message_check(path)
     }
 
     fn revocation(&self) -> Option<BoxFuture<'static, ()>> {
         // Without a certificate, the cluster file has no rights that could change.
         self.connection.remote.certificate.as_ref()?;
-        let it = Arc::clone(&self.connection);
-        Some(Box::pin(async move { it.context.access_ends(&it.remote, &it.access).await }))
+        let connection = Arc::clone(&self.connection);
+        Some(Box::pin(async move {
+            connection.context.access_ends(&connection.remote, &connection.access).await;
+        }))
     }
 
     fn eviction(&self) -> Option<BoxFuture<'static, ()>> {
@@ -165,7 +178,8 @@ impl Handler for Calls {
     ) -> Result<Self::Held, Status> {
         take_up(
             &self.connection.context,
-            (&self.owner(), Some(&self.identity)),
+            &self.owner(),
+            Some(&self.identity),
             method,
             message,
             responder,
@@ -179,7 +193,11 @@ impl Handler for Calls {
         out: &mut BytesMut,
     ) -> Result<(), Status> {
         let context = &self.connection.context;
-        reply.as_ref().and_then(|reply| context.denial_of(&reply.ended)).map_or(Ok(()), Err)?;
+        if let Some(reply) = &reply
+            && let Some(denial) = context.denial_of(&reply.ended)
+        {
+            return Err(denial.into());
+        }
         answer(context, method, reply, out)
     }
 
@@ -238,10 +256,11 @@ impl Calls {
     }
 }
 
-/// Passes a call of this sender to the replica. The port for peers uses this too, without an identity.
+/// Passes a call of `sender` to the driver. A call at the port for peers has no `identity`.
 pub(super) fn take_up(
     context: &ServiceContext,
-    (sender, identity): (&Owner, Option<&Identity>),
+    sender: &Owner,
+    identity: Option<&Identity>,
     method: Method,
     message: Bytes,
     responder: Responder<ReplyMessage>,

@@ -1,4 +1,5 @@
-//! Identifies the cluster, the process and the version of the program.
+//! `raft.v1.ClusterRpc`: the node's identity, memory and trace, backups, upgrades, the founding of
+//! a cluster, and notices of a stop.
 
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_server::ClusterRpc;
@@ -42,7 +43,8 @@ impl ClusterRpc for Management {
     ) -> Result<Response<pb::GetIdentityResponse>, Status> {
         let status = self.status_of_replica().await?;
         let node = &self.context.node;
-        let (used, supported) = (node.identity.used(), node.identity.supported());
+        let used = node.identity.used();
+        let supported = node.identity.supported();
         let certificates = node.security.tls().map(|tls| tls.certificates());
         let expiring = certificates.as_ref().and_then(|it| it.expires_soon());
         let mut response = Response::new(pb::GetIdentityResponse {
@@ -64,6 +66,7 @@ impl ClusterRpc for Management {
             certificate_days_left: expiring.map(|(_, days)| days),
             unmet_members: node.identity.unmet().into_iter().map(|id| id.0).collect(),
         });
+
         let machine = MetadataValue::from_bytes(node.identity.machine.as_bytes());
         response.metadata_mut().insert_bin(raft_api::status_warnings::STATE_MACHINE, machine);
         let yes = MetadataValue::from_static("1");
@@ -97,8 +100,11 @@ impl ClusterRpc for Management {
         let stopping = || Status::unavailable(format!("{} is shutting down", self.context.node.id));
         let (status, digest) =
             self.context.handle.status_and_digest().await.ok_or_else(stopping)?;
-        let (applied_index, state_hash) = (status.applied.0, status.state_hash);
-        Ok(Response::new(pb::GetDigestResponse { applied_index, state_hash, digest }))
+        Ok(Response::new(pb::GetDigestResponse {
+            applied_index: status.applied.0,
+            state_hash: status.state_hash,
+            digest,
+        }))
     }
 
     async fn get_trace(

@@ -1,4 +1,4 @@
-//! This node, as etcd's services in raft-etcd need it.
+//! Implements raft-etcd's trait [`Node`], through which etcd's services use this node.
 
 use std::error::Error;
 use std::net::SocketAddr;
@@ -29,11 +29,11 @@ use crate::handle::{Handle, OperationKind, Rejection, SMALL_MAX, SharedInspectio
 /// The pause before a refused read is tried again. It ends early when the leader changes.
 const PAUSE: Duration = Duration::from_millis(10);
 
-/// The interval at which a follower that lacks a committed entry looks whether the entry has arrived.
+/// The interval at which a follower checks whether a committed entry has arrived.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
-/// How long a node waits for its own copy of a committed change of the members, before it answers, unless the
-/// election timeout is longer.
+/// How long a node waits to apply a committed change of the members before it answers the client. A
+/// longer election timeout replaces this limit.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// gRPC's clients accept no larger message.
@@ -62,16 +62,18 @@ pub(super) fn start(forwarder: &Arc<Forwarder>, token_key: SigningKey) -> std::i
 /// Makes a linearizable read as soon as there is a leader, so that the node can serve reads by itself if it
 /// loses this leader before any client has read.
 pub(super) async fn catch_up(handle: Handle) {
-    let (mut view, nothing) = (handle.watch(), || SharedInspection::new(Box::new(|_store| ())));
+    let mut view = handle.watch();
+    let nothing = || SharedInspection::new(Box::new(|_store| ()));
     while view.wait_for(|view| view.leader.is_some()).await.is_ok() {
         if handle.inspect(nothing(), Consistency::Linearizable, OperationKind::Own).await.is_ok() {
-            return handle.signals().has_caught_up.store(true, Ordering::Release);
+            handle.signals().has_caught_up.store(true, Ordering::Release);
+            return;
         }
         sleep(PAUSE).await;
     }
 }
 
-/// Warns once if clients need passwords, and anyone can do without them at the port for peers.
+/// Warns once if clients need passwords, but anyone can bypass them at the port for peers.
 pub(super) async fn warn_of_open_peers(context: ServiceContext) {
     let mut auth = context.handle.signals().auth.subscribe();
     if context.node.config.tls.peer_scheme() == "http"
@@ -85,7 +87,8 @@ pub(super) async fn warn_of_open_peers(context: ServiceContext) {
 }
 
 fn settings(context: &ServiceContext, token_key: SigningKey) -> Settings {
-    let (config, budget) = (&context.node.config, &context.node.budget);
+    let config = &context.node.config;
+    let budget = &context.node.budget;
     let size = |number: u64| usize::try_from(number).unwrap_or(usize::MAX);
     let request_bytes_max = config.etcd.request_bytes_max;
     Settings {
@@ -134,7 +137,8 @@ impl Node for EtcdNode {
         let inspection = SharedInspection::new(inspection);
         let result = timeout_at(until, self.repeat(freshness, &inspection)).await;
         let result = result.unwrap_or_else(|_elapsed| Err(self.out_of_time()));
-        // The inspection must not run after an error.
+        // Taking the inspection keeps it from running after an error. If the driver has taken it
+        // first, the call counts as a success.
         if inspection.take().is_some() { result } else { Ok(()) }
     }
 
@@ -254,9 +258,9 @@ impl Node for EtcdNode {
 }
 
 impl EtcdNode {
-    /// Waits until this node has applied the entry of a write that the leader of `term` has answered. So the node
-    /// can show each write that it answers, also if the other members fail. Usually the log has the entry, and
-    /// the leader's answer proves its commit.
+    /// Waits until this node has applied a write that the leader of `term` has answered. Reads on
+    /// this node then see every write that it has acknowledged, even if the other members fail.
+    /// Usually the log already has the entry, and the leader's answer proves that it is committed.
     async fn apply(&self, written: &Served, term: Term) -> Result<(), NodeError> {
         let handle = &self.context.handle;
         let index = written.index;
@@ -344,7 +348,7 @@ fn error_of(failure: ForwardError) -> NodeError {
         pb::Refusal::Overloaded => NodeError::Overloaded,
         pb::Refusal::DiskFull => NodeError::NoSpace,
         pb::Refusal::TooLarge => NodeError::TooLarge,
-        // The services have made all other checks of the leader.
+        // etcd's services have already ruled out the leader's other reasons for this refusal.
         pb::Refusal::Invalid => NodeError::NotUpgraded,
         pb::Refusal::Stopping | pb::Refusal::Removed => NodeError::Stopped,
         _ => NodeError::TimedOut,

@@ -5,8 +5,8 @@
 //! until its outcome is known or its time is over. All attempts of a write carry the same session
 //! and sequence number, so the write is applied once, however many attempts reach a leader.
 //!
-//! Only a lack of memory for the request itself ends it early. A request that a busy leader delays or refuses keeps
-//! this memory, and waits.
+//! Each request first reserves memory, and is refused at once if there is none. If a busy leader
+//! delays or refuses the request, the request keeps its memory and waits.
 
 mod error;
 
@@ -52,7 +52,7 @@ const PAUSE_MAX: Duration = Duration::from_millis(100);
 /// The memory that a request needs in addition to its own bytes.
 const OVERHEAD: usize = 1 << 10;
 
-/// A deadline for a task that ends with the last request that waits for it.
+/// Stands for no time limit. It suits a task that is dropped with its last waiting request.
 const UNLIMITED: Duration = Duration::from_hours(24);
 
 /// A wait for a session that has a free sequence number.
@@ -67,11 +67,12 @@ pub(crate) struct Forwarder {
     /// Simultaneous writes need only one new session. They share the wait, so the deadline of one write
     /// does not cancel it for the others.
     opening: Mutex<Option<WeakShared<Opening>>>,
+    /// The memory for the requests in progress.
     room: LimitedSemaphore,
     pub(super) message_bytes_max: usize,
     stop: CancellationToken,
     /// When this node began to stop.
-    ending: OnceLock<Instant>,
+    stopping_since: OnceLock<Instant>,
 }
 
 /// A request to serve.
@@ -112,7 +113,7 @@ impl Forwarder {
             room,
             message_bytes_max,
             stop,
-            ending: OnceLock::new(),
+            stopping_since: OnceLock::new(),
         }
     }
 
@@ -125,7 +126,8 @@ impl Forwarder {
         client: Owner,
         until: Instant,
     ) -> Result<Served, ForwardError> {
-        let (bytes, max) = (command.len(), self.context.handle.command_bytes_max());
+        let bytes = command.len();
+        let max = self.context.handle.command_bytes_max();
         if max < bytes {
             return Err(self.refused(Rejection::TooLarge { bytes, max }));
         }
@@ -212,10 +214,14 @@ impl Forwarder {
     fn take_room(&self, bytes: usize) -> Result<OwnedSemaphorePermit, ForwardError> {
         let room = self.room.current();
         let left = room.available_permits().saturating_sub(bytes);
-        let may_take = bytes <= SMALL_MAX || self.context.handle.bytes_of_small_max() <= left;
-        let cost = u32::try_from(bytes.saturating_add(OVERHEAD)).ok().filter(|_| may_take);
-        let permit = cost.and_then(|cost| Arc::clone(room).try_acquire_many_owned(cost).ok());
-        permit.ok_or_else(|| self.refused(Rejection::Replica(Refused::Overloaded)))
+        let fits = bytes <= SMALL_MAX || self.context.handle.bytes_of_small_max() <= left;
+        if fits
+            && let Ok(cost) = u32::try_from(bytes.saturating_add(OVERHEAD))
+            && let Ok(permit) = Arc::clone(room).try_acquire_many_owned(cost)
+        {
+            return Ok(permit);
+        }
+        Err(self.refused(Rejection::Replica(Refused::Overloaded)))
     }
 
     /// Waits for a sequence number from one of this node's sessions, for a write of this size.
@@ -239,12 +245,14 @@ impl Forwarder {
     /// Joins the wait for a session with a free sequence number, or begins it.
     fn opening(self: &Arc<Self>) -> Shared<Opening> {
         let mut current = self.opening.lock();
-        let running = current.as_ref().and_then(WeakShared::upgrade);
-        running.filter(|it| it.peek().is_none()).unwrap_or_else(|| {
-            let opening = Arc::clone(self).provide_session().boxed().shared();
-            *current = opening.downgrade();
-            opening
-        })
+        if let Some(running) = current.as_ref().and_then(WeakShared::upgrade)
+            && running.peek().is_none()
+        {
+            return running;
+        }
+        let opening = Arc::clone(self).provide_session().boxed().shared();
+        *current = opening.downgrade();
+        opening
     }
 
     /// Opens a session, or waits for the oldest writes if the node may open no more.
@@ -264,10 +272,13 @@ impl Forwarder {
     /// Repeats the request until the outcome is known or the time is over.
     async fn execute(&self, task: &Task, until: Instant) -> Result<Served, ForwardError> {
         let began = Instant::now();
-        // An attempt without time for its answer would turn a refusal into an unknown outcome.
+        // The leader must append or refuse a write early enough for its answer to arrive. Otherwise
+        // the client would get an unknown outcome instead of a refusal.
         let round_trip = self.context.election_timeout() / 3;
         let append_until = until - round_trip.min(until.saturating_duration_since(began) / 10);
-        let (mut in_doubt, mut pause) = (false, PAUSE_MIN);
+
+        let mut in_doubt = false;
+        let mut pause = PAUSE_MIN;
         loop {
             let view = self.context.handle.view();
             let is_sent = AtomicBool::new(false);
@@ -280,8 +291,9 @@ impl Forwarder {
                 Ok(served) => return Ok(served),
                 Err(failure) => failure,
             };
+
             in_doubt |= failure.in_doubt;
-            let may_pass = match failure.header.refusal() {
+            let should_retry = match failure.header.refusal() {
                 pb::Refusal::NotLeader
                 | pb::Refusal::Transferring
                 | pb::Refusal::Stopping
@@ -293,10 +305,10 @@ impl Forwarder {
                 pb::Refusal::DiskFull => in_doubt || self.waits_for_space(began, until),
                 _ => false,
             };
-            if may_pass {
+            if should_retry {
                 Box::pin(self.pause(pause, view, until)).await;
             }
-            if !may_pass || self.is_over(until) {
+            if !should_retry || self.is_over(until) {
                 return Err(ForwardError { in_doubt, ..failure });
             }
             pause = PAUSE_MAX.min(pause * 2);
@@ -398,7 +410,7 @@ impl Forwarder {
     ) -> Result<Served, ForwardError> {
         let mut view = self.context.handle.watch();
         // An error means that this node is exiting. The leader can still answer.
-        let mut succeeded = pin!(
+        let mut leader_changed = pin!(
             async {
                 view.wait_for(|view| view.leader.is_some_and(|now| now != leader)).await.is_ok()
             }
@@ -407,19 +419,22 @@ impl Forwarder {
         let replaced = |refusal| {
             self.failure(refusal, format!("{leader} was replaced as the leader before it answered"))
         };
+
         let open = tokio::select! {
             biased;
             open = self.leader.get(&self.context, leader, self.message_bytes_max) => open,
-            true = &mut succeeded => return Err(replaced(pb::Refusal::NotLeader)),
+            true = &mut leader_changed => return Err(replaced(pb::Refusal::NotLeader)),
         };
         let open = open.map_err(|why| self.failure(pb::Refusal::NotLeader, why))?;
+
         is_sent.store(true, Ordering::Relaxed);
         let patience = append_until.saturating_duration_since(Instant::now());
         let answer = tokio::select! {
             biased;
             answer = self.ask(&open, task, client, patience) => answer,
-            true = succeeded => return Err(replaced(pb::Refusal::OutcomeUnknown)),
+            true = leader_changed => return Err(replaced(pb::Refusal::OutcomeUnknown)),
         };
+
         match answer {
             Ok((header, _, served)) if header.success => Ok(served),
             Ok((header, reason, _)) => {
@@ -458,6 +473,7 @@ impl Forwarder {
             let served = Served { index, session: opened.session_id, ..Served::default() };
             return Ok((header, Reason::Other, served));
         };
+
         let request = Forwarded::new(client, command.clone(), Some(*session), patience);
         let answer = match open.stream_for(command.len()) {
             Some(writes) => match writes.call(request).await {
@@ -472,7 +488,8 @@ impl Forwarder {
             },
             None => Box::pin(open.channel.unary(open.paths.propose.clone(), &request, max)).await?,
         };
-        let (reason, duplicate) = (answer.reason(), answer.response.duplicate);
+        let reason = answer.reason();
+        let duplicate = answer.response.duplicate;
         let (header, result) = answer.into_header_and_result();
         let leader_term = Some(Term(header.term));
         let served =
@@ -527,13 +544,14 @@ impl Forwarder {
 
     fn is_over(&self, until: Instant) -> bool {
         let now = Instant::now();
-        until <= now || self.ending.get().is_some_and(|since| *since + SHUTDOWN_TIMEOUT <= now)
+        until <= now
+            || self.stopping_since.get().is_some_and(|since| *since + SHUTDOWN_TIMEOUT <= now)
     }
 
     async fn time_is_over(&self, until: Instant) {
         let ended = async {
             self.stop.cancelled().await;
-            let since = *self.ending.get_or_init(Instant::now);
+            let since = *self.stopping_since.get_or_init(Instant::now);
             Box::pin(sleep_until(since + SHUTDOWN_TIMEOUT)).await;
         };
         tokio::select! {

@@ -33,8 +33,11 @@ struct KvCall {
 
 impl KvCall {
     fn of<T>(request: &Request<T>) -> Self {
-        let (identity, client) = (identity_of(request), owners::of_call(request));
-        Self { identity, client, until: until_of(request) }
+        Self {
+            identity: identity_of(request),
+            client: owners::of_call(request),
+            until: until_of(request),
+        }
     }
 }
 
@@ -65,7 +68,8 @@ impl Kv for KvService {
         &self,
         request: Request<pb::GetRequest>,
     ) -> Result<Response<pb::GetResponse>, Status> {
-        let (call, room) = (KvCall::of(&request), response_budget_of(&request));
+        let call = KvCall::of(&request);
+        let room = response_budget_of(&request);
         let pb::GetRequest { key, consistency } = request.into_inner();
         let query = Query::Get { key };
         let (header, answer, reservation) = self.read(&query, consistency, call, room).await?;
@@ -89,7 +93,8 @@ impl Kv for KvService {
         &self,
         request: Request<pb::CasRequest>,
     ) -> Result<Response<pb::CasResponse>, Status> {
-        let (call, room) = (KvCall::of(&request), response_budget_of(&request));
+        let call = KvCall::of(&request);
+        let room = response_budget_of(&request);
         let until = call.until;
         let pb::CasRequest { key, expected, value, session } = request.into_inner();
         let command = Command::Cas { key, expected, value };
@@ -111,7 +116,8 @@ impl Kv for KvService {
         &self,
         request: Request<pb::RangeRequest>,
     ) -> Result<Response<pb::RangeResponse>, Status> {
-        let (call, room) = (KvCall::of(&request), response_budget_of(&request));
+        let call = KvCall::of(&request);
+        let room = response_budget_of(&request);
         let pb::RangeRequest { start, end, limit, consistency } = request.into_inner();
         let query = Query::Range { start, end, limit };
         let (header, answer, reservation) = self.read(&query, consistency, call, room).await?;

@@ -55,9 +55,9 @@ const GET_LEADER: PathAndQuery = PathAndQuery::from_static("/raft.v1.ManagementR
 /// The least time limit for connecting to the leader and checking its identity.
 const CONNECT_TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
-/// After this time, the node also tries the leader's other addresses, and the IP address from which it
-/// has connected.
-const FIRST_ALONE: Duration = Duration::from_millis(100);
+/// How long the node tries only the leader's first address. Then it also tries the other addresses,
+/// and the IP address from which the leader has connected.
+const FALLBACK_DELAY: Duration = Duration::from_millis(100);
 
 /// A larger write is forwarded in a call of its own, whose cost is small beside that of its bytes.
 const MEDIUM_MAX: usize = 32 << 10;
@@ -78,8 +78,8 @@ enum Target {
     ClientPort(NodeId),
 }
 
-/// An attempt to connect, and then its result. All requests share it, and any of them continues it. So it
-/// also succeeds if it takes longer than each request may wait.
+/// An attempt to connect, and then its result. All requests share this future, and any of them can
+/// poll it. So the attempt can succeed even if it takes longer than any single request may wait.
 type Connecting = Shared<BoxFuture<'static, Result<Arc<LeaderConnection>, String>>>;
 
 /// A connection to a node whose identity has been checked.
@@ -87,14 +87,18 @@ type Connecting = Shared<BoxFuture<'static, Result<Arc<LeaderConnection>, String
 pub(super) struct LeaderConnection {
     pub(super) paths: &'static ForwardPaths,
     pub(super) channel: Channel,
-    /// The streams for small and for medium writes. The leader may delay a medium write, and a stream keeps its order.
+    /// The streams for small and for medium writes. A stream keeps its order, so on a single stream
+    /// a medium write that the leader delays would hold up the small writes.
     writes: Option<[CallStream<Forwarded>; 2]>,
 }
 
 impl LeaderConnection {
     /// The stream that a command of this size shares with others, if there is one.
     pub(super) fn stream_for(&self, bytes: usize) -> Option<&CallStream<Forwarded>> {
-        let [small, medium] = self.writes.as_ref().filter(|_| bytes <= MEDIUM_MAX)?;
+        if bytes > MEDIUM_MAX {
+            return None;
+        }
+        let [small, medium] = self.writes.as_ref()?;
         Some(if bytes <= SMALL_MAX { small } else { medium })
     }
 }
@@ -176,7 +180,7 @@ async fn reach(
         .map(|(rank, address)| {
             Box::pin(async move {
                 if rank > 0 {
-                    sleep(FIRST_ALONE).await;
+                    sleep(FALLBACK_DELAY).await;
                 }
                 connect(context, leader, &address, paths).await
             })

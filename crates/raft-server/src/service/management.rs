@@ -1,4 +1,4 @@
-//! The cluster service, which works with any state machine.
+//! `raft.v1.ManagementRpc`, which works with any state machine.
 
 use raft_api::pb;
 use raft_api::pb::management_rpc_server::ManagementRpc;
@@ -135,7 +135,9 @@ impl ManagementRpc for Management {
             Ok(kind) => self.context.handle.propose(Write::new(kind, client)).await,
             Err(rejection) => Err(rejection),
         };
-        self.context.denial_of(&ended).map_or(Ok(()), Err)?;
+        if let Some(denial) = self.context.denial_of(&ended) {
+            return Err(denial.into());
+        }
         self.context.proposed(ended).map(Response::from)
     }
 
@@ -155,7 +157,9 @@ impl ManagementRpc for Management {
         let pb::QueryRequest { data, consistency: wire } = request.into_inner();
         let query = self.context.query_for(&identity, data)?;
         let ended = self.context.handle.query(query, consistency(wire)).await;
-        self.context.denial_of(&ended).map_or(Ok(()), Err)?;
+        if let Some(denial) = self.context.denial_of(&ended) {
+            return Err(denial.into());
+        }
         self.context.queried(ended).map(Response::new)
     }
 
@@ -184,7 +188,9 @@ impl Management {
                 && member.peer_addr.is_empty()
             {
                 let NodeAddresses { peer, client, http } = node.contact();
-                (member.peer_addr, member.client_addr, member.http_addr) = (peer, client, http);
+                member.peer_addr = peer;
+                member.client_addr = client;
+                member.http_addr = http;
             }
         }
         members
@@ -261,8 +267,8 @@ fn role(status: &raft_replica::Status) -> pb::Role {
 fn requested_change(request: pb::SetConfigurationRequest) -> Result<MembershipChange, Rejection> {
     let pb::SetConfigurationRequest { members, expected, force } = request;
     let target = members_from_wire(members).map_err(invalid)?;
-    let from = (!expected.is_empty()).then(|| roles_from_wire(expected));
-    let from = from.transpose().map_err(invalid)?;
+    let from =
+        if expected.is_empty() { None } else { Some(roles_from_wire(expected).map_err(invalid)?) };
     Ok(MembershipChange { token: Token::default(), target, from, force })
 }
 

@@ -30,7 +30,7 @@ use crate::handle::{OperationKind, Rejection, SharedInspection};
 /// The time limit for a change that no client waits for. The node then tries again.
 pub(crate) const CHANGE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The pause before a refused change is tried again, and between two looks at the followers.
+/// The pause before a refused change is tried again, and between two checks of the followers.
 const PAUSE: Duration = Duration::from_millis(10);
 
 /// The maximum size of an answer with all members.
@@ -49,8 +49,8 @@ struct ChangeAnswer {
 /// Lists the members of a configuration. As in etcd, a member has no name until it has started.
 pub(super) fn list(context: &ServiceContext, membership: &Membership) -> Vec<Member> {
     let node = &context.node;
-    let (peer_scheme, client_scheme) =
-        (node.config.tls.peer_scheme(), node.config.tls.client_scheme());
+    let peer_scheme = node.config.tls.peer_scheme();
+    let client_scheme = node.config.tls.client_scheme();
     let urls = |given: Vec<String>, scheme: &str, address: &str| {
         let is_derived = given.is_empty() && !address.is_empty();
         if is_derived { vec![format!("{scheme}://{address}")] } else { given }
@@ -62,8 +62,9 @@ pub(super) fn list(context: &ServiceContext, membership: &Membership) -> Vec<Mem
             peer = node.config.node(id).map(|it| it.peer.clone()).unwrap_or_default();
         }
         // A member that etcd's API has added counts as started when it has published its addresses.
-        let waits = client.is_empty() && !peer_urls.is_empty();
-        let client = if waits { String::new() } else { node.address_book.client_address(id) };
+        let is_unstarted = client.is_empty() && !peer_urls.is_empty();
+        let client =
+            if is_unstarted { String::new() } else { node.address_book.client_address(id) };
         if name.is_empty() && !client.is_empty() {
             name = node.config.node_name(id);
         }
@@ -160,10 +161,11 @@ async fn at_leader(
         await_voters(context, &target, promoted, commit).await?;
     }
     let changed = ChangedMembers { id: id.0, members: list(context, &target) };
-    // A member without a seat in the request keeps its data, which may have changed in the meantime.
+    // The request contains only the seats that change. The other members then keep their records,
+    // which may have changed in the meantime.
     target.seats.retain(|&id, seat| seat.contact != present.contact(id));
-    let (token, from) = (Token::default(), Some(present));
-    let request = MembershipChange { token, target, from, force: false };
+    let request =
+        MembershipChange { token: Token::default(), target, from: Some(present), force: false };
     context.handle.change_membership(request).await.map(|_done| changed).map_err(|it| error_of(&it))
 }
 
@@ -171,7 +173,8 @@ async fn at_leader(
 /// before this call.
 pub(super) async fn settled(context: &ServiceContext) -> Option<Status> {
     let handle = &context.handle;
-    // With other state machines, nodes only publish their addresses, and repeat this until it works.
+    // Only the key-value store supports inspections. With other state machines, the only change is
+    // that a node publishes its addresses, which it repeats until they are in the log.
     if context.node.services == Services::WithKv {
         let nothing = SharedInspection::new(Box::new(|_store| ()));
         handle.inspect(nothing, Consistency::Linearizable, OperationKind::Own).await.ok()?;
@@ -202,7 +205,8 @@ async fn await_voters(
         let count = peers.iter().filter(answers).count() + usize::from(target.voters.contains(&me));
         let learner = peers.iter().find(|peer| Some(peer.id) == promoted);
         let error = match learner {
-            // Callers repeat a promotion with short time limits, until the learner runs.
+            // Fail at once, because callers repeat a promotion with short time limits until the
+            // learner runs.
             Some(peer) if peer.matched == Index(0) || limit < silence(peer) => {
                 return Err(MemberError::NotInSync);
             }

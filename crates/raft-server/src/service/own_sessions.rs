@@ -99,7 +99,7 @@ mod tests {
         assert_eq!(sessions.ticket(1).unwrap().header().id, 1);
     }
 
-    /// Many small writes pass each large write.
+    /// Many small writes overtake each large write.
     #[test]
     fn delayed_large_writes_do_not_use_up_the_sessions() {
         let sessions = OwnSessions::default();

@@ -17,11 +17,12 @@ use crate::security::access::Access;
 /// The owner of the sessions that nodes open for themselves. No client's name begins with a dot.
 pub(super) const NODES: Owner = Owner::named(Bytes::from_static(b".nodes"));
 
-/// The beginning of the owner for a user with a token.
+/// The prefix of the owner's name for a user with a token.
 const USER: &[u8] = b".user.";
 
-/// A `ProposeRequest`, or without data and session an `OpenSessionRequest`, with the client for which a
-/// node forwards it, and the time that this client still has. Older programs skip both.
+/// A request that a node forwards: a `ProposeRequest`, or an `OpenSessionRequest` if it has no data
+/// and no session. Two additional fields name the client and say how long the leader may delay the
+/// request. Older programs skip both fields.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct Forwarded {
     #[prost(bytes = "bytes", tag = "1")]

@@ -23,7 +23,7 @@ pub(crate) struct PageQuery {
     pub(crate) answer: oneshot::Sender<Response<String>>,
 }
 
-/// The queue to this thread.
+/// The queue to the thread that writes the pages.
 pub(crate) type PageQueries = mpsc::Sender<PageQuery>;
 
 pub(super) async fn respond(calls: &Calls, etcd: &Backend, request: HttpRequest) -> Response<Body> {

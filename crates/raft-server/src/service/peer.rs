@@ -68,7 +68,8 @@ impl Handler for PeerService {
 
     fn talker(&self, path: &str) -> Option<StreamHandler> {
         if path == PROPOSE_STREAM {
-            let (service, access) = (self.clone(), self.context.access_of(&self.remote));
+            let service = self.clone();
+            let access = self.context.access_of(&self.remote);
             let stop = async move {
                 let Self { context, remote, stop, .. } = service;
                 // The peer may have been removed since `permit`.
@@ -76,7 +77,8 @@ impl Handler for PeerService {
                     stop.run_until_cancelled(context.access_ends(&remote, &access)).await;
                 }
             };
-            let (context, sender) = (self.context.clone(), self.sender());
+            let context = self.context.clone();
+            let sender = self.sender();
             return Some(StreamHandler::new(|it| {
                 RequestStream::<Write>::new(context, sender, None, it, stop).serve()
             }));
@@ -96,7 +98,10 @@ impl Handler for PeerService {
     }
 
     fn unary_handler(&self, path: &str, headers: &HeaderMap) -> Option<UnaryHandler> {
-        let etcd = self.etcd.as_ref().filter(|_| path == ASK_LEADER)?.clone();
+        if path != ASK_LEADER {
+            return None;
+        }
+        let etcd = self.etcd.clone()?;
         let until = Instant::now() + time_limit(headers);
         Some(UnaryHandler::new(QUERY_BYTES_MAX, async move |message, _budget| {
             let query =
@@ -135,13 +140,7 @@ impl Handler for PeerService {
         responder: Responder<ReplyMessage>,
     ) -> Result<Self::Held, Status> {
         if let ForwardMethod::Write(method) = method {
-            return calls::take_up(
-                &self.context,
-                (&self.sender(), None),
-                method,
-                message,
-                responder,
-            );
+            return calls::take_up(&self.context, &self.sender(), None, method, message, responder);
         }
         responder.tell(ReplyMessage { ended: Ok(Outcome::Done), applied: None });
         Ok(None)

@@ -17,7 +17,10 @@ use super::rights::Denial;
 
 /// Returns the forwarder if the client has asked for it.
 pub(super) fn forwarder_of<T>(request: &Request<T>) -> Option<Arc<Forwarder>> {
-    request.extensions().get().filter(|_| request.metadata().contains_key(pb::FORWARD)).cloned()
+    if !request.metadata().contains_key(pb::FORWARD) {
+        return None;
+    }
+    request.extensions().get().cloned()
 }
 
 pub(super) async fn open_session(
@@ -36,7 +39,8 @@ pub(super) async fn propose(
     forwarder: &Arc<Forwarder>,
     request: Request<pb::ProposeRequest>,
 ) -> Result<ProposeAnswer, Denial> {
-    let (client, until) = (owners::of_call(&request), until_of(&request));
+    let client = owners::of_call(&request);
+    let until = until_of(&request);
     let pb::ProposeRequest { data, session } = request.into_inner();
     Ok(match forwarder.write(data, session, client, until).await {
         Ok(Served { index, result, duplicate, .. }) => {

@@ -66,7 +66,7 @@ pub(super) struct RequestStream<R> {
     arrived: VecDeque<Result<R, Rejection>>,
     /// The number of requests that were accepted and not answered.
     in_flight: usize,
-    /// For each of their batches: the number of these requests, and their memory.
+    /// For each batch in flight: the number of its unanswered requests, and its memory.
     batches: VecDeque<(usize, Option<OwnedSemaphorePermit>)>,
     results: StreamResults,
     /// The results that are next in order.
@@ -154,7 +154,7 @@ impl<R: StreamedRequest> RequestStream<R> {
     /// Answers completed requests as long as the client has space for answers.
     fn answer(&mut self, context: &mut Context<'_>) -> Result<(), Status> {
         self.take_results(context);
-        let mut done = None;
+        let mut last_answer = None;
         while self.stream.unsent() < UNSENT_MAX
             && let Some(ReplyMessage { mut ended, .. }) = self.unsent.pop_front()
         {
@@ -166,10 +166,10 @@ impl<R: StreamedRequest> RequestStream<R> {
             self.context.handle.answers().count(R::KIND, ended.as_ref().err());
             match ended {
                 Ok(Outcome::Applied { id, result, duplicate }) => {
-                    self.put_result(&mut done, id.index, result, duplicate);
+                    self.put_result(&mut last_answer, id.index, result, duplicate);
                 }
                 Ok(Outcome::Read { applied, result }) => {
-                    self.put_result(&mut done, applied, result, false);
+                    self.put_result(&mut last_answer, applied, result, false);
                 }
                 ended => {
                     if leads_no_longer(&ended) {
@@ -210,7 +210,8 @@ impl<R: StreamedRequest> RequestStream<R> {
         let before = self.unsent.len();
         self.results.take(context.waker(), &mut self.unsent);
         if before < self.unsent.len() {
-            let (now, new) = (StdInstant::now(), self.unsent.range(before..));
+            let now = StdInstant::now();
+            let new = self.unsent.range(before..);
             let waits = new.filter_map(|it| Some(now.saturating_duration_since(it.applied?)));
             self.context.node.stages.reply.record_all(waits);
         }
@@ -263,7 +264,10 @@ impl<R: StreamedRequest> RequestStream<R> {
                         status.message().to_owned(),
                     )));
                 }
-                Some(Err(status)) => (self.read_all, self.broken) = (true, Some(status)),
+                Some(Err(status)) => {
+                    self.read_all = true;
+                    self.broken = Some(status);
+                }
                 None => self.read_all = true,
             }
         }

@@ -42,10 +42,13 @@ impl ServiceContext {
 
     /// Fails if the store has denied a request. The client must not take such a result for a success.
     pub(super) fn check_result(&self, result: &[u8]) -> Result<(), Denial> {
-        StoreError::denial_in(result).filter(|_| self.has_users()).map(Denial).map_or(Ok(()), Err)
+        match StoreError::denial_in(result) {
+            Some(error) if self.has_users() => Err(Denial(error)),
+            _ => Ok(()),
+        }
     }
 
-    /// Like [`ServiceContext::check_result`], for any end of a request.
+    /// Like [`ServiceContext::check_result`], for any result of a request.
     pub(super) fn denial_of(&self, ended: &RequestResult) -> Option<Denial> {
         let Ok(Outcome::Applied { result, .. } | Outcome::Read { result, .. }) = ended else {
             return None;
@@ -59,8 +62,8 @@ impl ServiceContext {
         rights.and_then(|rights| rights.check_all()).map_err(Denial)
     }
 
-    /// Like [`ServiceContext::check_admin`], after all acknowledged changes. The inner error says why the node cannot
-    /// learn them.
+    /// Like [`ServiceContext::check_admin`], but first catches up with all acknowledged changes.
+    /// The inner error says why the node could not catch up.
     pub(super) async fn confirm_admin(
         &self,
         identity: Identity,

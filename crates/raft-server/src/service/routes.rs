@@ -166,6 +166,7 @@ fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
                 .send_compressed(CompressionEncoding::Gzip)
         };
     }
+
     let mut names = vec![
         management_rpc_server::SERVICE_NAME,
         cluster_rpc_server::SERVICE_NAME,
@@ -184,10 +185,15 @@ fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
         tasks.spawn(etcd::warn_of_open_peers(context.clone()));
         descriptors.push(raft_api::etcd::FILE_DESCRIPTOR_SET);
     }
+
     names.extend([REFLECTION, REFLECTION_ALPHA]);
-    let (services, view) = (names.clone(), context.handle.watch());
-    let health = GrpcHealthService { services, view, stop: stop.clone() };
+    let health = GrpcHealthService {
+        services: names.clone(),
+        view: context.handle.watch(),
+        stop: stop.clone(),
+    };
     routes.add_service(limited!(HealthServer::new(health)));
+
     // Many tools only know the older name of the reflection service.
     let reflection = || {
         let reflection = tonic_reflection::server::Builder::configure()
@@ -208,7 +214,8 @@ fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
 
 /// Serves peers until the node stops, with a limited number of connections.
 pub(crate) async fn serve_peers(
-    (context, etcd): (ServiceContext, Option<Backend>),
+    context: ServiceContext,
+    etcd: Option<Backend>,
     inbound: Inbound,
     port: LimitedPort,
     frame_bytes_max: usize,
@@ -258,7 +265,7 @@ impl Generation {
         Self { stop, current }
     }
 
-    /// Ends the streams of a new connection.
+    /// Returns the token for a new connection. The next change cancels it, which ends the streams.
     fn token(&self) -> CancellationToken {
         self.current.lock().clone()
     }

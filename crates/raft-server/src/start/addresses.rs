@@ -2,6 +2,12 @@
 
 use std::net::SocketAddr;
 
+/// The addresses to which the node has bound its ports.
+pub(super) struct BoundAddresses {
+    pub(super) peers: Vec<SocketAddr>,
+    pub(super) clients: Vec<SocketAddr>,
+}
+
 /// Describes a port for the log: the address that others use, and the addresses where the node
 /// listens if they differ.
 pub(super) fn describe(address: &str, bound: &[SocketAddr]) -> String {

@@ -1,4 +1,8 @@
-//! The tasks of a member whose name and addresses the other members do not find in their files.
+//! Background tasks that concern this node's membership.
+//!
+//! The node publishes its name and addresses in the log if the other members cannot find them in
+//! their cluster files. A node with etcd's flags also updates its cluster file, and stops after its
+//! removal.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -26,11 +30,13 @@ pub(super) fn spawn(
     context: &ServiceContext,
     stop: &CancellationToken,
 ) -> JoinSet<()> {
-    let (config, flags) = (&options.config, options.etcd_flags.as_ref());
+    let config = &options.config;
+    let flags = options.etcd_flags.as_ref();
     let NodeConfig { id, peer, client, http, .. } = node.clone();
     let urls = flags.map(|flags| flags.own_urls()).unwrap_or_default();
     let own = MemberRecord { peer, client, http, name: config.node_name(id), ..urls };
     let announces = flags.is_some() || config.has_announced_addresses();
+
     let mut tasks = JoinSet::new();
     tasks.spawn(claims::exit_when_claimed(context.clone(), own.peer.clone(), flags.is_some()));
     tasks.spawn(publish(context.clone(), own, announces));
@@ -46,11 +52,12 @@ pub(super) fn spawn(
     tasks
 }
 
-/// Lets the leader write the name and the addresses of this member into the log. Then every member knows
-/// them while this member is down. Unless the node `announces` them, it does so only after etcd's API has
-/// added it.
+/// Asks the leader to write the name and the addresses of this member into the log, so that every
+/// member knows them while this member is down. If `announces` is false, the node asks only if it
+/// was added through etcd's API.
 async fn publish(context: ServiceContext, own: MemberRecord, announces: bool) {
-    let (id, mut view) = (context.node.id, context.handle.watch());
+    let id = context.node.id;
+    let mut view = context.handle.watch();
     let change = MemberChange::new(ChangeKind::Publish, id.0, own);
     let mut is_logged = !announces;
     loop {
@@ -60,11 +67,11 @@ async fn publish(context: ServiceContext, own: MemberRecord, announces: bool) {
             return;
         }
         let Some(status) = context.handle.status().await else { return };
-        let present = MemberRecord::of(&status.membership, id);
+        let recorded = MemberRecord::of(&status.membership, id);
         let is_awaited =
-            present.wants_vote || present.name.is_empty() && !present.peer_urls.is_empty();
+            recorded.wants_vote || recorded.name.is_empty() && !recorded.peer_urls.is_empty();
         if (announces || is_awaited)
-            && members::published(&status.membership, id, &change.record) != present
+            && members::published(&status.membership, id, &change.record) != recorded
         {
             let until = Instant::now() + members::CHANGE_TIMEOUT;
             if members::change(&context, &change, until).await == Err(MemberError::InvalidUrls) {
@@ -74,7 +81,8 @@ async fn publish(context: ServiceContext, own: MemberRecord, announces: bool) {
             drop(timeout(PAUSE, view.changed()).await);
             continue;
         }
-        if !std::mem::replace(&mut is_logged, true) {
+        if !is_logged {
+            is_logged = true;
             // Programs look for etcd's words in this line.
             tracing::info!(node = %id, "published this member: ready to serve client requests");
         }
@@ -84,9 +92,11 @@ async fn publish(context: ServiceContext, own: MemberRecord, announces: bool) {
     }
 }
 
-/// Logs the line of etcd in which programs find the leader.
+/// Logs each election that this node wins, in the words that programs look for in etcd's log.
 async fn log_elections(context: ServiceContext) {
-    let (id, mut view, mut logged) = (context.node.id, context.handle.watch(), None);
+    let id = context.node.id;
+    let mut view = context.handle.watch();
+    let mut logged = None;
     loop {
         let won = view.wait_for(|now| now.role == RoleName::Leader && Some(now.term) != logged);
         let Ok(term) = won.await.map(|now| now.term) else { return };
@@ -97,14 +107,16 @@ async fn log_elections(context: ServiceContext) {
 
 /// Keeps the nodes in the cluster file equal to the members, for the programs that read the file.
 async fn update_cluster_file(context: ServiceContext, flags: Arc<Flags>) {
-    let (id, mut view, mut written) = (context.node.id, context.handle.watch(), None);
+    let id = context.node.id;
+    let mut view = context.handle.watch();
+    let mut written = None;
     loop {
         let changed = view.wait_for(|now| now.is_member && Some(now.members_as_of) != written);
         let Ok(as_of) = changed.await.map(|now| now.members_as_of) else { return };
         written = Some(as_of);
         let Some(status) = context.handle.status().await else { return };
-        let (cluster, flags) =
-            (members::describe(&context, &status.membership), Arc::clone(&flags));
+        let cluster = members::describe(&context, &status.membership);
+        let flags = Arc::clone(&flags);
         if let Ok(Err(failure)) =
             spawn_blocking(move || flags.update_cluster_file(&cluster, id)).await
         {
@@ -116,7 +128,8 @@ async fn update_cluster_file(context: ServiceContext, flags: Arc<Flags>) {
 /// Stops the node when another member confirms its removal. The node's own log cannot decide: it lacks a
 /// removal that the node has missed, and a new member receives earlier configurations without itself.
 async fn stop_after_removal(context: ServiceContext, stop: CancellationToken) {
-    let (node, mut view) = (&context.node, context.handle.watch());
+    let node = &context.node;
+    let mut view = context.handle.watch();
     let excludes_node = |cluster: ClusterMembers| {
         let is_own_cluster = cluster.cluster == node.config.name
             && [0, cluster.cluster_id].contains(&node.identity.probable_cluster_id());
@@ -130,6 +143,7 @@ async fn stop_after_removal(context: ServiceContext, stop: CancellationToken) {
         if !now.removed && now.leader.is_some() {
             continue;
         }
+
         let known =
             node.address_book.members().into_iter().chain(node.config.nodes.iter().map(|it| it.id));
         let others: BTreeSet<_> = known.filter(|&id| id != node.id).collect();
@@ -140,7 +154,8 @@ async fn stop_after_removal(context: ServiceContext, stop: CancellationToken) {
                 node = %node.id,
                 "this member was removed from the cluster: stopping. It can join again only with an empty data directory"
             );
-            return stop.cancel();
+            stop.cancel();
+            return;
         }
     }
 }

@@ -31,7 +31,8 @@ pub struct ServerBuilder {
     pub(crate) etcd_flags: Option<Arc<Flags>>,
     /// Whether the process runs nothing but this node.
     pub(crate) owns_process: bool,
-    /// The number of threads for the connections of clients, unless it follows the machine.
+    /// The number of threads for the connections of clients. With `None`, the cores and the memory
+    /// determine it.
     pub(crate) connection_threads: Option<usize>,
     /// Counts the threads that use the data directory or serve clients.
     pub(crate) threads: TaskTracker,
@@ -42,22 +43,20 @@ pub struct ServerBuilder {
 impl ServerBuilder {
     /// Begins with the node `id` of this cluster.
     pub fn new(config: ClusterSpec, id: NodeId) -> Self {
-        let (join_address, record, distrust, dial, debug_faults) = Default::default();
-        let (joins, etcd_flags, threads, handle) = Default::default();
         Self {
             config,
             id,
-            joins,
-            join_address,
-            record,
-            distrust,
-            dial,
-            debug_faults,
-            etcd_flags,
+            joins: false,
+            join_address: None,
+            record: None,
+            distrust: BTreeSet::new(),
+            dial: BTreeMap::new(),
+            debug_faults: None,
+            etcd_flags: None,
             owns_process: false,
             connection_threads: None,
-            threads,
-            handle,
+            threads: TaskTracker::new(),
+            handle: Arc::default(),
         }
     }
 

@@ -1,7 +1,8 @@
 //! Stops a node that has lost its data directory and has founded its cluster a second time.
 //!
-//! The members that were added to the first cluster still dial the node. It asks such a caller for its
-//! members. Two clusters can also have the same name by mistake, so the node needs more than the name.
+//! The members that were added to the first cluster still dial the node. The node asks such a
+//! caller, the *claimant*, for the members of the caller's cluster. Two unrelated clusters can have
+//! the same name by mistake, so the node also compares the members before it exits.
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};
@@ -22,7 +23,7 @@ use crate::service::{ServiceContext, members};
 /// While this file is in the data directory, the node does not start.
 const FILE: &str = "CLAIMED";
 
-/// A longer file has no address, but also stops the start.
+/// The node reads no address from a longer file, but still refuses to start.
 const ADDRESS_BYTES_MAX: u64 = 300;
 
 const CLAIM: &str = "another cluster with the same name has this node as its member";
@@ -30,22 +31,26 @@ const CLAIM: &str = "another cluster with the same name has this node as its mem
 /// The time limit for writing the file. The node still serves meanwhile.
 const WRITE_MAX: Duration = Duration::from_secs(1);
 
-/// The pause between two questions, and between two looks at the id of a new cluster.
+/// The pause between two calls to claimants, and between two checks whether this node's new cluster
+/// has its id.
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// Refuses the data directory of a node that has exited because of a claim.
 pub(super) fn refuse_claimed(data_dir: &Path) -> Result<(), ServerError> {
     let file = data_dir.join(FILE);
-    let Ok(about) = file.symlink_metadata() else { return Ok(()) };
-    let has_address = about.is_file() && about.len() <= ADDRESS_BYTES_MAX;
-    let address = has_address.then(|| fs::read_to_string(file).ok()).flatten().unwrap_or_default();
+    let Ok(metadata) = file.symlink_metadata() else { return Ok(()) };
+    let has_address = metadata.is_file() && metadata.len() <= ADDRESS_BYTES_MAX;
+    let address =
+        if has_address { fs::read_to_string(file).unwrap_or_default() } else { String::new() };
     Err(ServerError::Settings { reason: reason(address.trim()), hint: hint(data_dir) })
 }
 
-/// Ends the process when another cluster has a better right to the address `own`. A name from etcd's flags
-/// is a hash of the initial members, so it proves that both clusters began at the same addresses.
+/// Ends the process when the first cluster turns out to have a member at this node's address `own`.
+/// With etcd's flags, a cluster's name is a hash of its initial members, so equal names prove that
+/// both clusters began at the same addresses.
 pub(super) async fn exit_when_claimed(context: ServiceContext, own: String, has_flags: bool) {
-    let (node, dir) = (&context.node, context.node.data_dir.clone());
+    let node = &context.node;
+    let dir = context.node.data_dir.clone();
     let mut claimant = node.identity.claimant.subscribe();
     // A node that has joined, or has got its data from `restore` or `recover`, has no initial members.
     let Ok(Some(Identity { bootstrap, .. })) = Identity::load(&ReadOnlyDisk, &dir) else { return };

@@ -10,17 +10,20 @@ use crate::error::ServerError;
 use crate::memory::allowance::nodes_on_host;
 use crate::memory::budget::MemoryBudget;
 
-/// A request needs three to five times as many instructions on these threads as on the driver's, so more should not help.
-const USUAL_MAX: u64 = 8;
+/// The largest default number of threads. A request needs three to five times as many instructions
+/// on these threads as on the driver's thread, so more threads should not help.
+const DEFAULT_COUNT_MAX: u64 = 8;
 
-/// Each thread keeps freed memory of its own, so a node has at most one for so much of its budget.
+/// Each thread keeps some freed memory, so the default number allows one thread for each such part
+/// of the memory budget.
 const BUDGET_OF_THREAD: u64 = 128 << 20;
 
-/// A program that embeds the node chooses its threads by its own runtime.
+/// Returns the wanted number of threads. An embedded node has none by default, because the
+/// embedding program's runtime provides the threads.
 pub(super) fn count(options: &ServerBuilder, node: &NodeConfig, budget: &MemoryBudget) -> usize {
     let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get() as u64);
     let cores = if options.owns_process { cores / nodes_on_host(&options.config, node) } else { 0 };
-    options.connection_threads.unwrap_or_else(|| usual_count(cores, budget.bytes()))
+    options.connection_threads.unwrap_or_else(|| default_count(cores, budget.bytes()))
 }
 
 pub(super) fn start(
@@ -40,9 +43,9 @@ pub(super) fn start(
 }
 
 /// With two cores, passing a request to another thread and back costs more than it gains.
-fn usual_count(cores: u64, budget: u64) -> usize {
+fn default_count(cores: u64, budget: u64) -> usize {
     let count = if cores > 2 { (cores / 2).min(budget / BUDGET_OF_THREAD) } else { 0 };
-    count.min(USUAL_MAX).try_into().expect("the number is small")
+    count.min(DEFAULT_COUNT_MAX).try_into().expect("the number is small")
 }
 
 #[cfg(test)]
@@ -51,8 +54,8 @@ mod tests {
 
     #[test]
     fn threads_follow_the_cores_and_the_memory() {
-        let by_cores = [0, 1, 2, 3, 4, 8, 16, 64].map(|cores| usual_count(cores, 8 << 30));
+        let by_cores = [0, 1, 2, 3, 4, 8, 16, 64].map(|cores| default_count(cores, 8 << 30));
         assert_eq!(by_cores, [0, 0, 0, 1, 2, 4, 8, 8]);
-        assert_eq!([64, 128, 512].map(|mib| usual_count(64, mib << 20)), [0, 1, 4]);
+        assert_eq!([64, 128, 512].map(|mib| default_count(64, mib << 20)), [0, 1, 4]);
     }
 }

@@ -63,6 +63,7 @@ impl<S: StateMachine> DiskThreads<S> {
         let stats = Arc::new(writer::Stats::default());
         let (completions_end, completions) = mpsc::channel(COMPLETIONS_MAX);
         let (written_end, written) = oneshot::channel();
+
         let writer = Writer {
             wal,
             jobs: Arc::clone(&queues.log),
@@ -73,14 +74,18 @@ impl<S: StateMachine> DiskThreads<S> {
             followed: Vec::new(),
             space: writer::Space::default(),
         };
-        let (to_prepare, prepared) = (Arc::clone(&preparations), Arc::clone(&queues.log));
+        let to_prepare = Arc::clone(&preparations);
         spawn("log", running, move || {
             writer.run();
             preparations.close();
             drop(written_end.send(lock));
         })?;
-        spawn("segments", running, move || writer::prepare_segments(&to_prepare, &prepared))?;
-        let (jobs, budget) = (Arc::clone(&queues.snapshots), Arc::clone(budget));
+
+        let log_jobs = Arc::clone(&queues.log);
+        spawn("segments", running, move || writer::prepare_segments(&to_prepare, &log_jobs))?;
+
+        let jobs = Arc::clone(&queues.snapshots);
+        let budget = Arc::clone(budget);
         let backups = TaskTracker::new();
         let waiting = backups.clone();
         let snapshot_steps = Arc::new(snapshots::Steps::default());

@@ -9,8 +9,8 @@ use raft_replica::{Disk, set_initial_members};
 use super::origin;
 use crate::error::ServerError;
 
-/// Changes the data directory of the stopped node. A leader may have reached the node before it stopped.
-/// Then the directory stays as it is.
+/// Makes the stopped node the only initial member in its data directory. If a leader has reached
+/// the node before it stopped, the members stay as they are.
 pub(super) fn prepare_directory(
     config: &ClusterSpec,
     node: &NodeConfig,
@@ -19,7 +19,7 @@ pub(super) fn prepare_directory(
     let seat = Member { contact: node.contact().encode(), ..Member::default() };
     let members =
         Membership { seats: [(node.id, seat)].into(), ..Membership::of_voters([node.id]) };
-    // If the file stays, the next start only warns of a copy.
+    // An error is ignored: with an outdated `ORIGIN`, the next start only warns of a copy.
     drop(origin::forget(&node.data_dir));
     if !set_initial_members(disk, &node.data_dir, members, config.storage.segment_bytes)? {
         tracing::warn!(node = %node.id, "founding no cluster, because this node has heard of one");

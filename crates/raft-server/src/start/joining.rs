@@ -39,7 +39,8 @@ pub(crate) fn first_start(flags: &Flags) -> Result<FirstStart, Failure> {
         );
     }
     let answer = block_on(async {
-        // No other machine dials the default address, so a member for a trial starts without the wait.
+        // No other machine dials the default address on localhost, so a single member with that
+        // address does not wait for callers.
         if addresses.is_empty() && !draft.nodes[0].peer.starts_with("localhost:") {
             return ask_callers(&draft, id, security).await;
         }
@@ -74,8 +75,8 @@ fn block_on<T>(future: impl Future<Output = T>) -> Result<T, ServerError> {
     Ok(output)
 }
 
-/// Listens until every running peer has dialled. Returns the list of a caller whose cluster has this
-/// process's name, or the reason why there is none.
+/// Listens long enough for every running peer to dial. Returns the members of a caller whose
+/// cluster has the same name as `draft`. The inner error says why no caller has provided them.
 async fn ask_callers(
     draft: &ClusterSpec,
     id: NodeId,
@@ -87,7 +88,9 @@ async fn ask_callers(
     identity.note_newest_rules(raft_kv::RULES_MAX);
     let mut claimant = identity.claimant.subscribe();
     let me = LocalNode::new(draft, id, Incarnation(rand::random()), identity, security);
-    let (mut answer, until) = (Err(String::new()), Instant::now() + DIALLED_WITHIN);
+
+    let mut answer = Err(String::new());
+    let until = Instant::now() + DIALLED_WITHIN;
     let ask = async {
         while answer.is_err()
             && Instant::now() < until

@@ -29,8 +29,8 @@ pub(super) fn of_copy(data_dir: &Path) -> Option<String> {
 /// restored file often gets the inode of the file that it replaces.
 ///
 /// Some file systems do not store the creation time, and some of these give a file another inode
-/// after each mount. There, the time of the last change of the inode must differ, too. A copy cannot
-/// take over this time, but `chown` changes it.
+/// after each mount. Without a creation time, both the inode and its change time (ctime) must
+/// therefore differ. A copy always has a new change time, but so has the original after `chown`.
 fn is_of_another_file(written: &Value, now: &Value) -> bool {
     let is_known = |field: &str| !written[field].is_null() && !now[field].is_null();
     let differs = |field: &str| is_known(field) && written[field] != now[field];
@@ -42,7 +42,8 @@ fn is_of_another_file(written: &Value, now: &Value) -> bool {
 
 /// Notes that a node uses this directory.
 pub(super) fn note(data_dir: &Path) -> io::Result<()> {
-    let (path, now) = (data_dir.join(FILE), format!("{}\n", describe(data_dir)?));
+    let path = data_dir.join(FILE);
+    let now = format!("{}\n", describe(data_dir)?);
     if fs::read(&path).is_ok_and(|written| written == now.as_bytes()) {
         return Ok(());
     }
@@ -76,7 +77,8 @@ mod tests {
     #[test]
     fn origin_detects_a_copy() {
         let file = |inode: u64, created: Option<&str>, changed: Option<&str>| json!({ "inode": inode, "created_ns": created, "changed_ns": changed });
-        let (old, new) = (Some("100"), Some("200"));
+        let old = Some("100");
+        let new = Some("200");
         for (written, now, is_copy) in [
             (file(7, old, old), file(7, old, old), false),
             // The restored file has the inode of the file that it replaces.

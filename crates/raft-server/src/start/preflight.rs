@@ -1,5 +1,5 @@
-//! Checks before the start that the other nodes can reach this node, and that it does not already
-//! run.
+//! Checks before the start that the settings are usable, that the other nodes can reach this node,
+//! and that the node does not already run.
 
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
@@ -14,7 +14,7 @@ use raft_replica::{LockError, OpenError, ReadOnlyDisk};
 use tokio::net::lookup_host;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::addresses;
+use super::addresses::{self, BoundAddresses};
 use crate::error::ServerError;
 use crate::identity::ClusterIdentity;
 use crate::service::Services;
@@ -60,7 +60,8 @@ pub(super) async fn check_address(
         return Ok(());
     }
     let Some(remote) = find_remote(config, node).await else { return Ok(()) };
-    let (id, other) = (node.id, remote.id);
+    let id = node.id;
+    let other = remote.id;
     Err(ServerError::Preflight {
         address: node.peer.clone(),
         reason: format!(
@@ -100,10 +101,11 @@ pub(super) fn warn_of_settings(config: &ClusterSpec, node: NodeId) {
 pub(super) async fn warn_of_ports(
     config: &ClusterSpec,
     node: &NodeConfig,
-    bound: &[Vec<SocketAddr>; 2],
+    bound: &BoundAddresses,
     identity: &ClusterIdentity,
 ) {
-    warn_if_unreachable(config, node, &bound[0]).await;
+    warn_if_unreachable(config, node, &bound.peers).await;
+
     let is_remote = |address: &SocketAddr| !is_loopback(address.ip());
     let is_open = |port: &Option<PortTls>| {
         let is_closed =
@@ -119,7 +121,11 @@ pub(super) async fn warn_of_ports(
         ),
         _ => return,
     };
-    let mut open = bound.iter().zip(open).filter(|(_, is_open)| *is_open).flat_map(|(all, _)| all);
+    let mut open = [&bound.peers, &bound.clients]
+        .into_iter()
+        .zip(open)
+        .filter(|(_, is_open)| *is_open)
+        .flat_map(|(addresses, _)| addresses);
     let Some(address) = open.find(|address| is_remote(address)) else { return };
     identity.note_open();
     tracing::warn!(
@@ -128,16 +134,18 @@ pub(super) async fn warn_of_ports(
     );
 }
 
-/// Logs a warning if other machines cannot reach the node. The address 0.0.0.0 leads each machine to
-/// itself, and a node can listen on the loopback interface only.
+/// Logs a warning if other machines cannot reach the node: either its address is 0.0.0.0, which
+/// leads each machine to itself, or it listens only on the loopback interface.
 async fn warn_if_unreachable(config: &ClusterSpec, node: &NodeConfig, bound: &[SocketAddr]) {
-    let is_nowhere = names_no_host(&node.peer);
-    if !is_nowhere && !bound.iter().all(|it| is_loopback(it.ip())) {
+    let is_unspecified = names_no_host(&node.peer);
+    if !is_unspecified && !bound.iter().all(|it| is_loopback(it.ip())) {
         return;
     }
     let Some(remote) = find_remote(config, node).await else { return };
-    let (id, address, other) = (node.id, &node.peer, &remote.peer);
-    if is_nowhere {
+    let id = node.id;
+    let address = &node.peer;
+    let other = &remote.peer;
+    if is_unspecified {
         tracing::warn!(
             node = %id, %address, %other,
             "other machines cannot connect to this address: write the name or the IP address of this machine into \
@@ -158,7 +166,8 @@ async fn warn_if_unreachable(config: &ClusterSpec, node: &NodeConfig, bound: &[S
     }
 }
 
-/// Refuses settings that a program can make, although no cluster file can contain them.
+/// Refuses invalid settings from a [`ServerBuilder`](super::ServerBuilder), which bypass the
+/// validation of the cluster file.
 pub(super) fn check_settings(config: &ClusterSpec) -> Result<(), ServerError> {
     if config.access.is_some() && !config.tls.identifies_clients() {
         let reason = "rights need TLS, which identifies the clients".to_owned();
@@ -195,7 +204,7 @@ pub(super) fn check_auth(config: &ClusterSpec, services: Services) -> Result<(),
     Err(ServerError::Settings { reason, hint: hint.to_owned() })
 }
 
-/// Reads or draws the key that signs tokens.
+/// Reads the key that signs tokens, or generates an ephemeral key.
 pub(super) fn token_key(config: &ClusterSpec) -> Result<SigningKey, ServerError> {
     SigningKey::new(config.auth.jwt.as_ref()).map_err(|why| ServerError::Settings {
         reason: format!("the key for tokens cannot be used: {why}"),
@@ -219,7 +228,7 @@ pub(super) fn security(config: &ClusterSpec, id: NodeId) -> Result<Security, Ser
         reason: error.to_string(),
         hint: error.hint(&config.tls, id),
     })?;
-    // A single member works nevertheless.
+    // This is only a warning, because a single member works without peers.
     if let Some(node) = config.node(id).filter(|node| !security.fits_address(&node.peer)) {
         tracing::warn!(
             node = %id, address = node.peer,
@@ -285,7 +294,7 @@ mod tests {
 
     #[test]
     fn loopback_and_unspecified_addresses_are_recognised() {
-        for (address, is_on_loopback, is_nowhere) in [
+        for (address, is_on_loopback, is_unspecified) in [
             ("localhost:7001", true, false),
             ("127.0.1.1:7001", true, false),
             ("[::1]:7001", true, false),
@@ -296,7 +305,7 @@ mod tests {
             ("n1.example:7001", false, false),
         ] {
             let found = (names_loopback(address), names_no_host(address));
-            assert_eq!(found, (is_on_loopback, is_nowhere), "{address}");
+            assert_eq!(found, (is_on_loopback, is_unspecified), "{address}");
         }
     }
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use futures_util::FutureExt as _;
 use raft_api::cluster::NodeConfig;
+use raft_core::{Message, NodeId};
 use raft_etcd::Backend;
 use raft_replica::disk::DirLock;
 use raft_replica::{Opened, StateMachine, take_unfinished_entry};
@@ -52,9 +53,18 @@ pub(super) const FLUSH_MAX: Duration = Duration::from_secs(2);
 const WITHDRAWAL_TIMEOUTS: u32 = 4;
 
 /// The ports with their maximum numbers of connections.
-pub(super) struct BoundPorts {
+pub(super) struct OpenPorts {
     pub(super) peers: LimitedPort,
     pub(super) clients: LimitedPort,
+}
+
+/// A node that has read its data directory, and does not run yet.
+pub(super) struct OpenedNode<S: StateMachine> {
+    pub(super) node: NodeConfig,
+    pub(super) me: LocalNode,
+    pub(super) opened: Opened<S>,
+    pub(super) budget: Arc<MemoryBudget>,
+    pub(super) clock: Clock,
 }
 
 /// A started node.
@@ -63,7 +73,7 @@ pub(super) struct Running<S: StateMachine> {
     network: Network,
     peers: Peers,
     driver: Driver<S>,
-    /// The driver stops them when the node no longer serves clients.
+    /// The driver stops these services when the node no longer serves clients.
     services: ClientServices,
     queues: Queues<S>,
     /// See [`DiskThreads::written`].
@@ -71,34 +81,30 @@ pub(super) struct Running<S: StateMachine> {
 }
 
 impl<S: StateMachine> Running<S> {
+    /// Starts the threads for the disk, and connects all parts. The driver and the network begin to
+    /// work in [`Running::until_stopped`].
     pub(super) fn start(
         options: &ServerBuilder,
-        node: NodeConfig,
-        me: LocalNode,
-        opened: Opened<S>,
-        (budget, lifecycle): (Arc<MemoryBudget>, Arc<Lifecycle>),
+        OpenedNode { node, me, opened, budget, clock }: OpenedNode<S>,
+        lifecycle: Arc<Lifecycle>,
         health_queries: mpsc::Receiver<HealthQuery>,
-        clock: Clock,
     ) -> Result<Self, ServerError> {
-        let (config, leave) = (&options.config, CancellationToken::new());
+        let config = &options.config;
+        let leave = CancellationToken::new();
         let Opened { mut replica, wal, snapshots, report: _, lock } = opened;
+
+        // The network.
         let address_book = Arc::new(SharedAddressBook::new(config, &node, options.dial.clone()));
         let peers = Peers::default();
         let command_bytes_max =
             usize::try_from(config.raft.command_bytes_max).unwrap_or(usize::MAX);
-        let (identity, incarnation) = (Arc::clone(&me.identity), me.incarnation);
+        let identity = Arc::clone(&me.identity);
+        let incarnation = me.incarnation;
         let security = me.security.clone();
-        let (gone_end, gone) = mpsc::channel(GONE_MAX);
-        let (batches_end, batches) = mpsc::channel(PEER_BATCHES_MAX);
-        let network = Network::new(
-            me,
-            node.contact(),
-            Arc::clone(&address_book),
-            peers.clone(),
-            frame_bytes_max(command_bytes_max),
-            batches_end,
-            gone_end,
-        );
+        let (network, batches, gone) =
+            create_network(me, &node, &address_book, &peers, command_bytes_max);
+
+        // The threads for the disk, and the driver's channels.
         replica.set_random(rand::random);
         let stages = Arc::new(WriteLatency::default());
         let disk = DiskThreads::start(wal, lock, snapshots, &stages, &budget, &options.threads)?;
@@ -119,6 +125,8 @@ impl<S: StateMachine> Running<S> {
         };
         let counters = Arc::new(Counters::default());
         let rejoin = rejoin_commands(config, &node);
+
+        // The services.
         let facts = NodeFacts {
             counters: Arc::clone(&counters),
             address_book,
@@ -150,7 +158,7 @@ impl<S: StateMachine> Running<S> {
     }
 
     /// Returns the parts of the node that monitoring reads.
-    pub(super) fn instruments(&self, ports: &BoundPorts) -> Instruments {
+    pub(super) fn instruments(&self, ports: &OpenPorts) -> Instruments {
         Instruments {
             context: self.context.clone(),
             etcd: self.services.etcd.clone(),
@@ -162,11 +170,13 @@ impl<S: StateMachine> Running<S> {
         }
     }
 
-    /// Serves until the node stops. Then the waits for locks, the driver, the log, the clients and the peers end in this
-    /// order. The peers come last, because open writes still need their acknowledgements.
+    /// Serves until `stop` is cancelled or the driver panics. The parts end in this order: the
+    /// calls that wait for locks, the driver, the log, the connections of clients, and the
+    /// connections of peers. The peers come last, because open writes still need their
+    /// acknowledgements.
     pub(super) async fn until_stopped(
         self,
-        ports: BoundPorts,
+        ports: OpenPorts,
         pages: PageQueries,
         stop: CancellationToken,
     ) -> Result<(), ServerError> {
@@ -177,20 +187,28 @@ impl<S: StateMachine> Running<S> {
         let counters = inbound.counters();
         let mut clients = JoinSet::new();
         let security = self.context.node.security.clone();
-        let (budget, threads) =
-            (Arc::clone(&self.context.node.budget), Arc::clone(&ports.clients.threads));
+        let budget = Arc::clone(&self.context.node.budget);
+        let threads = Arc::clone(&ports.clients.threads);
         let withdrawal_max = WITHDRAWAL_TIMEOUTS * self.context.election_timeout();
         let withdrawn = withdraw_after(stop, self.services.etcd.clone(), withdrawal_max);
-        let services = (self.context, self.services.etcd.clone());
+        let etcd = self.services.etcd.clone();
         clients.spawn(routes::serve_clients(self.services, ports.clients, pages));
+
         let mut network = JoinSet::new();
         network.spawn(security.follow_files());
         let frame_bytes_max = frame_bytes_max(command_bytes_max);
-        network.spawn(routes::serve_peers(services, inbound, ports.peers, frame_bytes_max));
+        network.spawn(routes::serve_peers(
+            self.context,
+            etcd,
+            inbound,
+            ports.peers,
+            frame_bytes_max,
+        ));
         network.spawn(dialing.run());
         network.spawn(copies.run());
         network.spawn(Arc::clone(&budget).follow_limit(node));
         network.spawn(async move { budget.gauge.follow_releases().await });
+
         let driver_stop = CancellationToken::new();
         network.spawn(withdrawn.map({
             let driver_stop = driver_stop.clone();
@@ -201,11 +219,14 @@ impl<S: StateMachine> Running<S> {
 
         // Only a runtime that shuts down cancels the task.
         let ended = driver.join_next().await.and_then(Result::ok).unwrap_or(Ok(()));
+
+        // The log's writer finishes its jobs and ends when its queue is closed.
         drop(self.queues);
         let lock = timeout(FLUSH_MAX, self.written).await;
         if lock.is_err() {
             tracing::warn!(%node, "exiting before the disk has finished the last writes. They were not acknowledged");
         }
+
         // The connections still send the last answers.
         drop(timeout(CLOSE_MAX, clients.join_next()).await);
         clients.shutdown().await;
@@ -221,6 +242,29 @@ impl<S: StateMachine> Running<S> {
         );
         ended
     }
+}
+
+/// Creates the network. Also returns the driver's receivers for messages from peers, and for peers
+/// whose processes have exited.
+fn create_network(
+    me: LocalNode,
+    node: &NodeConfig,
+    address_book: &Arc<SharedAddressBook>,
+    peers: &Peers,
+    command_bytes_max: usize,
+) -> (Network, mpsc::Receiver<Vec<Message>>, mpsc::Receiver<NodeId>) {
+    let (gone_sender, gone) = mpsc::channel(GONE_MAX);
+    let (batch_sender, batches) = mpsc::channel(PEER_BATCHES_MAX);
+    let network = Network::new(
+        me,
+        node.contact(),
+        Arc::clone(address_book),
+        peers.clone(),
+        frame_bytes_max(command_bytes_max),
+        batch_sender,
+        gone_sender,
+    );
+    (network, batches, gone)
 }
 
 /// Waits for the stop. Then deletes the keys of the calls that wait for locks, because such a key would block its lock.

@@ -40,7 +40,8 @@ pub(crate) fn describe(context: &ServiceContext, membership: &Membership) -> Clu
     }
 }
 
-/// Answers the call. A node without a leader answers at once, so that it delays no initial member.
+/// Answers [`ask`]. A node without a leader answers at once, so that it does not delay the start of
+/// an initial member.
 pub(in crate::service) async fn serve_list(context: ServiceContext, mut stream: BidiStream) {
     let limit = SERVE_TIMEOUT.max(context.election_timeout());
     drop(timeout(limit, stream.message()).await);
@@ -73,7 +74,8 @@ pub(crate) async fn ask(
             answer.map_err(|why| format!("{address}: {why}"))
         });
     }
-    let (mut outdated, mut errors) = (None, Vec::new());
+    let mut outdated = None;
+    let mut errors = Vec::new();
     while let Some(answer) = calls.next().await {
         match answer {
             Ok(cluster) if cluster.is_current => return Ok(cluster),

@@ -7,8 +7,8 @@ use raft_api::etcd::Member;
 use raft_core::{Index, Membership, NodeId};
 use raft_etcd::{ChangeKind, MemberChange, MemberError, split_url};
 
-/// The id of a new member is this number plus the commit index. So no id returns, and the small ids
-/// remain for initial members and for cluster files.
+/// The id of a new member is this number plus the commit index. So no id is used twice, and the
+/// small ids remain for initial members and for cluster files.
 const ID_BASE: u64 = 100;
 
 /// The maximum size of the name and the URLs in a change. Every configuration repeats them.
@@ -40,19 +40,23 @@ pub(super) fn target(
     listed: &[Member],
     commit: Index,
 ) -> Result<(NodeId, Membership), MemberError> {
-    let (kind, given, mut target) = (change.kind(), &change.record, present.clone());
+    let kind = change.kind();
+    let given = &change.record;
+    let mut target = present.clone();
     let mut id = NodeId(change.id);
     if kind == ChangeKind::Add {
         id = NodeId(ID_BASE + commit.0);
         while present.contains(id) {
             id.0 += 1;
         }
-        // Even a requested voter begins as a learner, so that it cannot cost the quorum.
+        // Even a requested voter begins as a learner, so that the cluster keeps its quorum.
         target.learners.insert(id);
     } else if !present.contains(id) {
         return Err(MemberError::NotFound);
     }
-    let (old, is_learner) = (MemberRecord::of(present, id), !present.is_voter(id));
+
+    let old = MemberRecord::of(present, id);
+    let is_learner = !present.is_voter(id);
     let record = match kind {
         ChangeKind::Add => {
             with_peer_urls(MemberRecord { wants_vote: given.wants_vote, ..old }, given, id, listed)?
@@ -61,7 +65,8 @@ pub(super) fn target(
         ChangeKind::Promote if !is_learner || old.wants_vote => {
             return Err(MemberError::NotLearner);
         }
-        // A requested voter gets its vote first, because its name tells clients that it is a voter.
+        // A requested voter is promoted first, and gets its name when it publishes again. Clients
+        // take the name as the sign that the member votes.
         ChangeKind::Publish if !is_learner || !old.wants_vote => published(present, id, given),
         ChangeKind::Promote | ChangeKind::Publish => {
             target.learners.remove(&id);
@@ -72,8 +77,10 @@ pub(super) fn target(
             target.learners.remove(&id);
             target.voters.remove(&id);
             target.seats.remove(&id);
-            let has_voter = !target.voters.is_empty();
-            return has_voter.then_some((id, target)).ok_or(MemberError::LastVoter);
+            if target.voters.is_empty() {
+                return Err(MemberError::LastVoter);
+            }
+            return Ok((id, target));
         }
         ChangeKind::Unknown => return Err(MemberError::InvalidUrls),
     };

@@ -55,7 +55,8 @@ fn apply(
 #[test]
 fn requested_voter_gets_its_vote_when_it_runs_and_then_its_name() {
     let record = MemberRecord { wants_vote: true, ..with_urls(&["http://b:1", "http://b:2"]) };
-    let (added, id) = (apply(&single(), ChangeKind::Add, FIRST, record).unwrap(), NodeId(107));
+    let added = apply(&single(), ChangeKind::Add, FIRST, record).unwrap();
+    let id = NodeId(107);
     assert_eq!(added.to_string(), "n1 learners n107");
     let promotion = apply(&added, ChangeKind::Promote, id, MemberRecord::default());
     assert_eq!(promotion, Err(MemberError::NotLearner));

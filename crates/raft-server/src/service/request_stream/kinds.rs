@@ -15,7 +15,7 @@ use crate::service::{ServiceContext, command};
 pub(in crate::service) trait StreamedRequest: Send + Sized + 'static {
     type Message: Message + Default;
     const KIND: OperationKind;
-    /// What the client learns if the result is lost, or finds no memory.
+    /// The refusal that the client gets if the result is lost, or if there is no memory for it.
     const LOST: Refused;
 
     /// Converts a message of `sender`. A node has no `identity`, because its messages contain those of its clients.
