@@ -92,10 +92,10 @@ pub(crate) struct Driver<S: StateMachine> {
     delayed: DelayedWrites,
     /// Entries from the leader that wait until the log may grow.
     held_appends: HeldAppends,
-    /// The jobs for the log's writer after this turn, and whether messages must be sent before
-    /// them.
+    /// The jobs for the log's writer after this turn.
     unwritten: Vec<(Persist, Origin)>,
-    sends: bool,
+    /// Whether this turn has queued messages, which should leave before the write begins.
+    has_queued_messages: bool,
     /// Requests for the node's status, which are answered after this turn.
     inquirers: Vec<Inquiry>,
     trace: Option<TraceRecorder>,
@@ -110,7 +110,7 @@ pub(crate) struct Driver<S: StateMachine> {
     /// The last request for a pre-vote, and when it arrived. See [`Driver::on_gone`].
     pre_vote: Option<(Instant, Message)>,
     /// When the first entries from a leader arrived in this turn, if there were any.
-    followed: Option<StdInstant>,
+    entries_arrived_at: Option<StdInstant>,
     /// When this leader announces its commit index to all followers that lack it.
     announce_at: Option<Instant>,
     /// The commit index before this turn.
@@ -151,6 +151,13 @@ pub(crate) struct Outputs<S: StateMachine> {
     pub(crate) stages: Arc<WriteLatency>,
 }
 
+/// When the replica began and ended the work of a turn.
+#[derive(Clone, Copy, Debug)]
+struct TurnTimes {
+    began: StdInstant,
+    ended: StdInstant,
+}
+
 /// The maximum number of events of one kind in a turn, so that many events of one kind do not delay
 /// other events.
 const ARRIVALS_MAX: usize = 1024;
@@ -159,10 +166,11 @@ const ARRIVALS_MAX: usize = 1024;
 /// of operators. Reads continue. Messages from peers have higher limits: see [`Watchdog::admits`].
 const BACKLOG_MAX: usize = 1024;
 
-/// The interval at which the driver looks whether the log has room for delayed writes and appends.
+/// The interval at which the driver checks whether the log has room for delayed writes and appends.
 const DELAYED_LOOK_AGAIN: Duration = Duration::from_millis(5);
 
-/// The followers notice the exit of their leader's process within this time of each other.
+/// How long a follower may reconsider a request for a pre-vote. The followers notice the exit of
+/// their leader's process within this time of each other.
 const PRE_VOTE_FRESH: Duration = Duration::from_millis(50);
 
 /// Turns that take longer cause a warning. A normal turn takes microseconds, or milliseconds under
@@ -205,14 +213,14 @@ impl<S: StateMachine> Driver<S> {
             delayed: DelayedWrites::default(),
             held_appends: HeldAppends::default(),
             unwritten: Vec::new(),
-            sends: false,
+            has_queued_messages: false,
             inquirers: Vec::new(),
             time_offset_ms: 0,
             watchdog: Watchdog::default(),
             snapshot_watchdog: Watchdog::default(),
             leader_commit: LeaderCommit::default(),
             pre_vote: None,
-            followed: None,
+            entries_arrived_at: None,
             announce_at: None,
             committed: Index(0),
             leave,
@@ -231,7 +239,7 @@ impl<S: StateMachine> Driver<S> {
             if self.can_route_requests() && self.unpark() {
                 self.turn();
             }
-            // The answers of this turn may have made room.
+            // The answers of this turn may have made room for delayed writes.
             while !self.delayed.is_empty() && self.submit_delayed() {
                 self.write().await;
                 self.turn();
@@ -239,9 +247,10 @@ impl<S: StateMachine> Driver<S> {
             if self.leave_if_handed_over() {
                 self.turn();
             }
-            self.note_length(before);
+            self.log_long_turn(before);
             self.write().await;
         }
+
         self.stop_waiting();
         self.requests.stop_all();
         self.inbox.ends.requests.close();
@@ -252,7 +261,7 @@ impl<S: StateMachine> Driver<S> {
 
     /// Logs a long turn. A turn never waits, so a long turn means that the node has more work than
     /// its processor can do, which also delays its heartbeats.
-    fn note_length(&self, before: Instant) {
+    fn log_long_turn(&self, before: Instant) {
         let length = self.clock.now().since(before);
         if length >= TURN_LONG {
             tracing::warn!(node = %self.me, ms = length.as_millis(), "the main thread was busy, so heartbeats may be late");
@@ -324,6 +333,8 @@ impl<S: StateMachine> Driver<S> {
         self.requests.expire(now);
         self.watch_disk(now);
         self.outputs.budget.begin_turn(&mut self.replica);
+
+        // Give the replica the proposals and the time.
         if !self.proposals.is_empty() {
             let proposals = std::mem::take(&mut self.proposals);
             self.requests.proposed(StdInstant::now(), &self.outputs.stages);
@@ -336,9 +347,11 @@ impl<S: StateMachine> Driver<S> {
         if self.replica.next_deadline() <= now {
             self.replica.tick(now);
         }
+
+        // Let the replica work, and note its new state.
         let began = StdInstant::now();
         let Turn { send, persist, answers, snapshots, events } = self.replica.take();
-        let took = self.note_taken(began);
+        let times = self.record_apply_time(began);
         self.outputs.budget.publish(&self.replica.memory_use(), self.replica.room());
         self.outputs.budget.check_quota(self.replica.applied() == self.replica.node().last().index);
         self.outputs.identity.learn(self.replica.cluster_id(), used(&self.replica));
@@ -350,24 +363,29 @@ impl<S: StateMachine> Driver<S> {
             trace.note_turn(self.replica.node(), &events);
             trace.note_sent(&send);
         }
-        self.sends |= !send.is_empty();
+
+        // Send the messages, and queue the write.
+        self.has_queued_messages |= !send.is_empty();
         self.outputs.peers.send(send);
         self.announce_commit(now);
         if let Some(persist) = persist {
             self.watchdog.started(now, persist.seq);
-            let origin = Origin { wanted: took.1, followed: self.followed };
+            let origin = Origin { wanted: times.ended, followed: self.entries_arrived_at };
             self.unwritten.push((persist, origin));
         }
-        self.followed = None;
-        // Another thread can read an answer at once, and completes it with what the driver has published.
+        self.entries_arrived_at = None;
+
+        // Publish before answering: another thread can read an answer at once, and completes it
+        // with the published data.
         self.publish(events);
         self.publish_applied();
         self.log_user_changes();
         for answer in answers {
             self.inspect(&answer);
-            self.requests.answer(answer, took, &self.outputs.stages);
+            self.requests.answer(answer, times, &self.outputs.stages);
         }
         self.keep_unread_history();
+
         for job in snapshots {
             self.counters.count_received(job.received_bytes());
             assert!(
@@ -404,27 +422,31 @@ impl<S: StateMachine> Driver<S> {
 
     /// Returns when the replica began and ended its work. Records the time if an entry was
     /// committed.
-    fn note_taken(&mut self, began: StdInstant) -> (StdInstant, StdInstant) {
-        let (ended, committed) = (StdInstant::now(), self.replica.node().commit_index());
+    fn record_apply_time(&mut self, began: StdInstant) -> TurnTimes {
+        let ended = StdInstant::now();
+        let committed = self.replica.node().commit_index();
         if self.committed != committed {
             self.committed = committed;
             self.outputs.stages.apply.record_between(began, ended);
         }
-        (began, ended)
+        TurnTimes { began, ended }
     }
 
     /// Passes data that must become durable to the log's writer, whose thread syncs it. During a
     /// slow sync, the driver continues and a leader sends its heartbeats. Messages are sent before
-    /// the local write begins, so that the followers write at the same time. A commit needs at
-    /// least one of them.
+    /// the local write begins, so that the followers write at the same time: a commit must wait for
+    /// a follower anyway.
     async fn write(&mut self) {
-        let sends_first = std::mem::take(&mut self.sends) && !self.unwritten.is_empty();
+        let sends_first =
+            std::mem::take(&mut self.has_queued_messages) && !self.unwritten.is_empty();
         if self.replica.has_more_results() {
-            // The connections send the results of this turn and read their sockets before the next turn. The
-            // driver's expired timer would end a yield of its own task before the runtime checks the sockets.
+            // Let the connections send the results of this turn and read their sockets before the
+            // next turn. A separate task yields, because the driver's expired timer would wake the
+            // driver's own task before the runtime has checked the sockets.
             JoinSet::from_iter([tokio::task::yield_now()]).join_all().await;
         } else if sends_first || !self.inbox.ends.requests.is_empty() {
-            // Returns after every task with pending work has run. Other threads could send requests without a pause.
+            // Let every task with pending work run. Without this yield, other threads that send
+            // requests without a pause could keep the driver running.
             tokio::task::yield_now().await;
         }
         for (persist, origin) in self.unwritten.drain(..) {
@@ -435,6 +457,7 @@ impl<S: StateMachine> Driver<S> {
         }
     }
 
+    /// Handles the events of a turn, and publishes the view if it has changed.
     fn publish(&mut self, events: Vec<Event>) {
         let before = self.view;
         if !events.is_empty() {
@@ -541,7 +564,7 @@ impl<S: StateMachine> Driver<S> {
                 self.pre_vote = Some((now, message.clone()));
             }
             if matches!(&message.body, Body::Append(append) if !append.entries.is_empty()) {
-                self.followed.get_or_insert_with(StdInstant::now);
+                self.entries_arrived_at.get_or_insert_with(StdInstant::now);
                 self.on_entries(now, message);
                 continue;
             }
@@ -559,6 +582,7 @@ impl<S: StateMachine> Driver<S> {
         }
     }
 
+    /// Tells the replica that a peer's process has exited.
     fn on_gone(&mut self, peer: NodeId) {
         // The peer's earlier messages are processed first. Otherwise they would later count as a
         // sign that the peer is alive.
@@ -582,16 +606,14 @@ impl<S: StateMachine> Driver<S> {
     /// earlier time. Most messages move the deadline to a later time, and then one unnecessary
     /// wake-up costs less than changing the timer for every message.
     fn arm(&mut self) {
-        let stop_at = self.stopping.map(|Stopping { until, hands_over, .. }| {
-            hands_over.map_or(until, |again| again.min(until))
-        });
-        let look_again = (!self.delayed.is_empty() || !self.held_appends.is_empty())
+        let stop_at = self.stopping.map(Stopping::next_deadline);
+        let poll_at = (!self.delayed.is_empty() || !self.held_appends.is_empty())
             .then(|| self.clock.now().after(DELAYED_LOOK_AGAIN));
         let others = [
             self.requests.next_deadline(),
             self.watchdog.next_deadline(),
             stop_at,
-            look_again,
+            poll_at,
             self.announce_at,
         ];
         let deadline =

@@ -61,6 +61,7 @@ pub(crate) struct Handle {
 #[derive(Debug)]
 pub(crate) struct Pending {
     ended: oneshot::Receiver<ReplyMessage>,
+    /// The result if the driver exits before it answers.
     lost: Rejection,
     stages: Arc<WriteLatency>,
     answers: Arc<AnswerCounters>,
@@ -72,11 +73,12 @@ pub(crate) struct Pending {
 pub(crate) enum Inquiry {
     /// Asks for the node's status, and for the digest of its state machine at the same entry.
     Status(oneshot::Sender<(Status, Option<u64>)>),
-    /// With `all`, the node records every append and heartbeat from now on.
+    /// Asks for the trace. With `all`, the node records every append and heartbeat from now on.
     Trace { all: bool, reply: oneshot::Sender<raft_api::pb::GetMessageTraceResponse> },
     /// Keeps the log's time this many milliseconds ahead of the wall clock. Only tests do this.
     TimeOffset(u64, oneshot::Sender<()>),
-    /// The driver drops the function while a snapshot replaces the state.
+    /// Reads the state machine. While a snapshot replaces the state, the driver drops the function
+    /// without calling it.
     Machine(MachineReader),
 }
 
@@ -150,7 +152,8 @@ impl NodeView {
         let members_as_of = node.membership_as_of().index;
         let removed = left || node.is_removed();
         let is_member = !removed && members.contains(node.id());
-        // A member that was added learns from its leader that its own disk is meant.
+        // Only a voter counts here. A learner that was just added has yet to learn from the leader
+        // that the configuration means its data directory.
         let is_replacement = !node.is_own_member() && members.is_voter(node.id());
         let has_lost_data = is_member && (is_replacement || node.has_lost_entries());
         Self { is_member, has_lost_data, removed, members_as_of, ..self }
@@ -204,8 +207,13 @@ impl Handle {
             stages,
             answers: Arc::default(),
         };
-        let (requests, inquiries) = (requests_end, inquiries_end);
-        (handle, DriverChannels { requests, inquiries, view: view_end, signals })
+        let ends = DriverChannels {
+            requests: requests_end,
+            inquiries: inquiries_end,
+            view: view_end,
+            signals,
+        };
+        (handle, ends)
     }
 
     /// Appends a command to the log and waits for its result.
@@ -222,12 +230,16 @@ impl Handle {
         replies: BatchReplies,
         stream: u64,
     ) -> Option<OwnedSemaphorePermit> {
-        let places = take(&self.batched, replies.unanswered());
+        let queue_slots = take(&self.batched, replies.unanswered());
         let reply_channel = ReplyChannel::Batch(replies);
         let taken = match batch {
-            Ok(batch) if places.is_some() => {
+            Ok(batch) if queue_slots.is_some() => {
                 let request = ClientRequest::new(batch, reply_channel);
-                self.hand_over(ClientRequest { stream: Some(stream), _places: places, ..request })
+                self.enqueue(ClientRequest {
+                    stream: Some(stream),
+                    _queue_slots: queue_slots,
+                    ..request
+                })
             }
             Ok(_) => Err((Rejection::Replica(Refused::Overloaded), reply_channel)),
             Err(rejection) => Err((rejection, reply_channel)),
@@ -238,8 +250,8 @@ impl Handle {
     /// Whether there is currently room for a batch of this many requests and bytes.
     pub(crate) fn has_room_for(&self, count: usize, bytes: usize) -> bool {
         let (cost, is_small) = cost(count, bytes);
-        let is_there = |bytes: &LimitedSemaphore| cost <= bytes.current().available_permits();
-        let has_bytes = is_there(&self.bytes) || (is_small && is_there(&self.bytes_of_small));
+        let fits = |bytes: &LimitedSemaphore| cost <= bytes.current().available_permits();
+        let has_bytes = fits(&self.bytes) || (is_small && fits(&self.bytes_of_small));
         self.requests.capacity() > 0 && count <= self.batched.available_permits() && has_bytes
     }
 
@@ -378,10 +390,11 @@ impl Handle {
         let (answer, ended) = oneshot::channel();
         let taken = self.check_size(operation.bytes()).and_then(|()| {
             let request = ClientRequest::new(operation, ReplyChannel::Waits(answer));
-            self.hand_over(request).map_err(|(rejection, _reply_channel)| rejection)
+            self.enqueue(request).map_err(|(rejection, _reply_channel)| rejection)
         });
         let permit = taken.inspect_err(|rejection| self.answers.count(kind, Some(rejection)))?;
-        let (stages, answers) = (Arc::clone(&self.stages), Arc::clone(&self.answers));
+        let stages = Arc::clone(&self.stages);
+        let answers = Arc::clone(&self.answers);
         Ok(Pending { ended, lost, stages, answers, kind, _permit: permit })
     }
 
@@ -395,13 +408,15 @@ impl Handle {
         let bytes = operation.bytes();
         let reply_channel = ReplyChannel::Calls(responder);
         let taken = match self.check_size(bytes) {
-            Ok(()) => self.hand_over(ClientRequest::new(operation, reply_channel)),
+            Ok(()) => self.enqueue(ClientRequest::new(operation, reply_channel)),
             Err(rejection) => Err((rejection, reply_channel)),
         };
         taken.map_err(|(rejection, reply_channel)| reply_channel.send_reply(Err(rejection))).ok()
     }
 
-    fn hand_over(
+    /// Reserves a request's memory, and puts the request into the driver's channel. An error
+    /// returns the reply channel, so that the caller can send the rejection.
+    fn enqueue(
         &self,
         request: ClientRequest,
     ) -> Result<OwnedSemaphorePermit, (Rejection, ReplyChannel)> {

@@ -11,30 +11,35 @@ use crate::identity::{LEVEL_MAX, used};
 
 impl<S: StateMachine> Driver<S> {
     pub(super) fn on_request(&mut self, request: ClientRequest) {
-        if self.stopping.is_some_and(|stopping| stopping.hands_over.is_none()) {
-            return request.reply_channel.send_reply(Err(Rejection::Stopping));
+        if self.stopping.is_some_and(|stopping| stopping.transfer_at.is_none()) {
+            request.reply_channel.send_reply(Err(Rejection::Stopping));
+            return;
         }
         if self.is_disk_behind() && request.operation.kind() == OperationKind::Admin {
-            return request.reply_channel.send_reply(Err(Rejection::Replica(Refused::Overloaded)));
+            request.reply_channel.send_reply(Err(Rejection::Replica(Refused::Overloaded)));
+            return;
         }
         if self.must_delay(&request) {
-            return self.delayed.push(self.clock.now(), request);
+            self.delayed.push(self.clock.now(), request);
+            return;
         }
-        self.admit(request);
+        self.submit_or_park(request);
     }
 
     /// Submits a request, or lets it wait for a leader.
-    fn admit(&mut self, request: ClientRequest) {
+    fn submit_or_park(&mut self, request: ClientRequest) {
         if request.reply_channel.is_gone() {
             return; // The client has disconnected, and the request had no effect.
         }
         if !self.can_route_requests() {
             if request.operation.needs_leader() {
-                return self.requests.park(self.clock.now(), request);
+                self.requests.park(self.clock.now(), request);
+                return;
             }
             if self.has_no_state() && matches!(request.operation, Operation::Query { .. }) {
                 // Another node may have the state, so the client must not wait here.
-                return request.reply_channel.send_reply(Err(Rejection::NoState));
+                request.reply_channel.send_reply(Err(Rejection::NoState));
+                return;
             }
         }
         self.submit(request);
@@ -56,7 +61,8 @@ impl<S: StateMachine> Driver<S> {
                 || self.waits_for_state(request))
     }
 
-    /// Whether the leader's state is too old to judge a write, or an earlier write that waits.
+    /// Whether a write must wait until the leader's state is up to date: the old state might
+    /// wrongly refuse the write, or an earlier write already waits.
     fn waits_for_state(&self, request: &ClientRequest) -> bool {
         let Operation::Propose(writes) = &request.operation else { return false };
         let must_wait = |command| !self.delayed.is_empty() || self.replica.may_refuse(command);
@@ -79,15 +85,19 @@ impl<S: StateMachine> Driver<S> {
             return false;
         }
         let mut any = false;
-        while let Some(request) = if self.is_leader() {
+        while let Some(request) = self.take_delayed() {
+            any = true;
+            self.submit_or_park(request);
+        }
+        any
+    }
+
+    fn take_delayed(&mut self) -> Option<ClientRequest> {
+        if self.is_leader() {
             self.delayed.take(self.requests.large_bytes())
         } else {
             self.delayed.take_any()
-        } {
-            any = true;
-            self.admit(request);
         }
-        any
     }
 
     /// The most memory that an entry of this size needs: in the log, and in the state.
@@ -99,13 +109,13 @@ impl<S: StateMachine> Driver<S> {
         self.view.leader == Some(self.me)
     }
 
+    /// Passes a request to the replica. Writes are collected, and proposed together in the turn.
     pub(super) fn submit(&mut self, request: ClientRequest) {
         if matches!(request.operation, Operation::Upgrade)
             && let Some(why) = self.obstacle_to_upgrade()
         {
-            return request
-                .reply_channel
-                .send_reply(Err(Rejection::Replica(Refused::Invalid(why))));
+            request.reply_channel.send_reply(Err(Rejection::Replica(Refused::Invalid(why))));
+            return;
         }
         let (token, operation) = self.requests.admit(request);
         match operation {
@@ -144,7 +154,8 @@ impl<S: StateMachine> Driver<S> {
     /// Returns why this leader must not raise the level of the formats yet. A follower does not
     /// check this, and refers the client to the leader.
     fn obstacle_to_upgrade(&self) -> Option<String> {
-        let (node, wanted) = (self.replica.node(), self.outputs.identity.supported());
+        let node = self.replica.node();
+        let wanted = self.outputs.identity.supported();
         if node.leader() != Some(self.me) || used(&self.replica).covers(wanted) {
             return None;
         }

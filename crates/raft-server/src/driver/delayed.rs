@@ -1,8 +1,8 @@
 //! Writes that wait until the leader can append them.
 //!
-//! A leader appends large writes only within a [`window`]. So a small write never waits behind all the large
-//! writes of other clients. It also delays writes if the log must not grow. A write waits as long as its sender allows,
-//! and only while its sender waits for the answer.
+//! A leader appends large writes only within a [`window`], so that a small write never waits behind
+//! all the large writes of other clients. The leader also delays writes if the log must not grow. A
+//! write waits as long as its sender allows, and only while its sender waits for the answer.
 
 mod window;
 
@@ -21,7 +21,7 @@ use crate::memory::budget::MemoryBudget;
 /// while the leader still works on the others.
 const LARGE_IN_TURN_MAX: usize = 1 << 20;
 
-/// The interval at which the driver looks for writes that must wait no longer.
+/// The interval at which the driver removes expired and abandoned writes.
 const SWEEP_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Delayed writes, and the limits that decide how long they wait. The limit for all requests in
@@ -33,8 +33,10 @@ pub(super) struct DelayedWrites {
     large: VecDeque<Delayed>,
     /// The number of writes in `large` of each stream.
     streams: BTreeMap<u64, usize>,
-    /// The number of bytes by which the log may grow through small and through large writes.
-    room: [u64; 2],
+    /// The number of bytes by which the log may grow through small writes.
+    room_for_small: u64,
+    /// The number of bytes by which the log may grow through large writes.
+    room_for_large: u64,
     /// The size of the large writes in this turn.
     in_turn: usize,
     window: LargeWindow,
@@ -42,7 +44,7 @@ pub(super) struct DelayedWrites {
     window_max: usize,
     /// When the turn began.
     now: Instant,
-    /// When the driver last looked for writes that must wait no longer.
+    /// When the driver last removed expired and abandoned writes.
     swept: Instant,
 }
 
@@ -58,7 +60,8 @@ impl Default for DelayedWrites {
             small: VecDeque::new(),
             large: VecDeque::new(),
             streams: BTreeMap::new(),
-            room: [u64::MAX; 2],
+            room_for_small: u64::MAX,
+            room_for_large: u64::MAX,
             in_turn: 0,
             window: LargeWindow::default(),
             window_max: usize::MAX,
@@ -77,10 +80,12 @@ pub(super) fn large_bytes(operation: &Operation) -> usize {
 }
 
 impl DelayedWrites {
-    /// Begins a turn. Learns the time, how much the log may grow now, and the size of all large writes without an answer.
+    /// Updates the limits for a new turn. `in_progress` is the size of all unanswered large writes.
     pub(super) fn begin_turn(&mut self, now: Instant, budget: &MemoryBudget, in_progress: usize) {
-        (self.now, self.in_turn) = (now, 0);
-        self.room = [budget.room(true), budget.room(false)];
+        self.now = now;
+        self.in_turn = 0;
+        self.room_for_small = budget.room(true);
+        self.room_for_large = budget.room(false);
         self.window_max = budget.for_buffers();
         self.expire(now);
         self.window.note_load(now, in_progress, self.large.len());
@@ -98,7 +103,8 @@ impl DelayedWrites {
         } else {
             self.in_turn += bytes;
         }
-        self.room = self.room.map(|room| room.saturating_sub(memory));
+        self.room_for_small = self.room_for_small.saturating_sub(memory);
+        self.room_for_large = self.room_for_large.saturating_sub(memory);
     }
 
     /// Whether a write must wait. `in_progress` is the size of all large writes without an answer.
@@ -107,7 +113,7 @@ impl DelayedWrites {
             return true;
         }
         if large_bytes(&request.operation) == 0 {
-            return !self.small.is_empty() || self.room[0] == 0;
+            return !self.small.is_empty() || self.room_for_small == 0;
         }
         !self.large.is_empty() || !self.has_room_for_large(in_progress)
     }
@@ -129,7 +135,7 @@ impl DelayedWrites {
 
     /// Removes and returns the next write that the leader can append now. Small writes come first.
     pub(super) fn take(&mut self, in_progress: usize) -> Option<ClientRequest> {
-        if self.room[0] != 0
+        if self.room_for_small != 0
             && let Some(delayed) = self.small.pop_front()
         {
             return Some(delayed.request);
@@ -142,8 +148,8 @@ impl DelayedWrites {
         self.small.pop_front().map(|delayed| delayed.request).or_else(|| self.take_large())
     }
 
-    /// Refuses the writes whose time is over, and removes those whose senders are gone. The memory of the
-    /// latter no longer counts for the limit of all requests.
+    /// Refuses expired writes, and removes the writes whose senders are gone. An abandoned write
+    /// must not stay, because its memory no longer counts for the limit of all requests.
     fn expire(&mut self, now: Instant) {
         if now.since(self.swept) < SWEEP_INTERVAL {
             return;
@@ -172,7 +178,7 @@ impl DelayedWrites {
 
     fn has_room_for_large(&self, in_progress: usize) -> bool {
         let max = self.window.bytes(self.now).min(self.window_max);
-        self.room[1] != 0 && in_progress < max && self.in_turn < LARGE_IN_TURN_MAX
+        self.room_for_large != 0 && in_progress < max && self.in_turn < LARGE_IN_TURN_MAX
     }
 
     /// Whether an earlier write of the same stream waits among the large writes.
@@ -222,10 +228,10 @@ mod tests {
     use crate::handle::{PATIENCE_DEFAULT, ReplyChannel, ReplyMessage, Write};
 
     fn write(len: usize, stream: Option<u64>) -> ClientRequest {
-        ClientRequest { stream, ..patient_write(len, PATIENCE_DEFAULT).0 }
+        ClientRequest { stream, ..write_with_delay_max(len, PATIENCE_DEFAULT).0 }
     }
 
-    fn patient_write(
+    fn write_with_delay_max(
         len: usize,
         patience: Duration,
     ) -> (ClientRequest, oneshot::Receiver<ReplyMessage>) {
@@ -302,11 +308,13 @@ mod tests {
     /// If the log must not grow at all, all writes wait in their order.
     #[test]
     fn writes_wait_while_the_log_must_not_grow() {
-        let mut writes = DelayedWrites { room: [0, 0], ..DelayedWrites::default() };
+        let mut writes =
+            DelayedWrites { room_for_small: 0, room_for_large: 0, ..DelayedWrites::default() };
         let all = [(1, Some(1)), (10_000, Some(1)), (2, Some(1)), (3, None)];
         assert!(send(&mut writes, 0, &all).is_empty());
         assert!(take_all(&mut writes, 0).is_empty());
-        writes.room = [100, 100];
+        writes.room_for_small = 100;
+        writes.room_for_large = 100;
         assert_eq!(take_all(&mut writes, 0), [1, 3, 10_000, 2]);
     }
 
@@ -317,7 +325,7 @@ mod tests {
         for len in [1, 10_000] {
             let mut writes = DelayedWrites::default();
             let [mut patient, mut hurried, gone] = [4, 2, 4].map(|patience| {
-                let (request, ended) = patient_write(len, hours(patience));
+                let (request, ended) = write_with_delay_max(len, hours(patience));
                 writes.push(Instant(0), ClientRequest { stream: Some(1), ..request });
                 ended
             });

@@ -116,12 +116,14 @@ impl Reporter {
         }
     }
 
-    /// Tells the user of a node that campaigns if too few of the `voters` run. `absent` are those without a connection.
+    /// Logs that this candidate reaches too few of the `voters`. `absent` are the voters without a
+    /// connection.
     pub(super) fn report_absent(&mut self, voters: usize, absent: Vec<NodeId>) {
         let present = voters - absent.len();
         let needed = voters / 2 + 1;
-        if let Some(first) =
-            absent.first().filter(|_| present < needed && absent != self.absent_voters)
+        if present < needed
+            && absent != self.absent_voters
+            && let Some(first) = absent.first()
         {
             let peers = absent.iter().map(NodeId::to_string).collect::<Vec<_>>().join(",");
             tracing::info!(
@@ -158,7 +160,8 @@ impl Reporter {
             // A separate event reports the new leader, if the node knows it.
             Event::Became { role, term } => *view = NodeView { role, term, leader: None, ..*view },
             Event::LeaderChanged { leader, term } => {
-                (view.leader, view.term) = (leader, term);
+                view.leader = leader;
+                view.term = term;
                 self.count_leader(leader, term);
                 if leader.is_some() {
                     self.absent_voters.clear();

@@ -82,7 +82,8 @@ impl LeaderCommit {
     /// Resets the number of heartbeats, because a new leader first has to find out which entries
     /// this node lacks.
     pub(super) fn on_new_leader(&mut self) {
-        (self.heartbeats, self.was_ignored) = (0, false);
+        self.heartbeats = 0;
+        self.was_ignored = false;
     }
 
     /// Notes whether an event shows that this node and its leader ignore each other.
@@ -91,7 +92,8 @@ impl LeaderCommit {
         | Event::Dropped { from: peer, reason: DropReason::OtherDisk { .. } } = event
             && leader == Some(*peer)
         {
-            (self.heartbeats, self.was_ignored) = (0, true);
+            self.heartbeats = 0;
+            self.was_ignored = true;
         }
     }
 
@@ -118,10 +120,10 @@ impl<S: StateMachine> Driver<S> {
     fn health(&mut self) -> NodeHealth {
         let status = self.replica.status(self.clock.now());
         let leads = status.leader == Some(self.me);
-        let hears_node =
+        let is_connected =
             |leader| self.outputs.peers.reachability(leader) == Reachability::Connected;
         let follows = self.leader_commit.heartbeats >= HEARTBEATS_MIN
-            && status.leader.is_some_and(hears_node);
+            && status.leader.is_some_and(is_connected);
         // A new leader commits its whole log with its first own entry.
         let node = self.replica.node();
         let is_new = leads && node.id_at(status.commit).is_none_or(|it| it.term < node.term());

@@ -36,7 +36,8 @@ impl<S: StateMachine> Driver<S> {
         self.replica.keep_history_from(self.inbox.ends.signals.unread_from.load(Ordering::Relaxed));
     }
 
-    /// Publishes the users at the start, and whether the node may decide by them. This must precede the first call.
+    /// Publishes the users at the start, and whether they are recent enough for checking the rights
+    /// of clients. This must happen before the node serves its first call.
     pub(crate) fn publish_start(&self) {
         self.publish_applied();
         let has_kept_users = self.store().is_some() && !self.replica.has_unapplied_rights();
@@ -79,7 +80,10 @@ impl<S: StateMachine> Driver<S> {
 
     /// The key-value store. `None` for another state machine, and while a snapshot replaces the state.
     fn store(&self) -> Option<&Store> {
+        if self.replica.is_loading() {
+            return None;
+        }
         let machine: &dyn Any = self.replica.machine();
-        machine.downcast_ref().map(KvStore::store).filter(|_| !self.replica.is_loading())
+        machine.downcast_ref().map(KvStore::store)
     }
 }

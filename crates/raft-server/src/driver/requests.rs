@@ -9,6 +9,7 @@ use raft_etcd::Inspection;
 use raft_replica::{Answer, Outcome, Refused};
 use tokio::sync::oneshot;
 
+use super::TurnTimes;
 use super::delayed::large_bytes;
 use crate::handle::{
     ClientRequest, Operation, Rejection, ReplyChannel, ReplyMessage, SharedInspection,
@@ -19,20 +20,21 @@ use crate::latency::{StdInstant, WriteLatency};
 /// the answer of the replica. The request of a disconnected client keeps its place only until then.
 #[derive(Debug, Default)]
 pub(super) struct Requests {
-    last: u64,
+    /// The last token that was given to a request.
+    last_token: u64,
     /// The last token that was passed to the replica.
-    seen: u64,
+    last_proposed: u64,
     /// Requests that wait for the replica, by their last tokens.
     open: BTreeMap<Token, OpenRequest>,
-    /// Requests that wait for a leader, in the order of their arrival and therefore of `until`.
+    /// Requests that wait for a leader, in the order of their arrival and so of their deadlines.
     parked: VecDeque<Parked>,
     /// The memory of the requests in `parked`.
     parked_bytes: usize,
     /// The size of all large writes in `open`.
     large_bytes: usize,
-    /// An open write, during which no other large write has been open.
+    /// The write that measures the time of a commit. No other large write has been open with it.
     measured: Option<Token>,
-    /// The time that the last such write took.
+    /// The result of the last measurement.
     commit_time: Option<Duration>,
 }
 
@@ -40,7 +42,7 @@ pub(super) struct Requests {
 struct OpenRequest {
     reply_channel: ReplyChannel,
     /// The answer if the process exits before the replica answers.
-    cut_short: Rejection,
+    rejection_at_exit: Rejection,
     /// For a write: when its current stage began.
     since: Option<StdInstant>,
     /// The number of its writes that were applied.
@@ -59,8 +61,9 @@ struct Parked {
 /// The maximum memory of parked requests. Further requests are refused as overloaded.
 const PARKED_BYTES_MAX: usize = 64 << 20;
 
-/// How long a request waits for a leader. The refusal reaches the project's own client before its first attempt ends,
-/// so that it asks other nodes. The client and the services repeat the request until its deadline.
+/// How long a request waits for a leader. This is shorter than the first attempt of raft-sdk's
+/// client, so the client gets the refusal and asks other nodes. The client and the services repeat
+/// the request until its deadline.
 const PARKED_FOR: Duration = Duration::from_millis(500);
 
 impl Requests {
@@ -68,7 +71,7 @@ impl Requests {
     /// token and the following ones.
     pub(super) fn admit(&mut self, request: ClientRequest) -> (Token, Operation) {
         let ClientRequest { operation, reply_channel, since, .. } = request;
-        let cut_short = match &operation {
+        let rejection_at_exit = match &operation {
             Operation::Propose(..)
             | Operation::ChangeMembership(_)
             | Operation::Transfer { .. }
@@ -82,17 +85,26 @@ impl Requests {
             Operation::Inspect { inspection, .. } => Some(inspection.clone()),
             _ => None,
         };
-        let token = Token(self.last + 1);
-        self.last += reply_channel.unanswered() as u64;
+
+        let token = Token(self.last_token + 1);
+        self.last_token += reply_channel.unanswered() as u64;
         let since = matches!(operation, Operation::Propose(..)).then_some(since);
         let large_bytes = large_bytes(&operation);
+        // A large write ends a running measurement. A write begins a new measurement only if no
+        // other large write is open.
         if since.is_some() && (large_bytes != 0 || self.measured.is_none()) {
-            self.measured = (self.large_bytes == 0).then_some(Token(self.last));
+            self.measured = (self.large_bytes == 0).then_some(Token(self.last_token));
         }
         self.large_bytes += large_bytes;
-        let open =
-            OpenRequest { reply_channel, cut_short, since, applied: 0, large_bytes, inspection };
-        self.open.insert(Token(self.last), open);
+        let open = OpenRequest {
+            reply_channel,
+            rejection_at_exit,
+            since,
+            applied: 0,
+            large_bytes,
+            inspection,
+        };
+        self.open.insert(Token(self.last_token), open);
         (token, operation)
     }
 
@@ -104,23 +116,17 @@ impl Requests {
 
     /// Records that all writes since the last call are now appended to the log.
     pub(super) fn proposed(&mut self, now: StdInstant, stages: &WriteLatency) {
-        let first = Token(self.seen + 1);
+        let first = Token(self.last_proposed + 1);
         let writes = self.open.range_mut(first..).filter_map(|(_, open)| {
             let waited = now.saturating_duration_since(mem::replace(open.since.as_mut()?, now));
             Some((waited, open.reply_channel.unanswered() as u64))
         });
         stages.queue.record_counted(writes);
-        self.seen = self.last;
+        self.last_proposed = self.last_token;
     }
 
-    /// Passes the replica's answer to the client. `took` is the time at which the replica's turn
-    /// began and ended.
-    pub(super) fn answer(
-        &mut self,
-        answer: Answer,
-        took: (StdInstant, StdInstant),
-        stages: &WriteLatency,
-    ) {
+    /// Passes the replica's answer to the client.
+    pub(super) fn answer(&mut self, answer: Answer, turn: TurnTimes, stages: &WriteLatency) {
         let Answer { token, outcome } = answer;
         let (&last, open) = self.open.range_mut(token..).next().expect("a request ends once");
         let is_applied = matches!(outcome, Outcome::Applied { .. } | Outcome::SessionOpened { .. });
@@ -129,7 +135,9 @@ impl Requests {
             Outcome::Refused(refused) => Err(Rejection::Replica(refused)),
             outcome => Ok(outcome),
         };
-        let mut reply = Some(ReplyMessage { ended, applied: is_applied.then_some(took.1) });
+        let mut reply = Some(ReplyMessage { ended, applied: is_applied.then_some(turn.ended) });
+
+        // A batch stays open until all its requests have their answers.
         if let ReplyChannel::Batch(batch) = &mut open.reply_channel
             && let Some(reply) = reply.take()
         {
@@ -138,11 +146,14 @@ impl Requests {
                 return;
             }
         }
+
         let open = self.open.remove(&last).expect("the request is open");
         self.large_bytes -= open.large_bytes;
         let is_measured = self.measured.take_if(|measured| *measured == last).is_some();
-        if let Some(since) = open.since.filter(|_| open.applied != 0) {
-            let commit_time = took.0.saturating_duration_since(since);
+        if open.applied != 0
+            && let Some(since) = open.since
+        {
+            let commit_time = turn.began.saturating_duration_since(since);
             stages.commit.record_counted([(commit_time, open.applied)]);
             if is_measured {
                 self.commit_time = Some(commit_time);
@@ -220,9 +231,10 @@ impl Requests {
     pub(super) fn stop_all(&mut self) {
         self.stop_parked();
         self.large_bytes = 0;
-        for OpenRequest { reply_channel, cut_short, .. } in mem::take(&mut self.open).into_values()
+        for OpenRequest { reply_channel, rejection_at_exit, .. } in
+            mem::take(&mut self.open).into_values()
         {
-            reply_channel.send_reply(Err(cut_short));
+            reply_channel.send_reply(Err(rejection_at_exit));
         }
     }
 }
@@ -294,7 +306,8 @@ mod tests {
             let outcome =
                 Outcome::Applied { id: LogId::ZERO, result: Bytes::new(), duplicate: false };
             let now = StdInstant::now();
-            requests.answer(Answer { token, outcome }, (now, now), &WriteLatency::default());
+            let turn = TurnTimes { began: now, ended: now };
+            requests.answer(Answer { token, outcome }, turn, &WriteLatency::default());
             requests.take_commit_time().is_some()
         };
         tokens.into_iter().map(answer).collect()

@@ -18,7 +18,14 @@ pub(super) struct Stopping {
     pub(super) until: Instant,
     /// When a leader next tries to transfer leadership. `None` if no transfer is needed or it is
     /// over.
-    pub(super) hands_over: Option<Instant>,
+    pub(super) transfer_at: Option<Instant>,
+}
+
+impl Stopping {
+    /// When the driver must wake up to continue the stop.
+    pub(super) fn next_deadline(self) -> Instant {
+        self.transfer_at.map_or(self.until, |transfer_at| transfer_at.min(self.until))
+    }
 }
 
 /// How long the node waits for open requests, after the transfer of leadership.
@@ -35,6 +42,7 @@ const HAND_OVER_ANYWAY: Duration = Duration::from_millis(2500);
 /// cluster whose nodes all stop at the same time stops quickly.
 const ALONE_MAX: Duration = Duration::from_secs(1);
 
+/// The interval between two attempts to transfer leadership.
 const HAND_OVER_AGAIN: Duration = Duration::from_millis(10);
 
 impl<S: StateMachine> Driver<S> {
@@ -42,7 +50,7 @@ impl<S: StateMachine> Driver<S> {
     pub(super) fn is_done(&self) -> bool {
         let now = self.clock.now();
         self.stopping.is_some_and(|stopping| {
-            stopping.hands_over.is_none() && (stopping.until <= now || self.requests.is_empty())
+            stopping.transfer_at.is_none() && (stopping.until <= now || self.requests.is_empty())
         })
     }
 
@@ -50,10 +58,10 @@ impl<S: StateMachine> Driver<S> {
     /// queue. Afterwards their clients are referred to the new leader.
     pub(super) fn on_stop(&mut self) {
         let now = self.clock.now();
-        let hands_over =
+        let needs_transfer =
             self.view.role == RoleName::Leader && self.replica.node().membership().voters.len() > 1;
-        let hands_over = hands_over.then_some(now);
-        self.stopping = Some(Stopping { since: now, until: now.after(HAND_OVER_MAX), hands_over });
+        let transfer_at = needs_transfer.then_some(now);
+        self.stopping = Some(Stopping { since: now, until: now.after(HAND_OVER_MAX), transfer_at });
     }
 
     /// Asks the core to transfer leadership, if a suitable successor exists. The driver repeats
@@ -62,13 +70,13 @@ impl<S: StateMachine> Driver<S> {
     /// passed.
     fn hand_over(&mut self, now: Instant, transfer_readiness: TransferReadiness) {
         let Some(stopping) = &mut self.stopping else { return };
-        stopping.hands_over = Some(now.after(HAND_OVER_AGAIN));
-        let may = match transfer_readiness {
+        stopping.transfer_at = Some(now.after(HAND_OVER_AGAIN));
+        let may_transfer = match transfer_readiness {
             TransferReadiness::Ready => true,
             TransferReadiness::NoQuorum => stopping.since.after(HAND_OVER_ANYWAY) <= now,
             TransferReadiness::Nobody => false,
         };
-        if may && !self.handing_over {
+        if may_transfer && !self.handing_over {
             let (answer, _) = oneshot::channel();
             let reply_channel = ReplyChannel::Waits(answer);
             self.submit(ClientRequest::new(Operation::Transfer { to: None }, reply_channel));
@@ -80,20 +88,20 @@ impl<S: StateMachine> Driver<S> {
     /// Returns whether the replica may have to process a request for a transfer.
     pub(super) fn leave_if_handed_over(&mut self) -> bool {
         let now = self.clock.now();
-        let Some(Stopping { since, until, hands_over }) = self.stopping else { return false };
+        let Some(Stopping { since, until, transfer_at }) = self.stopping else { return false };
         if self.leave.is_cancelled() {
             return false;
         }
-        let successor = self.view.leader.is_some_and(|leader| leader != self.me);
-        let due = hands_over.is_some_and(|at| at <= now);
+        let has_successor = self.view.leader.is_some_and(|leader| leader != self.me);
+        let due = transfer_at.is_some_and(|at| at <= now);
         let transfer_readiness =
             if due { self.replica.node().transfer_readiness() } else { TransferReadiness::Ready };
         let alone =
             transfer_readiness == TransferReadiness::Nobody && since.after(ALONE_MAX) <= now;
-        if hands_over.is_none() || successor || alone || until <= now {
+        if transfer_at.is_none() || has_successor || alone || until <= now {
             self.leave.cancel();
             let until = now.after(DRAIN_MAX);
-            self.stopping = Some(Stopping { since, until, hands_over: None });
+            self.stopping = Some(Stopping { since, until, transfer_at: None });
             self.stop_waiting();
         } else if due {
             self.hand_over(now, transfer_readiness);

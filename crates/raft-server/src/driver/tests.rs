@@ -28,7 +28,9 @@ fn with_log(dir: &Path, bootstrap: Membership) -> (Driver<KvStore>, Wal) {
     std::fs::write(&file, "cluster: {name: test}\nnodes: [{id: 1, addr: '127.0.0.1:7001'}]\n")
         .unwrap();
     let config = ClusterSpec::load(&file).unwrap();
-    let (cluster, me, clock) = (config.cluster_id(), NodeId(1), Clock::start());
+    let cluster = config.cluster_id();
+    let me = NodeId(1);
+    let clock = Clock::start();
     let options = Options {
         cluster,
         cluster_name: config.name.clone(),
@@ -51,8 +53,10 @@ fn with_log(dir: &Path, bootstrap: Membership) -> (Driver<KvStore>, Wal) {
     let stages = Arc::new(WriteLatency::default());
     let (_, ends) =
         Handle::new(NodeView::of(replica.node()), 1 << 20, &usize::MAX.into(), Arc::clone(&stages));
-    let ((_, peers), (_, completions), (_, gone), (_, health_queries)) =
-        (mpsc::channel(1), mpsc::channel(1), mpsc::channel(1), mpsc::channel(1));
+    let (_, peers) = mpsc::channel(1);
+    let (_, completions) = mpsc::channel(1);
+    let (_, gone) = mpsc::channel(1);
+    let (_, health_queries) = mpsc::channel(1);
     let outputs = Outputs {
         peers: Peers::default(),
         jobs: Arc::new(Queue::new(1)),
@@ -99,7 +103,8 @@ async fn a_driver_without_a_deadline_sleeps() {
     }
 }
 
-/// Otherwise a node with much work left would miss heartbeats, however short its turns are.
+/// A node with a backlog that did not read its sockets would miss heartbeats, however short its
+/// turns are.
 #[tokio::test]
 async fn sockets_are_read_between_the_turns_of_a_backlog() {
     const TURNS: usize = 200;
@@ -190,16 +195,14 @@ async fn a_leader_whose_disk_is_far_behind_delays_writes_and_serves_reads() {
     driver.inbox.ends.requests = requests;
     let query = raft_kv::Query::Get { key: "key".into() }.encode();
     let write = Write::new(RequestKind::OpenSession, Owner::ANONYMOUS);
-    let [write, mut read, mut upgrade] = [
-        Write { patience: Duration::from_hours(1), ..write }.into(),
-        Operation::query(query, Consistency::Stale),
-        Operation::Upgrade,
-    ]
-    .map(|operation| {
+    let send = |operation| {
         let (answer, ended) = oneshot::channel();
         sender.try_send(ClientRequest::new(operation, ReplyChannel::Waits(answer))).unwrap();
         ended
-    });
+    };
+    let write = send(Write { patience: Duration::from_hours(1), ..write }.into());
+    let mut read = send(Operation::query(query, Consistency::Stale));
+    let mut upgrade = send(Operation::Upgrade);
     driver.gather();
     driver.turn();
     read.try_recv().unwrap().ended.unwrap();
@@ -228,8 +231,12 @@ async fn a_follower_agrees_to_a_pre_vote_when_its_leader_exits() {
         };
         let met = std::collections::BTreeMap::new();
         let heartbeat = Body::Heartbeat(Heartbeat { round: 1, commit: Index(0), met });
-        let [last, since, yours] = [LogId::ZERO; 3];
-        let request = VoteRequest { last, since, yours, handed_over: false };
+        let request = VoteRequest {
+            last: LogId::ZERO,
+            since: LogId::ZERO,
+            yours: LogId::ZERO,
+            handed_over: false,
+        };
         driver.on_messages(vec![message(3, 1, heartbeat), message(2, 2, Body::PreVote(request))]);
         if is_recent {
             // The request stays recent, however slowly this test runs.

@@ -27,6 +27,7 @@ const TIMER_MAX: Duration = Duration::from_hours(24);
 /// The latest steps and messages of a node. A node that nobody observes has no trace.
 #[derive(Debug, Default)]
 pub(super) struct TraceRecorder {
+    /// When the recording ends, unless an observer reads it again.
     pub(super) until: Instant,
     steps: VecDeque<pb::TraceStep>,
     messages: VecDeque<pb::TraceMessage>,
@@ -100,18 +101,18 @@ impl TraceRecorder {
                 if before.as_ref() != Some(&step) {
                     let step =
                         pb::TraceStep { mono_us, kind: traced.kind.clone(), term, peer, index: 0 };
-                    keep(&mut self.steps, step, STEPS_MAX);
+                    push_bounded(&mut self.steps, step, STEPS_MAX);
                 }
                 before = Some(step);
             }
-            keep(&mut self.messages, traced, MESSAGES_MAX);
+            push_bounded(&mut self.messages, traced, MESSAGES_MAX);
         }
     }
 
     /// Records a message when it reaches the node.
     pub(super) fn note_received(&mut self, message: &Message) {
         if let Some(traced) = self.trace(message) {
-            keep(&mut self.messages, traced, MESSAGES_MAX);
+            push_bounded(&mut self.messages, traced, MESSAGES_MAX);
         }
     }
 
@@ -163,7 +164,7 @@ impl TraceRecorder {
     fn add(&mut self, kind: &str, term: u64, peer: u64, index: u64) {
         let step =
             pb::TraceStep { mono_us: self.next_us(), kind: kind.to_owned(), term, peer, index };
-        keep(&mut self.steps, step, STEPS_MAX);
+        push_bounded(&mut self.steps, step, STEPS_MAX);
     }
 
     /// The present time, but later than every time before.
@@ -183,13 +184,13 @@ impl TraceRecorder {
             term: entry.id.term.0,
             is_command: EntryInspection::is_command(entry),
         });
-        let timer = Some(node.next_deadline().since(now));
-        let timer = timer.filter(|left| node.role() != RoleName::Leader && *left < TIMER_MAX);
+        let left = node.next_deadline().since(now);
+        let has_timer = node.role() != RoleName::Leader && left < TIMER_MAX;
         let trace = pb::GetTraceResponse {
             steps: self.steps.iter().cloned().collect(),
             entries: entries.collect(),
             commit_index: node.commit_index().0,
-            election_in_ms: timer.and_then(|left| left.as_millis().try_into().ok()),
+            election_in_ms: if has_timer { left.as_millis().try_into().ok() } else { None },
         };
         let messages = self.messages.iter().cloned().collect();
         pb::GetMessageTraceResponse { trace: Some(trace), messages }
@@ -219,8 +220,8 @@ fn describe(message: &Message) -> Option<(&'static str, Term, u64)> {
     })
 }
 
-fn keep<T>(latest: &mut VecDeque<T>, item: T, most: usize) {
-    if latest.len() == most {
+fn push_bounded<T>(latest: &mut VecDeque<T>, item: T, len_max: usize) {
+    if latest.len() == len_max {
         latest.pop_front();
     }
     latest.push_back(item);

@@ -121,14 +121,17 @@ impl<S: StateMachine> Driver<S> {
         self.watch_snapshots(now);
     }
 
-    /// Snapshots may have a disk of their own. Without them the log fills the memory, so a leader must hand over.
+    /// Reports a stall of the disk for snapshots, which may differ from the log's disk. Without
+    /// snapshots the log fills the memory, so a leader must transfer leadership.
     fn watch_snapshots(&mut self, now: Instant) {
         let (finished, under_way) = self.outputs.snapshot_steps.now();
         if let Some(stall) = self.snapshot_watchdog.finished(now, finished) {
             tracing::info!(node = %self.me, seconds = stall.as_secs(), "the disk for snapshots works again");
             self.replica.set_snapshots_stalled(false);
         }
-        if let Some(step) = under_way.filter(|_| self.snapshot_watchdog.backlog() == 0) {
+        if let Some(step) = under_way
+            && self.snapshot_watchdog.backlog() == 0
+        {
             self.snapshot_watchdog.started(now, step);
         }
         if self.snapshot_watchdog.check(now) {
@@ -199,9 +202,12 @@ mod tests {
     /// A node without a leader gets requests for votes as long as its disk stalls.
     #[test]
     fn peers_cannot_fill_the_queue_of_the_writer() {
-        let (since, yours) = Default::default();
-        let pre_vote =
-            Body::PreVote(VoteRequest { last: LogId::ZERO, since, yours, handed_over: false });
+        let pre_vote = Body::PreVote(VoteRequest {
+            last: LogId::ZERO,
+            since: LogId::ZERO,
+            yours: LogId::ZERO,
+            handed_over: false,
+        });
         let mut watchdog = Watchdog::default();
         let mut seqs = 1..=writer::JOBS_MAX as u64;
         for message in [&pre_vote, &Body::TimeoutNow] {

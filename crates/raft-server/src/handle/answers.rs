@@ -6,9 +6,9 @@ use raft_replica::Refused;
 
 use super::{OperationKind, Rejection};
 
-/// The numbers of answers since the start, by the kind and the end of the request.
+/// The numbers of answers since the start, by the kind and the outcome of the request.
 #[derive(Debug, Default)]
-pub(crate) struct AnswerCounters([[AtomicU64; ENDS.len()]; KINDS.len()]);
+pub(crate) struct AnswerCounters([[AtomicU64; OUTCOMES.len()]; KINDS.len()]);
 
 /// The kinds of clients' requests, in the order of the counters.
 const KINDS: [(OperationKind, &str); 3] = [
@@ -17,29 +17,29 @@ const KINDS: [(OperationKind, &str); 3] = [
     (OperationKind::Admin, "admin"),
 ];
 
-/// The ends of requests, in the order of the counters.
-const ENDS: [&str; 4] = ["done", "refused", "overloaded", "unknown"];
+/// The outcomes of requests, in the order of the counters.
+const OUTCOMES: [&str; 4] = ["done", "refused", "overloaded", "unknown"];
 
 impl AnswerCounters {
     /// Counts an answer. `rejection` is the reason why the request was not served.
     pub(crate) fn count(&self, kind: OperationKind, rejection: Option<&Rejection>) {
-        let end = match rejection {
+        let outcome = match rejection {
             None => 0,
             Some(Rejection::Replica(Refused::Overloaded)) => 2,
             Some(Rejection::Replica(Refused::OutcomeUnknown)) => 3,
             Some(_) => 1,
         };
         if let Some(counters) = self.0.get(kind as usize) {
-            counters[end].fetch_add(1, Ordering::Relaxed);
+            counters[outcome].fetch_add(1, Ordering::Relaxed);
         }
     }
 
-    /// Returns each number with the names of its kind and its end.
+    /// Returns each number with the names of its kind and its outcome.
     pub(crate) fn all(&self) -> impl Iterator<Item = (&'static str, &'static str, u64)> {
         KINDS.iter().flat_map(|&(kind, name)| {
             let counters = &self.0[kind as usize];
-            let ends = ENDS.into_iter().zip(counters);
-            ends.map(move |(end, count)| (name, end, count.load(Ordering::Relaxed)))
+            let outcomes = OUTCOMES.into_iter().zip(counters);
+            outcomes.map(move |(outcome, count)| (name, outcome, count.load(Ordering::Relaxed)))
         })
     }
 }

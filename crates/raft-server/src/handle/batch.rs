@@ -30,7 +30,7 @@ struct SharedSlots {
     slots: Mutex<Slots>,
     /// The memory for long results that the client has not read.
     budget: ResponseBudget,
-    /// Stands for a result that is lost, or finds no memory.
+    /// The refusal that replaces a result if the result is lost, or if there is no memory for it.
     lost: Refused,
 }
 
@@ -82,8 +82,8 @@ impl Drop for StreamResults {
 }
 
 impl BatchReplies {
-    /// Sends the result of the request that has this many requests after it in the batch. If a long result
-    /// finds no memory, the client does not learn it.
+    /// Sends the result of one request, which `later_requests` others follow in the batch. If there
+    /// is no memory for a long result, the client gets the refusal for a lost result.
     pub(crate) fn send(&mut self, later_requests: u64, mut reply: ReplyMessage) {
         if let Ok(Outcome::Applied { result, .. } | Outcome::Read { result, .. }) = &mut reply.ended
             && Reservation::is_needed(result.len())

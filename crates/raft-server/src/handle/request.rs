@@ -13,8 +13,9 @@ use tokio::sync::{OwnedSemaphorePermit, oneshot};
 use super::{BatchReplies, SharedInspection, cost};
 use crate::latency::StdInstant;
 
-/// The patience of a write whose sender names none. The project's own client waits a little longer for its first
-/// attempt, so it learns that the write was not done. It then repeats the write until its deadline.
+/// How long the leader may delay a write whose sender sets no limit. The first attempt of
+/// raft-sdk's client lasts a little longer, so the client learns that the write was not done, and
+/// repeats it until its deadline.
 pub(crate) const PATIENCE_DEFAULT: Duration = Duration::from_millis(800);
 
 /// A client's request in the channel to the driver.
@@ -27,7 +28,7 @@ pub(crate) struct ClientRequest {
     /// The stream to which the request belongs. The requests of a stream keep their order.
     pub(crate) stream: Option<u64>,
     /// For a batch: its share of the limit for waiting requests.
-    pub(crate) _places: Option<OwnedSemaphorePermit>,
+    pub(crate) _queue_slots: Option<OwnedSemaphorePermit>,
 }
 
 /// The receiver of a request's result.
@@ -114,7 +115,7 @@ pub(crate) struct Write {
 pub(crate) type Writes = SmallVec<[Write; 1]>;
 
 impl Write {
-    /// A write with the default patience.
+    /// A write that the leader may delay for the default time.
     pub(crate) fn new(kind: RequestKind, client: Owner) -> Self {
         Self { client, kind, patience: PATIENCE_DEFAULT }
     }
@@ -170,7 +171,13 @@ pub(crate) enum Rejection {
 impl ClientRequest {
     /// Creates a request with the current time.
     pub(crate) fn new(operation: Operation, reply_channel: ReplyChannel) -> Self {
-        Self { operation, reply_channel, since: StdInstant::now(), stream: None, _places: None }
+        Self {
+            operation,
+            reply_channel,
+            since: StdInstant::now(),
+            stream: None,
+            _queue_slots: None,
+        }
     }
 
     /// The memory that the request needs.
@@ -180,7 +187,7 @@ impl ClientRequest {
 }
 
 impl Operation {
-    /// A single write with the default patience.
+    /// A single write that the leader may delay for the default time.
     #[cfg(test)]
     pub(crate) fn write(kind: RequestKind, client: Owner) -> Self {
         Write::new(kind, client).into()

@@ -97,15 +97,18 @@ fn limit_of_the_queue_counts_each_write_of_a_batch() {
 #[test]
 fn results_of_a_stream_keep_the_order_of_the_writes() {
     let results = results_of_writes();
-    let (mut first, second) = (results.batch(3), results.batch(2));
-    let (done, refused) = (Ok(applied("done".into())), Err(Rejection::NoState));
+    let mut first = results.batch(3);
+    let second = results.batch(2);
+    let done = Ok(applied("done".into()));
+    let refused = Err(Rejection::NoState);
     ReplyChannel::Batch(second).send_reply(Err(Rejection::Stopping));
     first.send(1, ReplyMessage { ended: refused.clone(), applied: None });
     assert_eq!(taken(&results), []);
     first.send(2, ReplyMessage { ended: done.clone(), applied: None });
     assert_eq!(taken(&results), [done, refused]);
     drop(first);
-    let (unknown, stopping) = (Rejection::Replica(Refused::OutcomeUnknown), Rejection::Stopping);
+    let unknown = Rejection::Replica(Refused::OutcomeUnknown);
+    let stopping = Rejection::Stopping;
     assert_eq!(taken(&results), [unknown, stopping.clone(), stopping].map(Err));
     let third = ReplyChannel::Batch(results.batch(1));
     assert!(!third.is_gone());
@@ -126,7 +129,8 @@ fn second_result_of_a_write_is_a_bug() {
 #[test]
 fn unread_results_of_a_stream_have_a_limit() {
     let results = results_of_writes();
-    let (mut batch, long) = (results.batch(4), Ok(applied(vec![7; 400 << 10].into())));
+    let mut batch = results.batch(4);
+    let long = Ok(applied(vec![7; 400 << 10].into()));
     for later_writes in [3, 2, 1] {
         batch.send(later_writes, ReplyMessage { ended: long.clone(), applied: None });
     }

@@ -4,19 +4,20 @@
 //! small. But a distant link or a slow disk is idle unless the window covers the time of a commit. So the window
 //! grows with that time.
 //!
-//! The leader measures this time with writes that share it with no other large write. Any other write also waits for
-//! the window's bytes, so a larger window would lead to a still larger window.
+//! The leader measures the time of a commit only with a write during which no other large write is
+//! in progress. Any other write also waits for the bytes in the window, so a larger window would
+//! cause longer measurements, and so a still larger window.
 
 use std::time::Duration;
 
 use raft_core::Instant;
 
-/// The window for a commit that takes no time: usually, and while there are small writes, too.
+/// The initial size of the window: without recent small writes, and with them.
 const ALONE: usize = 8 << 20;
 const BESIDE_SMALL: usize = 1 << 20;
 
-/// The window grows by its initial size for each such time that a commit takes. Beside small writes, this fills a link of
-/// 1 Gbit/s.
+/// The window grows by its initial size for each `STEP` that a commit takes. One [`BESIDE_SMALL`]
+/// for each step fills a link of 1 Gbit/s.
 const STEP: Duration = Duration::from_millis(8);
 
 /// The largest window. It leaves half of the core's limit for uncommitted entries to small writes.
@@ -45,6 +46,7 @@ impl LargeWindow {
     pub(super) fn bytes(&self, now: Instant) -> usize {
         let period = MEASURE_AFTER.max(self.commit_time * MEASURE_AFTER_COMMITS);
         if self.busy_since.is_some_and(|since| period <= now.since(since)) {
+            // Only one large write fits, so its commit can be measured.
             return 1;
         }
         let steps = self.commit_time.as_micros() / STEP.as_micros();
