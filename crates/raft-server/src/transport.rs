@@ -139,7 +139,8 @@ impl Network {
         driver: mpsc::Sender<Vec<Message>>,
         gone: mpsc::Sender<NodeId>,
     ) -> Self {
-        let (fence, suspicion) = (PeerFence::default(), watch::Sender::new(String::new()));
+        let fence = PeerFence::default();
+        let suspicion = watch::Sender::new(String::new());
         let copies = copies::Watch {
             me: me.clone(),
             address: contact.peer.clone(),
@@ -207,19 +208,25 @@ impl LocalNode {
 
     /// The notice with which this process identifies itself to a caller.
     fn notice(&self, refusal: String) -> WithSender<pb::PeerNotice> {
-        let (cluster, node_id, incarnation) = (self.cluster.0, self.id.0, self.incarnation.0);
-        self.with_sender(pb::PeerNotice { cluster, node_id, incarnation, refusal })
+        self.with_sender(pb::PeerNotice {
+            cluster: self.cluster.0,
+            node_id: self.id.0,
+            incarnation: self.incarnation.0,
+            refusal,
+        })
     }
 
-    /// Whether this process and the other one know different random numbers for their clusters.
+    /// Whether both processes know the random ids of their clusters, and the ids differ.
     fn has_other_cluster_id(&self, process: &pb::PeerProcess) -> bool {
-        let (own, other) = (self.identity.cluster_id(), process.cluster_id);
+        let own = self.identity.cluster_id();
+        let other = process.cluster_id;
         own != 0 && other != 0 && own != other
     }
 
     /// Checks that a peer runs the same state machine, unless its program is too old to say so.
     fn check_machine(&self, peer: NodeId, machine: &str) -> Result<(), String> {
-        let (me, own) = (self.id, self.identity.machine);
+        let me = self.id;
+        let own = self.identity.machine;
         if machine.is_empty() || machine == own {
             return Ok(());
         }
@@ -279,7 +286,7 @@ impl Peers {
         if let Body::HeartbeatReply(reply) = &message.body
             && let Some(outbox) = self.outboxes.read().get(&message.from)
         {
-            outbox.note_reply((message.term, reply.round));
+            outbox.note_reply(message.term, reply.round);
         }
     }
 

@@ -36,7 +36,8 @@ impl NodeDisk {
         let dirs = || self.dirs.lock();
         let known = dirs().get(path).cloned();
         if let Some(dir) = known {
-            let (open, named) = (dir.metadata()?, fs::metadata(path)?);
+            let open = dir.metadata()?;
+            let named = fs::metadata(path)?;
             if (open.dev(), open.ino()) == (named.dev(), named.ino()) {
                 return Ok(dir);
             }
@@ -114,7 +115,8 @@ mod tests {
 
     #[test]
     fn a_directory_is_opened_once_unless_it_is_replaced() {
-        let (root, disk) = (tempfile::tempdir().unwrap(), NodeDisk::default());
+        let root = tempfile::tempdir().unwrap();
+        let disk = NodeDisk::default();
         let path = root.path().join("wal");
         fs::create_dir(&path).unwrap();
         let first = disk.dir(&path).unwrap();

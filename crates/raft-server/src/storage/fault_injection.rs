@@ -53,7 +53,7 @@ pub(crate) fn disk(
     let injector = Arc::new(injector);
     let mut source = Source::new(dir);
     let first = source.first().map_err(wrong)?;
-    injector.take(first);
+    injector.apply(first);
     tracing::warn!(
         node = %node.id,
         dir = %dir.display(),
@@ -86,7 +86,7 @@ impl ControlledFaults {
         loop {
             match source.poll() {
                 Ok(None) => (),
-                Ok(Some(control)) => self.take(control),
+                Ok(Some(control)) => self.apply(control),
                 Err(error) => {
                     tracing::error!(node = %self.node, "{error}: the injected faults stay as they were");
                     self.note(|counts| counts.rejected += 1);
@@ -97,7 +97,7 @@ impl ControlledFaults {
     }
 
     /// Applies a new control.
-    fn take(&self, control: Control) {
+    fn apply(&self, control: Control) {
         let generation = control.generation.unwrap_or(0);
         tracing::info!(node = %self.node, generation, "injected faults: {}", serde_json::json!(control));
         if let Some(seed) = control.seed {
@@ -140,7 +140,8 @@ impl FaultInjector for ControlledFaults {
         } else {
             SyncFate::Done
         };
-        // The control stays locked, so a ledger that names a newer generation counts this sync.
+        // The control stays locked until the sync is counted. So a ledger with a newer generation
+        // always includes this sync.
         self.note(|counts| {
             if let Some(waited) = waited {
                 counts.slowed_ms += u64::try_from(waited.as_millis()).unwrap_or(u64::MAX);
@@ -192,7 +193,8 @@ impl FaultInjector for ControlledFaults {
 
     fn told(&self, unsynced: Unsynced) {
         self.note(|counts| {
-            (counts.unsynced_bytes, counts.unsynced_names) = (unsynced.bytes, unsynced.names);
+            counts.unsynced_bytes = unsynced.bytes;
+            counts.unsynced_names = unsynced.names;
         });
     }
 }

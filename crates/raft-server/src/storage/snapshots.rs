@@ -1,7 +1,8 @@
 //! The thread that reads and writes snapshot files.
 //!
-//! Writes, backups and peers can wait for its jobs. So the thread has the normal priority, which it could not get back
-//! after lowering it. While nobody waits, it leaves the processor and the disk to other threads by pausing.
+//! Writes, backups and peers can wait for its jobs. So the thread keeps the normal priority: it
+//! could not raise a lowered priority again. While nobody waits, the thread pauses between its
+//! steps, which leaves the processor and the disk to other threads.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -70,7 +71,8 @@ pub(crate) fn run<S: StateMachine>(
     while let Some(batch) = jobs.take_all() {
         for job in batch {
             budget.begin_job(job.is_build());
-            let (resumed, received) = (store.resumed_bytes(), job.received_bytes());
+            let resumed_before = store.resumed_bytes();
+            let received = job.received_bytes();
             let began = Instant::now();
             // The thread frees the image after it has sent the result.
             let mut image = None;
@@ -83,11 +85,13 @@ pub(crate) fn run<S: StateMachine>(
                 done
             };
             budget.begin_job(false);
+
             if let Some(meta) = done.as_ref().ok().and_then(SnapshotDone::built) {
-                let (last, ms) = (meta.last, began.elapsed().as_millis());
+                let last = meta.last;
+                let ms = began.elapsed().as_millis();
                 tracing::info!(%last, bytes = meta.size, ms, "took a snapshot");
             }
-            let bytes = store.resumed_bytes() - resumed;
+            let bytes = store.resumed_bytes() - resumed_before;
             let has_stored = done.as_ref().is_ok_and(|done| done.full().is_none());
             let has_grown = received > 0 || done.as_ref().is_ok_and(|done| done.built().is_some());
             let was_full = budget.snapshot_needs_space();
@@ -97,12 +101,13 @@ pub(crate) fn run<S: StateMachine>(
             if resumptions.is_notable(bytes, if has_stored { received } else { 0 }) {
                 tracing::info!(bytes, "resuming snapshot transfer");
             }
+
             match done {
                 Ok(done) if done.full().is_some() => {
                     // The pause comes before the completion, because a peer repeats its request at
                     // once when it learns of the failure.
                     jobs.pause(FULL_PAUSE);
-                    if let Some(error) = done.full().filter(|_| !was_full) {
+                    if !was_full && let Some(error) = done.full() {
                         tracing::warn!(%error, "the disk is full: could not store a snapshot");
                     }
                     drop(completions.blocking_send(Completion::Snapshot(Box::new(done))));
@@ -120,9 +125,9 @@ pub(crate) fn run<S: StateMachine>(
     }
 }
 
-/// Loads a state after the driver has returned the memory of the old state. A thread of its own does
-/// it, because the allocator reuses a freed block only for the thread that allocated it, as long as this
-/// thread exists.
+/// Loads a state after the driver has released the memory of the old state. A short-lived thread
+/// does the loading: as long as a thread exists, the allocator reuses its freed blocks only for
+/// that thread.
 fn load<S: StateMachine>(
     store: &mut SnapshotStore,
     job: SnapshotJob<S>,

@@ -84,9 +84,9 @@ pub(crate) enum Space {
     Out,
 }
 
-/// A write contains no further persist when it has this many bytes. If it contained all large values
-/// that have arrived, all their clients would wait until the last of them is written. Meanwhile the
-/// network would be idle, and during the next requests the disk.
+/// The writer adds no further persist to a write of this size. If one write contained all large
+/// values that have arrived, all their clients would wait for the last value. The network would be
+/// idle during that write, and the disk while the next requests arrive.
 const WRITE_BYTES: usize = 1 << 20;
 
 /// Writes that take longer are logged, because clients notice them.
@@ -108,7 +108,7 @@ impl<S: StateMachine> Writer<S> {
             if self.wal.is_full() && jobs.is_empty() {
                 self.wal.try_again();
             }
-            let persists = self.sort(jobs);
+            let persists = self.collect_persists(jobs);
             if !self.persist(persists) {
                 return;
             }
@@ -132,7 +132,7 @@ impl<S: StateMachine> Writer<S> {
     }
 
     /// Processes the finished segments, and returns the data that must be written.
-    fn sort(&mut self, jobs: VecDeque<Job>) -> Vec<Persist> {
+    fn collect_persists(&mut self, jobs: VecDeque<Job>) -> Vec<Persist> {
         let mut persists = Vec::with_capacity(jobs.len());
         let taken = StdInstant::now();
         for job in jobs {
@@ -159,7 +159,7 @@ impl<S: StateMachine> Writer<S> {
                 }
                 self.report_space(Space::Out);
                 let Some(more) = self.jobs.take_all_within(LOOK_AGAIN) else { return false };
-                persists.extend(self.sort(more));
+                persists.extend(self.collect_persists(more));
                 continue;
             }
             let rest = persists.split_off(count);
@@ -173,7 +173,8 @@ impl<S: StateMachine> Writer<S> {
 
     /// Writes and syncs the data.
     fn write(&mut self, persists: Vec<Persist>) -> Durable {
-        let (began, mut synced_from) = (StdInstant::now(), None);
+        let began = StdInstant::now();
+        let mut synced_from = None;
         let written = self.wal.run_watched(persists, &mut || synced_from = Some(StdInstant::now()));
         let ended = StdInstant::now();
         if let Some(from) = synced_from {
@@ -224,12 +225,12 @@ impl<S: StateMachine> Writer<S> {
 /// The number of persists that the next write contains.
 fn first_write(persists: &[Persist]) -> usize {
     let mut bytes = 0;
-    let is_in = |persist: &&Persist| {
-        let is_in = bytes < WRITE_BYTES;
+    let fits = |persist: &&Persist| {
+        let has_room = bytes < WRITE_BYTES;
         bytes += persist.entries.iter().map(Entry::size).sum::<usize>();
-        is_in
+        has_room
     };
-    persists.iter().take_while(is_in).count()
+    persists.iter().take_while(fits).count()
 }
 
 /// The work of the thread that prepares segments. It ends when the queue is closed. No write waits for

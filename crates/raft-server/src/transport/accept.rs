@@ -23,7 +23,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::connection_limit::{ConnectionLimit, ConnectionSlot};
-use super::ports::OpenPort;
+use super::ports::{NewConnection, OpenPort};
 use super::security::{NodeTls, PortRole, Remote, Security};
 use super::socket::{MovableStream, Socket, enable_keepalive};
 use crate::logging::throttle::LogThrottle;
@@ -51,8 +51,8 @@ struct Listener {
     threads: Arc<ConnectionThreads>,
     throttle: LogThrottle<&'static str>,
     handshakes: Option<Handshakes>,
-    /// An accepted connection that has no slot yet, and whether it is exempt from TLS.
-    waiting: Option<((TcpStream, SocketAddr), bool)>,
+    /// An accepted connection that has no slot yet.
+    waiting: Option<NewConnection>,
 }
 
 /// The channels to the thread for the handshakes. Each connection in them holds a slot of the port.
@@ -95,8 +95,8 @@ pub(crate) fn accepted(
     security: &Security,
 ) -> impl Stream<Item = io::Result<Socket>> + use<> {
     let start = |tls| Handshakes::start(Arc::clone(tls), role, Arc::clone(&limit));
-    let (whom, handshakes) =
-        (role.whom(), security.tls().filter(|tls| tls.protects(role)).map(start));
+    let whom = role.whom();
+    let handshakes = security.tls().filter(|tls| tls.protects(role)).map(start);
     let throttle = LogThrottle::default();
     let listener = Listener { port, whom, limit, threads, throttle, handshakes, waiting: None };
     futures_util::stream::unfold(listener, |mut listener| async move {
@@ -113,7 +113,10 @@ impl Listener {
             let Self { port, limit, handshakes, waiting, .. } = self;
             let is_waiting = waiting.is_some();
             let received = tokio::select! {
-                accepted = port.accept_marked(), if !is_waiting => accepted.map(|it| self.wait(it)).map(|()| None),
+                accepted = port.accept_connection(), if !is_waiting => accepted.map(|connection| {
+                    self.wait(connection);
+                    None
+                }),
                 slot = limit.take(), if is_waiting => self.receive(slot),
                 admitted = admitted(handshakes.as_mut()) => return admitted.into_socket(&self.threads),
             };
@@ -131,7 +134,7 @@ impl Listener {
     }
 
     /// Lets a new connection wait for a slot.
-    fn wait(&mut self, connection: ((TcpStream, SocketAddr), bool)) {
+    fn wait(&mut self, connection: NewConnection) {
         let whom = self.whom;
         let max = self.limit.max();
         if max <= self.limit.open_count() && self.throttle.may("full") {
@@ -144,15 +147,17 @@ impl Listener {
         self.waiting = Some(connection);
     }
 
-    /// Gives the slot to the waiting connection. Returns it, or passes it to the thread for the
-    /// handshakes.
+    /// Gives the slot to the waiting connection, or closes the connection if there is no slot.
+    /// Returns a connection without TLS, and passes any other to the thread for the handshakes.
     fn receive(&mut self, slot: Option<ConnectionSlot>) -> io::Result<Option<Socket>> {
-        let Some((((stream, address), is_plain), slot)) = self.waiting.take().zip(slot) else {
+        let Some(NewConnection { stream, address, is_plain }) = self.waiting.take() else {
             return Ok(None);
         };
+        let Some(slot) = slot else { return Ok(None) };
         enable_keepalive(&stream)?;
         let stream = stream.into_std()?;
-        let Some(handshakes) = self.handshakes.as_ref().filter(|_| !is_plain) else {
+        let handshakes = if is_plain { None } else { self.handshakes.as_ref() };
+        let Some(handshakes) = handshakes else {
             let remote = Remote { address: Some(address), ..Remote::default() };
             let admitted = Admitted { stream, tls: None, remote, slot, generation: 0 };
             return admitted.into_socket(&self.threads).map(Some);
@@ -179,7 +184,8 @@ async fn admitted(handshakes: Option<&mut Handshakes>) -> Admitted {
 
 impl Admitted {
     fn into_socket(self, threads: &ConnectionThreads) -> io::Result<Socket> {
-        let (Self { stream, tls, remote, slot, .. }, thread) = (self, threads.choose());
+        let Self { stream, tls, remote, slot, .. } = self;
+        let thread = threads.choose();
         let _entered = thread.as_ref().map(|thread| thread.runtime().enter());
         let socket = match tls {
             Some(mut tls) => {
@@ -195,7 +201,8 @@ impl Admitted {
 impl Handshakes {
     fn start(tls: Arc<NodeTls>, role: PortRole, limit: Arc<ConnectionLimit>) -> Self {
         let length = Semaphore::MAX_PERMITS;
-        let ((begun, connections), (done_end, done)) = (channel(length), channel(length));
+        let (begun, connections) = channel(length);
+        let (done_end, done) = channel(length);
         let handshakes = Self { begun, done, tls: Arc::clone(&tls) };
         let thread = thread::Builder::new().name(format!("tls {}", role.whom()));
         let started = thread.spawn(move || {
@@ -232,15 +239,24 @@ async fn perform(
             Some(_ended) = tasks.join_next() => continue,
         };
         let Some(connection) = connection else { return };
-        let (tls, done, throttle) = (Arc::clone(tls), done.clone(), Arc::clone(&throttle));
+        let tls = Arc::clone(tls);
+        let done = done.clone();
+        let throttle = Arc::clone(&throttle);
         let limit = Arc::clone(limit);
         tasks.spawn(async move {
             let address = connection.address;
             let why = match timeout(HANDSHAKE_MAX, admit(&tls, role, connection)).await {
                 // If the channel is closed, the node is stopping.
-                Ok(Ok(admitted)) => return drop(done.send(admitted).await),
-                // Peers and proxies test ports like this. Or another connection needs the slot.
-                Ok(Err(TlsError::Lost(_))) => return limit.note_silent(),
+                Ok(Ok(admitted)) => {
+                    drop(done.send(admitted).await);
+                    return;
+                }
+                // No warning: peers and proxies test a port by connecting and leaving. This case
+                // also covers a connection whose slot another connection needs.
+                Ok(Err(TlsError::Lost(_))) => {
+                    limit.note_silent();
+                    return;
+                }
                 Ok(Err(error)) => error.to_string(),
                 Err(_elapsed) => "the handshake took too long".to_owned(),
             };
@@ -259,7 +275,8 @@ async fn admit(
 ) -> Result<Admitted, TlsError> {
     let PendingConnection { stream, address, mut slot } = connection;
     let stream = TcpStream::from_std(stream)?;
-    let (address, generation) = (Some(address), tls.generation());
+    let address = Some(address);
+    let generation = tls.generation();
     let is_handshake = first_byte(&stream, &slot).await? == TLS_HANDSHAKE;
     if is_handshake {
         slot.note_handshake();
@@ -287,7 +304,7 @@ async fn first_byte(stream: &TcpStream, slot: &ConnectionSlot) -> io::Result<u8>
     tokio::select! {
         biased;
         peeked = stream.peek(&mut first) => peeked?,
-        // In a crowd, the runtime may not have looked at the socket yet.
+        // With many new connections, the runtime may not have polled this socket yet.
         () = slot.needed() => recv(stream, &mut first, RecvFlags::PEEK)?.0,
     };
     Ok(first[0])

@@ -7,8 +7,9 @@
 //! that a node announces itself counts only if neither the log nor the file contains an address for
 //! it. Otherwise this node could not answer a node that is about to join.
 //!
-//! A host name can lead to an old IP address, or to none. If the member does not answer there, a node
-//! replaces the name by the IP address from which the member has connected.
+//! A host name can lead to an old IP address, or to none. If the member does not answer there, a
+//! node replaces the name by the IP address from which the member has connected. The record of such
+//! a connection is a *sighting*, and the resulting address is a *detour*.
 
 mod sightings;
 
@@ -40,6 +41,7 @@ pub(crate) struct AddressBook {
     seen: Sightings,
 }
 
+/// The addresses of one node, by their source.
 #[derive(Clone, Debug, Default)]
 struct Known {
     log: NodeAddresses,
@@ -165,8 +167,8 @@ impl SharedAddressBook {
         self.now.borrow().named_addresses(id)
     }
 
-    /// Reads the cluster file again. If it now contains `address` for this node, uses that address
-    /// and returns true.
+    /// Reads the cluster file again. If the file now contains `address` for the peer `id`, uses
+    /// that address and returns true.
     pub(crate) async fn follow(&self, id: NodeId, address: &str) -> bool {
         let Some(file) = &self.file else { return false };
         let path = file.lock().await;
@@ -189,7 +191,8 @@ impl SharedAddressBook {
             return;
         }
         self.now.send_if_modified(|address_book| {
-            if address_book.known.len() >= STRANGERS_MAX && !address_book.known.contains_key(&id) {
+            if address_book.known.len() >= KNOWN_NODES_MAX && !address_book.known.contains_key(&id)
+            {
                 return false;
             }
             let known = address_book.known.entry(id).or_default();
@@ -241,7 +244,7 @@ impl SharedAddressBook {
 
 /// The address book accepts no further unknown nodes when it contains this number of nodes, because
 /// any process can announce any node id.
-const STRANGERS_MAX: usize = 64;
+const KNOWN_NODES_MAX: usize = 64;
 
 impl AddressBook {
     /// Returns the ids of all known nodes.
@@ -294,7 +297,10 @@ impl AddressBook {
     /// An IP address is never outdated, and no connection may bypass the proxy of --dial. So these
     /// addresses have no detour.
     pub(crate) fn detour(&self, id: NodeId, address: &str) -> Option<(SocketAddr, Incarnation)> {
-        let seen = self.seen.get(&id).filter(|_| !self.dialed.contains_key(&id))?;
+        if self.dialed.contains_key(&id) {
+            return None;
+        }
+        let seen = self.seen.get(&id)?;
         let (name, port) = name_and_port(address)?;
         // The address for clients may be on another host or network.
         let is_same = |peer: &String| name_and_port(peer).is_some_and(|(host, _)| host == name);
@@ -311,7 +317,8 @@ mod tests {
 
     #[test]
     fn only_the_host_name_of_a_peer_has_a_detour() {
-        let (id, incarnation) = (NodeId(2), Incarnation(7));
+        let id = NodeId(2);
+        let incarnation = Incarnation(7);
         let detour = |peer: &str, dialed: Option<&str>, address: &str| {
             let file = NodeAddresses { peer: peer.to_owned(), ..NodeAddresses::default() };
             let ip = [10, 0, 0, 9].into();

@@ -32,8 +32,14 @@ pub(crate) struct ConnectionLimit {
     untrusted: AtomicU64,
 }
 
-/// The time until which a silent connection keeps its slot in any case, and the number of the connection.
-type SilentKey = (Instant, u64);
+/// Orders the silent connections, so that a full port closes the first one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct SilentKey {
+    /// The time until which the connection keeps its slot in any case.
+    kept_until: Instant,
+    /// The number of the connection.
+    number: u64,
+}
 
 /// The slot of one connection. Dropping it frees the slot.
 #[derive(Debug)]
@@ -48,8 +54,8 @@ pub(crate) struct ConnectionSlot {
 /// handshake, so this time does not depend on the distance.
 const FIRST_BYTES_GRACE: Duration = Duration::from_millis(250);
 
-/// The time that it then has for a TLS handshake: two round trips around the world, a lost packet, and the handshakes
-/// of a crowd on the same thread.
+/// The time that a connection has for its TLS handshake. It covers two round trips around the
+/// world, a lost packet, and many other handshakes on the same thread.
 const HANDSHAKE_GRACE: Duration = Duration::from_secs(3);
 
 /// The interval at which a full port looks for a connection to close.
@@ -63,16 +69,15 @@ impl ConnectionLimit {
 
     /// Creates slots that a connection keeps for at least `grace`.
     pub(crate) fn with_grace(max: impl Into<Limit>, grace: Duration) -> Arc<Self> {
-        let (silent_connections, next_number, refused, silent, untrusted) = Default::default();
         Arc::new(Self {
             traffic: Arc::default(),
             grace,
             slots: LimitedSemaphore::new(max.into()),
-            silent_connections,
-            next_number,
-            refused,
-            silent,
-            untrusted,
+            silent_connections: Mutex::default(),
+            next_number: AtomicU64::new(0),
+            refused: AtomicU64::new(0),
+            silent: AtomicU64::new(0),
+            untrusted: AtomicU64::new(0),
         })
     }
 
@@ -87,10 +92,13 @@ impl ConnectionLimit {
                 self.refused.fetch_add(1, Ordering::Relaxed);
                 return None;
             }
-            // A lower limit may take the freed slot away, so only the next round keeps a slot.
+            // Only wait here. The limit may fall meanwhile, so the next round takes the slot.
             drop(timeout(LOOK_AGAIN, self.slots.current().acquire()).await);
         };
-        let key = (Instant::now() + self.grace, self.next_number.fetch_add(1, Ordering::Relaxed));
+        let key = SilentKey {
+            kept_until: Instant::now() + self.grace,
+            number: self.next_number.fetch_add(1, Ordering::Relaxed),
+        };
         let close = CancellationToken::new();
         self.silent_connections.lock().insert(key, close.clone());
         Some(ConnectionSlot { limit: Arc::clone(self), key, close, _permit: permit })
@@ -99,8 +107,8 @@ impl ConnectionLimit {
     /// Tells a silent connection to close if its time is over. Returns whether any connection is silent.
     fn close_first_silent(&self) -> bool {
         let connections = self.silent_connections.lock();
-        let Some(((until, _), close)) = connections.first_key_value() else { return false };
-        if *until <= Instant::now() {
+        let Some((key, close)) = connections.first_key_value() else { return false };
+        if key.kept_until <= Instant::now() {
             close.cancel();
         }
         true
@@ -159,7 +167,7 @@ impl ConnectionSlot {
     pub(crate) fn note_handshake(&mut self) {
         let mut connections = self.limit.silent_connections.lock();
         connections.remove(&self.key);
-        self.key.0 = Instant::now() + HANDSHAKE_GRACE;
+        self.key.kept_until = Instant::now() + HANDSHAKE_GRACE;
         self.close = CancellationToken::new();
         connections.insert(self.key, self.close.clone());
     }
@@ -185,10 +193,12 @@ mod tests {
     #[tokio::test]
     async fn a_full_port_closes_its_oldest_silent_connection() {
         let grace = Duration::from_millis(30);
-        let (limit, began) = (ConnectionLimit::with_grace(3, grace), Instant::now());
+        let limit = ConnectionLimit::with_grace(3, grace);
+        let began = Instant::now();
         let active = limit.take().await.unwrap();
         active.keep();
-        let (older, newer) = (limit.take().await.unwrap(), limit.take().await.unwrap());
+        let older = limit.take().await.unwrap();
+        let newer = limit.take().await.unwrap();
         let (newest, ()) = tokio::join!(limit.take(), async move {
             older.needed().await;
             drop(older);
@@ -219,7 +229,7 @@ mod tests {
             drop(idle);
         });
         assert!(newest.is_some() && distant.needed().now_or_never().is_none());
-        let kept_until = distant.key.0;
+        let kept_until = distant.key.kept_until;
         assert!(began + 4 * Duration::from_millis(300) < kept_until);
     }
 }

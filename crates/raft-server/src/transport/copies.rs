@@ -7,8 +7,8 @@
 //! this process ends. A process at the address in its log never ends for this reason, so two
 //! processes that find each other do not both end.
 //!
-//! A copy on another machine can have the same host name in its cluster file as the original. A process
-//! that has found such a twin tells its peers, which then dial it only by that name.
+//! A copy on another machine can have the same host name in its cluster file as the original. A
+//! process that has found such a duplicate tells its peers, which then dial it only by that name.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

@@ -21,7 +21,7 @@ where
 {
     let connect = &connect;
     let mut attempts = FuturesUnordered::from_iter(ATTEMPTS_MS.map(|ms| async move {
-        // Even a sleep without a length lasts until the timer's next millisecond.
+        // Even a sleep of zero would last until the timer's next millisecond.
         if ms > 0 {
             sleep(Duration::from_millis(ms)).await;
         }

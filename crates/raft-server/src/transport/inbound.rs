@@ -76,8 +76,15 @@ impl Inbound {
         fence: PeerFence,
         driver: mpsc::Sender<Vec<Message>>,
     ) -> Self {
-        let (counters, refusals) = Default::default();
-        Self { me, address_book, peers, fence, driver, counters, refusals }
+        Self {
+            me,
+            address_book,
+            peers,
+            fence,
+            driver,
+            counters: Arc::default(),
+            refusals: Arc::default(),
+        }
     }
 
     /// The numbers of refused streams and unreadable frames since the start.
@@ -95,7 +102,8 @@ impl Inbound {
         self.me.security.check_node(remote).map_err(|why| {
             self.counters.refused.fetch_add(1, Ordering::Relaxed);
             if self.refusals.may((remote.ip(), None)) {
-                let (node, address) = (self.me.id, remote.ip().map(tracing::field::display));
+                let node = self.me.id;
+                let address = remote.ip().map(tracing::field::display);
                 tracing::warn!(%node, address, why, "refused a connection to the port for peers");
             }
             Reason::PeerPort.attach(Status::permission_denied(why))
@@ -125,7 +133,8 @@ impl Inbound {
         stream: &mut BidiStream,
         remote: &Remote,
     ) -> Option<WithSender<pb::PeerNotice>> {
-        let (mut caller, mut arena) = (None, BytesArena::default());
+        let mut caller = None;
+        let mut arena = BytesArena::default();
         // A stream without any frame would occupy a place that other peers need.
         let mut next = timeout(FIRST_FRAME_TIMEOUT, stream.message()).await.ok().flatten();
         while let Some(message) = next {
@@ -182,7 +191,9 @@ impl Inbound {
             self.me.identity.claimant.send_replace(contact.peer.clone());
         }
         self.check(frame)?;
+
         let Some(Caller { fenced, process }) = caller else {
+            // This is the first frame of the stream.
             self.check_certificate(frame, &sender, remote).await?;
             self.me.check(self.me.id, from, &sender)?;
             self.me.check_machine(from, machine)?;
@@ -200,10 +211,11 @@ impl Inbound {
             *caller = Some(Caller { fenced, process: sender });
             return Ok(());
         };
+
         if sender.process != 0 {
             *process = sender;
         }
-        // Either side may have learned its cluster's number or level since the stream began.
+        // Either side may have learned its cluster's id or level since the stream began.
         self.me.check(self.me.id, from, process)?;
         if fenced.may_speak(speaker(frame, process)) {
             return Ok(());
@@ -219,11 +231,11 @@ impl Inbound {
         process: &pb::PeerProcess,
         remote: &Remote,
     ) -> Result<(), String> {
-        let (security, speaker) = (&self.me.security, speaker(frame, process));
+        let security = &self.me.security;
+        let speaker = speaker(frame, process);
         let announced = frame.contact.as_ref().map_or("", |contact| contact.peer.as_str());
         let from = speaker.node;
-        if security.check_peer(remote, (from, announced), &self.address_book)?
-            == PeerProof::Complete
+        if security.check_peer(remote, from, announced, &self.address_book)? == PeerProof::Complete
         {
             return Ok(());
         }
@@ -241,7 +253,8 @@ impl Inbound {
         frame: &pb::PeerFrame,
         process: &pb::PeerProcess,
     ) -> Result<FencedStream, Refusal> {
-        let (from, speaker) = (NodeId(frame.from), speaker(frame, process));
+        let from = NodeId(frame.from);
+        let speaker = speaker(frame, process);
         let announced = frame.contact.as_ref().map_or("", |contact| contact.peer.as_str());
         let mut place = self.address_book.place(from, announced);
         if let Some(fenced) = self.fence.begin(speaker, place) {
@@ -287,7 +300,8 @@ impl Inbound {
         // Several nodes may share an address. The id that an unknown node claims does not count.
         let peer = Some(NodeId(frame.from)).filter(|&peer| self.address_book.knows(peer));
         if self.refusals.may((remote, peer)) {
-            let (node, from) = (self.me.id, frame.from);
+            let node = self.me.id;
+            let from = frame.from;
             tracing::warn!(%node, from, %address, why, "refused a connection from a peer");
         }
     }
@@ -320,8 +334,11 @@ impl Inbound {
     /// The first notice of a stream. A process that may run on a copy names the member's address, so
     /// that the caller accepts it nowhere else.
     fn greeting(&self) -> WithSender<pb::PeerNotice> {
-        let own = self.me.may_be_copy().then(|| self.address_book.peer_addresses(self.me.id));
-        let in_use_at = own.unwrap_or_default().into_iter().next().unwrap_or_default();
+        let in_use_at = if self.me.may_be_copy() {
+            self.address_book.peer_addresses(self.me.id).into_iter().next().unwrap_or_default()
+        } else {
+            String::new()
+        };
         self.notice(Refusal { why: String::new(), in_use_at })
     }
 

@@ -84,8 +84,9 @@ enum Broken {
     Unwanted,
 }
 
-/// A peer that has not greeted this node within this time counts as silent. An empty node must learn this before it
-/// would regard the peer as absent, so the time does not grow with the election timeout.
+/// A peer that has not greeted this node within this time counts as silent. A node with an empty
+/// log must notice a silent peer before it would regard the peer as absent, so this time does not
+/// grow with the election timeout.
 const SILENT_AFTER: Duration = Duration::from_secs(2);
 
 /// How long this node still dials a peer after the peer was a member or there was a message for it,
@@ -159,8 +160,9 @@ impl Dialer {
                 _ => None,
             };
             self.me.identity.note_mismatch(self.peer, mismatch);
+
             let may_have_exited = unexplained.take().is_some_and(|address| address == self.address);
-            let next = match broken {
+            let delay = match broken {
                 Broken::Lost(_) => {
                     pause = PAUSE_MIN;
                     unexplained = (!self.probe_exit().await).then(|| self.address.clone());
@@ -184,8 +186,8 @@ impl Dialer {
                 }
             };
             tokio::select! {
-                () = sleep(next.mul_f64(rand::random_range(0.5..1.0))) => (),
-                () = self.outbox.wait_for_peer(), if next <= PAUSE_MAX => {
+                () = sleep(delay.mul_f64(rand::random_range(0.5..1.0))) => (),
+                () = self.outbox.wait_for_peer(), if delay <= PAUSE_MAX => {
                     // The peer runs. If its port does not answer yet, it will do so soon.
                     pause = PAUSE_MIN;
                     wanted = Some(Instant::now());
@@ -196,7 +198,7 @@ impl Dialer {
     }
 
     /// Waits while the peer is not a member and there are no messages for it. `wanted` is the last
-    /// time at which this was not the case.
+    /// time at which this node had a reason to dial the peer.
     async fn until_wanted(&mut self, wanted: &mut Option<Instant>) {
         loop {
             if self.address_book.borrow_and_update().is_member(self.peer) {
@@ -261,7 +263,9 @@ impl Dialer {
         if self.logged.get(&self.address) == Some(why) {
             return;
         }
-        let (node, peer, address) = (self.me.id, self.peer, self.address.as_str());
+        let node = self.me.id;
+        let peer = self.peer;
+        let address = self.address.as_str();
         match broken {
             Broken::Unreachable(_) => {
                 tracing::info!(%node, %peer, %address, why, "could not connect to peer");
@@ -290,9 +294,16 @@ impl Dialer {
         self.me.identity.note_peer(self.peer, Supported::announced(&process));
         self.outbox.open();
         stream.put(&self.first_frame());
-        let announced = changing_values(&self.me);
-        let (me, peer) = (self.me.clone(), self.peer);
-        self.send(Sending { stream, batches, me, peer, fenced, process, announced }).await
+        let sending = Sending {
+            stream,
+            batches,
+            me: self.me.clone(),
+            peer: self.peer,
+            fenced,
+            process,
+            announced: ChangingValues::of(&self.me),
+        };
+        self.send(sending).await
     }
 
     /// Opens a stream to this address, and checks that the peer answers there.
@@ -301,8 +312,8 @@ impl Dialer {
         address: &str,
     ) -> Result<(BidiStream, WithSender<pb::PeerNotice>), Broken> {
         let unreachable = |why: &str| Broken::Unreachable(why.to_owned());
-        // A timeout changes nothing: the port of a frozen process accepts no more connections when its
-        // backlog is full.
+        // After a timeout, the peer's reachability stays as it was, because the port of a paused
+        // process accepts no more connections when its backlog is full.
         let connected = timeout(self.me.connect_timeout, TcpStream::connect(address)).await;
         let stream = connected.map_err(|_late| unreachable("timeout"))?.map_err(|error| {
             let is_refused = self.is_not_listening(&error);
@@ -310,8 +321,10 @@ impl Dialer {
             self.outbox.note_port(port);
             unreachable(&innermost(&error))
         })?;
-        // Only the timeout shows a silent process. A proxy also accepts connections for a process that
-        // does not run, but then closes them.
+
+        // A process counts as silent only if the greeting times out. An accepted connection alone
+        // proves nothing: a proxy also accepts connections for a process that does not run, and
+        // then closes them.
         let mut reading = pin!(self.read_greeting(stream, address));
         let greeted = match timeout(SILENT_AFTER, &mut reading).await {
             Ok(greeted) => {
@@ -326,6 +339,7 @@ impl Dialer {
         let (mut stream, greeting) =
             greeted.map_err(|_late| unreachable("the peer did not identify itself in time"))??;
         let Err(why) = self.check(&greeting) else { return Ok((stream, greeting)) };
+
         let WithSender { message, process, .. } = &greeting;
         let is_other = message.node_id != self.peer.0 || self.me.has_other_cluster_id(process);
         if is_other && message.cluster == self.me.cluster.0 {
@@ -384,7 +398,8 @@ impl Dialer {
             return None;
         }
         if !process.in_use_at.is_empty() {
-            let (why, address) = ("the process there may run on a copy", address.to_string());
+            let why = "the process there may run on a copy";
+            let address = address.to_string();
             if self.logged.insert(address.clone(), why.to_owned()).is_none() {
                 tracing::warn!(node = %self.me.id, peer = %self.peer, address, why, "connection rejected");
             }
@@ -474,13 +489,21 @@ struct Sending {
     /// The process at the other end, while it is accepted as the peer.
     fenced: FencedStream,
     process: pb::PeerProcess,
-    /// The [`changing_values`] that were announced to the peer.
-    announced: (u64, bool),
+    /// The values that this node has last announced to the peer.
+    announced: ChangingValues,
 }
 
-/// The cluster's random number, and whether this node has watchers.
-fn changing_values(me: &LocalNode) -> (u64, bool) {
-    (me.identity.cluster_id(), me.identity.has_watchers())
+/// The properties of this node that can change while a stream is open.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct ChangingValues {
+    cluster_id: u64,
+    has_watchers: bool,
+}
+
+impl ChangingValues {
+    fn of(me: &LocalNode) -> Self {
+        Self { cluster_id: me.identity.cluster_id(), has_watchers: me.identity.has_watchers() }
+    }
 }
 
 impl Sending {
@@ -503,7 +526,7 @@ impl Sending {
             let full = self.stream.unsent() >= UNSENT_MAX;
             match self.stream.poll_flush(context) {
                 Poll::Ready(Ok(())) if full => (),
-                // The code below receives the reason.
+                // After a disconnection, the loop below receives the reason.
                 Poll::Ready(Ok(()) | Err(Disconnected)) | Poll::Pending => break,
             }
         }
@@ -529,7 +552,7 @@ impl Sending {
             return Err(Broken::Lost("another process speaks for the peer now".to_owned()));
         }
         self.me.check(self.peer, self.peer, &self.process).map_err(Broken::Refused)?;
-        let known = changing_values(&self.me);
+        let known = ChangingValues::of(&self.me);
         if self.announced != known {
             self.announced = known;
             let message = introduction(&self.me, self.peer);

@@ -16,9 +16,9 @@ use tokio::sync::Notify;
 use super::socket::Traffic;
 use crate::latency::LatencyBuckets;
 
-/// Queues the messages for a single peer. The driver and the log's writer add messages, and neither
-/// of them ever waits. If the queue is full or the peer is not connected, the message is dropped
-/// and counted. The protocol repeats important messages.
+/// Queues the messages for a single peer. The driver adds messages, and never waits. If the queue
+/// is full or the peer is not connected, the message is dropped and counted. The protocol repeats
+/// important messages.
 #[derive(Debug, Default)]
 pub(crate) struct Outbox {
     state: Mutex<OutboxState>,
@@ -62,8 +62,8 @@ struct OutboxState {
 const MESSAGES_MAX: usize = 4096;
 const BYTES_MAX: usize = 64 << 20;
 
-/// The maximum size of a frame with several messages. A single message may be larger. The frame fits
-/// into one frame of HTTP/2, so the peer need not copy it together.
+/// The maximum size of a frame with several messages. A single message may be larger. The frame
+/// fits into one frame of HTTP/2, so the peer need not reassemble it.
 const BATCH_BYTES_MAX: usize = 768 << 10;
 
 /// The approximate size of a message without entries and snapshot chunks.
@@ -121,7 +121,9 @@ impl Outbox {
     /// Accepts messages, because the peer is connected and its identity is checked.
     pub(crate) fn open(&self) {
         let mut state = self.state.lock();
-        (state.open, state.port, state.unanswered) = (true, Reachability::Unknown, None);
+        state.open = true;
+        state.port = Reachability::Unknown;
+        state.unanswered = None;
         let unsent_pre_vote = state.unsent_pre_vote.take();
         drop(state);
         if let Some(unsent_pre_vote) = unsent_pre_vote {
@@ -134,9 +136,10 @@ impl Outbox {
         self.state.lock().unsent_pre_vote = None;
     }
 
-    /// Measures the round trip of the heartbeat with this term and round. After a later reply, the oldest
-    /// heartbeat is lost.
-    pub(super) fn note_reply(&self, answered: (Term, u64)) {
+    /// Records the round trip if this reply answers the oldest unanswered heartbeat. A reply to a
+    /// later heartbeat means that the oldest one was lost, and ends its measurement.
+    pub(super) fn note_reply(&self, term: Term, round: u64) {
+        let answered = (term, round);
         let mut state = self.state.lock();
         if let Some((sent, at)) = state.unanswered.take_if(|(sent, _)| *sent <= answered)
             && sent == answered
@@ -205,9 +208,11 @@ impl Outbox {
         self.dropped.load(Ordering::Relaxed)
     }
 
+    /// Ends the current connection, and returns the generation of the next one.
     fn shut(&self) -> u64 {
         let mut state = self.state.lock();
-        let (generation, unsent_pre_vote) = (state.generation + 1, state.unsent_pre_vote.take());
+        let generation = state.generation + 1;
+        let unsent_pre_vote = state.unsent_pre_vote.take();
         let new =
             OutboxState { unsent_pre_vote, generation, port: state.port, ..OutboxState::default() };
         let old = std::mem::replace(&mut *state, new);

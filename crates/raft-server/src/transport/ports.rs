@@ -42,11 +42,20 @@ enum Listener {
 /// A port that accepts connections at all addresses of its host name.
 #[derive(Debug)]
 pub(crate) struct OpenPort {
-    /// Each with whether it is exempt from TLS.
+    /// The listeners, each with whether its address is exempt from TLS.
     listeners: Vec<(Listener, bool)>,
     /// The listener that is polled first. It changes with every call, so that no busy listener
     /// delays the other listeners.
     next: AtomicUsize,
+}
+
+/// A connection that a port has just accepted.
+pub(super) struct NewConnection {
+    pub(super) stream: TcpStream,
+    /// The address of the other end.
+    pub(super) address: SocketAddr,
+    /// Whether the connection has arrived at an address that is exempt from TLS.
+    pub(super) is_plain: bool,
 }
 
 /// How long to wait for a port in use, because the previous process may still be exiting.
@@ -66,7 +75,8 @@ impl Port {
         plain: &[String],
         node: NodeId,
     ) -> Result<Self, ServerError> {
-        let (mut sockets, mut exempt) = (Sockets::new(), Sockets::new());
+        let mut sockets = Sockets::new();
+        let mut exempt = Sockets::new();
         let mut paths = BTreeMap::new();
         for address in addresses.iter().chain(plain).collect::<BTreeSet<_>>() {
             let is_plain = plain.contains(address);
@@ -148,7 +158,8 @@ impl Listener {
             Self::Tcp(listener) => listener.poll_accept(context).map_ok(|(stream, address)| {
                 (stream, SocketAddr::new(address.ip().to_canonical(), address.port()))
             }),
-            // Both kinds of sockets are read and written with the same system calls.
+            // A `TcpStream` can hold a Unix socket, because both are read and written with the same
+            // system calls.
             Self::Unix(listener) => {
                 let socket = OwnedFd::from(ready!(listener.poll_accept(context))?.0.into_std()?);
                 let stream = TcpStream::from_std(socket.into())?;
@@ -181,16 +192,20 @@ impl OpenPort {
 
     /// Returns the next connection at any of the addresses.
     pub(crate) async fn accept(&self) -> io::Result<(TcpStream, SocketAddr)> {
-        self.accept_marked().await.map(|(connection, _)| connection)
+        self.accept_connection().await.map(|connection| (connection.stream, connection.address))
     }
 
-    /// Also returns whether the address at which the connection has arrived is exempt from TLS.
-    pub(crate) async fn accept_marked(&self) -> io::Result<((TcpStream, SocketAddr), bool)> {
+    /// Like [`OpenPort::accept`], and also says whether the connection is exempt from TLS.
+    pub(super) async fn accept_connection(&self) -> io::Result<NewConnection> {
         let first = self.next.fetch_add(1, Ordering::Relaxed) % self.listeners.len();
         let (before, after) = self.listeners.split_at(first);
         poll_fn(|context| {
             let mut polled = after.iter().chain(before).map(|(listener, is_plain)| {
-                listener.poll_accept(context).map_ok(|it| (it, *is_plain))
+                listener.poll_accept(context).map_ok(|(stream, address)| NewConnection {
+                    stream,
+                    address,
+                    is_plain: *is_plain,
+                })
             });
             polled.find(Poll::is_ready).unwrap_or(Poll::Pending)
         })
@@ -209,15 +224,15 @@ async fn bind(name: &str) -> io::Result<Bound> {
     bind_all(lookup_host(name).await?.collect())
 }
 
-/// Binds to those of the addresses that belong to this machine. If another process listens at an
-/// address, binding fails, although the address may be reused.
+/// Binds to those of the addresses that belong to this machine. Despite `SO_REUSEADDR`, binding
+/// fails at an address where another process listens.
 fn bind_all(addresses: BTreeSet<SocketAddr>) -> io::Result<Bound> {
     let has_ipv4 = addresses.iter().any(SocketAddr::is_ipv4);
     let mut bound = Bound { sockets: Sockets::new(), taken: None };
     let mut failed = None;
     for address in addresses {
         match bind_to(address, has_ipv4) {
-            // The system chooses the port 0.
+            // For port 0, the system chooses a port, which only `local_addr` shows.
             Ok(socket) => drop(bound.sockets.insert(socket.local_addr()?, socket)),
             Err(error) if error.kind() == io::ErrorKind::AddrInUse => {
                 bound.taken = Some((address, error));

@@ -54,7 +54,7 @@ pub(crate) struct Remote {
 /// What a certificate proves about the sender of a stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum PeerProof {
-    /// It may be the node that it claims to be.
+    /// The certificate suffices for the node that the sender claims to be.
     Complete,
     /// This node knows no address of the sender, whose certificate fits the address that it announces.
     /// The sender must also answer there, which needs the certificate of a server.
@@ -86,11 +86,12 @@ impl Security {
 
     /// Returns an item whenever the certificates or the rights of the clients have changed.
     pub(crate) fn changes(&self) -> impl Stream<Item = ()> + use<> {
-        let changes = self
-            .0
-            .as_ref()
-            .map(|tls| WatchStream::from_changes(tls.generation.subscribe()).map(|_generation| ()));
-        changes.map_or_else(|| stream::pending().right_stream(), StreamExt::left_stream)
+        match &self.0 {
+            Some(tls) => WatchStream::from_changes(tls.generation.subscribe())
+                .map(|_generation| ())
+                .left_stream(),
+            None => stream::pending().right_stream(),
+        }
     }
 
     /// The name of the cluster in certificates. `None` without TLS, and if certificates name hosts.
@@ -113,8 +114,9 @@ impl Security {
         }
     }
 
-    /// Connects to a node, and checks that its certificate belongs to `whom`, or to any node at `address`.
-    /// `whom` has the node's own address, from which a detour or a proxy differs.
+    /// Connects to a node and checks its certificate. `whom` has the id of the expected node and
+    /// that node's own address, which differs from `address` for a detour or a proxy. Without
+    /// `whom`, the certificate may belong to any node at `address`.
     pub(crate) async fn connect(
         &self,
         address: &str,
@@ -130,10 +132,8 @@ impl Security {
         address: &str,
         whom: Option<(NodeId, &str)>,
     ) -> io::Result<Socket> {
-        let Some((tls, own)) = self.0.as_ref().and_then(|tls| Some((tls, tls.in_use().dialing?)))
-        else {
-            return Socket::new(stream);
-        };
+        let Some(tls) = &self.0 else { return Socket::new(stream) };
+        let Some(own) = tls.in_use().dialing else { return Socket::new(stream) };
         let name = match (&tls.naming, whom) {
             (Naming::Cluster(files), Some((id, _))) => of_node(&files.name, id.0),
             (Naming::Cluster(files), None) => of_any_node(&files.name),
@@ -156,7 +156,8 @@ impl Security {
 
     /// Checks that a certificate at the port for peers can belong to a node of this cluster.
     pub(crate) fn check_node(&self, remote: &Remote) -> Result<(), String> {
-        let (Some(tls), Some(certificate)) = (&self.0, &remote.certificate) else { return Ok(()) };
+        let Some(tls) = &self.0 else { return Ok(()) };
+        let Some(certificate) = &remote.certificate else { return Ok(()) };
         let names = match &tls.naming {
             Naming::Cluster(files) if certificate.names.contains(&of_any_node(&files.name)) => {
                 return Ok(());
@@ -177,12 +178,12 @@ impl Security {
     pub(crate) fn check_peer(
         &self,
         remote: &Remote,
-        (from, announced): (NodeId, &str),
+        from: NodeId,
+        announced: &str,
         address_book: &SharedAddressBook,
     ) -> Result<PeerProof, String> {
-        let (Some(tls), Some(certificate)) = (&self.0, &remote.certificate) else {
-            return Ok(PeerProof::Complete);
-        };
+        let Some(tls) = &self.0 else { return Ok(PeerProof::Complete) };
+        let Some(certificate) = &remote.certificate else { return Ok(PeerProof::Complete) };
         let names = match &tls.naming {
             Naming::Cluster(files) if certificate.names.contains(&of_node(&files.name, from.0)) => {
                 return Ok(PeerProof::Complete);
@@ -213,13 +214,14 @@ impl Security {
         address_book: &SharedAddressBook,
         has_keys: bool,
     ) -> Access {
-        let (Some(tls), Some(certificate)) = (&self.0, &remote.certificate) else {
-            return Access::Open(None);
-        };
+        let Some(tls) = &self.0 else { return Access::Open(None) };
+        let Some(certificate) = &remote.certificate else { return Access::Open(None) };
+
         let refused = |why: String| Access::None(Reason::Certificate, why.into());
         let client = match (&tls.naming, remote.role) {
             (Naming::Cluster(files), _) => {
-                let (cluster, names) = (&files.name, &certificate.names);
+                let cluster = &files.name;
+                let names = &certificate.names;
                 if names.contains(&of_any_node(cluster)) {
                     if address_book
                         .members()
@@ -255,6 +257,7 @@ impl Security {
             }
             (Naming::Hosts(_), PortRole::Clients) => certificate.common_name.as_deref(),
         };
+
         let rules = tls.rules.read();
         let Some(rules) = &*rules else { return Access::Open(client.map(Arc::from)) };
         let Some(client) = client else {

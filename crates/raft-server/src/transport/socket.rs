@@ -37,7 +37,7 @@ pub(crate) struct Socket {
     thread: Option<ConnectionThread>,
 }
 
-/// The bytes that some connections have carried, without those of TLS.
+/// The bytes that a group of connections has carried, without the overhead of TLS.
 #[derive(Debug, Default)]
 pub(crate) struct Traffic {
     pub(crate) received: AtomicU64,
@@ -160,7 +160,9 @@ impl AsyncRead for Socket {
         let before = buffer.filled().len();
         let polled = Pin::new(&mut self.stream).poll_read(context, buffer);
         let count = buffer.filled().len() - before;
-        if let Some(traffic) = self.traffic.as_ref().filter(|_| count > 0) {
+        if count > 0
+            && let Some(traffic) = &self.traffic
+        {
             traffic.received.fetch_add(count as u64, Ordering::Relaxed);
         }
         let Self { preface: Some(preface), slot: Some(slot), .. } = &mut *self else {
@@ -185,7 +187,9 @@ impl AsyncWrite for Socket {
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         let polled = Pin::new(&mut self.stream).poll_write(context, bytes);
-        if let (Poll::Ready(Ok(count)), Some(traffic)) = (&polled, &self.traffic) {
+        if let Poll::Ready(Ok(count)) = &polled
+            && let Some(traffic) = &self.traffic
+        {
             traffic.sent.fetch_add(*count as u64, Ordering::Relaxed);
         }
         polled

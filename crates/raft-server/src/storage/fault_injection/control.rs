@@ -12,12 +12,12 @@ pub(super) struct Source {
     seen: Vec<u8>,
     /// Whether the last content was invalid and has not been reported yet, because the file may
     /// have been read while it was being written.
-    open: bool,
+    has_unreported_error: bool,
 }
 
 impl Source {
     pub(super) fn new(dir: &Path) -> Self {
-        Self { path: dir.join(CONTROL_FILE), seen: Vec::new(), open: false }
+        Self { path: dir.join(CONTROL_FILE), seen: Vec::new(), has_unreported_error: false }
     }
 
     /// Reads the control at the start. Without a file, there are no faults.
@@ -32,14 +32,14 @@ impl Source {
         let now = self.read()?;
         let same = now == self.seen;
         self.seen = now;
-        if self.seen.is_empty() || same && !self.open {
+        if self.seen.is_empty() || same && !self.has_unreported_error {
             return Ok(None);
         }
         let parsed = self.parse();
-        self.open = parsed.is_err() && !same;
+        self.has_unreported_error = parsed.is_err() && !same;
         match parsed {
             Ok(control) => Ok(Some(control)),
-            Err(_) if self.open => Ok(None),
+            Err(_) if self.has_unreported_error => Ok(None),
             Err(error) => Err(error),
         }
     }

@@ -51,7 +51,8 @@ impl LedgerFile {
 
     fn write(&self) -> io::Result<()> {
         let mut text = json!(self.counts);
-        (text["schema"], text["node"]) = ("raft-disk-ledger/1".into(), self.node.0.into());
+        text["schema"] = "raft-disk-ledger/1".into();
+        text["node"] = self.node.0.into();
         let mut bytes = text.to_string().into_bytes();
         bytes.resize(LEDGER_BYTES - 1, b' ');
         bytes.push(b'\n');

@@ -42,14 +42,16 @@ pub(super) fn read(path: &Path, now_ms: u64) -> Sightings {
     let file = fs::read(path).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
     let file: Value = file.unwrap_or_default();
     let is_recent = file["written_ms"].as_u64().is_some_and(|at| at.abs_diff(now_ms) <= AGE_MAX_MS);
+    if !is_recent {
+        return Sightings::new();
+    }
     let sighting = |peer: &Value| {
         let ip = peer["ip"].as_str()?.parse().ok()?;
         let incarnation = Incarnation(peer["incarnation"].as_u64()?);
         let sighting = Sighting { ip, incarnation, process: ProcessId::default() };
         Some((NodeId(peer["id"].as_u64()?), sighting))
     };
-    let peers = file["peers"].as_array().filter(|_| is_recent);
-    peers.into_iter().flatten().filter_map(sighting).collect()
+    file["peers"].as_array().into_iter().flatten().filter_map(sighting).collect()
 }
 
 /// Writes the file without a sync. If it is lost, the next process only waits for DNS.
@@ -69,9 +71,11 @@ mod tests {
     #[test]
     fn sightings_file_must_be_recent_and_intact() {
         let dir = tempfile::tempdir().unwrap();
-        let (path, now) = (dir.path().join(FILE), 1 << 40);
+        let path = dir.path().join(FILE);
+        let now = 1 << 40;
         assert_eq!(read(&path, now), Sightings::new());
-        let (ip, incarnation) = ("fd00::7".parse().unwrap(), Incarnation(u64::MAX));
+        let ip = "fd00::7".parse().unwrap();
+        let incarnation = Incarnation(u64::MAX);
         let seen = [(NodeId(2), Sighting { ip, incarnation, process: ProcessId(0) })].into();
         write(&path, &seen, now);
         assert_eq!(read(&path, now + AGE_MAX_MS), seen);

@@ -21,7 +21,7 @@ pub(super) enum Naming {
     Hosts(Box<TlsPorts>),
 }
 
-/// A use without certificates has no TLS.
+/// The certificates for each kind of connection. `None` means that this kind does not use TLS.
 #[derive(Clone, Debug, Default)]
 pub(super) struct InUse {
     pub(super) clients: Option<Arc<NodeCertificates>>,
@@ -69,12 +69,13 @@ impl InUse {
         TlsFiles { dir, name, overlap, .. }: &TlsFiles,
         id: NodeId,
     ) -> Result<Option<Self>, CertificatesError> {
-        let (files, now) = (NodeFiles::read(dir, id)?, Instant::now());
+        let files = NodeFiles::read(dir, id)?;
+        let now = Instant::now();
         let mut former = FormerAuthorities::default();
         if let Some((last, kept)) = self.directory.as_deref() {
             former.clone_from(kept);
             if *last != files {
-                // A former authority must not make wrong files valid.
+                // The new files must be valid by themselves, without a former authority.
                 files.clone().check(name, id)?;
                 former.keep(last.authorities(), now, *overlap);
             }
@@ -89,7 +90,8 @@ impl InUse {
     }
 
     fn read_ports(&self, ports: &TlsPorts) -> Result<Option<Self>, CertificatesError> {
-        let (mut new, mut has_changed) = (self.clone(), false);
+        let mut new = self.clone();
+        let mut has_changed = false;
         for (present, wanted) in [
             (&mut new.clients, ports.clients.as_ref().map(|port| (&port.server, port))),
             (&mut new.peers, ports.peers.as_ref().map(|port| (&port.server, port))),
@@ -98,11 +100,14 @@ impl InUse {
             let Some((pair, port)) = wanted else { continue };
             let files = NodeFiles::read_pair(pair, port)?;
             if present.as_ref().is_none_or(|present| present.files != files) {
-                (*present, has_changed) = (Some(Arc::new(files.check_pair(port)?)), true);
+                *present = Some(Arc::new(files.check_pair(port)?));
+                has_changed = true;
             }
         }
-        if let (true, Some(port), Some(server), Some(client)) =
-            (has_changed, &ports.peers, &new.peers, &new.dialing)
+        if has_changed
+            && let Some(port) = &ports.peers
+            && let Some(server) = &new.peers
+            && let Some(client) = &new.dialing
             && port.ca.is_some()
         {
             check_as_peer(server, client, port)?;

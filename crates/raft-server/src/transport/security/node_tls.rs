@@ -107,7 +107,8 @@ impl NodeTls {
 
     /// Reads the files again and again, until the node stops.
     pub(super) async fn follow_files(self: Arc<Self>) {
-        let (mut warned, mut reminded) = (None, Instant::now());
+        let mut warned = None;
+        let mut reminded = Instant::now();
         loop {
             if reminded.elapsed() > REMINDER {
                 reminded = Instant::now();
@@ -157,7 +158,8 @@ impl NodeTls {
         let (expiry, days) = certificates.expires_soon()?;
         let warning = (expiry.file.clone(), days);
         if last != Some(&warning) {
-            let (node, file) = (self.id, &expiry.file);
+            let node = self.id;
+            let file = &expiry.file;
             if days < 0 {
                 tracing::error!(%node, file, "a certificate in use has expired: renew it");
             } else {
