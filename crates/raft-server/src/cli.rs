@@ -256,14 +256,21 @@ impl Cli {
 impl Serve {
     fn run<S: StateMachine + Default>(self) -> Result<ExitCode, Failure> {
         let process = NodeProcess::new();
-        let id = if self.dev { Some(1) } else { self.id };
-        let id = id.map_or_else(id_from_environment, |id| Ok(NodeId(id)))?;
+        let id = match self.id {
+            _ if self.dev => NodeId(1),
+            Some(id) => NodeId(id),
+            None => id_from_environment()?,
+        };
         process.begin(self.log_level, self.log_format)?;
         let dial = dial_overrides(id, self.dial)?;
-        let (dev_config, _dev_lock) = self.dev.then(dev::cluster).transpose()?.unzip();
-        let config = dev_config.map_or_else(|| load_config(self.config.as_deref()), Ok)?;
+        let (config, _dev_lock) = if self.dev {
+            let (config, lock) = dev::cluster()?;
+            (config, Some(lock))
+        } else {
+            (load_config(self.config.as_deref())?, None)
+        };
         etcd::warn_of_tls_variables(&config.tls);
-        // The start reports a node that has no place in the file.
+        // If the node has no valid configuration, the start reports that later.
         if let Some(node) =
             config.node(id).cloned().or_else(|| config.newcomer(id, self.addr.as_deref()).ok())
         {
@@ -293,8 +300,11 @@ struct NodeProcess {
 impl NodeProcess {
     /// Opens the exit file first, so that it gets every later error.
     fn new() -> Self {
-        let (stop, serving) = (CancellationToken::new(), CancellationToken::new());
-        Self { exit_file: fatal::open_exit_file(), stop, serving }
+        Self {
+            exit_file: fatal::open_exit_file(),
+            stop: CancellationToken::new(),
+            serving: CancellationToken::new(),
+        }
     }
 
     /// Begins to handle signals and to log.
@@ -313,8 +323,10 @@ impl NodeProcess {
         options: ServerBuilder,
         failure: fn(ServerError) -> Failure,
     ) -> Result<ExitCode, Failure> {
-        let connection_threads =
-            options.connection_threads.map_or_else(threads_from_environment, |it| Ok(Some(it)))?;
+        let connection_threads = match options.connection_threads {
+            Some(count) => Some(count),
+            None => threads_from_environment()?,
+        };
         // One thread runs both the connections to peers and the replica. Passing a message to
         // another core and back costs more than all the work for it.
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
@@ -442,7 +454,8 @@ fn on_signal(signal: Signal, stop: &CancellationToken, serving: &CancellationTok
     } else if serving.is_cancelled() {
         tracing::info!("{signal}: stopping");
         service_manager::report_stopping();
-        return stop.cancel();
+        stop.cancel();
+        return;
     } else {
         tracing::info!("{signal}: exiting during the start");
         ProgramExit::Done

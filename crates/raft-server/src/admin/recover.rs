@@ -24,7 +24,9 @@ pub(crate) use self::etcd_snapshot::{importer, open_etcd_snapshot, read_etcd_sna
 pub(crate) use self::piped::BackupSource;
 pub(crate) use self::place::{missing_dirs, remove_empty};
 pub(crate) use self::reset::{Found, reset};
-pub(crate) use self::restore::{RestoreError, RestoreOptions, Restored, hint_for, restore};
+pub(crate) use self::restore::{
+    EtcdSummary, RestoreError, RestoreOptions, Restored, hint_for, restore,
+};
 
 /// The result of a recovery.
 #[derive(Debug)]
@@ -74,7 +76,8 @@ pub(crate) fn from_survivor<S: StateMachine + Default>(
     Ok(Recovered { state, data_dir: member.data_dir.clone(), backup })
 }
 
-/// Whether `data_dir` is what a recovery in place for `config` makes of it. Its node may have run since.
+/// Whether `data_dir` is already the result of a recovery in place for `config`. Its node may have
+/// run since.
 pub(crate) fn is_recovered(data_dir: &Path, config: &ClusterSpec) -> bool {
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
     let Ok(found) = inspect(&disk, data_dir) else { return false };
@@ -88,8 +91,9 @@ pub(crate) fn is_recovered(data_dir: &Path, config: &ClusterSpec) -> bool {
         && is_alone
 }
 
-/// Whether a cluster may depend on what is in this directory. That is not so if its node has only waited to join, or
-/// has not run since a restoration: the only member of a cluster votes for itself before it does anything else.
+/// Whether a cluster may depend on the data in this directory. No cluster does if the node has only
+/// waited to join, or has not run since a restoration. A missing vote proves the latter, because
+/// the only member of a cluster votes for itself before it does anything else.
 pub(crate) fn has_served(dir: &Path) -> bool {
     if !place::has_identity(dir) {
         return false;
@@ -137,6 +141,7 @@ fn owner_node(dir: &Path) -> Result<Option<u64>, RecoveryError> {
     Ok(found.identity.map(|identity| identity.node.0))
 }
 
+/// The error for a failure during the operation `op` on a file.
 fn during(op: &'static str, path: &Path, error: io::Error) -> RecoveryError {
     ForceNewClusterError::from(StorageError::from(DiskError::new(op, path, error))).into()
 }

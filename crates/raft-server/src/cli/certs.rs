@@ -102,6 +102,7 @@ impl Certs {
                 )));
             }
         };
+
         let mut nodes: BTreeMap<NodeId, BTreeSet<String>> =
             config.nodes.iter().map(|node| (node.id, hosts(node))).collect();
         for id in self.node {
@@ -125,6 +126,7 @@ impl Certs {
         };
         let done = issue(&wanted, change)
             .map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
+
         let mut text = describe(&wanted, &done, change);
         text.push_str(&left_out(&done));
         if config.tls == TlsMode::Unset {
@@ -235,7 +237,8 @@ fn switch_on(config: &ClusterSpec) -> Result<String, Failure> {
         return Err(failure("the file has an unusual structure".to_owned()));
     }
     let file = OpenOptions::new().append(true).open(&config.path);
-    // A full disk may take a part of the line, which would make the file invalid.
+    // A full disk may store only a part of the line, which would make the file invalid. So an error
+    // truncates the file to its old length.
     let append = |mut file: fs::File| {
         file.write_all(addition.as_bytes()).or_else(|error| file.set_len(length).and(Err(error)))
     };

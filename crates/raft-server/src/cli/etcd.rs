@@ -60,8 +60,10 @@ fn serve<S: StateMachine + Default>(mut flags: Flags) -> Result<ExitCode, Failur
     for warning in flags.warnings() {
         tracing::warn!("{warning}");
     }
+
     follow_owner_of(&flags.node_dir());
-    // The cluster file belongs to the running member. The start reports any other trouble with the lock.
+    // Stop here if a member runs in this directory, so that its cluster file is not overwritten.
+    // The start reports any other trouble with the lock.
     if let Ok(Some(DirUser { pid })) = ReadOnlyDisk::user(&flags.node_dir()) {
         return Err(Failure::usage(LockError::Held { dir: flags.node_dir(), pid }));
     }
@@ -75,6 +77,7 @@ fn serve<S: StateMachine + Default>(mut flags: Flags) -> Result<ExitCode, Failur
     } else if flags.forces_new_cluster() && identity_in(&flags.node_dir())?.is_some() {
         recovery::force_new_cluster::<S>(&flags)?;
     }
+
     // Only a new directory of an initial member begins with the members in the file.
     let (stored, joins) = match identity_in(&flags.node_dir())? {
         Some(identity) => (Some(stored_member(identity)), true),

@@ -19,14 +19,16 @@ pub(super) fn adapt(command: Command, services: Services) -> Command {
 }
 
 fn rename(command: Command) -> Command {
-    let texts = [command.get_about(), command.get_long_about(), command.get_after_long_help()];
-    let [about, long_about, after] = texts.map(renamed);
+    let about = renamed(command.get_about());
+    let long_about = renamed(command.get_long_about());
+    let after = renamed(command.get_after_long_help());
     let command = command.about(about).long_about(long_about).after_long_help(after);
     command.mut_args(rename_argument).mut_subcommands(rename)
 }
 
 fn rename_argument(argument: Arg) -> Arg {
-    let [help, long_help] = [argument.get_help(), argument.get_long_help()].map(renamed);
+    let help = renamed(argument.get_help());
+    let long_help = renamed(argument.get_long_help());
     argument.help(help).long_help(long_help)
 }
 

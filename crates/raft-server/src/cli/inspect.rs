@@ -66,7 +66,7 @@ struct Report {
 
 /// How often to read the directory of a running node. The node may change its files during a read,
 /// so a problem counts only if every attempt finds a problem.
-const LOOKS: usize = 3;
+const ATTEMPTS_MAX: usize = 3;
 
 impl Inspect {
     pub(super) fn run<S: StateMachine>(self) -> Result<ExitCode, Failure> {
@@ -92,23 +92,23 @@ impl Inspect {
             text::show(&report)
         };
         super::emit(&shown)?;
-        let whole = report.inspection.problems.is_empty() && report.inspection.flaws.is_empty();
-        Ok(if whole { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+        let is_intact = report.inspection.problems.is_empty() && report.inspection.flaws.is_empty();
+        Ok(if is_intact { ExitCode::SUCCESS } else { ExitCode::FAILURE })
     }
 }
 
 fn examine<S: StateMachine>(data_dir: &Path) -> Result<Report, StorageError> {
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
-    let mut looks = 0;
+    let mut attempts = 0;
     loop {
         let user = ReadOnlyDisk::user(data_dir)?;
         let mut inspection = inspect(&disk, data_dir);
         if let Ok(inspection) = &mut inspection {
             inspection.check_state::<S>(&disk, data_dir);
         }
-        looks += 1;
-        let whole = inspection.as_ref().is_ok_and(|inspection| inspection.problems.is_empty());
-        if whole || user.is_none() || looks >= LOOKS {
+        attempts += 1;
+        let is_intact = inspection.as_ref().is_ok_and(|inspection| inspection.problems.is_empty());
+        if is_intact || user.is_none() || attempts >= ATTEMPTS_MAX {
             let inspection = inspection?;
             let cluster_id = inspection.cluster_id(&disk, data_dir);
             let rules = inspection.rules(&disk, data_dir);

@@ -91,7 +91,8 @@ impl Probe {
         let runtime = runtime.map_err(|error| could_not_start(&error))?;
         let stop = Arc::new(Stop::default());
         let measuring = {
-            let (stop, dir) = (Arc::clone(&stop), dir.clone());
+            let stop = Arc::clone(&stop);
+            let dir = dir.clone();
             move || measure(&dir, self.size, self.count, &stop)
         };
         let measured = runtime.block_on(async {
@@ -138,7 +139,7 @@ fn measure(dir: &Path, size: u64, count: u64, stop: &Stop) -> Result<ProbeReport
 impl ProbeReport {
     /// The shortest possible time of one write by one client: a round trip to the leader, a round
     /// trip to a follower, and a sync.
-    fn fence(&self) -> Duration {
+    fn write_latency_min(&self) -> Duration {
         let (_, sync) = self.syncs.first().expect("one writer was measured");
         let trip = self.between(Placement::Anywhere).expect("that asks for no processor");
         2 * trip.p50 + sync.p50
@@ -146,7 +147,7 @@ impl ProbeReport {
 
     fn between(&self, placement: Placement) -> Option<&Figures> {
         let mut all = self.processes.iter();
-        all.find(|(is, _)| *is == placement).and_then(|(_, figures)| figures.as_ref())
+        all.find(|(measured, _)| *measured == placement).and_then(|(_, figures)| figures.as_ref())
     }
 
     fn text(&self, dir: &Path, size: u64) -> String {
@@ -172,9 +173,9 @@ impl ProbeReport {
             let none = || ["-"; 4].map(str::to_owned);
             lines.push(line(&name, &figures.as_ref().map_or_else(none, columns)));
         }
-        let fence = self.fence().as_micros();
+        let floor = self.write_latency_min().as_micros();
         let means = "two round trips between processes, and one sync";
-        lines.push(format!("floor of one write by one client: {fence} us ({means}, p50)\n"));
+        lines.push(format!("floor of one write by one client: {floor} us ({means}, p50)\n"));
         lines.concat()
     }
 
@@ -197,7 +198,7 @@ impl ProbeReport {
                 "one_processor": between(Placement::Together),
                 "two_processors": between(Placement::Apart),
             },
-            "floor_us": micros(self.fence()),
+            "floor_us": micros(self.write_latency_min()),
         })
     }
 }

@@ -76,7 +76,7 @@ impl Recover {
         let has_etcd_flags = etcd != EtcdFlags::default()
             && config.is_none()
             && Services::of::<S>() == Services::WithKv;
-        let file = (!has_etcd_flags).then(|| super::load_config(config.as_deref())).transpose()?;
+        let file = if has_etcd_flags { None } else { Some(super::load_config(config.as_deref())?) };
         if let Some(config) = file.as_ref().filter(|config| is_recovered(&dir, config)) {
             print(&format!(
                 "{} has the only member of the cluster `{}` already: nothing was changed.\n",
@@ -89,20 +89,21 @@ impl Recover {
             print(&preview(&dir)?);
             return Err(Failure::usage("nothing was changed: add --accept-data-loss to create the new cluster").hint("if a majority of the old nodes can still start with their data, start them instead"));
         }
+
         let config = match file {
             Some(config) => config,
             // Without an identity, the recovery reports the error.
             None => etcd.recovered_cluster(identity_in(&dir)?.map_or(NodeId(1), |it| it.node))?,
         };
         let mut recovered = recover::<S>(&dir, &config)?;
-        let found = id_and_upgrade::<S>(&recovered.data_dir);
+        let notes = ClusterNotes::read::<S>(&recovered.data_dir);
         let steps = if has_etcd_flags {
             recovered.data_dir = reserve_member_dir(&recovered.data_dir);
             NEXT_STEPS_WITH_FLAGS.to_owned()
         } else {
             next_steps(recovered.state.node, &config)
         };
-        print(&describe(&recovered, found, &config, &steps));
+        print(&describe(&recovered, notes, &config, &steps));
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -124,7 +125,8 @@ fn preview(data_dir: &Path) -> Result<String, Failure> {
         return Err(Failure::usage(format!("{} cannot be used: {problem}", data_dir.display())).hint("use the data of another surviving node, or restore the damaged files; `raft-server \
                  inspect DATA_DIR` shows which data is intact"));
     }
-    let (node, last) = (identity.node, found.log.last());
+    let node = identity.node;
+    let last = found.log.last();
     let snapshot = found.log.snapshot.as_ref().map_or(LogId::ZERO, |meta| meta.last);
     let mut write = |line: String| writeln!(out, "{line}").expect("a string takes every text");
     write(format!(
@@ -153,7 +155,7 @@ fn preview(data_dir: &Path) -> Result<String, Failure> {
 /// Describes the new cluster and the next steps.
 fn describe(
     recovered: &Recovered,
-    (cluster_id, upgrade): (String, &str),
+    ClusterNotes { cluster_id, upgrade }: ClusterNotes,
     config: &ClusterSpec,
     steps: &str,
 ) -> String {
@@ -177,16 +179,25 @@ fn describe(
     )
 }
 
-/// The random number of a new cluster, for the sentence that names the cluster, and the last step if
-/// its data has older rules than this program.
-pub(super) fn id_and_upgrade<S: StateMachine + Default>(data_dir: &Path) -> (String, &'static str) {
-    let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
-    let Ok(new) = inspect(&disk, data_dir) else { return (String::new(), "") };
-    let id = new.cluster_id(&disk, data_dir).map(|id| format!(" (id {id:016x})"));
-    let is_old = new.rules(&disk, data_dir) < u64::from(S::default().version());
-    let upgrade = "The data still has the rules of an older program. To use all features of this program, then run:\n  \
-                   raft-client upgrade\n";
-    (id.unwrap_or_default(), if is_old { upgrade } else { "" })
+/// The parts of the report that come from the new data directory. Each may be empty.
+#[derive(Default)]
+pub(super) struct ClusterNotes {
+    /// The cluster's random id, for the sentence that names the cluster.
+    pub(super) cluster_id: String,
+    /// The operator's last step, if the data has older rules than this program.
+    pub(super) upgrade: &'static str,
+}
+
+impl ClusterNotes {
+    pub(super) fn read<S: StateMachine + Default>(data_dir: &Path) -> Self {
+        let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
+        let Ok(new) = inspect(&disk, data_dir) else { return Self::default() };
+        let id = new.cluster_id(&disk, data_dir).map(|id| format!(" (id {id:016x})"));
+        let is_old = new.rules(&disk, data_dir) < u64::from(S::default().version());
+        let upgrade = "The data still has the rules of an older program. To use all features of this program, then run:\n  \
+                       raft-client upgrade\n";
+        Self { cluster_id: id.unwrap_or_default(), upgrade: if is_old { upgrade } else { "" } }
+    }
 }
 
 /// Describes how to start a new cluster whose only member is `node`.

@@ -15,8 +15,8 @@ use raft_replica::{BackupError, StateMachine};
 
 pub(super) use self::etcd_flags::EtcdFlags;
 use super::Failure;
-use super::recover::{id_and_upgrade, next_steps, print};
-use crate::admin::recover::{RestoreError, RestoreOptions, Restored, restore};
+use super::recover::{ClusterNotes, next_steps, print};
+use crate::admin::recover::{EtcdSummary, RestoreError, RestoreOptions, Restored, restore};
 use crate::service::Services;
 
 const AFTER_HELP: &str = "\
@@ -108,28 +108,29 @@ impl Restore {
             has_etcd_flags,
             ..RestoreOptions::default()
         };
-        let file =
-            Some(self.file.join("member/snap/db")).filter(|it| it.exists()).unwrap_or(self.file);
-        let mut restored = restore::<S>(&file, (id, &config), options).map_err(|error| {
+        let database = self.file.join("member/snap/db");
+        let file = if database.exists() { database } else { self.file };
+
+        let mut restored = restore::<S>(&file, id, &config, options).map_err(|error| {
             let is_same = matches!(error, RestoreError::Backup(BackupError::SameCluster { .. }));
             if is_same && has_etcd_flags {
                 return Failure::usage(error).hint("set another --initial-cluster-token");
             }
             error.into()
         })?;
-        let found = id_and_upgrade::<S>(&restored.data_dir);
+        let notes = ClusterNotes::read::<S>(&restored.data_dir);
         let steps = if has_etcd_flags {
             restored.data_dir = reserve_member_dir(&restored.data_dir);
             NEXT_STEPS_WITH_FLAGS.to_owned()
         } else {
             next_steps(id, &config)
         };
-        print(&describe((&restored, self.without_auth), found, &config, &steps));
+        print(&describe(&restored, self.without_auth, notes, &config, &steps));
         Ok(ExitCode::SUCCESS)
     }
 }
 
-/// Returns the `--data-dir` of the member that has the directory of this new node, and keeps etcd out of it.
+/// Returns the member's `--data-dir`, which contains `node_dir`, and keeps etcd out of it.
 pub(super) fn reserve_member_dir(node_dir: &Path) -> PathBuf {
     let dir = node_dir.parent().unwrap_or(node_dir);
     // After an error, the start tries again and warns.
@@ -161,8 +162,9 @@ pub(super) fn without_etcd_flags(command: clap::Command) -> clap::Command {
 
 /// Describes the new cluster and the next steps.
 fn describe(
-    (restored, drops_auth): (&Restored, bool),
-    (cluster_id, upgrade): (String, &str),
+    restored: &Restored,
+    drops_auth: bool,
+    ClusterNotes { cluster_id, upgrade }: ClusterNotes,
     config: &ClusterSpec,
     steps: &str,
 ) -> String {
@@ -175,7 +177,7 @@ fn describe(
     });
     let items = state.items;
     let content = match from_etcd {
-        Some((revision, leases, auth)) => {
+        Some(EtcdSummary { revision, leases, auth }) => {
             let users = match auth {
                 _ if *auth == AuthSummary::default() => String::new(),
                 _ if drops_auth => format!(".\nIt has dropped {}", users_in_words(auth)),
@@ -184,7 +186,8 @@ fn describe(
                     format!(".\nIt has {}, and authentication is {state}", users_in_words(auth))
                 }
             };
-            let (keys, leases) = (counted(items, "key"), counted(*leases, "lease"));
+            let keys = counted(items, "key");
+            let leases = counted(*leases, "lease");
             format!("the {keys} and {leases} that etcd had at revision {revision}{users}")
         }
         None => format!(

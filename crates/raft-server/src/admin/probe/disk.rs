@@ -29,7 +29,7 @@ struct BlockWriter {
     file: Box<dyn DiskFile>,
     block: Vec<u8>,
     /// Number of blocks in the file.
-    places: u64,
+    block_count: u64,
 }
 
 /// Measures how long a block of this size takes to become durable, `count` times for each of
@@ -46,8 +46,8 @@ pub(crate) fn syncs(
         |number| BlockWriter::new(&scratch.0.join(format!("{number}")), block_bytes, count, stop);
     let writers: Vec<BlockWriter> = (1..=writers).map(make).collect::<Result<_, _>>()?;
     RealDisk.sync_dir(&scratch.0).map_err(cannot_probe(dir))?;
-    let start = Barrier::new(writers.len() + 1);
-    let (start, mut took) = (&start, Vec::new());
+    let start = &Barrier::new(writers.len() + 1);
+    let mut took = Vec::new();
     let whole = std::thread::scope(|scope| {
         let run = |writer: BlockWriter| {
             scope.spawn(move || {
@@ -86,8 +86,9 @@ impl BlockWriter {
     fn new(path: &Path, block_bytes: u64, count: u64, stop: &Stop) -> Result<Self, ProbeError> {
         let failed = |op| move |source| DiskError { op, path: path.to_owned(), source };
         let mut file = RealDisk.create_new(path).map_err(failed("create"))?;
-        let places = count.min(FILE_BYTES_MAX / block_bytes).max(1);
-        let (len, mut filled) = (places * block_bytes, 0);
+        let block_count = count.min(FILE_BYTES_MAX / block_bytes).max(1);
+        let len = block_count * block_bytes;
+        let mut filled = 0;
         let zeros = vec![0; usize::try_from(PIECE.min(len)).expect("a piece fits into memory")];
         while filled < len {
             stop.check()?;
@@ -101,7 +102,7 @@ impl BlockWriter {
         let block = (1..=u8::MAX)
             .cycle()
             .take(usize::try_from(block_bytes).expect("a block fits into memory"));
-        Ok(Self { path: path.to_owned(), file, block: block.collect(), places })
+        Ok(Self { path: path.to_owned(), file, block: block.collect(), block_count })
     }
 
     fn run(mut self, count: u64, stop: &Stop) -> Result<Vec<Duration>, ProbeError> {
@@ -111,7 +112,7 @@ impl BlockWriter {
         for number in 0..count {
             stop.check()?;
             let began = Instant::now();
-            let at = number % self.places * self.block.len() as u64;
+            let at = number % self.block_count * self.block.len() as u64;
             self.file.write_at(at, &self.block).map_err(failed("write"))?;
             self.file.sync_data().map_err(failed("sync"))?;
             took.push(began.elapsed());

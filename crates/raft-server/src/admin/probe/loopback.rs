@@ -54,7 +54,7 @@ pub(crate) fn between_processes(
     count: u64,
     stop: &Stop,
 ) -> Result<Option<Figures>, ProbeError> {
-    let Some((here, there)) = places(placement).map_err(ProbeError::Loopback)? else {
+    let Some((here, there)) = cpu_sets(placement).map_err(ProbeError::Loopback)? else {
         return Ok(None);
     };
     let (near, far) = connected().map_err(ProbeError::Loopback)?;
@@ -81,11 +81,12 @@ pub(crate) fn between_processes(
 }
 
 /// Selects the processors for this process and for the second process.
-fn places(placement: Placement) -> io::Result<Option<(CpuSet, CpuSet)>> {
+fn cpu_sets(placement: Placement) -> io::Result<Option<(CpuSet, CpuSet)>> {
     let allowed = sched_getaffinity(Pid::from_raw(0))?;
     let is_allowed = |cpu: &usize| allowed.is_set(*cpu).unwrap_or(false);
     let mut cpus = (0..CpuSet::count()).filter(is_allowed);
-    let (first, second) = (cpus.next(), cpus.next());
+    let first = cpus.next();
+    let second = cpus.next();
     let only = |cpu: usize| {
         let mut set = CpuSet::new();
         set.set(cpu).map(|()| set)
@@ -141,7 +142,8 @@ fn trips(mut near: TcpStream, count: u64, stop: &Stop) -> Result<Figures, ProbeE
     let mut message = [7; MESSAGE_BYTES];
     // The first round trip is not measured, because the other end may not have started yet.
     round_trip(&mut near, &mut message)?;
-    let (mut took, whole) = (Vec::new(), Instant::now());
+    let mut took = Vec::new();
+    let whole = Instant::now();
     for _ in 0..count {
         stop.check()?;
         let began = Instant::now();

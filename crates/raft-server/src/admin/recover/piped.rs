@@ -144,11 +144,12 @@ impl Pipe {
             if let Some(error) = self.failure.get() {
                 return Err(copy_error(&self.scratch, error));
             }
-            let (copied, mut part) = (self.copy.metadata()?.len(), Vec::new());
+            let copied = self.copy.metadata()?.len();
+            let mut part = Vec::new();
             let missing = end.saturating_sub(copied).min(PART_BYTES);
             let count = match &self.gunzip {
                 Some(gunzip) => match (&mut *gunzip.lock()).take(missing).read_to_end(&mut part) {
-                    // The reader of the content reports that its end is missing.
+                    // The input is truncated. The code that parses the backup reports that.
                     Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => part.len(),
                     count => count?,
                 },

@@ -24,13 +24,16 @@ const ROOT: u32 = 0;
 /// Everything else in a new data directory.
 const CONTENT: [&str; 2] = ["snapshots", "wal"];
 
-/// Creates the data directory `dir`, which must be missing or empty. `fill` writes it at another
-/// path. After an error, this path remains as an empty directory, because a node would take an empty
-/// `dir` for that of a new cluster. The new directory belongs to the first of these owners that is not root: that of
-/// `dir` if it exists, that of `old`, and that of the directory above.
+/// Creates the data directory `dir`, which must be missing or empty.
 ///
-/// The other path is inside `dir`, because `dir` may be the mount point of a disk. A node does not
-/// start in a directory that contains other files but no `IDENTITY`, and `IDENTITY` arrives last.
+/// `fill` writes the content into the subdirectory [`UNFINISHED_RECOVERY`], and not beside `dir`,
+/// because `dir` may be the mount point of a disk. The content then moves up, `IDENTITY` last. A
+/// node does not start in a directory that contains other files but no `IDENTITY`. After an error,
+/// the empty subdirectory stays as a mark, because a node would begin a new cluster in an empty
+/// `dir`.
+///
+/// The new directory belongs to the first of these owners that is not root: the owner of `dir` if
+/// it exists, of `old`, and of the directory above.
 pub(super) fn create<T, E: From<RecoveryError>>(
     dir: &Path,
     old: Option<&Path>,
@@ -52,9 +55,9 @@ pub(super) fn create<T, E: From<RecoveryError>>(
         drop(private_files::narrow_one(dir));
         let filled = fill(unfinished);
         // After a failure, the owner must be able to repeat the command.
-        let given = set_owner_of_all(unfinished, &owner);
+        let owner_set = set_owner_of_all(unfinished, &owner);
         let done = filled?;
-        given?;
+        owner_set?;
         Ok(done)
     });
     if done.is_err() {
@@ -79,8 +82,9 @@ fn create_in<T, E: From<RecoveryError>>(
     dir: &Path,
     fill: impl FnOnce(&Path) -> Result<T, E>,
 ) -> Result<T, E> {
-    // A node may be running in a complete directory. The error should not be that it is locked.
+    // Check before locking: if a node runs here, the error should name its data and not its lock.
     refuse_complete(dir)?;
+
     // No sync comes before the mark below, because a node would start in an empty directory.
     let is_missing = |dir: &&Path| !dir.exists() && !dir.as_os_str().is_empty();
     let missing: Vec<_> = dir.ancestors().take_while(is_missing).collect();
@@ -90,6 +94,7 @@ fn create_in<T, E: From<RecoveryError>>(
     refuse_complete(dir)?;
     clear(dir)?;
     refuse_other_files(dir)?;
+
     let unfinished = dir.join(UNFINISHED_RECOVERY);
     // `fill` may read for a long time before it writes. If the process ends meanwhile, this directory
     // keeps a node from starting without data.
@@ -98,6 +103,7 @@ fn create_in<T, E: From<RecoveryError>>(
     for path in unfinished.ancestors().take(missing.len() + 2) {
         create_dir_all(&RealDisk, path).map_err(|it| during(it.op, &it.path, it.source))?;
     }
+
     let done = fill(&unfinished).and_then(|done| {
         publish(&unfinished, dir)?;
         Ok(done)
@@ -139,7 +145,8 @@ fn publish(unfinished: &Path, dir: &Path) -> Result<(), RecoveryError> {
         rename(&unfinished.join(name), &dir.join(name))?;
     }
     sync()?;
-    let (from, to) = (unfinished.join(IDENTITY), dir.join(IDENTITY));
+    let from = unfinished.join(IDENTITY);
+    let to = dir.join(IDENTITY);
     rename(&from, &to)?;
     if let Err(error) = sync() {
         drop(rename(&to, &from));
@@ -193,13 +200,14 @@ pub(super) fn replace<T, E: From<RecoveryError>>(
     done
 }
 
-/// Like [`replace`], for a directory that the caller has not locked. Returns `None` if the directory `must_stay`.
+/// Like [`replace`], for a directory that the caller has not locked. Returns `None` and changes
+/// nothing if `must_stay` returns true.
 pub(super) fn replace_unless<T, E: From<RecoveryError>>(
     dir: &Path,
     must_stay: impl Fn(&Path) -> Result<bool, E>,
     fill: impl FnOnce(&Path) -> Result<T, E>,
 ) -> Result<Option<(T, PathBuf)>, E> {
-    // The node may be running. The answer should not be that its directory is locked.
+    // Check before locking: a running node's directory that must stay is no reason for an error.
     if must_stay(dir)? {
         return Ok(None);
     }
@@ -359,7 +367,8 @@ mod tests {
     fn the_next_recovery_removes_an_incomplete_one() {
         for moved in 0..=CONTENT.len() {
             let root = tempfile::tempdir().unwrap();
-            let (dir, unfinished) = (root.path(), root.path().join(UNFINISHED_RECOVERY));
+            let dir = root.path();
+            let unfinished = root.path().join(UNFINISHED_RECOVERY);
             fill(&unfinished).unwrap();
             fs::write(unfinished.join("wal/leftover"), "").unwrap();
             for name in &CONTENT[..moved] {

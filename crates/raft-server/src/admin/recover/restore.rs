@@ -38,10 +38,18 @@ pub(crate) struct Restored {
     pub(crate) state: ForcedNewCluster,
     /// The data directory of the new cluster's first node.
     pub(crate) data_dir: PathBuf,
-    /// The revision, the number of leases and the users, if the file is a snapshot of etcd.
-    pub(crate) from_etcd: Option<(i64, usize, AuthSummary)>,
+    /// Set if the file is a snapshot of etcd.
+    pub(crate) from_etcd: Option<EtcdSummary>,
     /// The new path of an earlier data directory, in which no node had served.
     pub(crate) kept: Option<PathBuf>,
+}
+
+/// What a restored snapshot of etcd contained besides its keys.
+#[derive(Debug)]
+pub(crate) struct EtcdSummary {
+    pub(crate) revision: i64,
+    pub(crate) leases: usize,
+    pub(crate) auth: AuthSummary,
 }
 
 /// An error that prevented the restoration.
@@ -63,14 +71,16 @@ pub(crate) enum RestoreError {
 /// failure, an earlier data directory is unchanged, or a mark keeps the node from starting without data.
 pub(crate) fn restore<S: StateMachine>(
     backup: &Path,
-    (id, config): (NodeId, &ClusterSpec),
+    id: NodeId,
+    config: &ClusterSpec,
     options: RestoreOptions,
 ) -> Result<Restored, RestoreError> {
     let RestoreOptions { skips_checksum, drops_auth, has_etcd_flags, learners } = options;
     let member = first_member(config, id).inspect_err(|_| mark_as_failed(config, id))?;
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
     let fill = |into: &Path| {
-        let (source, new) = (BackupSource::new(backup, into), new_cluster(config, member));
+        let source = BackupSource::new(backup, into);
+        let new = new_cluster(config, member);
         let Some(file) = open_etcd_snapshot::<S>(&source) else {
             let from = (&source as &dyn Disk, source.name());
             return Ok((restore_backup::<S>(from, (&disk, into), (id, new))?, None));
@@ -80,11 +90,12 @@ pub(crate) fn restore<S: StateMachine>(
         let read = read_etcd_snapshot(&Importer { skips_checksum, drops_auth, ..strict }, &*file);
         let Imported { store, auth } =
             read.map_err(|error| RestoreError::of_snapshot(source.name(), error))?;
-        let numbers = (store.revision(), store.lease_count(), auth);
+        let summary = EtcdSummary { revision: store.revision(), leases: store.lease_count(), auth };
         let state =
             restore_store(store, (&disk, into), (id, new), learners).map_err(BackupError::from)?;
-        Ok::<_, RestoreError>((state, Some(numbers)))
+        Ok::<_, RestoreError>((state, Some(summary)))
     };
+
     let data_dir = member.data_dir.clone();
     if place::has_identity(&data_dir) {
         let replaced = place::replace_unless(&data_dir, |dir| Ok(has_served(dir)), fill)?;
@@ -92,6 +103,7 @@ pub(crate) fn restore<S: StateMachine>(
         let ((state, from_etcd), kept) = replaced.ok_or_else(exists)?;
         return Ok(Restored { state, data_dir, from_etcd, kept: Some(kept) });
     }
+
     let mark = data_dir.join(UNFINISHED_RECOVERY);
     let missing = place::missing_dirs(&mark);
     let (state, from_etcd) = place::create(&data_dir, None, fill).inspect_err(|error| {
@@ -117,7 +129,7 @@ fn mark_as_failed(config: &ClusterSpec, id: NodeId) {
 }
 
 impl RestoreError {
-    /// A failure of the disk is no refusal of the snapshot.
+    /// Converts an error of the import. A failed read is a disk error, and not a refused snapshot.
     fn of_snapshot(name: &Path, error: SnapshotError) -> Self {
         match error {
             SnapshotError::Unreadable(error) => {

@@ -14,19 +14,20 @@ use crate::start::ask_members;
 
 /// Makes this member the only one of a new cluster, unless its cluster needs no recovery.
 pub(super) fn force_new_cluster<S: StateMachine + Default>(flags: &Flags) -> Result<(), Failure> {
-    let (disk, dir): (Arc<dyn Disk>, _) = (Arc::new(ReadOnlyDisk), flags.node_dir());
+    let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
+    let dir = flags.node_dir();
     let found =
         inspect(&disk, &dir).map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
     // The start reports a directory that cannot be read.
-    let Some((identity, membership)) = found.identity.as_ref().zip(found.membership()) else {
-        return Ok(());
-    };
+    let Some(identity) = &found.identity else { return Ok(()) };
+    let Some(membership) = found.membership() else { return Ok(()) };
     let others = membership.members().into_iter().filter(|id| *id != identity.node);
     let addresses: Vec<_> = others.map(|id| MemberRecord::of(membership, id).peer).collect();
     if addresses.is_empty() {
         tracing::info!("--force-new-cluster has no effect, because this member is the only one");
         return Ok(());
     }
+
     let config = flags.recovered_cluster(identity.node)?;
     let answer = ask_members(&config, &addresses)?;
     if answer.is_some_and(|it| it.is_current && it.cluster == identity.cluster_name) {
@@ -35,6 +36,7 @@ pub(super) fn force_new_cluster<S: StateMachine + Default>(flags: &Flags) -> Res
         );
         return Ok(());
     }
+
     drop(found);
     let recovered = recover::<S>(&dir, &config)?;
     tracing::warn!(
@@ -48,7 +50,8 @@ pub(super) fn force_new_cluster<S: StateMachine + Default>(flags: &Flags) -> Res
 
 /// Founds a cluster with the database that `etcdutl snapshot restore` has written.
 pub(super) fn take_over<S: StateMachine>(flags: &Flags, takeover: Takeover) -> Result<(), Failure> {
-    let (Takeover { database, others }, id) = (takeover, NodeId(1));
+    let Takeover { database, others } = takeover;
+    let id = NodeId(1);
     let config = flags.recovered_cluster(id)?;
     let addresses: Vec<_> = others.iter().map(|member| member.peer.clone()).collect();
     if ask_members(&config, &addresses)?.is_some() {
@@ -57,12 +60,13 @@ pub(super) fn take_over<S: StateMachine>(flags: &Flags, takeover: Takeover) -> R
             "stop all members, and restore each of them. To replace one member, use `etcdctl member add`",
         ));
     }
+
     let contacts = others.iter().map(|member| member.encode_to_vec().into());
     let learners = (2..).map(NodeId).zip(contacts).collect();
     // `etcdutl` has checked the checksum, and removed it.
     let options =
         RestoreOptions { skips_checksum: true, drops_auth: false, has_etcd_flags: true, learners };
-    let restored = restore::<S>(&database, (id, &config), options).map_err(|error| {
+    let restored = restore::<S>(&database, id, &config, options).map_err(|error| {
         if !matches!(error, RestoreError::Etcd(..)) {
             return error.into();
         }

@@ -15,7 +15,7 @@ use crate::program;
 pub(super) fn run<S: StateMachine>(path: &Path, format: &JsonFlag) -> Result<ExitCode, Failure> {
     let source = BackupSource::new(path, &std::env::temp_dir());
     if let Some(file) = open_etcd_snapshot::<S>(&source) {
-        return super::etcd_snapshot::run(&*file, (path, source.name()), format);
+        return super::etcd_snapshot::run(&*file, path, source.name(), format);
     }
     let found = inspect_backup::<S>(&source, source.name());
     let is_damaged = matches!(&found, Err(BackupError::Storage(StorageError::Damaged(_))));

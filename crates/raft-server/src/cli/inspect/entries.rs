@@ -183,8 +183,8 @@ fn txn_fields(txn: &TxnRequest) -> Map<String, Value> {
         Some(Op::RequestTxn(nested)) => txn_fields(nested),
         None => Map::new(),
     };
-    let [success, failure] =
-        [&txn.success, &txn.failure].map(|ops| ops.iter().map(op_fields).collect::<Value>());
+    let success: Value = txn.success.iter().map(op_fields).collect();
+    let failure: Value = txn.failure.iter().map(op_fields).collect();
     fields_of("txn", [("compare", compared.collect()), ("success", success), ("failure", failure)])
 }
 

@@ -16,20 +16,29 @@ use crate::program::named;
 /// `path` is the argument of the command, and `name` its form for people.
 pub(super) fn run(
     file: &dyn DiskFile,
-    (path, name): (&Path, &Path),
+    path: &Path,
+    name: &Path,
     format: &JsonFlag,
 ) -> Result<ExitCode, Failure> {
     let strict = importer(available(1) / 3);
-    let (mut found, mut problem) = (read_etcd_snapshot(&strict, file), None);
+    let mut found = read_etcd_snapshot(&strict, file);
+    let mut problem = None;
     if matches!(found, Err(SnapshotError::NoChecksum)) {
         found = read_etcd_snapshot(&Importer { skips_checksum: true, ..strict }, file);
         problem = Some(SnapshotError::NoChecksum);
     }
-    let found = found.map_err(|error| problem = Some(error)).ok();
+    let found = match found {
+        Ok(imported) => Some(imported),
+        Err(error) => {
+            problem = Some(error);
+            None
+        }
+    };
     let message = problem.as_ref().map(|error| format!("{} {error}", name.display()));
     if let Some(SnapshotError::Unreadable(_)) = problem {
         return Err(Failure::usage(message.unwrap_or_default()));
     }
+
     let quota = |it: &Imported| strict.bytes_of(&it.store);
     let shown = if format.is_set() {
         let mut json = json!({"backup": path, "format": "etcd", "whole": problem.is_none()});

@@ -43,7 +43,7 @@ fn write(out: &mut String, report: &Report) -> fmt::Result {
              before the damaged part. Later entries may have changed them.\n"
         )?;
     }
-    write_promises(out, inspection)?;
+    write_hard_state_and_members(out, inspection)?;
     let stale = if inspection.log.broken { AS_OF_DAMAGE } else { "" };
     writeln!(out, "rules       {stale}version {rules}")?;
     write_log(out, &inspection.log)?;
@@ -69,7 +69,7 @@ fn write_identity(
     )
 }
 
-fn write_promises(out: &mut String, inspection: &Inspection) -> fmt::Result {
+fn write_hard_state_and_members(out: &mut String, inspection: &Inspection) -> fmt::Result {
     let hard_state = &inspection.log.hard_state;
     let vote =
         hard_state.vote.map_or_else(|| "not voted".to_owned(), |vote| format!("voted for {vote}"));
@@ -155,7 +155,8 @@ fn write_snapshots(out: &mut String, inspection: &Inspection) -> fmt::Result {
         )?;
     }
     if let Some((meta, there)) = &inspection.arriving {
-        let (last, size) = (meta.last, meta.size);
+        let last = meta.last;
+        let size = meta.size;
         writeln!(out, "receiving   a snapshot as of {last}: {there} of {size} bytes")?;
     }
     Ok(())
@@ -209,8 +210,8 @@ struct List<I>(I);
 impl<'a, I: Iterator<Item = &'a NodeId> + Clone> Display for List<I> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (position, id) in self.0.clone().enumerate() {
-            let comma = if position == 0 { "" } else { " " };
-            write!(f, "{comma}{id}")?;
+            let separator = if position == 0 { "" } else { " " };
+            write!(f, "{separator}{id}")?;
         }
         Ok(())
     }
