@@ -111,13 +111,13 @@ const KEPT_MS: libc::c_long = i32::MAX as libc::c_long;
 
 /// Applies the settings. [`Allocator`] must be the global allocator, and no other thread may run yet.
 pub(crate) fn configure() {
-    keep();
-    begin_small();
+    keep_freed_memory();
+    begin_with_small_pages();
 }
 
 /// Keeps freed memory for later allocations. All threads share the large blocks.
 #[expect(unsafe_code, reason = "the options of allocators have no safe interface")]
-fn keep() {
+fn keep_freed_memory() {
     // SAFETY: the function accepts any number and only stores it, and no other thread runs yet.
     unsafe { libmimalloc_sys::mi_option_set(PURGE_DELAY, KEPT_MS) };
     #[cfg(target_env = "gnu")]
@@ -131,13 +131,13 @@ fn keep() {
 
 /// Uses small pages for the first part of the memory. This only affects speed, so an error is
 /// ignored.
-#[expect(unsafe_code, reason = "what is said of pages has no safe interface")]
-fn begin_small() {
+#[expect(unsafe_code, reason = "madvise has no safe interface")]
+fn begin_with_small_pages() {
     // The allocator has already reserved its first gigabyte, and fills it from the start.
     let first = Box::new(0_u8);
     let first = std::ptr::from_ref(first.as_ref());
     let begin = first.wrapping_byte_sub(first.addr() % HUGE_PAGE).cast_mut().cast();
     // SAFETY: this advice does not change the content of any memory, and the kernel skips unmapped
     // pages.
-    let _as_far_as_it_went = unsafe { madvise(begin, SMALL_PAGES, Advice::LinuxNoHugepage) };
+    let _ignored = unsafe { madvise(begin, SMALL_PAGES, Advice::LinuxNoHugepage) };
 }

@@ -98,8 +98,7 @@ impl WriteLatency {
 
 impl LatencyHistogram {
     fn new(name: &'static str) -> Self {
-        let (min, max) = (nanos(TIME_MIN), nanos(TIME_MAX));
-        let times = Histogram::new_with_bounds(min, max, DIGITS);
+        let times = Histogram::new_with_bounds(nanos(TIME_MIN), nanos(TIME_MAX), DIGITS);
         let times = Mutex::new(times.expect("the bounds are far apart"));
         Self { name, times, buckets: LatencyBuckets::default() }
     }

@@ -72,7 +72,10 @@ mod tests {
             buckets.add(time, 1);
         }
         let mut counts = [0; 17];
-        (counts[0], counts[1], counts[15], counts[16]) = (2, 1, 1, 1);
+        counts[0] = 2;
+        counts[1] = 1;
+        counts[15] = 1;
+        counts[16] = 1;
         let sum = 2 * (LIMITS[0] + LIMITS[15] + nano);
         assert_eq!(buckets.read(), BucketCounts { counts, sum });
         assert!(LIMITS.is_sorted());

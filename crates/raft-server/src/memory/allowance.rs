@@ -35,12 +35,13 @@ pub(crate) fn nodes_on_host(config: &ClusterSpec, node: &NodeConfig) -> u64 {
 
 impl AllowanceRule {
     pub(super) fn apply(self, available: Available) -> Allowance {
-        let usual = available.for_one_of(self.nodes_on_host) / 2;
-        let budget = self.settings.memory.unwrap_or(usual);
-        // Messages show a whole number of MiB in a short form.
+        let default_budget = available.for_one_of(self.nodes_on_host) / 2;
+        let budget = self.settings.memory.unwrap_or(default_budget);
+        // The quota is rounded to whole MiB, so that messages can show it in a short form.
         let wanted_quota =
             self.settings.quota.unwrap_or((budget / 3 * 2).next_multiple_of(1 << 20));
-        let quota = wanted_quota.min((budget.max(usual) / 4 * 3).next_multiple_of(1 << 20));
+        let quota =
+            wanted_quota.min((budget.max(default_budget) / 4 * 3).next_multiple_of(1 << 20));
         Allowance { process: available.for_one_of(1), budget, quota, wanted_quota }
     }
 }
@@ -48,7 +49,9 @@ impl AllowanceRule {
 impl Allowance {
     /// Logs a warning if the quota does not fit the memory.
     pub(super) fn warn_of_quota(self, node: NodeId) {
-        let [memory, quota, wanted] = [self.budget, self.quota, self.wanted_quota].map(ByteSize);
+        let memory = ByteSize(self.budget);
+        let quota = ByteSize(self.quota);
+        let wanted = ByteSize(self.wanted_quota);
         if self.quota < self.wanted_quota {
             tracing::warn!(%node, %wanted, %quota, "using a lower quota, because the memory holds no more");
         } else if self.budget / 4 * 3 < self.quota {

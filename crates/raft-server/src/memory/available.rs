@@ -47,7 +47,8 @@ fn machine() -> u64 {
     info.totalram.saturating_mul(info.mem_unit.max(1).into())
 }
 
-/// A missing or forbidden file counts as empty. A passing shortage is an error, because it must not lift a limit.
+/// A missing or forbidden file counts as empty. A temporary lack of descriptors or memory is an
+/// error, because an empty result would lift the limit.
 fn read_if_readable(file: &Path) -> io::Result<String> {
     read_to_string(file).or_else(|error| match Errno::from_io_error(&error) {
         Some(Errno::MFILE | Errno::NFILE | Errno::NOMEM) => Err(error),
@@ -57,7 +58,8 @@ fn read_if_readable(file: &Path) -> io::Result<String> {
 
 /// The number of bytes of memory that this process occupies, or 0 if it is unknown.
 pub(crate) fn resident() -> u64 {
-    resident_and_shared()[0]
+    let [resident, _shared] = resident_and_shared();
+    resident
 }
 
 /// The part of [`resident`] that the kernel cannot take back, because no file contains it.

@@ -14,7 +14,8 @@
 //!
 //! The parts are estimates, and together they can exceed the limit. The [`MemoryGauge`] prevents that.
 //!
-//! The limit can change while the node runs. So no part keeps a number: it asks for each use, or holds a [`Limit`].
+//! The limit can change while the node runs. So no part of the node stores its share: it asks the
+//! budget at each use, or holds a [`Limit`].
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -41,8 +42,8 @@ const CONNECTION_BYTES: usize = 32 << 10;
 /// The least number of bytes that a step of a snapshot job writes.
 const STEP_BYTES: u64 = 1 << 20;
 
-/// Besides the data, a snapshot has at most one part in this many of the overhead that the state has in
-/// memory. If a snapshot were larger than expected, writes would stop before its end.
+/// Besides the data, a snapshot contains at most the state's overhead in memory divided by this
+/// number. If a snapshot were larger than expected, writes would stop before its end.
 const WRITTEN_OVERHEAD_PART: u64 = 8;
 
 /// A snapshot is written at least this many times as fast as the log grows.
@@ -51,13 +52,14 @@ const LEAD: u64 = 2;
 /// The log may grow by this many bytes before it is compared with the snapshot.
 const SLACK: u64 = 64 << 20;
 
-/// Large writes leave this many bytes to small writes, so that they do not stop them.
+/// The most room that is reserved for small writes, so that large writes cannot block them.
 const RESERVE_FOR_SMALL_MAX: u64 = 16 << 20;
 
-/// Each kind of buffer for clients may have one part in this many of the budget.
+/// Each kind of buffer for clients may have the budget divided by this number.
 const BUFFER_PART: u64 = 8;
 
-/// A quota is full when less than one part in this many is left, and until as much has been freed.
+/// The quota divided by this number is its margin. The quota counts as full when less than the
+/// margin is left, and until the state has shrunk by the margin.
 const QUOTA_MARGIN_PART: u64 = 100;
 
 /// The maximum size of the results of a turn.
@@ -127,8 +129,8 @@ impl MemoryBudget {
         budget
     }
 
-    /// Lets the gauge enforce the limit of the process. The memory of another state machine, or of a program
-    /// that embeds the node, is not the node's to give up.
+    /// Lets the gauge enforce the limit of the process if `owns_process` is true. The node cannot
+    /// free the memory of another state machine, or of a program that embeds it.
     pub(crate) fn enforced_if(self, owns_process: bool) -> Self {
         Self { owns_process, ..self }
     }
@@ -151,8 +153,10 @@ impl MemoryBudget {
             return;
         }
         self.adopt(allowance);
-        let sizes = [allowance.process, allowance.budget, allowance.quota];
-        let [limit, memory, quota] = sizes.map(|bytes| ByteSize(bytes >> 10 << 10));
+        let in_whole_kib = |bytes: u64| ByteSize(bytes >> 10 << 10);
+        let limit = in_whole_kib(allowance.process);
+        let memory = in_whole_kib(allowance.budget);
+        let quota = in_whole_kib(allowance.quota);
         tracing::info!(%node, %limit, %memory, %quota, "the memory limit of the process has changed");
         allowance.warn_of_quota(node);
     }
@@ -210,7 +214,8 @@ impl MemoryBudget {
         replica.limit_results((self.for_buffers() / 4).min(RESULTS_MAX));
     }
 
-    /// Measures the process. It may use twice the budget, or more for a state that needs it.
+    /// Measures the process, and returns what the replica must give up. The process may use twice
+    /// the budget, or more if the state needs it.
     fn relief(&self, is_loading: bool) -> Relief {
         let needed = self.bytes().max(get(&self.state) / 3 * 4).saturating_mul(2);
         let limit = if self.owns_process { needed.min(get(&self.process_max)) } else { needed };
@@ -234,7 +239,8 @@ impl MemoryBudget {
     /// Begins or ends the alarm for a full quota. A node that replays its log passes through states that
     /// the cluster has left, so the alarm begins only when the node `has_applied_all` entries.
     pub(crate) fn check_quota(&self, has_applied_all: bool) {
-        let (state, full_at) = (get(&self.state), get(&self.full_at));
+        let state = get(&self.state);
+        let full_at = get(&self.full_at);
         let quota = self.quota();
         let margin = quota / QUOTA_MARGIN_PART;
         let has_grown = self.checked_quota.swap(quota, Ordering::Relaxed) < quota;
@@ -248,7 +254,8 @@ impl MemoryBudget {
         }
     }
 
-    /// Notes that the quota refuses a write. This says little about a state below half of the quota.
+    /// Raises the alarm, because the quota refuses writes. While the state is below half of the
+    /// quota, a refusal says little and raises no alarm.
     pub(crate) fn note_refusal(&self) {
         let state = get(&self.state);
         if self.quota() / 2 < state && self.full_at.fetch_max(state, Ordering::Relaxed) == 0 {
@@ -285,9 +292,9 @@ impl MemoryBudget {
             return get(&self.free).saturating_sub(reserve);
         }
         // A quarter of the room is free at once, and the rest as the snapshot proceeds.
-        let free = get(&self.free).saturating_sub(self.unearned() / 4 * 3);
+        let free = get(&self.free).saturating_sub(self.withheld_room() / 4 * 3);
         let covered = SLACK + self.reserve_for_small() + get(&self.written) / LEAD;
-        let room = free.min(covered.saturating_sub(self.grown())).saturating_sub(reserve);
+        let room = free.min(covered.saturating_sub(self.log_growth())).saturating_sub(reserve);
         if room == 0 {
             self.is_awaited.store(true, Ordering::Relaxed);
         }
@@ -299,15 +306,17 @@ impl MemoryBudget {
     }
 
     /// The part of the initial room that belongs to the unwritten part of the snapshot.
-    fn unearned(&self) -> u64 {
-        let (room, data) = (get(&self.free_before), get(&self.data));
+    fn withheld_room(&self) -> u64 {
+        let room = get(&self.free_before);
+        let data = get(&self.data);
         let size = data + get(&self.state).saturating_sub(data) / WRITTEN_OVERHEAD_PART;
         let unwritten = size.saturating_sub(get(&self.written));
         let part = u128::from(room) * u128::from(unwritten) / u128::from(size.max(1));
         u64::try_from(part).unwrap_or(room)
     }
 
-    fn grown(&self) -> u64 {
+    /// The number of bytes by which the log has grown since the current job began.
+    fn log_growth(&self) -> u64 {
         get(&self.log).saturating_sub(get(&self.log_before))
     }
 
@@ -336,17 +345,17 @@ impl MemoryBudget {
         self.is_building.load(Ordering::Relaxed)
     }
 
-    /// Notes a step of the current job. Returns whether the job is slower than it must be. Only the
-    /// writing of a snapshot hurries. If a node removed an old snapshot as fast, disks that erase
-    /// freed space at once would stall.
+    /// Notes a step of the current job. Returns whether the job is too slow and must not pause.
+    /// Only the writing of a snapshot hurries: removing an old snapshot without pauses would stall
+    /// disks that erase freed space at once.
     pub(crate) fn must_hurry_after_step(&self) -> bool {
         if !self.is_building() {
             return false;
         }
         let written = self.written.fetch_add(STEP_BYTES, Ordering::Relaxed) + STEP_BYTES;
         self.is_awaited.load(Ordering::Relaxed)
-            || written < self.grown().saturating_mul(LEAD)
-            || get(&self.free).saturating_sub(self.reserve_for_small()) < self.unearned()
+            || written < self.log_growth().saturating_mul(LEAD)
+            || get(&self.free).saturating_sub(self.reserve_for_small()) < self.withheld_room()
     }
 }
 
@@ -356,7 +365,7 @@ mod tests {
 
     const MIB: u64 = 1 << 20;
 
-    fn publish(budget: &MemoryBudget, [state, log]: [u64; 2]) {
+    fn publish(budget: &MemoryBudget, state: u64, log: u64) {
         set(&budget.state, state * MIB);
         set(&budget.log, log * MIB);
     }
@@ -400,7 +409,7 @@ mod tests {
     #[test]
     fn the_alarm_follows_the_quota() {
         let budget = MemoryBudget::default();
-        publish(&budget, [100, 0]);
+        publish(&budget, 100, 0);
         for (limit, is_full) in [(1024, false), (192, true), (256, true), (1024, false)] {
             resize(&budget, limit);
             budget.check_quota(true);
@@ -414,7 +423,7 @@ mod tests {
         for (state, has_applied_all, is_full) in
             [(200, false, false), (100, true, true), (100, false, true), (98, false, false)]
         {
-            publish(&budget, [state, 0]);
+            publish(&budget, state, 0);
             budget.check_quota(has_applied_all);
             assert_eq!(budget.is_quota_full(), is_full, "{state} MiB");
         }
@@ -424,10 +433,10 @@ mod tests {
     #[test]
     fn a_growing_log_hurries_the_snapshot() {
         let budget = MemoryBudget::new(u64::MAX, u64::MAX);
-        publish(&budget, [0, 500]);
+        publish(&budget, 0, 500);
         budget.begin_job(true);
         assert!(!budget.must_hurry_after_step(), "the log has not grown");
-        publish(&budget, [0, 502]);
+        publish(&budget, 0, 502);
         let steps: Vec<bool> = (0..4).map(|_| budget.must_hurry_after_step()).collect();
         assert_eq!(steps, [true, true, false, false], "4 MiB must be written for 2 MiB");
         budget.begin_job(true);
@@ -439,10 +448,10 @@ mod tests {
     #[test]
     fn the_log_grows_no_faster_than_the_snapshot_allows() {
         let budget = MemoryBudget::new(u64::MAX, u64::MAX);
-        publish(&budget, [0, 500]);
+        publish(&budget, 0, 500);
         budget.begin_job(true);
         assert_eq!(budget.room(false), 64 * MIB);
-        publish(&budget, [0, 570]);
+        publish(&budget, 0, 570);
         assert_eq!((budget.room(false), budget.room(true)), (0, 10 * MIB));
         for _ in 0..20 {
             budget.must_hurry_after_step();

@@ -1,16 +1,18 @@
-//! Decides when a node loads its state again, to remove the gaps that deleted values have left.
+//! Decides when a node loads its state again, to remove fragmentation: the gaps that deleted values
+//! have left in the heap.
 //!
-//! No allocator reports its gaps. They are a part of the memory that the estimates do not explain, like the program and
-//! the buffers of clients. So a reload is an attempt. What it leaves counts as unavoidable, and only further
-//! unexplained memory leads to another reload.
+//! No allocator reports its gaps. They are a part of the memory that the estimates do not explain,
+//! like the program and the buffers of clients. So the node cannot know whether a reload will help.
+//! The unexplained memory that remains after a reload counts as unavoidable, and only growth beyond
+//! it leads to another reload.
 
 use std::time::{Duration, Instant};
 
-/// A reload must promise one part in this many of the limit.
+/// The possible gain of a reload must be at least the limit divided by this number.
 const GAIN_PART: u64 = 16;
 
-/// A reload delays all requests, for a time that grows with the state. So the gaps must have lasted for this time, and
-/// for a second for each of these many bytes of the state.
+/// A reload delays all requests, for a time that grows with the state. So the gaps must have lasted
+/// for `LASTING_MIN`, plus one second for each `STATE_BYTES_PER_SECOND` of the state.
 const LASTING_MIN: Duration = Duration::from_secs(2);
 const STATE_BYTES_PER_SECOND: u64 = 32 << 20;
 
@@ -42,7 +44,7 @@ pub(super) struct Gaps {
 enum Phase {
     #[default]
     Harmless,
-    /// Since this time, gaps may have taken the place of the history.
+    /// Since this time, gaps may be the reason why the history has no room.
     Suspected(Instant),
     /// The replica shall reload. It was last busy at this time.
     Reloading(Instant),

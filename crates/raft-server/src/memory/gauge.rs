@@ -36,19 +36,20 @@ const CLIENTS_MARK: u64 = 76;
 const WRITES_MARK: u64 = 82;
 const CONNECTIONS_MARK: u64 = 88;
 
-/// Above this mark, a process without its history has less room below [`HISTORY_MARK`] than a full node has for it.
+/// If the process exceeds this mark even without its history, the room left below [`HISTORY_MARK`]
+/// is smaller than the history of a node with a full quota.
 const ROOM_MARK: u64 = 66;
 
 /// The interval of the measurements, below and above the first mark.
 const INTERVAL: Duration = Duration::from_millis(10);
 const SHORT_INTERVAL: Duration = Duration::from_millis(2);
 
-/// The process must grow by one part in this many between two releases, and between two evictions. Otherwise,
-/// a process that needs all its memory would try them again and again.
+/// Between two releases, and between two evictions, the process must grow by its size divided by
+/// this number. Otherwise, a process that needs all its memory would try them again and again.
 const GROWTH_PART: u64 = 32;
 
-/// A process that is short of memory also releases it without growth: after this pause, and after this
-/// multiple of the time that the last release took.
+/// A process that is short of memory also repeats a release without growth. It first waits for this
+/// pause, plus this multiple of the time that the last release took.
 const RELEASE_PAUSE: Duration = Duration::from_millis(20);
 const RELEASE_PAUSE_FACTOR: u32 = 10;
 
@@ -72,12 +73,12 @@ struct GaugeState {
     used: u64,
     measures_at: Option<Instant>,
     /// The size of the process after the last release, and when the next may follow without growth.
-    left: u64,
+    used_after_release: u64,
     releases_at: Option<Instant>,
     /// The thread of the last release.
     releaser: watch::Sender<Option<ThreadId>>,
     /// The size of the process at the last eviction, until the shortage ends.
-    evicted_at: u64,
+    used_at_eviction: u64,
     /// The stage of a shortage, and when it began.
     shortage: Option<(Stage, Instant)>,
     replaces_state: bool,
@@ -110,12 +111,14 @@ impl MemoryGauge {
     /// memory.
     pub(crate) fn set_limit(&self, limit: u64, is_enforced: bool) {
         let mut state = self.state.lock();
-        (state.limit, state.is_enforced) = (limit, is_enforced);
+        state.limit = limit;
+        state.is_enforced = is_enforced;
     }
 
     /// Returns what the replica must give up now.
     pub(super) fn relief(&self, replica: ReplicaLoad) -> Relief {
-        let (now, mut state) = (Instant::now(), self.state.lock());
+        let now = Instant::now();
+        let mut state = self.state.lock();
         self.measure_if_due(&mut state, now);
         if state.advance(now, replica) {
             self.evict(&mut state);
@@ -177,7 +180,7 @@ impl MemoryGauge {
             if *releaser.borrow_and_update() != Some(thread::current().id()) {
                 release_own();
                 let mut state = self.state.lock();
-                state.left = state.left.min(allocated());
+                state.used_after_release = state.used_after_release.min(allocated());
             }
         }
     }
@@ -191,19 +194,20 @@ impl MemoryGauge {
         let is_large = state.mark(RELEASE_MARK) < state.used;
         let is_short = state.is_above(HISTORY_MARK) || state.gaps.are_suspected();
         let may_repeat = is_short && state.releases_at.is_none_or(|at| at <= now);
-        if is_large && (may_repeat || has_grown(state.left, state.used)) {
+        if is_large && (may_repeat || has_grown(state.used_after_release, state.used)) {
             state.release();
         }
         state.measures_at = Some(now + if is_large { SHORT_INTERVAL } else { INTERVAL });
         if !state.is_above(CLIENTS_MARK) {
-            state.evicted_at = 0;
-        } else if state.is_above(CONNECTIONS_MARK) && has_grown(state.evicted_at, state.used) {
+            state.used_at_eviction = 0;
+        } else if state.is_above(CONNECTIONS_MARK) && has_grown(state.used_at_eviction, state.used)
+        {
             self.evict(state);
         }
     }
 
     fn evict(&self, state: &mut GaugeState) {
-        state.evicted_at = state.used;
+        state.used_at_eviction = state.used;
         self.eviction.notify_waiters();
         if self.warnings.may(Relief::None) {
             state.warn("closing the connections of all clients");
@@ -225,7 +229,7 @@ impl GaugeState {
         self.releaser.send_replace(Some(thread::current().id()));
         release();
         self.used = allocated();
-        self.left = self.used;
+        self.used_after_release = self.used;
         self.releases_at = Some(began + RELEASE_PAUSE + began.elapsed() * RELEASE_PAUSE_FACTOR);
     }
 
@@ -245,8 +249,9 @@ impl GaugeState {
         if is_loading {
             self.gaps.note_loading();
         }
+
         let (stage, since) = self.shortage.unwrap_or((Stage::Clients, now));
-        let next = match stage {
+        let (next, next_since) = match stage {
             // These stages take effect only at the end of the work on the snapshot.
             Stage::Log | Stage::State if is_busy => (stage, now),
             _ if now < since + STAGE_TIME => (stage, since),
@@ -254,8 +259,8 @@ impl GaugeState {
             Stage::Log => (Stage::State, now),
             Stage::State | Stage::Exhausted => (Stage::Exhausted, now),
         };
-        self.shortage = self.is_above(CLIENTS_MARK).then_some(next);
-        self.shortage.is_some() && (stage, next.0) == (Stage::State, Stage::Exhausted)
+        self.shortage = self.is_above(CLIENTS_MARK).then_some((next, next_since));
+        self.shortage.is_some() && stage == Stage::State && next == Stage::Exhausted
     }
 
     fn relief(&self) -> Relief {
@@ -272,7 +277,9 @@ impl GaugeState {
     }
 
     fn warn(&self, action: &str) {
-        let [used, limit] = [self.used, self.limit].map(|bytes| ByteSize(bytes >> 20 << 20));
+        let in_whole_mib = |bytes: u64| ByteSize(bytes >> 20 << 20);
+        let used = in_whole_mib(self.used);
+        let limit = in_whole_mib(self.limit);
         tracing::warn!(%used, %limit, "the process is short of memory: {action}");
     }
 }
@@ -288,9 +295,11 @@ mod tests {
     /// The relief after each of these measurements, which are a stage's time apart, and the evictions.
     fn reliefs(steps: &[(u64, bool)]) -> (Vec<Relief>, usize) {
         let mut state = GaugeState { limit: 100, is_enforced: true, ..GaugeState::default() };
-        let (mut now, mut evictions) = (Instant::now(), 0);
+        let mut now = Instant::now();
+        let mut evictions = 0;
         let reliefs = steps.iter().map(|&(used, is_busy)| {
-            (state.used, now) = (used, now + STAGE_TIME);
+            state.used = used;
+            now += STAGE_TIME;
             let replica = ReplicaLoad { is_building: is_busy, ..ReplicaLoad::default() };
             evictions += usize::from(state.advance(now, replica));
             state.relief()
@@ -301,7 +310,8 @@ mod tests {
     #[test]
     fn short_peak_costs_only_the_history_or_a_delay() {
         let peaks = [69, 70, 76, 60, 82, 60].map(|used| (used, false));
-        let (none, history) = (Relief::None, Relief::DropHistory);
+        let none = Relief::None;
+        let history = Relief::DropHistory;
         assert_eq!(
             reliefs(&peaks),
             (vec![none, history, history, none, Relief::StopWrites, none], 0)

@@ -53,15 +53,15 @@ const REQUEST_BYTES_MAX: usize = 8 << 10;
 /// idle driver does not run.
 const ASK_EVERY: Duration = Duration::from_secs(10);
 
-/// After this number of unanswered questions, the driver counts as stuck. The time does not matter,
-/// because a process that was suspended has missed at most one answer.
+/// After this number of unanswered questions, the driver counts as stuck. A count is safer than a
+/// time limit, because a process that was suspended has missed at most one answer.
 const MISSED_MAX: u32 = 3;
 
 /// How long a health check waits for the driver. Usual tools wait a second by default.
 const ANSWER_MAX: Duration = Duration::from_millis(800);
 
-/// The number of election timeouts that a health check waits for a read, in addition. A follower's read takes up
-/// to five round trips, and an election timeout is at least three.
+/// The number of election timeouts that a health check waits for a read, on top of [`ANSWER_MAX`].
+/// A follower's read takes up to five round trips, and an election timeout covers at least three.
 const READ_TIMEOUTS: u32 = 2;
 
 /// How long a request for the metrics or the status waits for the driver and the disk.
@@ -179,7 +179,8 @@ async fn accept(listener: &OpenPort, limit: &Arc<ConnectionLimit>) -> (TcpStream
 /// Opens the port, and tries again until it succeeds.
 async fn listen(node: NodeId, addresses: &[String]) -> OpenPort {
     let address = addresses.join(", ");
-    let (began, mut has_warned) = (Instant::now(), false);
+    let began = Instant::now();
+    let mut has_warned = false;
     loop {
         match OpenPort::bind(addresses).await {
             Ok(listener) => {
@@ -250,8 +251,9 @@ impl HealthService {
         response
     }
 
-    /// Checks that the node is alive. It is not if the driver is stuck, because a restart could
-    /// help then. A node that is starting, stopping, without a leader or with a stalled disk is alive.
+    /// Checks that the node is alive. Only a stuck driver fails this check, because a restart could
+    /// help then. A node that is starting, stopping, without a leader or with a stalled disk is
+    /// alive.
     fn check_live(&self) -> Result<(), String> {
         if self.missed.get() < MISSED_MAX {
             return Ok(());

@@ -39,7 +39,7 @@ pub(crate) struct Instruments {
     pub(crate) ports: [(&'static str, Arc<ConnectionLimit>); 2],
 }
 
-/// What the thread for HTTP finds out itself.
+/// The figures that the HTTP thread gets from the operating system.
 #[derive(Debug)]
 pub(crate) struct HostStats {
     start_time: f64,
@@ -83,7 +83,8 @@ impl Instruments {
     }
 
     fn write_consensus(&self, text: &mut MetricsText, health: &NodeHealth) {
-        let (status, counters) = (&health.status, &self.context.node.counters);
+        let status = &health.status;
+        let counters = &self.context.node.counters;
         let has_leader = u8::from(status.leader.is_some() && !health.is_ignored);
         text.gauge("raft_has_leader", "1 if the node knows a leader.", has_leader);
         let leads = status.leader == Some(status.id);
@@ -151,7 +152,8 @@ impl Instruments {
     }
 
     fn write_log(&self, text: &mut MetricsText, health: &NodeHealth) {
-        let (stats, counters) = (&self.context.node.stats, &self.context.node.counters);
+        let stats = &self.context.node.stats;
+        let counters = &self.context.node.counters;
         text.counter(
             "raft_wal_entries_total",
             "The entries that the node has written to its log.",
@@ -336,7 +338,7 @@ impl Instruments {
 struct ObservedPeer<'a> {
     id: NodeId,
     link: Option<&'a PeerLink>,
-    /// Only the leader knows it.
+    /// The peer's replication progress, which only the leader knows.
     progress: Option<&'a PeerStatus>,
 }
 

@@ -12,11 +12,13 @@ pub(super) enum Check {
     /// The node has started, and answers.
     Answers,
     Ready,
-    /// As [`Check::Answers`], for a voter. A learner can be ready, so only its own path has this check.
+    /// Like [`Check::Answers`], and the node is no learner. A learner can be ready, so only
+    /// `/readyz/non_learner` runs this check.
     Voter,
 }
 
-/// A node exits when it finds damaged data, so one that answers has found none.
+/// The page and the name of each check. For `data_corruption`, an answer is enough, because a node
+/// exits when it finds damaged data.
 const CHECKS: [(&str, &str, Check); 5] = [
     ("/livez", "serializable_read", Check::Live),
     ("/readyz", "data_corruption", Check::Answers),

@@ -11,7 +11,8 @@ use crate::service::management::Management;
 /// client can know.
 pub(super) fn status_page(instruments: &Instruments, health: &NodeHealth) -> Value {
     let management = Management { context: instruments.context.clone() };
-    let (status, memory) = (management.status_response(&health.status), management.memory());
+    let status = management.status_response(&health.status);
+    let memory = management.memory();
     let cluster_id = Some(instruments.context.node.identity.probable_cluster_id());
     json!({
         "id": status.node_id,

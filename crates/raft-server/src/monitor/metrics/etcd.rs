@@ -10,7 +10,8 @@ use crate::transport::PeerLink;
 
 impl Instruments {
     pub(super) fn write_etcd(&self, text: &mut MetricsText, health: &NodeHealth, etcd: &Backend) {
-        let (node, status) = (&self.context.node, &health.status);
+        let node = &self.context.node;
+        let status = &health.status;
         let has_leader = u8::from(status.leader.is_some() && !health.is_ignored);
         text.gauge("etcd_server_has_leader", "The same as raft_has_leader.", has_leader);
         let leads = u8::from(status.leader == Some(status.id));
