@@ -27,7 +27,7 @@ use super::gate::file_allows;
 pub(crate) enum Access {
     /// It may do everything: a member, or a client with `all`.
     Full,
-    /// The file restricts no client. This one has this name in its certificate, or none.
+    /// The file restricts no client. Contains the name in the client's certificate, if any.
     Open(Option<Arc<str>>),
     /// The file does not list the client with this name. It has rights only as a user.
     Unlisted(Arc<str>),
@@ -259,7 +259,7 @@ impl KeyAccess {
             // Each entry takes space on every node, even if it changes no key.
             let is_allowed =
                 self.rights.allows_some_write() && self.rights.allows_request(&request);
-            return is_allowed.then_some(()).ok_or("lacks a right for this request");
+            return if is_allowed { Ok(()) } else { Err("lacks a right for this request") };
         }
         self.rights.decide_command(&Command::decode(command).or(Err(UNREADABLE))?)
     }
@@ -322,8 +322,11 @@ mod tests {
             ..PutRequest::default()
         };
         let delete = |end: &'static str| {
-            let (key, range_end) = ("web/".into(), end.into());
-            Request::DeleteRange(DeleteRangeRequest { key, range_end, prev_kv: false })
+            Request::DeleteRange(DeleteRangeRequest {
+                key: "web/".into(),
+                range_end: end.into(),
+                prev_kv: false,
+            })
         };
         let get = |key: &'static str| {
             Op::RequestRange(RangeRequest { key: key.into(), ..RangeRequest::default() })
@@ -363,7 +366,8 @@ mod tests {
 
     #[test]
     fn etcd_methods_need_rights() {
-        let (web, reader) = (Access::Keys(web().into()), Access::Keys(client(&[""], &[]).into()));
+        let web = Access::Keys(web().into());
+        let reader = Access::Keys(client(&[""], &[]).into());
         for (access, method, may) in [
             (&reader, "KV/Range", true),
             (&reader, "Maintenance/Status", true),
@@ -414,8 +418,9 @@ mod tests {
     #[test]
     fn only_different_rights_have_different_checksums() {
         let of = |read: &[&str], write: &[&str]| {
-            let [read, write] =
-                [read, write].map(|it| it.iter().map(|&it| it.to_owned()).collect());
+            let owned = |prefixes: &[&str]| prefixes.iter().map(|&it| it.to_owned()).collect();
+            let read = owned(read);
+            let write = owned(write);
             checksum_of(Some(&[("web".to_owned(), ClientRights::Limited { read, write })].into()))
         };
         assert_eq!(of(&["a", "b"], &[]), of(&["b", "a"], &[]));
@@ -426,8 +431,10 @@ mod tests {
 
     #[test]
     fn methods_need_rights() {
-        let (admin, status) = ("ManagementRpc/SetConfiguration", "ManagementRpc/Status");
-        let (web, reader) = (Access::Keys(web().into()), Access::Keys(client(&[""], &[]).into()));
+        let admin = "ManagementRpc/SetConfiguration";
+        let status = "ManagementRpc/Status";
+        let web = Access::Keys(web().into());
+        let reader = Access::Keys(client(&[""], &[]).into());
         for (access, method, may) in [
             (&Access::Full, admin, true),
             (&web, admin, false),

@@ -1,6 +1,7 @@
 //! Logs the changes of users and roles, and failed logins.
 //!
-//! People type passwords into the wrong place. So a line has only names that exist, and no refused change gets a line.
+//! People sometimes type a password where a name belongs. So the log contains only names that
+//! exist, and refused changes are not logged.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -29,7 +30,7 @@ impl FailedLogins {
         if self.throttle.may((user.map(str::to_owned), from.map(|it| it.ip()))) {
             let why = if user.is_some() { "wrong password" } else { "unknown user" };
             let from = from.map(tracing::field::display);
-            tracing::warn!(%node, user = user.map(shown), from, "a login has failed: {why}");
+            tracing::warn!(%node, user = user.map(redacted), from, "a login has failed: {why}");
         }
     }
 }
@@ -47,17 +48,17 @@ pub(crate) fn log_change(
     if !matches!(AuthChange::decode_result(result), Some(Ok(_))) {
         return;
     }
-    let [user, role] =
-        [&change.user, &change.role].map(|name| (!name.is_empty()).then(|| shown(name)));
+    let user = (!change.user.is_empty()).then(|| redacted(&change.user));
+    let role = (!change.role.is_empty()).then(|| redacted(&change.role));
     let permission = change.permission.as_ref();
-    let granted = permission.filter(|_| change.kind() == ChangeKind::GrantPermission);
+    let granted = if change.kind() == ChangeKind::GrantPermission { permission } else { None };
     tracing::info!(
         %node,
         user,
         role,
         keys = permission.map(keys_of),
         access = granted.map(|it| it.perm_type().as_str_name()),
-        by = sender_name(command).map(shown),
+        by = sender_name(command).map(redacted),
         %index,
         replayed = is_replayed.then_some(true),
         "{what}"
@@ -82,8 +83,8 @@ fn describe(kind: ChangeKind) -> Option<&'static str> {
     })
 }
 
-/// Clients write `name:password`, so a name ends at a colon.
-fn shown(name: &str) -> String {
+/// Hides the part of a name after a colon, because clients write `name:password`.
+fn redacted(name: &str) -> String {
     name.split_once(':').map_or_else(|| name.to_owned(), |(name, _)| format!("{name}:***"))
 }
 

@@ -5,8 +5,9 @@
 //! and `n1.key`. Each client has a single file, such as `admin.pem`, which also contains the
 //! authorities.
 //!
-//! An authority from here also signs its successor. `ca.key` keeps this cross-certificate, and the
-//! successor's certificates carry it, so that a process with the old files accepts them.
+//! An authority that this module has created also signs its successor. `ca.key` keeps this
+//! cross-certificate, and the successor's certificates carry it, so that a process with the old
+//! files accepts them.
 //!
 //! The directory may also contain files of other programs. A private key counts as created here only if
 //! it belongs to a certificate with a subject that this module writes: `n1 of prod`, `admin of prod`, or
@@ -46,7 +47,7 @@ const AUTHORITY_VALID: Duration = Duration::days(3652);
 const LEAF_VALID: Duration = Duration::days(730);
 
 /// The clocks of the machines may differ by this time.
-const CLOCKS_DIFFER: Duration = Duration::hours(1);
+const CLOCK_SKEW_MAX: Duration = Duration::hours(1);
 
 /// The certificates that a cluster needs.
 #[derive(Debug)]
@@ -55,8 +56,8 @@ pub(crate) struct CertificatePlan {
     pub(crate) dir: PathBuf,
     /// The name of the cluster in its certificates.
     pub(crate) cluster: String,
-    /// The nodes and their host names, which only TLS clients of others need. The certificates of
-    /// other nodes are not renewed, because these nodes may have been removed.
+    /// The nodes and their host names. Only the TLS clients of other programs need the host names.
+    /// The certificates of other nodes are not renewed, because these nodes may have been removed.
     pub(crate) nodes: Vec<(NodeId, BTreeSet<String>)>,
     /// Additional clients. `admin` always has a certificate, and existing ones are renewed.
     pub(crate) clients: BTreeSet<String>,
@@ -135,7 +136,7 @@ pub(crate) fn issue(wanted: &CertificatePlan, change: Change) -> Result<IssueRep
         }
         _ if is_new => issuer.done.waits = true,
         Change::Renew if old.is_none() => issuer.renew()?,
-        // Only the operator can decide to leave the authority of somebody else.
+        // Only the operator can decide to replace an authority from another source.
         Change::Renew if old.is_some_and(|old| !issuer.own.contains(old)) => {
             return Err(IssueError::OldAuthority { path: issuer.dir.path(CA) });
         }
@@ -157,13 +158,20 @@ impl<'a> Issuer<'a> {
         let authorities = dir.certificates(CA)?;
         let mut clients = wanted.clients.clone();
         clients.insert("admin".to_owned());
-        let (now, done) = (OffsetDateTime::now_utc(), IssueReport::default());
-        let own = Vec::new();
-        let mut issuer =
-            Self { wanted, dir, now, authorities, clients, issued: Vec::new(), own, done };
+        let mut issuer = Self {
+            wanted,
+            dir,
+            now: OffsetDateTime::now_utc(),
+            authorities,
+            clients,
+            issued: Vec::new(),
+            own: Vec::new(),
+            done: IssueReport::default(),
+        };
         let in_key = issuer.dir.certificates(CA_KEY).unwrap_or_default();
         let authorities = issuer.authorities.iter().cloned().chain(in_key);
         issuer.own = authorities.filter(|it| issuer.is_own_authority(it)).collect();
+
         for name in issuer.dir.names_before(".crt")? {
             let id = name.strip_prefix('n').and_then(|id| id.parse().ok()).map(NodeId);
             let Some(id) = id.filter(|id| id.to_string() == name) else { continue };
@@ -172,6 +180,7 @@ impl<'a> Issuer<'a> {
                 issuer.done.unlisted.push(id);
             }
         }
+
         for name in issuer.dir.names_before(".pem")? {
             let file = format!("{name}.pem");
             let is_client = |it: &String| {
@@ -201,8 +210,10 @@ impl<'a> Issuer<'a> {
                 || client_and_cluster(name).is_some_and(|(_, of)| of.eq_ignore_ascii_case(cluster))
         };
         if !certificate.names.iter().any(is_ours) {
-            let (path, cluster) = (self.dir.path(&file), cluster.clone());
-            return Err(IssueError::OtherCluster { path, cluster });
+            return Err(IssueError::OtherCluster {
+                path: self.dir.path(&file),
+                cluster: cluster.clone(),
+            });
         }
         if certificate.title.eq_ignore_ascii_case(&self.title(name)) {
             self.own.push(certificate.clone());
@@ -231,10 +242,11 @@ impl<'a> Issuer<'a> {
         params.distinguished_name = named(&format!("{} {number:08x}", self.title("authority")));
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(1));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-        (params.not_before, params.not_after) =
-            (self.now - CLOCKS_DIFFER, self.now + AUTHORITY_VALID);
+        params.not_before = self.now - CLOCK_SKEW_MAX;
+        params.not_after = self.now + AUTHORITY_VALID;
         let mut pem = params.self_signed(&key)?.pem();
-        // The key of the old authority may be lost. The authority of somebody else signs no authority.
+        // The old authority signs the new one, unless its key is lost or it comes from another
+        // source.
         if self.authorities.first().is_some_and(|old| self.own.contains(old))
             && let Ok(old) = self.signing_authority()
         {
@@ -245,8 +257,8 @@ impl<'a> Issuer<'a> {
         self.complete_authority().map(drop)
     }
 
-    /// Trusts the authority whose key is in the directory. Returns false if it was trusted before. It
-    /// was not if an earlier process ended between the two files.
+    /// Adds the authority in `ca.key` to `ca.crt`, and returns whether it did. This also completes
+    /// the work of an earlier process that ended between writing the two files.
     fn complete_authority(&mut self) -> Result<bool, IssueError> {
         // A key that was created by another program has no certificate.
         let in_key = self.dir.certificates(CA_KEY).unwrap_or_default();
@@ -280,7 +292,8 @@ impl<'a> Issuer<'a> {
             self.signing_authority()?;
         }
         for (id, hosts) in nodes {
-            let (file, key_file) = (format!("{id}.crt"), format!("{id}.key"));
+            let file = format!("{id}.crt");
+            let key_file = format!("{id}.key");
             let mut names = BTreeSet::from([of_node(cluster, id.0), of_any_node(cluster)]);
             names.extend(hosts.iter().cloned());
             if self.is_good(&file, &key_file, &names)? {
@@ -288,8 +301,8 @@ impl<'a> Issuer<'a> {
             }
             // The certificates of a majority never expire on the same day.
             let weeks = i64::try_from(id.0 % 52).expect("it is small");
-            let until = self.now + LEAF_VALID - Duration::weeks(weeks);
-            let (certificate, key) = self.leaf(&id.to_string(), Some(*id), names, until)?;
+            let expires = self.now + LEAF_VALID - Duration::weeks(weeks);
+            let (certificate, key) = self.leaf(&id.to_string(), Some(*id), names, expires)?;
             self.dir.plan(&key_file, key);
             self.dir.plan(&file, certificate);
         }
@@ -308,14 +321,14 @@ impl<'a> Issuer<'a> {
     /// and works with its key.
     fn is_good(&self, file: &str, key: &str, names: &BTreeSet<String>) -> Result<bool, IssueError> {
         let issued = self.issued.iter().find(|issued| issued.file == file);
-        let (Some(issued), Some(chain), Some(key)) =
-            (issued, self.dir.read(file)?, self.dir.read(key)?)
-        else {
-            return Ok(false);
-        };
-        let Issued { node, certificate, rest, .. } = issued;
+        let chain = self.dir.read(file)?;
+        let key = self.dir.read(key)?;
+        let Some(Issued { node, certificate, rest, .. }) = issued else { return Ok(false) };
+        let Some(chain) = chain else { return Ok(false) };
+        let Some(key) = key else { return Ok(false) };
+
         let path = certificate.path_to(&self.authorities[..1], rest);
-        // A node works without its host names, so they are no reason to replace the work of others.
+        // A node works without its host names, so a certificate from another source may lack them.
         let may_lack_names = node.is_some() && !self.own.contains(certificate);
         Ok(path.is_some_and(|path| self.now + RENEWED_BEFORE < path.chain)
             && (may_lack_names || certificate.names.is_superset(names))
@@ -338,7 +351,8 @@ impl<'a> Issuer<'a> {
 
     /// The newest authority with its key.
     fn signing_authority(&self) -> Result<rcgen::Issuer<'static, Key>, IssueError> {
-        let (path, newest) = (self.dir.path(CA_KEY), &self.authorities[0]);
+        let path = self.dir.path(CA_KEY);
+        let newest = &self.authorities[0];
         let Some(pem) = self.dir.read(CA_KEY)? else { return Err(IssueError::NoKey { path }) };
         match Key::read(&pem) {
             Ok(key) if key.belongs_to(newest) => {
@@ -355,19 +369,22 @@ impl<'a> Issuer<'a> {
         owner: &str,
         node: Option<NodeId>,
         names: BTreeSet<String>,
-        until: OffsetDateTime,
+        expires: OffsetDateTime,
     ) -> Result<(String, String), IssueError> {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         let mut params = CertificateParams::new(Vec::from_iter(names))?;
         params.distinguished_name = named(&self.title(owner));
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
-        params.extended_key_usages.extend(node.map(|_| ExtendedKeyUsagePurpose::ServerAuth));
+        if node.is_some() {
+            params.extended_key_usages.push(ExtendedKeyUsagePurpose::ServerAuth);
+        }
         params.extended_key_usages.push(ExtendedKeyUsagePurpose::ClientAuth);
         params.use_authority_key_identifier_extension = true;
-        params.not_before = self.now - CLOCKS_DIFFER;
-        params.not_after = until.min(self.authorities[0].expires);
-        let (certificate, key) =
-            (params.signed_by(&key, &self.signing_authority()?)?.pem(), key.serialize_pem());
+        params.not_before = self.now - CLOCK_SKEW_MAX;
+        params.not_after = expires.min(self.authorities[0].expires);
+
+        let certificate = params.signed_by(&key, &self.signing_authority()?)?.pem();
+        let key = key.serialize_pem();
         let signed = StoredCertificate::all(certificate.as_bytes()).unwrap_or_default();
         let flaw = if signed.iter().all(|it| self.authorities[0].has_issued(it)) {
             self.flaw(node, certificate.clone().into(), key.clone().into())
@@ -380,7 +397,8 @@ impl<'a> Issuer<'a> {
         }
     }
 
-    /// The newest authority as an older one has signed it, as long as that one is trusted.
+    /// The newest authority's certificate with the signature of an older authority. Empty unless
+    /// the older authority is still trusted.
     fn cross_certificate(&self) -> String {
         let in_key = self.dir.certificates(CA_KEY).unwrap_or_default();
         let is_link = |it: &&StoredCertificate| {

@@ -101,7 +101,7 @@ pub(crate) fn decide(
     }
 }
 
-/// Whether other users could lead to another decision.
+/// Whether the decision could differ with another view of the users.
 fn depends_on_users(access: &Access, token: &TokenState, need: &Need) -> bool {
     match (access, need) {
         (Access::Full | Access::Keys(_) | Access::Open(_), Need::Nothing) => false,
@@ -110,7 +110,8 @@ fn depends_on_users(access: &Access, token: &TokenState, need: &Need) -> bool {
     }
 }
 
-/// A token precedes the certificate, and counts only while authentication is enabled.
+/// Determines who the client is. A token has priority over the certificate, but counts only while
+/// authentication is enabled.
 fn identify(access: &Access, token: &TokenState, users: &Users<'_>) -> Identity {
     let is_enabled = users.auth.is_enabled();
     if is_enabled && *token != TokenState::Absent {

@@ -44,14 +44,14 @@ impl Directory {
         let prepared = read(&Replacement::beside(&target)).ok()??;
         let key = Key::read(&self.read(&format!("{owner}.key")).ok()??).ok()?;
         let fits = key.belongs_to(StoredCertificate::all(&prepared).ok()?.first()?);
-        String::from_utf8(prepared).ok().filter(|_| fits)
+        if fits { String::from_utf8(prepared).ok() } else { None }
     }
 
     pub(super) fn path(&self, name: &str) -> PathBuf {
         self.path.join(name)
     }
 
-    /// The names of the existing and planned files with this ending, without it.
+    /// The names of the existing and planned files with this ending. The ending is removed.
     pub(super) fn names_before(&self, ending: &str) -> Result<BTreeSet<String>, IssueError> {
         let mut names: Vec<String> = self.planned.iter().map(|(name, _)| name.clone()).collect();
         for entry in fs::read_dir(&self.path).map_err(at(&self.path))? {
@@ -93,6 +93,7 @@ impl Directory {
                 return Err(IssueError::ForeignKey { path: path.clone() });
             }
         }
+
         let mut replacements: Vec<Replacement> = Vec::new();
         let authority = self.path(CA_KEY).canonicalize().ok();
         for (path, (name, content)) in paths.iter().zip(&self.planned) {
@@ -103,6 +104,7 @@ impl Directory {
             }
             replacements.push(Replacement::prepare(target, content).map_err(at(path))?);
         }
+
         // If a key is replaced and its certificate is not, the next call needs the prepared one.
         for replacement in &mut replacements {
             replacement.is_kept = true;
@@ -118,7 +120,8 @@ fn at(path: &Path) -> impl Fn(io::Error) -> IssueError {
     move |error| IssueError::File { path: path.to_owned(), error }
 }
 
-/// The file that gets the new content for this path. A link may lead to a safer disk, so it stays.
+/// The file that gets the new content for this path. A symbolic link is followed and not replaced,
+/// because it may lead to a safer disk.
 fn target_of(path: &Path) -> io::Result<PathBuf> {
     if path.is_symlink() || path.exists() { path.canonicalize() } else { Ok(path.to_owned()) }
 }
@@ -157,7 +160,8 @@ impl Replacement {
         target.with_file_name(format!(".{name}.new"))
     }
 
-    /// Writes the new file. If it replaces none and has a private key, only its owner can read it.
+    /// Writes the new file, with the owner and the mode of the file that it replaces. Without such
+    /// a file, a private key is readable only by its owner.
     fn prepare(target: PathBuf, content: &str) -> io::Result<Self> {
         let replacement = Self { new: Self::beside(&target), target, is_kept: false };
         let Self { new, target, .. } = &replacement;
@@ -195,7 +199,8 @@ impl Drop for Replacement {
 /// Gives a file the owner, the group, the mode and the access control list of another file.
 fn copy_rights(from: &Path, to: &File) -> io::Result<()> {
     const ACL: &str = "system.posix_acl_access";
-    let (old, new) = (from.metadata()?, to.metadata()?);
+    let old = from.metadata()?;
+    let new = to.metadata()?;
     if (old.uid(), old.gid()) != (new.uid(), new.gid()) {
         fchown(to, Some(old.uid()), Some(old.gid()))?;
     }

@@ -32,7 +32,8 @@ impl Key {
             (SignatureScheme::RSA_PKCS1_SHA256, &rcgen::PKCS_RSA_SHA256),
         ];
         let usable = algorithms.into_iter().find_map(|(scheme, algorithm)| {
-            let (signer, public_der) = (key.choose_scheme(&[scheme])?, key.public_key()?.to_vec());
+            let signer = key.choose_scheme(&[scheme])?;
+            let public_der = key.public_key()?.to_vec();
             let public = SubjectPublicKeyInfo::from_der(&public_der).ok()?;
             Some(Self { signer, algorithm, public_der, public })
         });

@@ -80,9 +80,11 @@ impl CertificatesError {
 impl NodeFiles {
     /// Reads `n1.crt` and `n1.key`, or else `tls.crt` and `tls.key`, which all nodes can share.
     pub(crate) fn read(dir: &Path, id: NodeId) -> Result<Self, CertificatesError> {
-        let (own, shared) = (dir.join(format!("{id}.crt")), dir.join("tls.crt"));
+        let own = dir.join(format!("{id}.crt"));
+        let shared = dir.join("tls.crt");
         let chain = if !own.exists() && shared.exists() { shared } else { own };
-        let (key, roots) = (chain.with_extension("key"), dir.join(CA));
+        let key = chain.with_extension("key");
+        let roots = dir.join(CA);
         let contents = [Self::content(&chain)?, Self::content(&key)?, Self::content(&roots)?];
         Ok(Self { paths: [chain, key, roots], contents })
     }
@@ -116,7 +118,8 @@ impl NodeFiles {
         let credentials = Credentials::from_pem(chain, key, roots);
         let credentials = credentials.map_err(|error| self.invalid(error))?;
         // Peers compare the names exactly, so a wildcard is not enough.
-        let (own_name, names) = (of_node(cluster, id.0), credentials.names());
+        let own_name = of_node(cluster, id.0);
+        let names = credentials.names();
         for name in [&own_name, &of_any_node(cluster)] {
             if !names.contains(name) {
                 return Err(self.refused(lacks_name(names, name)));
@@ -145,7 +148,8 @@ impl NodeFiles {
         self,
         credentials: Credentials,
     ) -> Result<NodeCertificates, CertificatesError> {
-        let ([chain, _, roots], [chain_path, _, roots_path]) = (&self.contents, &self.paths);
+        let [chain, _, roots] = &self.contents;
+        let [chain_path, _, roots_path] = &self.paths;
         let chain = StoredCertificate::all(chain).map_err(|why| self.refused(why))?;
         let roots = StoredCertificate::all(roots);
         let roots = roots.map_err(|why| self.invalid(CredentialsError::Authorities(why)))?;
@@ -166,7 +170,8 @@ impl NodeFiles {
 }
 
 impl NodeCertificates {
-    /// The first expiry with the whole days until then, if they are few. They are negative after it.
+    /// The first expiry and the whole days until then, if it is near. The number of days is
+    /// negative after the expiry.
     pub(crate) fn expires_soon(&self) -> Option<(&Expiry, i64)> {
         let first = if self.authority.at < self.own.at { &self.authority } else { &self.own };
         Some((first, few_days_until(first.at.unix_timestamp())?))

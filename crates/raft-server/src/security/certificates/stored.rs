@@ -64,7 +64,8 @@ impl StoredCertificate {
 
     /// The certificate in PEM format.
     pub(super) fn pem(&self) -> String {
-        let (config, part) = (pem::EncodeConfig::new(), pem::Pem::new("CERTIFICATE", &*self.der));
+        let config = pem::EncodeConfig::new();
+        let part = pem::Pem::new("CERTIFICATE", &*self.der);
         pem::encode_config(&part, config.set_line_ending(pem::LineEnding::LF))
     }
 

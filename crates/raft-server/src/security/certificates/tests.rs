@@ -83,46 +83,53 @@ async fn an_authority_is_replaced_in_three_steps() {
     let dir = tempfile::tempdir().unwrap();
     let wanted = wanted(dir.path());
     issue(&wanted, Change::Renew).unwrap();
-    let mut before = (client(dir.path(), "admin"), node(dir.path(), 1));
+    let mut old_client = client(dir.path(), "admin");
+    let mut old_node = node(dir.path(), 1);
     for (change, authorities) in
         [(Change::AddAuthority, 2), (Change::Renew, 2), (Change::RemoveOldAuthorities, 1)]
     {
         let done = issue(&wanted, change).unwrap();
         assert_eq!(done.authorities, authorities, "{change:?}: {:?}", names(&done));
-        let after = (client(dir.path(), "admin"), node(dir.path(), 1));
-        for (client, node) in [(&before.0, &after.1), (&after.0, &before.1)] {
+        let new_client = client(dir.path(), "admin");
+        let new_node = node(dir.path(), 1);
+        for (client, node) in [(&old_client, &new_node), (&new_client, &old_node)] {
             assert!(trust(client, node).await, "{change:?}");
         }
-        before = after;
+        old_client = new_client;
+        old_node = new_node;
     }
     let other = tempfile::tempdir().unwrap();
     issue(&self::wanted(other.path()), Change::Renew).unwrap();
-    assert!(!trust(&client(other.path(), "admin"), &before.1).await, "another authority");
+    assert!(!trust(&client(other.path(), "admin"), &old_node).await, "another authority");
 }
 
 /// A machine may skip steps. The first files accept the last certificates, but not the other way round.
 #[tokio::test]
 async fn old_authority_vouches_for_new_certificates_and_gains_nothing() {
     let dir = tempfile::tempdir().unwrap();
-    let (wanted, read) = (wanted(dir.path()), |name| fs::read(dir.path().join(name)).unwrap());
+    let wanted = wanted(dir.path());
+    let read = |name| fs::read(dir.path().join(name)).unwrap();
     issue(&wanted, Change::Renew).unwrap();
-    let (old_roots, old) = (read(CA), (client(dir.path(), "admin"), node(dir.path(), 1)));
+    let old_roots = read(CA);
+    let old_client = client(dir.path(), "admin");
+    let old_node = node(dir.path(), 1);
     for change in [Change::AddAuthority, Change::Renew] {
         issue(&wanted, change).unwrap();
-        assert!(trust(&old.0, &node(dir.path(), 1)).await, "{change:?}");
-        assert!(trust(&client(dir.path(), "admin"), &old.1).await, "{change:?}");
+        assert!(trust(&old_client, &node(dir.path(), 1)).await, "{change:?}");
+        assert!(trust(&client(dir.path(), "admin"), &old_node).await, "{change:?}");
     }
     issue(&wanted, Change::RemoveOldAuthorities).unwrap();
-    assert!(!trust(&old.0, &node(dir.path(), 1)).await);
-    assert!(!trust(&client(dir.path(), "admin"), &old.1).await);
+    assert!(!trust(&old_client, &node(dir.path(), 1)).await);
+    assert!(!trust(&client(dir.path(), "admin"), &old_node).await);
     let with_overlap = Credentials::from_pem(&read("n1.crt"), &read("n1.key"), &old_roots).unwrap();
-    assert!(trust(&old.0, &with_overlap).await);
+    assert!(trust(&old_client, &with_overlap).await);
 }
 
 #[test]
 fn mistakes_replace_no_certificate() {
     let dir = tempfile::tempdir().unwrap();
-    let (mut wanted, path) = (wanted(dir.path()), |name| dir.path().join(name));
+    let mut wanted = wanted(dir.path());
+    let path = |name| dir.path().join(name);
     issue(&wanted, Change::Renew).unwrap();
     let before = fs::read(path("n1.crt")).unwrap();
     wanted.cluster = "demo-2".to_owned();
@@ -144,7 +151,8 @@ fn mistakes_replace_no_certificate() {
 #[test]
 fn a_node_that_is_not_in_the_cluster_file_is_not_renewed() {
     let dir = tempfile::tempdir().unwrap();
-    let (all, mut listed) = (wanted(dir.path()), wanted(dir.path()));
+    let all = wanted(dir.path());
+    let mut listed = wanted(dir.path());
     listed.nodes.pop();
     issue(&all, Change::Renew).unwrap();
     issue(&listed, Change::AddAuthority).unwrap();
@@ -160,10 +168,12 @@ fn a_node_that_is_not_in_the_cluster_file_is_not_renewed() {
 
 #[test]
 fn a_replaced_file_keeps_its_owner_its_mode_and_its_place() {
-    let [dir, elsewhere] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+    let dir = tempfile::tempdir().unwrap();
+    let elsewhere = tempfile::tempdir().unwrap();
     let wanted = wanted(dir.path());
     issue(&wanted, Change::Renew).unwrap();
-    let (link, target) = (dir.path().join(CA_KEY), elsewhere.path().join("key"));
+    let link = dir.path().join(CA_KEY);
+    let target = elsewhere.path().join("key");
     fs::rename(&link, &target).unwrap();
     symlink(&target, &link).unwrap();
     let paths = [CA_KEY, CA, "n1.key", "web.pem"].map(|name| dir.path().join(name));
@@ -178,7 +188,8 @@ fn a_replaced_file_keeps_its_owner_its_mode_and_its_place() {
         let about = paths.each_ref().map(|path| path.metadata().unwrap());
         about.map(|it| (it.uid(), it.gid(), it.mode()))
     };
-    let (before, old) = (rights(), contents(dir.path()));
+    let before = rights();
+    let old = contents(dir.path());
     issue(&wanted, Change::AddAuthority).unwrap();
     issue(&wanted, Change::Renew).unwrap();
     assert!(contents(dir.path()).iter().all(|(name, new)| old[name] != *new));
@@ -204,7 +215,8 @@ fn a_link_does_not_replace_the_key_of_the_authority() {
 fn a_call_completes_a_pair_whose_replacement_was_interrupted() {
     for is_renewal in [false, true] {
         let dir = tempfile::tempdir().unwrap();
-        let (wanted, path) = (wanted(dir.path()), |name| dir.path().join(name));
+        let wanted = wanted(dir.path());
+        let path = |name| dir.path().join(name);
         issue(&wanted, Change::Renew).unwrap();
         let old = fs::read(path("n2.crt")).unwrap();
         issue(&wanted, Change::AddAuthority).unwrap();

@@ -115,10 +115,12 @@ fn a_node_takes_only_a_certificate_that_works_in_every_role() {
 
 #[test]
 fn every_block_of_a_file_is_used_or_the_file_is_refused() {
-    let [root, other] = ["root", "other"].map(|title| Pair::authority(title, None, 3650));
+    let root = Pair::authority("root", None, 3650);
+    let other = Pair::authority("other", None, 3650);
     let node = root.node(|_| ());
     let with_roots = |roots: &str| check(&node.certificate, &node.key, roots);
-    let (needed, other_pem) = (&root.certificate, &other.certificate);
+    let needed = &root.certificate;
+    let other_pem = &other.certificate;
     for roots in [
         format!("\u{feff}{needed}{other_pem}"),
         format!("{other_pem}\u{feff}{needed}"),
@@ -165,7 +167,8 @@ fn only_certificates_in_use_expire() {
         checked.expires_soon().map(|(expiry, days)| (expiry.file.clone(), days))
     };
     // The expired authority has the same name as the valid one.
-    let [valid, expired] = [3650, -1].map(|days| Pair::authority("root", None, days));
+    let valid = Pair::authority("root", None, 3650);
+    let expired = Pair::authority("root", None, -1);
     let both = expired.certificate.clone() + &valid.certificate;
     assert_eq!(expiry(&expired.certificate, &valid.node(|_| ()), &both), None);
     assert_eq!(expiry("", &expired.node(|_| ()), &both), Some((CA.to_owned(), -1)));
