@@ -137,7 +137,10 @@ fn while_applying(entry: Option<Index>) -> String {
 impl std::fmt::Debug for ServerError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{self}")?;
-        self.hint().map_or(Ok(()), |hint| write!(f, "\nhint: {hint}"))
+        if let Some(hint) = self.hint() {
+            write!(f, "\nhint: {hint}")?;
+        }
+        Ok(())
     }
 }
 
@@ -157,7 +160,8 @@ impl ServerError {
             Self::Record { .. } => hint::RECORD,
             Self::FaultInjection { .. } => hint::FAULT_INJECTION,
             Self::Thread(_) => hint::THREAD,
-            Self::Panic { entry, .. } => entry.map(|_| PANIC_IN_APPLY)?,
+            Self::Panic { entry: Some(_), .. } => PANIC_IN_APPLY,
+            Self::Panic { entry: None, .. } => return None,
             Self::Recovery(error) => return error.hint(),
         };
         Some(hint.to_owned())

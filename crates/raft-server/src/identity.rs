@@ -85,24 +85,19 @@ pub(crate) fn used<S: StateMachine>(replica: &Replica<S>) -> Supported {
 impl ClusterIdentity {
     /// Creates the identity of a process that does not know its cluster yet.
     pub(crate) fn of_new_process() -> Self {
-        let (cluster_id, level) = (AtomicU64::new(0), AtomicU32::new(1));
-        let (rules, rules_max) = (AtomicU32::new(1), AtomicU32::new(1));
-        let (peers, unmet) = (Mutex::default(), Mutex::default());
-        let (is_copy, is_open, has_watchers) = Default::default();
-        let (process, logged_id) = (rand::random(), AtomicU64::new(0));
         Self {
-            process,
+            process: rand::random(),
             machine: "",
-            cluster_id,
-            logged_id,
-            level,
-            rules,
-            rules_max,
-            peers,
-            unmet,
-            is_copy,
-            is_open,
-            has_watchers,
+            cluster_id: AtomicU64::new(0),
+            logged_id: AtomicU64::new(0),
+            level: AtomicU32::new(1),
+            rules: AtomicU32::new(1),
+            rules_max: AtomicU32::new(1),
+            peers: Mutex::default(),
+            unmet: Mutex::default(),
+            is_copy: AtomicBool::new(false),
+            is_open: AtomicBool::new(false),
+            has_watchers: AtomicBool::new(false),
             claimant: watch::Sender::default(),
         }
     }
@@ -171,7 +166,7 @@ impl ClusterIdentity {
         self.has_watchers.load(Ordering::Relaxed)
     }
 
-    /// Stores the same for a peer.
+    /// Stores whether clients of this peer wait for entries to be applied.
     pub(crate) fn note_watched(&self, peer: NodeId, is_watched: bool) {
         self.peers.lock().entry(peer).or_default().is_watched = is_watched;
     }

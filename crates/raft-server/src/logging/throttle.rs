@@ -46,7 +46,8 @@ mod tests {
 
     #[test]
     fn throttle_passes_each_key_once_per_interval() {
-        let (throttle, start) = (LogThrottle::default(), Instant::now());
+        let throttle = LogThrottle::default();
+        let start = Instant::now();
         assert!(throttle.may_at(1, start));
         assert!(!throttle.may_at(1, start + PAUSE / 2));
         assert!(throttle.may_at(2, start + PAUSE / 2));
@@ -56,7 +57,8 @@ mod tests {
 
     #[test]
     fn throttle_memory_is_bounded() {
-        let (throttle, start) = (LogThrottle::default(), Instant::now());
+        let throttle = LogThrottle::default();
+        let start = Instant::now();
         let passed = (0..10_000).filter(|&key| throttle.may_at(key, start)).count();
         assert_eq!(passed, KEYS_MAX);
         assert!(throttle.may_at(0, start + PAUSE));

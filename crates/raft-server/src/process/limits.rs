@@ -5,7 +5,8 @@ use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
 use crate::error::ServerError;
 
-/// The numbers of connections for which there are descriptors, and the number of threads for those of clients.
+/// The numbers of connections for which there are descriptors, and the number of threads for the
+/// connections of clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Limits {
     pub(crate) clients: usize,
@@ -20,9 +21,9 @@ const RESERVE: usize = 256;
 const DESCRIPTORS_MIN: usize = 64;
 
 /// The descriptors of the runtime of a thread for connections.
-const OF_THREAD: usize = 4;
+const DESCRIPTORS_PER_THREAD: usize = 4;
 
-/// The threads may have one part in this many of all descriptors.
+/// The threads may use the limit of descriptors divided by this number.
 const THREADS_PART: usize = 16;
 
 impl Limits {
@@ -47,9 +48,9 @@ impl Limits {
     }
 
     fn within(descriptors: usize, threads: usize) -> Self {
-        let threads = threads.min(descriptors / THREADS_PART / OF_THREAD);
+        let threads = threads.min(descriptors / THREADS_PART / DESCRIPTORS_PER_THREAD);
         let reserve = RESERVE.min(descriptors / 2);
-        let clients = (descriptors - reserve).saturating_sub(OF_THREAD * threads);
+        let clients = (descriptors - reserve).saturating_sub(DESCRIPTORS_PER_THREAD * threads);
         Self { clients: clients.max(1), peers: (reserve / 2).max(1), threads }
     }
 }

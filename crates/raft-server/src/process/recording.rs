@@ -62,7 +62,7 @@ struct Buffer {
     /// Whether another thread waits until all bytes are written.
     urgent: bool,
     /// Whether the recording has ended, because the buffer was full or the disk failed.
-    full: bool,
+    has_ended: bool,
 }
 
 impl Recording {
@@ -104,11 +104,11 @@ struct BufferSink(Arc<Shared>);
 impl Sink for BufferSink {
     fn write(&self, bytes: &[u8]) {
         let mut buffer = self.0.buffer.lock();
-        if buffer.full {
+        if buffer.has_ended {
             return;
         }
         if buffer.bytes.len().saturating_add(bytes.len()) > BUFFER_MAX {
-            buffer.full = true;
+            buffer.has_ended = true;
             let file = self.0.path.display();
             tracing::error!(%file, "stopped recording: the disk of the recording is too slow");
             return;
@@ -138,13 +138,15 @@ impl Shared {
             let mut buffer = self.buffer.lock();
             self.changed.wait_while_for(&mut buffer, idle, FLUSH_EVERY);
             let bytes = std::mem::take(&mut buffer.bytes);
-            (buffer.writing, buffer.urgent) = (true, false);
+            buffer.writing = true;
+            buffer.urgent = false;
             drop(buffer);
             let written = file.write_all(&bytes);
             let mut buffer = self.buffer.lock();
             buffer.writing = false;
             if written.is_err() {
-                (buffer.full, buffer.bytes) = (true, Vec::new());
+                buffer.has_ended = true;
+                buffer.bytes = Vec::new();
             }
             drop(buffer);
             self.changed.notify_all();
@@ -192,7 +194,8 @@ mod tests {
     }
 
     fn recording() -> (Arc<Shared>, Sender<io::Result<()>>, Receiver<Vec<u8>>) {
-        let ((may_write, writes), (written, file)) = (channel(), channel());
+        let (may_write, writes) = channel();
+        let (written, file) = channel();
         let disk = Disk { writes, written };
         (Shared::write_into(PathBuf::from("file"), disk).unwrap(), may_write, file)
     }

@@ -25,7 +25,7 @@ use crate::start::ServerBuilder;
 /// The time limit of the client's operations and of each wait. Many tests may share a small machine.
 const TIME_LIMIT: Duration = Duration::from_secs(30);
 
-/// The pause between two looks at the nodes.
+/// The pause between two checks of the nodes.
 const LOOK_AGAIN: Duration = Duration::from_millis(5);
 
 /// Frequent snapshots let even a short test restore a state, and send it to a node that was down.
@@ -189,7 +189,7 @@ impl<S: StateMachine + Default> Cluster<S> {
         let states = states.await.unwrap_or_else(|error| panic!("{error}"));
         let (first, applied, expected) = &states[0];
         for (other, _, state) in &states[1..] {
-            if let Some(lines) = difference((first, expected), (other, state)) {
+            if let Some(lines) = difference(first, expected, other, state) {
                 panic!(
                     "the states differ after entry {applied}. `assert_deterministic` can find the cause{lines}"
                 );
@@ -230,11 +230,12 @@ impl Nodes {
             return Err(ClusterError(format!("a cluster has 1 to 9 nodes, not {count}")));
         }
         let unprepared = |error| failed("cannot prepare the cluster", error);
-        let (mut yaml, mut ports) = (SETTINGS.to_owned(), Vec::new());
+        let mut yaml = SETTINGS.to_owned();
+        let mut ports = Vec::new();
         for id in 1..=count {
-            let [peer, client, http] =
-                [(); 3].map(|()| reserve_port(&mut ports).map_err(unprepared));
-            let (peer, client, http) = (peer?, client?, http?);
+            let peer = reserve_port(&mut ports).map_err(unprepared)?;
+            let client = reserve_port(&mut ports).map_err(unprepared)?;
+            let http = reserve_port(&mut ports).map_err(unprepared)?;
             writeln!(yaml, "- {{id: {id}, peer: '{peer}', client: '{client}', http: '{http}'}}")
                 .expect("a string accepts any text");
         }
@@ -295,7 +296,8 @@ impl Nodes {
     async fn catch_up(&self) -> Result<(), ClusterError> {
         let mut goal = Index(u64::MAX);
         let has_reached = async || {
-            let (mut hashes, mut longest) = (BTreeMap::new(), Index(0));
+            let mut hashes = BTreeMap::new();
+            let mut longest = Index(0);
             for (id, handle) in self.handles() {
                 let Status { applied, last, state_hash, .. } = handle.status().await?;
                 let (first, hash) = *hashes.entry(applied).or_insert((id, state_hash));

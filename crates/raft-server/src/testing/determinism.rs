@@ -110,9 +110,10 @@ fn check<S: StateMachine + Default>(commands: &[Bytes], queries: &[Vec<u8>]) -> 
         for snapshots in [Snapshots::Written, Snapshots::WrittenLater, Snapshots::Restored] {
             let (name, fault) = snapshots.describe();
             let second = run::<S>(commands, queries, version, snapshots)?;
-            let mut steps = first.iter().zip(&second).enumerate();
-            if let Some((at, how)) = steps.find_map(|(at, it)| Some((at, compare(it, name)?))) {
-                return Err(format!("{fault}.\n{}, {how}", place(commands, at, version)));
+            for (at, (expected, step)) in first.iter().zip(&second).enumerate() {
+                if let Some(how) = compare(expected, step, name) {
+                    return Err(format!("{fault}.\n{}, {how}", place(commands, at, version)));
+                }
             }
         }
     }
@@ -155,13 +156,13 @@ fn run<S: StateMachine + Default>(
 }
 
 /// Describes the difference between a step of the first copy and that of the copy with this name.
-fn compare((first, second): (&Step, &Step), name: &str) -> Option<String> {
+fn compare(first: &Step, second: &Step, name: &str) -> Option<String> {
     fn parts(step: &Step) -> [(&str, &[u8]); 3] {
         let reply = step.reply.as_ref().map_or_else(String::as_bytes, |reply| &reply[..]);
         [("replies", reply), ("snapshots", &step.snapshot), ("answers", &step.answers)]
     }
     parts(first).into_iter().zip(parts(second)).find_map(|((what, first), (_, second))| {
-        Some(format!("the {what} differ:{}", difference(("first copy", first), (name, second))?))
+        Some(format!("the {what} differ:{}", difference("first copy", first, name, second)?))
     })
 }
 

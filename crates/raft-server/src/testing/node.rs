@@ -27,11 +27,13 @@ impl Node {
         options: ServerBuilder,
     ) -> Result<Self, ServerError> {
         let tokens: [CancellationToken; 4] = Default::default();
-        let (handle, name) = (Arc::clone(&options.handle), options.id.to_string());
+        let handle = Arc::clone(&options.handle);
+        let name = options.id.to_string();
         let [serving, stop, kill, ended] = tokens.clone();
         let thread = thread::Builder::new().name(name).spawn(move || {
             let _ended = ended.drop_guard();
-            let (disk_threads, runtime) = (options.threads.clone(), new_runtime()?);
+            let disk_threads = options.threads.clone();
+            let runtime = new_runtime()?;
             let node = Box::pin(start::run::<S>(options, stop, serving));
             let result = runtime.block_on(kill.run_until_cancelled(node));
             drop(runtime);
@@ -51,7 +53,8 @@ impl Node {
 
     /// Completes when the node serves, or has ended. Returns whether it serves.
     pub(super) fn started(&self) -> impl Future<Output = bool> + use<> {
-        let (serving, ended) = (self.serving.clone(), self.ended.clone());
+        let serving = self.serving.clone();
+        let ended = self.ended.clone();
         async move { ended.run_until_cancelled(serving.cancelled()).await.is_some() }
     }
 

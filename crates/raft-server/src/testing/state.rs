@@ -24,17 +24,23 @@ pub(super) fn comparable<S: StateMachine>(machine: &S) -> Vec<u8> {
 }
 
 /// Shows the first difference between two named byte strings, in two lines. `None` if they are equal.
-pub(super) fn difference(first: (&str, &[u8]), second: (&str, &[u8])) -> Option<String> {
-    if first.1 == second.1 {
+pub(super) fn difference(
+    first_name: &str,
+    first: &[u8],
+    second_name: &str,
+    second: &[u8],
+) -> Option<String> {
+    if first == second {
         return None;
     }
-    let at = first.1.iter().zip(second.1).take_while(|(a, b)| a == b).count();
-    let width = first.0.len().max(second.0.len());
-    let line = |(name, bytes): (&str, &[u8])| {
-        let (start, end) = (at.saturating_sub(CONTEXT), bytes.len().min(at + CONTEXT));
+    let at = first.iter().zip(second).take_while(|(a, b)| a == b).count();
+    let width = first_name.len().max(second_name.len());
+    let line = |name: &str, bytes: &[u8]| {
+        let start = at.saturating_sub(CONTEXT);
+        let end = bytes.len().min(at + CONTEXT);
         let dots = |is_cut| if is_cut { "…" } else { "" };
         let shown = bytes[start..end].escape_ascii().to_string().replace("\\\"", "\"");
         format!("\n  {name:width$}  {}{shown}{}", dots(start > 0), dots(end < bytes.len()))
     };
-    Some(line(first) + &line(second))
+    Some(line(first_name, first) + &line(second_name, second))
 }
