@@ -167,7 +167,7 @@ const ARRIVALS_MAX: usize = 1024;
 const BACKLOG_MAX: usize = 1024;
 
 /// The interval at which the driver checks whether the log has room for delayed writes and appends.
-const DELAYED_LOOK_AGAIN: Duration = Duration::from_millis(5);
+const ROOM_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// How long a follower may reconsider a request for a pre-vote. The followers notice the exit of
 /// their leader's process within this time of each other.
@@ -358,7 +358,7 @@ impl<S: StateMachine> Driver<S> {
         if let Some(divergence) = self.replica.divergence() {
             fatal::end(Cause::Diverged, format_args!("{divergence}; {}", divergence.hint(self.me)));
         }
-        self.trace.take_if(|trace| trace.until < now);
+        self.trace.take_if(|trace| trace.ends_at < now);
         if let Some(trace) = &mut self.trace {
             trace.note_turn(self.replica.node(), &events);
             trace.note_sent(&send);
@@ -608,7 +608,7 @@ impl<S: StateMachine> Driver<S> {
     fn arm(&mut self) {
         let stop_at = self.stopping.map(Stopping::next_deadline);
         let poll_at = (!self.delayed.is_empty() || !self.held_appends.is_empty())
-            .then(|| self.clock.now().after(DELAYED_LOOK_AGAIN));
+            .then(|| self.clock.now().after(ROOM_POLL_INTERVAL));
         let others = [
             self.requests.next_deadline(),
             self.watchdog.next_deadline(),

@@ -34,7 +34,7 @@ pub(crate) use self::answers::AnswerCounters;
 pub(crate) use self::batch::{BatchReplies, StreamResults};
 pub(crate) use self::inspections::{SharedInspection, StoreSignals};
 pub(crate) use self::request::{
-    ClientRequest, Operation, OperationKind, PATIENCE_DEFAULT, Rejection, ReplyChannel,
+    ClientRequest, DELAY_MAX_DEFAULT, Operation, OperationKind, Rejection, ReplyChannel,
     ReplyMessage, RequestResult, Write,
 };
 use crate::latency::WriteLatency;

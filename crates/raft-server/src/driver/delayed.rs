@@ -50,7 +50,7 @@ pub(super) struct DelayedWrites {
 
 #[derive(Debug)]
 struct Delayed {
-    until: Instant,
+    deadline: Instant,
     request: ClientRequest,
 }
 
@@ -121,8 +121,8 @@ impl DelayedWrites {
     /// Lets a write wait.
     pub(super) fn push(&mut self, now: Instant, request: ClientRequest) {
         let is_large = self.follows_large(&request) || large_bytes(&request.operation) != 0;
-        let patience = request.operation.patience().saturating_sub(request.since.elapsed());
-        let delayed = Delayed { until: now.after(patience), request };
+        let delay_max = request.operation.delay_max().saturating_sub(request.since.elapsed());
+        let delayed = Delayed { deadline: now.after(delay_max), request };
         if is_large {
             if let Some(stream) = delayed.request.stream {
                 *self.streams.entry(stream).or_default() += 1;
@@ -155,7 +155,7 @@ impl DelayedWrites {
             return;
         }
         self.swept = now;
-        let is_over = |it: &Delayed| it.until <= now || it.request.reply_channel.is_gone();
+        let is_over = |it: &Delayed| it.deadline <= now || it.request.reply_channel.is_gone();
         let small = remove_all(&mut self.small, is_over);
         let large = remove_all(&mut self.large, is_over);
         for delayed in &large {
@@ -225,19 +225,19 @@ mod tests {
     use tokio::sync::oneshot;
 
     use super::*;
-    use crate::handle::{PATIENCE_DEFAULT, ReplyChannel, ReplyMessage, Write};
+    use crate::handle::{DELAY_MAX_DEFAULT, ReplyChannel, ReplyMessage, Write};
 
     fn write(len: usize, stream: Option<u64>) -> ClientRequest {
-        ClientRequest { stream, ..write_with_delay_max(len, PATIENCE_DEFAULT).0 }
+        ClientRequest { stream, ..write_with_delay_max(len, DELAY_MAX_DEFAULT).0 }
     }
 
     fn write_with_delay_max(
         len: usize,
-        patience: Duration,
+        delay_max: Duration,
     ) -> (ClientRequest, oneshot::Receiver<ReplyMessage>) {
         let (answer, ended) = oneshot::channel();
         let kind = RequestKind::Command { session: None, command: Bytes::from(vec![0; len]) };
-        let write = Write { client: Owner::ANONYMOUS, kind, patience };
+        let write = Write { client: Owner::ANONYMOUS, kind, delay_max };
         (ClientRequest::new(write.into(), ReplyChannel::Waits(answer)), ended)
     }
 
@@ -324,8 +324,8 @@ mod tests {
         let hours = Duration::from_hours;
         for len in [1, 10_000] {
             let mut writes = DelayedWrites::default();
-            let [mut patient, mut hurried, gone] = [4, 2, 4].map(|patience| {
-                let (request, ended) = write_with_delay_max(len, hours(patience));
+            let [mut patient, mut hurried, gone] = [4, 2, 4].map(|delay_max| {
+                let (request, ended) = write_with_delay_max(len, hours(delay_max));
                 writes.push(Instant(0), ClientRequest { stream: Some(1), ..request });
                 ended
             });

@@ -185,7 +185,7 @@ impl Reporter {
                     }
                 };
                 counter.fetch_add(1, Ordering::Relaxed);
-                if self.campaigns.may((term, why)) {
+                if self.campaigns.allows((term, why)) {
                     tracing::info!(%node, %term, why, "starting election");
                 }
             }

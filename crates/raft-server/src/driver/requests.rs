@@ -54,7 +54,7 @@ struct OpenRequest {
 
 #[derive(Debug)]
 struct Parked {
-    until: Instant,
+    deadline: Instant,
     request: ClientRequest,
 }
 
@@ -173,12 +173,12 @@ impl Requests {
             return;
         }
         self.parked_bytes += bytes;
-        self.parked.push_back(Parked { until: now.after(PARKED_FOR), request });
+        self.parked.push_back(Parked { deadline: now.after(PARKED_FOR), request });
     }
 
     /// Removes and returns the oldest parked request.
     pub(super) fn unpark(&mut self) -> Option<ClientRequest> {
-        let Parked { until: _, request } = self.parked.pop_front()?;
+        let Parked { deadline: _, request } = self.parked.pop_front()?;
         self.parked_bytes -= request.memory();
         Some(request)
     }
@@ -195,7 +195,7 @@ impl Requests {
 
     /// Refuses parked requests that have waited too long.
     pub(super) fn expire(&mut self, now: Instant) {
-        while self.parked.front().is_some_and(|parked| parked.until <= now) {
+        while self.parked.front().is_some_and(|parked| parked.deadline <= now) {
             if let Some(request) = self.unpark() {
                 let refused = Refused::NotLeader { leader: None };
                 request.reply_channel.send_reply(Err(Rejection::Replica(refused)));
@@ -205,7 +205,7 @@ impl Requests {
 
     /// When the oldest parked request must be refused.
     pub(super) fn next_deadline(&self) -> Option<Instant> {
-        self.parked.front().map(|parked| parked.until)
+        self.parked.front().map(|parked| parked.deadline)
     }
 
     /// The number of all requests.

@@ -15,7 +15,7 @@ pub(super) struct Stopping {
     /// When the stop began.
     pub(super) since: Instant,
     /// When the node stops waiting.
-    pub(super) until: Instant,
+    pub(super) deadline: Instant,
     /// When a leader next tries to transfer leadership. `None` if no transfer is needed or it is
     /// over.
     pub(super) transfer_at: Option<Instant>,
@@ -24,7 +24,7 @@ pub(super) struct Stopping {
 impl Stopping {
     /// When the driver must wake up to continue the stop.
     pub(super) fn next_deadline(self) -> Instant {
-        self.transfer_at.map_or(self.until, |transfer_at| transfer_at.min(self.until))
+        self.transfer_at.map_or(self.deadline, |transfer_at| transfer_at.min(self.deadline))
     }
 }
 
@@ -50,7 +50,7 @@ impl<S: StateMachine> Driver<S> {
     pub(super) fn is_done(&self) -> bool {
         let now = self.clock.now();
         self.stopping.is_some_and(|stopping| {
-            stopping.transfer_at.is_none() && (stopping.until <= now || self.requests.is_empty())
+            stopping.transfer_at.is_none() && (stopping.deadline <= now || self.requests.is_empty())
         })
     }
 
@@ -61,7 +61,8 @@ impl<S: StateMachine> Driver<S> {
         let needs_transfer =
             self.view.role == RoleName::Leader && self.replica.node().membership().voters.len() > 1;
         let transfer_at = needs_transfer.then_some(now);
-        self.stopping = Some(Stopping { since: now, until: now.after(HAND_OVER_MAX), transfer_at });
+        self.stopping =
+            Some(Stopping { since: now, deadline: now.after(HAND_OVER_MAX), transfer_at });
     }
 
     /// Asks the core to transfer leadership, if a suitable successor exists. The driver repeats
@@ -88,7 +89,7 @@ impl<S: StateMachine> Driver<S> {
     /// Returns whether the replica may have to process a request for a transfer.
     pub(super) fn leave_if_handed_over(&mut self) -> bool {
         let now = self.clock.now();
-        let Some(Stopping { since, until, transfer_at }) = self.stopping else { return false };
+        let Some(Stopping { since, deadline, transfer_at }) = self.stopping else { return false };
         if self.leave.is_cancelled() {
             return false;
         }
@@ -98,10 +99,10 @@ impl<S: StateMachine> Driver<S> {
             if due { self.replica.node().transfer_readiness() } else { TransferReadiness::Ready };
         let alone =
             transfer_readiness == TransferReadiness::Nobody && since.after(ALONE_MAX) <= now;
-        if transfer_at.is_none() || has_successor || alone || until <= now {
+        if transfer_at.is_none() || has_successor || alone || deadline <= now {
             self.leave.cancel();
-            let until = now.after(DRAIN_MAX);
-            self.stopping = Some(Stopping { since, until, transfer_at: None });
+            let deadline = now.after(DRAIN_MAX);
+            self.stopping = Some(Stopping { since, deadline, transfer_at: None });
             self.stop_waiting();
         } else if due {
             self.hand_over(now, transfer_readiness);

@@ -200,7 +200,7 @@ async fn a_leader_whose_disk_is_far_behind_delays_writes_and_serves_reads() {
         sender.try_send(ClientRequest::new(operation, ReplyChannel::Waits(answer))).unwrap();
         ended
     };
-    let write = send(Write { patience: Duration::from_hours(1), ..write }.into());
+    let write = send(Write { delay_max: Duration::from_hours(1), ..write }.into());
     let mut read = send(Operation::query(query, Consistency::Stale));
     let mut upgrade = send(Operation::Upgrade);
     driver.gather();

@@ -28,7 +28,7 @@ const TIMER_MAX: Duration = Duration::from_hours(24);
 #[derive(Debug, Default)]
 pub(super) struct TraceRecorder {
     /// When the recording ends, unless an observer reads it again.
-    pub(super) until: Instant,
+    pub(super) ends_at: Instant,
     steps: VecDeque<pb::TraceStep>,
     messages: VecDeque<pb::TraceMessage>,
     /// The time of the latest step or message.
@@ -48,7 +48,7 @@ impl TraceRecorder {
     /// observer has connected again.
     pub(super) fn after_restart(node: &Node, now: Instant) -> Option<Self> {
         let has_run = node.last().term > Term(0);
-        has_run.then(|| Self { until: now.after(OBSERVED_FOR), ..Self::default() })
+        has_run.then(|| Self { ends_at: now.after(OBSERVED_FOR), ..Self::default() })
     }
 
     /// Records what the node has noticed and decided in a turn.
@@ -175,7 +175,7 @@ impl TraceRecorder {
 
     /// Answers a request, and extends the recording.
     pub(super) fn read(&mut self, node: &Node, now: Instant) -> pb::GetMessageTraceResponse {
-        self.until = now.after(OBSERVED_FOR);
+        self.ends_at = now.after(OBSERVED_FOR);
         let last = node.last().index.0;
         let indexes = last.saturating_sub(ENTRIES_MAX) + 1..=last;
         let entries = indexes.filter_map(|index| node.entry(Index(index)));

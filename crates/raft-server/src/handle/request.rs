@@ -16,7 +16,7 @@ use crate::latency::StdInstant;
 /// How long the leader may delay a write whose sender sets no limit. The first attempt of
 /// raft-sdk's client lasts a little longer, so the client learns that the write was not done, and
 /// repeats it until its deadline.
-pub(crate) const PATIENCE_DEFAULT: Duration = Duration::from_millis(800);
+pub(crate) const DELAY_MAX_DEFAULT: Duration = Duration::from_millis(800);
 
 /// A client's request in the channel to the driver.
 #[derive(Debug)]
@@ -109,7 +109,7 @@ pub(crate) struct Write {
     pub(crate) client: Owner,
     pub(crate) kind: RequestKind,
     /// How long the leader may delay the write, before it refuses the write as overloaded.
-    pub(crate) patience: Duration,
+    pub(crate) delay_max: Duration,
 }
 
 pub(crate) type Writes = SmallVec<[Write; 1]>;
@@ -117,7 +117,7 @@ pub(crate) type Writes = SmallVec<[Write; 1]>;
 impl Write {
     /// A write that the leader may delay for the default time.
     pub(crate) fn new(kind: RequestKind, client: Owner) -> Self {
-        Self { client, kind, patience: PATIENCE_DEFAULT }
+        Self { client, kind, delay_max: DELAY_MAX_DEFAULT }
     }
 
     /// The command, unless the write opens a session.
@@ -199,9 +199,9 @@ impl Operation {
     }
 
     /// How long the leader may delay the operation. The writes of a batch stay together.
-    pub(crate) fn patience(&self) -> Duration {
+    pub(crate) fn delay_max(&self) -> Duration {
         let Self::Propose(writes) = self else { return Duration::ZERO };
-        writes.iter().map(|write| write.patience).min().unwrap_or_default()
+        writes.iter().map(|write| write.delay_max).min().unwrap_or_default()
     }
 
     /// Whether the operation needs a leader, on this node or on another node.

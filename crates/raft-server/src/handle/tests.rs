@@ -68,7 +68,7 @@ fn submit_batch(handle: &Handle, results: &StreamResults, count: usize) -> bool 
     let writes = (0..count).map(|_| Write {
         client: Owner::ANONYMOUS,
         kind: command(300),
-        patience: PATIENCE_DEFAULT,
+        delay_max: DELAY_MAX_DEFAULT,
     });
     handle.submit(Ok(Operation::Propose(writes.collect())), results.batch(count), 1).is_some()
 }

@@ -19,11 +19,11 @@ const KEYS_MAX: usize = 256;
 
 impl<K: Ord> LogThrottle<K> {
     /// Whether the line may be written now.
-    pub(crate) fn may(&self, key: K) -> bool {
-        self.may_at(key, Instant::now())
+    pub(crate) fn allows(&self, key: K) -> bool {
+        self.allows_at(key, Instant::now())
     }
 
-    fn may_at(&self, key: K, now: Instant) -> bool {
+    fn allows_at(&self, key: K, now: Instant) -> bool {
         let mut passed = self.passed.lock();
         passed.retain(|_, at| now.saturating_duration_since(*at) < PAUSE);
         if passed.contains_key(&key) || passed.len() >= KEYS_MAX {
@@ -48,19 +48,19 @@ mod tests {
     fn throttle_passes_each_key_once_per_interval() {
         let throttle = LogThrottle::default();
         let start = Instant::now();
-        assert!(throttle.may_at(1, start));
-        assert!(!throttle.may_at(1, start + PAUSE / 2));
-        assert!(throttle.may_at(2, start + PAUSE / 2));
-        assert!(throttle.may_at(1, start + PAUSE));
-        assert!(!throttle.may_at(2, start + PAUSE));
+        assert!(throttle.allows_at(1, start));
+        assert!(!throttle.allows_at(1, start + PAUSE / 2));
+        assert!(throttle.allows_at(2, start + PAUSE / 2));
+        assert!(throttle.allows_at(1, start + PAUSE));
+        assert!(!throttle.allows_at(2, start + PAUSE));
     }
 
     #[test]
     fn throttle_memory_is_bounded() {
         let throttle = LogThrottle::default();
         let start = Instant::now();
-        let passed = (0..10_000).filter(|&key| throttle.may_at(key, start)).count();
+        let passed = (0..10_000).filter(|&key| throttle.allows_at(key, start)).count();
         assert_eq!(passed, KEYS_MAX);
-        assert!(throttle.may_at(0, start + PAUSE));
+        assert!(throttle.allows_at(0, start + PAUSE));
     }
 }

@@ -125,7 +125,7 @@ impl MemoryGauge {
         }
         let relief = state.relief();
         state.replaces_state = replica.is_loading || relief == Relief::Reload;
-        if relief != Relief::None && self.warnings.may(relief) {
+        if relief != Relief::None && self.warnings.allows(relief) {
             state.warn(match relief {
                 Relief::None | Relief::DropHistory => "dropping the history",
                 Relief::ShortenLog => "refusing new streams and large reads",
@@ -209,7 +209,7 @@ impl MemoryGauge {
     fn evict(&self, state: &mut GaugeState) {
         state.used_at_eviction = state.used;
         self.eviction.notify_waiters();
-        if self.warnings.may(Relief::None) {
+        if self.warnings.allows(Relief::None) {
             state.warn("closing the connections of all clients");
         }
     }

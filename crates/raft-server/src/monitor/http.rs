@@ -285,10 +285,10 @@ impl HealthService {
 
     /// Checks what the node knows without asking others, and waits a moment for it to catch up.
     async fn check_state(&self) -> Result<(), String> {
-        let until = Instant::now() + ANSWER_MAX;
+        let deadline = Instant::now() + ANSWER_MAX;
         let mut goal = None;
         loop {
-            let health = self.query_until(until).await?;
+            let health = self.query_until(deadline).await?;
             if health.stopping {
                 return Err(STOPPING.to_owned());
             }
@@ -311,7 +311,7 @@ impl HealthService {
             if goal <= applied {
                 return Ok(());
             }
-            if until <= Instant::now() + ASK_AGAIN {
+            if deadline <= Instant::now() + ASK_AGAIN {
                 let behind = health.committed.0.saturating_sub(applied.0);
                 return Err(format!("the node is {behind} entries behind"));
             }
@@ -330,10 +330,10 @@ impl HealthService {
     }
 
     async fn metrics(&self) -> Result<HttpAnswer, String> {
-        let until = Instant::now() + REPORT_MAX;
-        let (instruments, health) = self.report(until).await?;
+        let deadline = Instant::now() + REPORT_MAX;
+        let (instruments, health) = self.report(deadline).await?;
         let disk = &self.host.disk;
-        let disk = disk.size(&instruments.context.node.data_dir, until).await;
+        let disk = disk.size(&instruments.context.node.data_dir, deadline).await;
         let text = instruments.metrics(&health, &self.host, disk);
         Ok((StatusCode::OK, METRICS, text))
     }
@@ -345,18 +345,18 @@ impl HealthService {
     }
 
     /// Returns what monitoring reads, if the node has started.
-    async fn report(&self, until: Instant) -> Result<(&Instruments, NodeHealth), String> {
-        let health = self.query_until(until).await?;
+    async fn report(&self, deadline: Instant) -> Result<(&Instruments, NodeHealth), String> {
+        let health = self.query_until(deadline).await?;
         let instruments = self.instruments.get().ok_or_else(|| STARTING.to_owned())?;
         Ok((instruments, health))
     }
 
-    /// Asks the driver, and returns the reason if it does not answer before `until`.
-    async fn query_until(&self, until: Instant) -> Result<NodeHealth, String> {
+    /// Asks the driver, and returns the reason if it does not answer before `deadline`.
+    async fn query_until(&self, deadline: Instant) -> Result<NodeHealth, String> {
         if !self.started.get() {
             return Err(STARTING.to_owned());
         }
-        let asked = tokio::time::timeout_at(until, self.ask(HealthQuery::State)).await;
+        let asked = tokio::time::timeout_at(deadline, self.ask(HealthQuery::State)).await;
         match asked {
             Ok(health) => health.ok_or_else(|| STOPPING.to_owned()),
             Err(_) => Err("the node's main thread is busy".to_owned()),

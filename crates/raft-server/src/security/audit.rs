@@ -27,7 +27,7 @@ impl FailedLogins {
     /// Counts a failed login, and logs it once a minute for each user and host. `user` is `None` for an unknown name.
     pub(crate) fn report(&self, node: NodeId, user: Option<&str>, from: Option<SocketAddr>) {
         self.count.fetch_add(1, Ordering::Relaxed);
-        if self.throttle.may((user.map(str::to_owned), from.map(|it| it.ip()))) {
+        if self.throttle.allows((user.map(str::to_owned), from.map(|it| it.ip()))) {
             let why = if user.is_some() { "wrong password" } else { "unknown user" };
             let from = from.map(tracing::field::display);
             tracing::warn!(%node, user = user.map(redacted), from, "a login has failed: {why}");

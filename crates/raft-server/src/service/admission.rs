@@ -47,9 +47,14 @@ impl Calls {
             Decision::CatchUp(_) => {
                 let etcd = etcd.expect("without users, the gate lacks nothing").clone();
                 let lacks_leader = etcd.lacks_leader(headers);
-                let until = Instant::now() + time_limit(headers);
-                let later =
-                    self.clone().admit_later(etcd, call, token.cloned(), until, is_ours(headers));
+                let deadline = Instant::now() + time_limit(headers);
+                let later = self.clone().admit_later(
+                    etcd,
+                    call,
+                    token.cloned(),
+                    deadline,
+                    is_ours(headers),
+                );
                 Admission::Later(Box::pin(async move {
                     tokio::select! {
                         biased;
@@ -67,7 +72,7 @@ impl Calls {
         etcd: Backend,
         mut call: Call,
         token: Option<HeaderValue>,
-        until: Instant,
+        deadline: Instant,
         is_ours: bool,
     ) -> Result<Self, Status> {
         loop {
@@ -79,16 +84,16 @@ impl Calls {
             match missing {
                 Missing::Signature => {
                     let token = token.as_ref().expect("only a token has a signature");
-                    call.token = etcd.verify(token, until).await?;
+                    call.token = etcd.verify(token, deadline).await?;
                     continue;
                 }
-                Missing::RootPassword => etcd.require_root(until).await?,
+                Missing::RootPassword => etcd.require_root(deadline).await?,
                 Missing::ChangesIfPossible => {
-                    call.has_caught_up = etcd.catch_up(until).await.is_ok();
+                    call.has_caught_up = etcd.catch_up(deadline).await.is_ok();
                     call.lacks_leader = !call.has_caught_up;
                 }
                 Missing::Changes => {
-                    etcd.require_users(until, is_ours).await?;
+                    etcd.require_users(deadline, is_ours).await?;
                     call.has_caught_up = true;
                 }
             }

@@ -269,17 +269,17 @@ pub(super) fn take_up(
         Method::Propose => {
             let request = Forwarded::decode(message).map_err(|error| unreadable(&error))?;
             let client = request.owner(sender);
-            let patience = request.patience();
+            let delay_max = request.delay_max();
             let data = match identity {
                 Some(identity) => context.command_for(identity, request.data)?,
                 None => request.data,
             };
-            command(data, request.session).map(|kind| Write { client, kind, patience }.into())
+            command(data, request.session).map(|kind| Write { client, kind, delay_max }.into())
         }
         Method::ForwardedOpening => {
             let request = Forwarded::decode(message).map_err(|error| unreadable(&error))?;
             let client = request.owner(sender);
-            Ok(Write { client, kind: RequestKind::OpenSession, patience: request.patience() }
+            Ok(Write { client, kind: RequestKind::OpenSession, delay_max: request.delay_max() }
                 .into())
         }
         Method::Query => {

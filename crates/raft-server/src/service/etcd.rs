@@ -30,7 +30,7 @@ use crate::handle::{Handle, OperationKind, Rejection, SMALL_MAX, SharedInspectio
 const PAUSE: Duration = Duration::from_millis(10);
 
 /// The interval at which a follower checks whether a committed entry has arrived.
-const LOOK_AGAIN: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// How long a node waits to apply a committed change of the members before it answers the client. A
 /// longer election timeout replaces this limit.
@@ -110,10 +110,11 @@ fn settings(context: &ServiceContext, token_key: SigningKey) -> Settings {
 
 #[tonic::async_trait]
 impl Node for EtcdNode {
-    async fn write(&self, command: Bytes, until: Instant) -> Result<Bytes, NodeError> {
-        let written = self.forwarder.write(command, None, NODES, until).await.map_err(error_of)?;
+    async fn write(&self, command: Bytes, deadline: Instant) -> Result<Bytes, NodeError> {
+        let written =
+            self.forwarder.write(command, None, NODES, deadline).await.map_err(error_of)?;
         if let Some(term) = written.leader_term {
-            let applying = Box::pin(timeout_at(until, self.apply(&written, term)));
+            let applying = Box::pin(timeout_at(deadline, self.apply(&written, term)));
             applying.await.or(Err(NodeError::TimedOut))??;
         }
         Ok(written.result)
@@ -131,11 +132,11 @@ impl Node for EtcdNode {
     async fn inspect(
         &self,
         freshness: Freshness,
-        until: Instant,
+        deadline: Instant,
         inspection: Inspection,
     ) -> Result<(), NodeError> {
         let inspection = SharedInspection::new(inspection);
-        let result = timeout_at(until, self.repeat(freshness, &inspection)).await;
+        let result = timeout_at(deadline, self.repeat(freshness, &inspection)).await;
         let result = result.unwrap_or_else(|_elapsed| Err(self.out_of_time()));
         // Taking the inspection keeps it from running after an error. If the driver has taken it
         // first, the call counts as a success.
@@ -145,7 +146,7 @@ impl Node for EtcdNode {
     async fn ask_other_leader(
         &self,
         query: LeaderQuery,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<Option<LeaderAnswer>, NodeError> {
         let asking = async {
             let mut view = self.context.handle.watch();
@@ -168,7 +169,7 @@ impl Node for EtcdNode {
                 }
             }
         };
-        timeout_at(until, asking).await.unwrap_or_else(|_elapsed| Err(self.out_of_time()))
+        timeout_at(deadline, asking).await.unwrap_or_else(|_elapsed| Err(self.out_of_time()))
     }
 
     fn has_caught_up(&self) -> bool {
@@ -239,14 +240,14 @@ impl Node for EtcdNode {
     async fn change_members(
         &self,
         change: MemberChange,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<ChangedMembers, MemberError> {
-        let changed = members::change(&self.context, &change, until).await?;
+        let changed = members::change(&self.context, &change, deadline).await?;
         // Clients expect the change in this node's next list, which needs no leader.
         if changed.members.iter().any(|member| member.id == self.context.node.id.0) {
             let limit = CATCH_UP_TIMEOUT.max(self.context.election_timeout());
-            let until = until.min(Instant::now() + limit);
-            _ = self.inspect(Freshness::Linearizable, until, Box::new(|_store| ())).await;
+            let deadline = deadline.min(Instant::now() + limit);
+            _ = self.inspect(Freshness::Linearizable, deadline, Box::new(|_store| ())).await;
         }
         Ok(changed)
     }
@@ -277,7 +278,7 @@ impl EtcdNode {
                 // The write is done, so the only correct error is the one for an unknown outcome.
                 return Err(NodeError::TimedOut);
             }
-            drop(timeout(LOOK_AGAIN, applied.subscribe().wait_for(|it| index.0 <= *it)).await);
+            drop(timeout(POLL_INTERVAL, applied.subscribe().wait_for(|it| index.0 <= *it)).await);
         }
         Ok(())
     }

@@ -124,7 +124,7 @@ impl Forwarder {
         command: Bytes,
         session: Option<pb::Session>,
         client: Owner,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<Served, ForwardError> {
         let bytes = command.len();
         let max = self.context.handle.command_bytes_max();
@@ -133,21 +133,23 @@ impl Forwarder {
         }
         let _room = self.take_room(bytes)?;
         if let Some(session) = session {
-            return Box::pin(self.execute(&Task::Write { command, session, client }, until)).await;
+            return Box::pin(self.execute(&Task::Write { command, session, client }, deadline))
+                .await;
         }
         loop {
             // The boxes keep the future of a usual write small.
             let ticket = match self.sessions.ticket(bytes) {
                 Some(ticket) => ticket,
-                None => Box::pin(self.ticket(bytes, until)).await?,
+                None => Box::pin(self.ticket(bytes, deadline)).await?,
             };
             let session = ticket.header();
             let task = Task::Write { command: command.clone(), session, client: NODES };
-            match self.execute(&task, until).await {
+            match self.execute(&task, deadline).await {
                 // The session has expired, or the cluster closed it to make space for new sessions.
                 // The write had no effect.
                 Err(ForwardError { header, in_doubt: false, .. })
-                    if header.refusal() == pb::Refusal::SessionUnknown && !self.is_over(until) =>
+                    if header.refusal() == pb::Refusal::SessionUnknown
+                        && !self.is_over(deadline) =>
                 {
                     self.sessions.remove(session.id);
                 }
@@ -163,14 +165,14 @@ impl Forwarder {
         &self,
         query: Bytes,
         consistency: Consistency,
-        until: Instant,
+        deadline: Instant,
         room: Option<ResponseBudget>,
     ) -> Result<(Served, Option<Reservation>), ForwardError> {
         let _permit = self.take_room(query.len())?;
         let task = Task::Read { query, consistency };
         let mut reservation: Option<Reservation> = None;
         loop {
-            let served = self.execute(&task, until).await?;
+            let served = self.execute(&task, deadline).await?;
             let Some(room) = &room else { return Ok((served, None)) };
             let bytes = served.result.len();
             reservation = reservation
@@ -182,7 +184,7 @@ impl Forwarder {
             drop(served);
             reservation = tokio::select! {
                 reservation = room.take(bytes) => Some(reservation),
-                () = self.time_is_over(until) => return Err(self.unread()),
+                () = self.time_is_over(deadline) => return Err(self.unread()),
             };
         }
     }
@@ -191,9 +193,9 @@ impl Forwarder {
     pub(super) async fn open_session(
         &self,
         client: Owner,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<(Index, u64), ForwardError> {
-        let opened = self.execute(&Task::OpenSession { client }, until).await;
+        let opened = self.execute(&Task::OpenSession { client }, deadline).await;
         // An unused session does no harm, so the outcome does not matter.
         let opened = opened.map_err(|failure| self.without_doubt(failure))?;
         Ok((opened.index, opened.session))
@@ -228,7 +230,7 @@ impl Forwarder {
     async fn ticket(
         self: &Arc<Self>,
         bytes: usize,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<Ticket, ForwardError> {
         loop {
             if let Some(ticket) = self.sessions.ticket(bytes) {
@@ -236,7 +238,7 @@ impl Forwarder {
             }
             tokio::select! {
                 biased;
-                () = self.time_is_over(until) => return Err(self.unsent()),
+                () = self.time_is_over(deadline) => return Err(self.unsent()),
                 opened = self.opening() => opened?,
             }
         }
@@ -270,12 +272,13 @@ impl Forwarder {
     }
 
     /// Repeats the request until the outcome is known or the time is over.
-    async fn execute(&self, task: &Task, until: Instant) -> Result<Served, ForwardError> {
+    async fn execute(&self, task: &Task, deadline: Instant) -> Result<Served, ForwardError> {
         let began = Instant::now();
         // The leader must append or refuse a write early enough for its answer to arrive. Otherwise
         // the client would get an unknown outcome instead of a refusal.
         let round_trip = self.context.election_timeout() / 3;
-        let append_until = until - round_trip.min(until.saturating_duration_since(began) / 10);
+        let append_deadline =
+            deadline - round_trip.min(deadline.saturating_duration_since(began) / 10);
 
         let mut in_doubt = false;
         let mut pause = PAUSE_MIN;
@@ -284,8 +287,8 @@ impl Forwarder {
             let is_sent = AtomicBool::new(false);
             let tried = tokio::select! {
                 biased;
-                tried = self.attempt(task, append_until, &is_sent) => tried,
-                () = self.time_is_over(until) => Err(self.out_of_time(&is_sent)),
+                tried = self.attempt(task, append_deadline, &is_sent) => tried,
+                () = self.time_is_over(deadline) => Err(self.out_of_time(&is_sent)),
             };
             let failure = match tried {
                 Ok(served) => return Ok(served),
@@ -299,16 +302,16 @@ impl Forwarder {
                 | pb::Refusal::Stopping
                 | pb::Refusal::OutcomeUnknown => true,
                 // This refusal says nothing about an earlier attempt.
-                pb::Refusal::Overloaded => in_doubt || Instant::now() + pause < append_until,
+                pb::Refusal::Overloaded => in_doubt || Instant::now() + pause < append_deadline,
                 pb::Refusal::DiskFull if failure.reason == Reason::OverQuota => in_doubt,
                 // The leader is transferring its leadership to another node.
-                pb::Refusal::DiskFull => in_doubt || self.waits_for_space(began, until),
+                pb::Refusal::DiskFull => in_doubt || self.waits_for_space(began, deadline),
                 _ => false,
             };
             if should_retry {
-                Box::pin(self.pause(pause, view, until)).await;
+                Box::pin(self.pause(pause, view, deadline)).await;
             }
-            if !should_retry || self.is_over(until) {
+            if !should_retry || self.is_over(deadline) {
                 return Err(ForwardError { in_doubt, ..failure });
             }
             pause = PAUSE_MAX.min(pause * 2);
@@ -316,28 +319,28 @@ impl Forwarder {
     }
 
     /// Waits for this time, unless the view changes or the time of the request is over.
-    async fn pause(&self, length: Duration, before: NodeView, until: Instant) {
+    async fn pause(&self, length: Duration, before: NodeView, deadline: Instant) {
         let mut view = self.context.handle.watch();
         tokio::select! {
             Ok(_) = view.wait_for(|now| *now != before) => (),
             () = sleep(length) => (),
-            () = self.time_is_over(until) => (),
+            () = self.time_is_over(deadline) => (),
         }
     }
 
-    fn waits_for_space(&self, began: Instant, until: Instant) -> bool {
+    fn waits_for_space(&self, began: Instant, deadline: Instant) -> bool {
         began.elapsed() < FULL_DISK_TIMEOUT.max(2 * self.context.election_timeout())
-            && Instant::now() + 2 * PAUSE_MAX < until
+            && Instant::now() + 2 * PAUSE_MAX < deadline
             && !self.context.node.address_book.other_members().is_empty()
     }
 
     /// Tries the request once. A write or a linearizable read first waits until a leader is known.
     /// `is_sent` becomes true when the leader gets a write, because the write may take effect from
-    /// then on. The leader may delay the write until `append_until`.
+    /// then on. The leader may delay the write until `append_deadline`.
     async fn attempt(
         &self,
         task: &Task,
-        append_until: Instant,
+        append_deadline: Instant,
         is_sent: &AtomicBool,
     ) -> Result<Served, ForwardError> {
         let (kind, client) = match task {
@@ -356,12 +359,12 @@ impl Forwarder {
         };
         match self.leader().await? {
             Some(leader) if leader != self.context.node.id => {
-                Box::pin(self.forward(leader, task, client, append_until, is_sent)).await
+                Box::pin(self.forward(leader, task, client, append_deadline, is_sent)).await
             }
             Some(_) | None => {
                 is_sent.store(true, Ordering::Relaxed);
-                let patience = append_until.saturating_duration_since(Instant::now());
-                let write = Write { client: client.clone(), kind, patience };
+                let delay_max = append_deadline.saturating_duration_since(Instant::now());
+                let write = Write { client: client.clone(), kind, delay_max };
                 self.served(self.context.handle.propose(write).await)
             }
         }
@@ -405,7 +408,7 @@ impl Forwarder {
         leader: NodeId,
         task: &Task,
         client: &Owner,
-        append_until: Instant,
+        append_deadline: Instant,
         is_sent: &AtomicBool,
     ) -> Result<Served, ForwardError> {
         let mut view = self.context.handle.watch();
@@ -428,10 +431,10 @@ impl Forwarder {
         let open = open.map_err(|why| self.failure(pb::Refusal::NotLeader, why))?;
 
         is_sent.store(true, Ordering::Relaxed);
-        let patience = append_until.saturating_duration_since(Instant::now());
+        let delay_max = append_deadline.saturating_duration_since(Instant::now());
         let answer = tokio::select! {
             biased;
-            answer = self.ask(&open, task, client, patience) => answer,
+            answer = self.ask(&open, task, client, delay_max) => answer,
             true = leader_changed => return Err(replaced(pb::Refusal::OutcomeUnknown)),
         };
 
@@ -461,11 +464,11 @@ impl Forwarder {
         open: &LeaderConnection,
         task: &Task,
         client: &Owner,
-        patience: Duration,
+        delay_max: Duration,
     ) -> Result<(pb::Header, Reason, Served), Status> {
         let max = self.message_bytes_max;
         let Task::Write { command, session, .. } = task else {
-            let request = Forwarded::new(client, Bytes::new(), None, patience);
+            let request = Forwarded::new(client, Bytes::new(), None, delay_max);
             let opened: pb::OpenSessionResponse =
                 open.channel.unary(open.paths.open_session.clone(), &request, max).await?;
             let header = opened.header.unwrap_or_default();
@@ -474,7 +477,7 @@ impl Forwarder {
             return Ok((header, Reason::Other, served));
         };
 
-        let request = Forwarded::new(client, command.clone(), Some(*session), patience);
+        let request = Forwarded::new(client, command.clone(), Some(*session), delay_max);
         let answer = match open.stream_for(command.len()) {
             Some(writes) => match writes.call(request).await {
                 Ok(answer) => prost::Message::decode(answer)
@@ -542,13 +545,13 @@ impl Forwarder {
         self.failure(pb::Refusal::NotLeader, message)
     }
 
-    fn is_over(&self, until: Instant) -> bool {
+    fn is_over(&self, deadline: Instant) -> bool {
         let now = Instant::now();
-        until <= now
+        deadline <= now
             || self.stopping_since.get().is_some_and(|since| *since + SHUTDOWN_TIMEOUT <= now)
     }
 
-    async fn time_is_over(&self, until: Instant) {
+    async fn time_is_over(&self, deadline: Instant) {
         let ended = async {
             self.stop.cancelled().await;
             let since = *self.stopping_since.get_or_init(Instant::now);
@@ -556,7 +559,7 @@ impl Forwarder {
         };
         tokio::select! {
             biased;
-            () = sleep_until(until) => (),
+            () = sleep_until(deadline) => (),
             () = ended => (),
         }
     }

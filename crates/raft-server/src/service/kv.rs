@@ -28,7 +28,7 @@ pub(crate) struct KvService(pub(crate) Arc<Forwarder>);
 struct KvCall {
     identity: Identity,
     client: Owner,
-    until: Instant,
+    deadline: Instant,
 }
 
 impl KvCall {
@@ -36,7 +36,7 @@ impl KvCall {
         Self {
             identity: identity_of(request),
             client: owners::of_call(request),
-            until: until_of(request),
+            deadline: until_of(request),
         }
     }
 }
@@ -47,9 +47,9 @@ impl Kv for KvService {
         &self,
         request: Request<pb::OpenSessionRequest>,
     ) -> Result<Response<pb::OpenSessionResponse>, Status> {
-        let until = until_of(&request);
-        let opened = self.0.open_session(owners::of_call(&request), until).await;
-        let (index, session_id) = opened.map_err(|failure| failure.into_status(until))?;
+        let deadline = until_of(&request);
+        let opened = self.0.open_session(owners::of_call(&request), deadline).await;
+        let (index, session_id) = opened.map_err(|failure| failure.into_status(deadline))?;
         Ok(Response::new(pb::OpenSessionResponse { header: Some(self.header(index)), session_id }))
     }
 
@@ -95,7 +95,7 @@ impl Kv for KvService {
     ) -> Result<Response<pb::CasResponse>, Status> {
         let call = KvCall::of(&request);
         let room = response_budget_of(&request);
-        let until = call.until;
+        let deadline = call.deadline;
         let pb::CasRequest { key, expected, value, session } = request.into_inner();
         let command = Command::Cas { key, expected, value };
         let (header, reply) = self.write(&command, session, call).await?;
@@ -104,7 +104,7 @@ impl Kv for KvService {
             // The swap failed, so an error that means "not done" is correct.
             (Some(actual), Some(room)) => {
                 let reservation = room.try_take(actual.len());
-                Some(reservation.ok_or_else(|| self.0.unread().into_status(until))?)
+                Some(reservation.ok_or_else(|| self.0.unread().into_status(deadline))?)
             }
             _ => None,
         };
@@ -132,14 +132,14 @@ impl KvService {
         &self,
         change: &Command,
         session: Option<pb::Session>,
-        KvCall { identity, client, until }: KvCall,
+        KvCall { identity, client, deadline }: KvCall,
     ) -> Result<(pb::Header, Reply), Status> {
         let command = self.0.context.command_for(&identity, change.encode())?;
-        let written = self.0.write(command, session, client, until).await;
-        let written = written.map_err(|failure| failure.into_status(until))?;
+        let written = self.0.write(command, session, client, deadline).await;
+        let written = written.map_err(|failure| failure.into_status(deadline))?;
         self.0.context.check_result(&written.result)?;
         match Reply::decode(&written.result).map_err(|error| unreadable(&error))? {
-            Reply::Invalid(why) => Err(self.0.invalid(&why).into_status(until)),
+            Reply::Invalid(why) => Err(self.0.invalid(&why).into_status(deadline)),
             reply => Ok((self.header(written.index), reply)),
         }
     }
@@ -148,12 +148,12 @@ impl KvService {
         &self,
         query: &Query,
         wire: i32,
-        KvCall { identity, until, .. }: KvCall,
+        KvCall { identity, deadline, .. }: KvCall,
         room: Option<ResponseBudget>,
     ) -> Result<(pb::Header, Answer, Option<Reservation>), Status> {
         let query = self.0.context.query_for(&identity, query.encode())?;
-        let read = self.0.read(query, consistency(wire), until, room).await;
-        let (read, reservation) = read.map_err(|failure| failure.into_status(until))?;
+        let read = self.0.read(query, consistency(wire), deadline, room).await;
+        let (read, reservation) = read.map_err(|failure| failure.into_status(deadline))?;
         self.0.context.check_result(&read.result)?;
         let answer = Answer::decode(&read.result).map_err(|error| unreadable(&error))?;
         Ok((self.header(read.index), answer, reservation))

@@ -86,7 +86,7 @@ pub(super) fn list(context: &ServiceContext, membership: &Membership) -> Vec<Mem
 pub(crate) async fn change(
     context: &ServiceContext,
     change: &MemberChange,
-    until: Instant,
+    deadline: Instant,
 ) -> Result<ChangedMembers, MemberError> {
     plan::check(change)?;
     let mut view = context.handle.watch();
@@ -100,8 +100,8 @@ pub(crate) async fn change(
                 None => Err(MemberError::NoLeader),
             }
         };
-        match timeout_at(until, Box::pin(attempt)).await {
-            Ok(Err(MemberError::NoLeader)) if Instant::now() + PAUSE < until => {
+        match timeout_at(deadline, Box::pin(attempt)).await {
+            Ok(Err(MemberError::NoLeader)) if Instant::now() + PAUSE < deadline => {
                 drop(timeout(PAUSE, view.changed()).await);
             }
             Ok(Err(MemberError::NoLeader)) if now.leader.is_some() => {

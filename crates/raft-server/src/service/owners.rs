@@ -11,7 +11,7 @@ use raft_api::pb;
 use raft_kv::auth::Identity;
 use raft_replica::Owner;
 
-use crate::handle::PATIENCE_DEFAULT;
+use crate::handle::DELAY_MAX_DEFAULT;
 use crate::security::access::Access;
 
 /// The owner of the sessions that nodes open for themselves. No client's name begins with a dot.
@@ -40,15 +40,15 @@ impl Forwarded {
         client: &Owner,
         data: Bytes,
         session: Option<pb::Session>,
-        patience: Duration,
+        delay_max: Duration,
     ) -> Self {
-        let patience_ms = Some(patience.as_millis().try_into().unwrap_or(u32::MAX));
+        let patience_ms = Some(delay_max.as_millis().try_into().unwrap_or(u32::MAX));
         Self { data, session, client: Some(client.name().clone()), patience_ms }
     }
 
     /// How long the leader may delay the write.
-    pub(super) fn patience(&self) -> Duration {
-        self.patience_ms.map_or(PATIENCE_DEFAULT, |ms| Duration::from_millis(ms.into()))
+    pub(super) fn delay_max(&self) -> Duration {
+        self.patience_ms.map_or(DELAY_MAX_DEFAULT, |ms| Duration::from_millis(ms.into()))
     }
 
     /// The client of the request, if it has arrived on a connection of `sender`.
@@ -133,7 +133,7 @@ mod tests {
 
     #[test]
     fn only_a_sender_that_names_its_time_waits_longer_than_an_attempt() {
-        let received = |bytes: Vec<u8>| Forwarded::decode(&*bytes).unwrap().patience();
+        let received = |bytes: Vec<u8>| Forwarded::decode(&*bytes).unwrap().delay_max();
         let minute = Duration::from_mins(1);
         assert_eq!(
             received(Forwarded::new(&NODES, Bytes::new(), None, minute).encode_to_vec()),

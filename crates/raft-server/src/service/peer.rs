@@ -102,11 +102,11 @@ impl Handler for PeerService {
             return None;
         }
         let etcd = self.etcd.clone()?;
-        let until = Instant::now() + time_limit(headers);
+        let deadline = Instant::now() + time_limit(headers);
         Some(UnaryHandler::new(QUERY_BYTES_MAX, async move |message, _budget| {
             let query =
                 LeaderQuery::decode(message).map_err(|it| Status::internal(it.to_string()))?;
-            let answer = etcd.answer_as_leader(query, until).await?;
+            let answer = etcd.answer_as_leader(query, deadline).await?;
             let mut out = BytesMut::new();
             raft_rpc::put(&answer, &mut out);
             Ok(out.freeze())

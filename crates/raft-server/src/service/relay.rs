@@ -40,9 +40,9 @@ pub(super) async fn propose(
     request: Request<pb::ProposeRequest>,
 ) -> Result<ProposeAnswer, Denial> {
     let client = owners::of_call(&request);
-    let until = until_of(&request);
+    let deadline = until_of(&request);
     let pb::ProposeRequest { data, session } = request.into_inner();
-    Ok(match forwarder.write(data, session, client, until).await {
+    Ok(match forwarder.write(data, session, client, deadline).await {
         Ok(Served { index, result, duplicate, .. }) => {
             forwarder.context.check_result(&result)?;
             ProposeAnswer::done(forwarder.context.header(index), result, duplicate)

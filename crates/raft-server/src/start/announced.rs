@@ -73,8 +73,8 @@ async fn publish(context: ServiceContext, own: MemberRecord, announces: bool) {
         if (announces || is_awaited)
             && members::published(&status.membership, id, &change.record) != recorded
         {
-            let until = Instant::now() + members::CHANGE_TIMEOUT;
-            if members::change(&context, &change, until).await == Err(MemberError::InvalidUrls) {
+            let deadline = Instant::now() + members::CHANGE_TIMEOUT;
+            if members::change(&context, &change, deadline).await == Err(MemberError::InvalidUrls) {
                 tracing::error!(node = %id, "the name and the URLs of this member are too long for the log");
                 return;
             }

@@ -44,10 +44,10 @@ pub(crate) fn first_start(flags: &Flags) -> Result<FirstStart, Failure> {
         if addresses.is_empty() && !draft.nodes[0].peer.starts_with("localhost:") {
             return ask_callers(&draft, id, security).await;
         }
-        let give_up = Instant::now() + JOIN_TIMEOUT;
+        let deadline = Instant::now() + JOIN_TIMEOUT;
         loop {
             let answer = members::ask(&draft, &security, &addresses).await;
-            let is_late = give_up < Instant::now() && !flags.is_restored();
+            let is_late = deadline < Instant::now() && !flags.is_restored();
             if !waits || answer.as_ref().is_ok_and(|it| it.is_current) || is_late {
                 return Ok(answer);
             }
@@ -90,11 +90,11 @@ async fn ask_callers(
     let me = LocalNode::new(draft, id, Incarnation(rand::random()), identity, security);
 
     let mut answer = Err(String::new());
-    let until = Instant::now() + DIALLED_WITHIN;
+    let deadline = Instant::now() + DIALLED_WITHIN;
     let ask = async {
         while answer.is_err()
-            && Instant::now() < until
-            && timeout_at(until, claimant.changed()).await.is_ok()
+            && Instant::now() < deadline
+            && timeout_at(deadline, claimant.changed()).await.is_ok()
         {
             let address = claimant.borrow_and_update().clone();
             answer = members::ask(draft, &me.security, &[address]).await;

@@ -33,11 +33,11 @@ const EXIT_POLL: Duration = Duration::from_millis(50);
 /// Waits until no other process uses the data directory, and returns an error after
 /// [`EXIT_TIMEOUT`].
 pub(super) async fn wait_for_data_dir(node: &NodeConfig) -> Result<(), ServerError> {
-    let give_up = Instant::now() + EXIT_TIMEOUT;
+    let deadline = Instant::now() + EXIT_TIMEOUT;
     let mut is_reported = false;
     // Opening the directory later reports every other error.
     while let Err(held @ LockError::Held { .. }) = ReadOnlyDisk::hold(&node.data_dir) {
-        if give_up <= Instant::now() {
+        if deadline <= Instant::now() {
             return Err(OpenError::Lock(held).into());
         }
         if !is_reported {

@@ -38,7 +38,7 @@ struct ControlledFaults {
 }
 
 /// The interval at which the control file is read.
-const LOOK_EVERY: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The disk that the node uses: `real`, or if `dir` is given, a disk with the
 /// faults that the files in `dir` request.
@@ -92,7 +92,7 @@ impl ControlledFaults {
                     self.note(|counts| counts.rejected += 1);
                 }
             }
-            self.changed.wait_for(&mut self.control.lock(), LOOK_EVERY);
+            self.changed.wait_for(&mut self.control.lock(), POLL_INTERVAL);
         }
     }
 

@@ -97,7 +97,7 @@ const WRITE_NOTABLE: Duration = Duration::from_millis(20);
 const REMOVAL_PAUSE: Duration = Duration::from_millis(50);
 
 /// The interval at which the writer looks for free space when the disk is full.
-const LOOK_AGAIN: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 impl<S: StateMachine> Writer<S> {
     /// The thread's work: writes jobs until the queue is closed and either empty or the disk is
@@ -125,7 +125,7 @@ impl<S: StateMachine> Writer<S> {
     /// without a new job.
     fn next_jobs(&self) -> Option<VecDeque<Job>> {
         if self.wal.is_full() {
-            self.jobs.take_all_within(LOOK_AGAIN)
+            self.jobs.take_all_within(POLL_INTERVAL)
         } else {
             self.jobs.take_all()
         }
@@ -158,7 +158,7 @@ impl<S: StateMachine> Writer<S> {
                     fatal::end(&error, format_args!("could not write to the log: {error}"));
                 }
                 self.report_space(Space::Out);
-                let Some(more) = self.jobs.take_all_within(LOOK_AGAIN) else { return false };
+                let Some(more) = self.jobs.take_all_within(POLL_INTERVAL) else { return false };
                 persists.extend(self.collect_persists(more));
                 continue;
             }

@@ -26,7 +26,7 @@ use crate::start::ServerBuilder;
 const TIME_LIMIT: Duration = Duration::from_secs(30);
 
 /// The pause between two checks of the nodes.
-const LOOK_AGAIN: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// Frequent snapshots let even a short test restore a state, and send it to a node that was down.
 const SETTINGS: &str = "\
@@ -353,7 +353,7 @@ async fn wait_for<T>(
     loop {
         match look().await {
             Some(found) => return Ok(found),
-            None if Instant::now() < deadline => sleep(LOOK_AGAIN).await,
+            None if Instant::now() < deadline => sleep(POLL_INTERVAL).await,
             None => {
                 return Err(ClusterError(format!("after {} s, {failure}", TIME_LIMIT.as_secs())));
             }

@@ -124,7 +124,7 @@ impl Listener {
                 Ok(Some(socket)) => return Ok(socket),
                 Ok(None) => (),
                 Err(error) => {
-                    if self.throttle.may("error") {
+                    if self.throttle.allows("error") {
                         tracing::warn!(whom = self.whom, %error, "could not accept a connection");
                     }
                     tokio::time::sleep(PAUSE).await;
@@ -137,7 +137,7 @@ impl Listener {
     fn wait(&mut self, connection: NewConnection) {
         let whom = self.whom;
         let max = self.limit.max();
-        if max <= self.limit.open_count() && self.throttle.may("full") {
+        if max <= self.limit.open_count() && self.throttle.allows("full") {
             tracing::warn!(
                 whom,
                 places = max,
@@ -261,7 +261,7 @@ async fn perform(
                 Err(_elapsed) => "the handshake took too long".to_owned(),
             };
             limit.note_untrusted();
-            if throttle.may(address.ip()) {
+            if throttle.allows(address.ip()) {
                 tracing::warn!(whom = role.whom(), %address, why, "refused a connection");
             }
         });

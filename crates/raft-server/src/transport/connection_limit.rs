@@ -59,7 +59,7 @@ const FIRST_BYTES_GRACE: Duration = Duration::from_millis(250);
 const HANDSHAKE_GRACE: Duration = Duration::from_secs(3);
 
 /// The interval at which a full port looks for a connection to close.
-const LOOK_AGAIN: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 impl ConnectionLimit {
     /// Creates slots for this number of simultaneous gRPC connections.
@@ -93,7 +93,7 @@ impl ConnectionLimit {
                 return None;
             }
             // Only wait here. The limit may fall meanwhile, so the next round takes the slot.
-            drop(timeout(LOOK_AGAIN, self.slots.current().acquire()).await);
+            drop(timeout(POLL_INTERVAL, self.slots.current().acquire()).await);
         };
         let key = SilentKey {
             kept_until: Instant::now() + self.grace,

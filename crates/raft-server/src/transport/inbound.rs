@@ -101,7 +101,7 @@ impl Inbound {
     pub(crate) fn permit(&self, remote: &Remote) -> Result<(), Status> {
         self.me.security.check_node(remote).map_err(|why| {
             self.counters.refused.fetch_add(1, Ordering::Relaxed);
-            if self.refusals.may((remote.ip(), None)) {
+            if self.refusals.allows((remote.ip(), None)) {
                 let node = self.me.id;
                 let address = remote.ip().map(tracing::field::display);
                 tracing::warn!(%node, address, why, "refused a connection to the port for peers");
@@ -299,7 +299,7 @@ impl Inbound {
         let address = remote.map_or_else(String::new, |remote| remote.to_string());
         // Several nodes may share an address. The id that an unknown node claims does not count.
         let peer = Some(NodeId(frame.from)).filter(|&peer| self.address_book.knows(peer));
-        if self.refusals.may((remote, peer)) {
+        if self.refusals.allows((remote, peer)) {
             let node = self.me.id;
             let from = frame.from;
             tracing::warn!(%node, from, %address, why, "refused a connection from a peer");

@@ -101,9 +101,9 @@ impl Port {
         address: &str,
         node: NodeId,
     ) -> Result<Sockets, ServerError> {
-        let give_up = Instant::now() + TIME_LIMIT;
+        let deadline = Instant::now() + TIME_LIMIT;
         loop {
-            let is_last = give_up <= Instant::now();
+            let is_last = deadline <= Instant::now();
             let error = match bind(address).await {
                 Ok(Bound { sockets, taken: None }) => return Ok(sockets),
                 Ok(Bound { sockets, taken: Some((taken, error)) }) => {

@@ -25,8 +25,8 @@ pub(crate) struct FileSystem {
 }
 
 impl FileSystem {
-    /// Returns the space, or its last known value if there is no answer before `until`.
-    pub(crate) async fn size(&self, dir: &Path, until: Instant) -> DiskSize {
+    /// Returns the space, or its last known value if there is no answer before `deadline`.
+    pub(crate) async fn size(&self, dir: &Path, deadline: Instant) -> DiskSize {
         let asked = async {
             let mut asked = self.asked.lock().await;
             let dir = dir.to_owned();
@@ -34,7 +34,7 @@ impl FileSystem {
             *asked = None;
             answer
         };
-        if let Ok(Ok(Ok(size))) = timeout_at(until, asked).await {
+        if let Ok(Ok(Ok(size))) = timeout_at(deadline, asked).await {
             self.last.set(size);
         }
         self.last.get()
@@ -54,9 +54,9 @@ mod tests {
     #[tokio::test]
     async fn a_file_system_has_a_size() {
         let system = FileSystem::default();
-        let until = Instant::now() + std::time::Duration::from_mins(1);
-        let size = system.size(Path::new("/"), until).await;
+        let deadline = Instant::now() + std::time::Duration::from_mins(1);
+        let size = system.size(Path::new("/"), deadline).await;
         assert!(size.total > 0 && size.free <= size.total, "{size:?}");
-        assert_eq!(system.size(Path::new("/no such file"), until).await, size);
+        assert_eq!(system.size(Path::new("/no such file"), deadline).await, size);
     }
 }

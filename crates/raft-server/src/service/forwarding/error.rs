@@ -31,12 +31,12 @@ impl ForwardError {
     /// Returns the status of the call, with the header as trailing metadata. UNAVAILABLE always
     /// means that the request had no effect, because gRPC clients automatically retry after this
     /// code.
-    pub(in crate::service) fn into_status(self, until: Instant) -> Status {
+    pub(in crate::service) fn into_status(self, deadline: Instant) -> Status {
         let in_doubt = self.in_doubt;
         let (mut header, reason) = self.into_refusal();
         let code = if in_doubt {
             header.message = format!("the write may or may not be done: {}", header.message);
-            if until <= Instant::now() { Code::DeadlineExceeded } else { Code::Unknown }
+            if deadline <= Instant::now() { Code::DeadlineExceeded } else { Code::Unknown }
         } else {
             code_of(header.refusal())
         };

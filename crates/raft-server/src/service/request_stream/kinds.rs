@@ -43,12 +43,12 @@ impl StreamedRequest for Write {
         identity: Option<&Identity>,
     ) -> Result<Self, Rejection> {
         let client = message.owner(sender);
-        let patience = message.patience();
+        let delay_max = message.delay_max();
         let data = match identity {
             Some(identity) => context.command_for(identity, message.data)?,
             None => message.data,
         };
-        Ok(Self { client, kind: command(data, message.session)?, patience })
+        Ok(Self { client, kind: command(data, message.session)?, delay_max })
     }
 
     fn bytes(&self) -> usize {
