@@ -17,7 +17,6 @@
 //! * A leader with a slow disk transfers leadership. The node waits for its disk without a time limit.
 //! * A state that differs from the leader's state ends the process.
 
-mod admission;
 mod announce;
 mod delayed;
 mod events;
@@ -26,6 +25,7 @@ mod held_appends;
 mod inspections;
 mod requests;
 mod shutdown;
+mod submission;
 #[cfg(test)]
 mod tests;
 mod trace;
