@@ -40,6 +40,7 @@ mod announced;
 mod builder;
 mod claims;
 mod connection_threads;
+mod data_dir;
 mod disk_threads;
 mod founder;
 mod joining;
@@ -47,45 +48,37 @@ mod origin;
 mod preflight;
 mod running;
 
-use std::collections::BTreeSet;
 use std::path::PathBuf;
-use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, OnceLock};
 
 use raft_api::NodeAddresses;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
-use raft_core::{Incarnation, Membership, NodeId};
-use raft_replica::disk::UNFINISHED_RECOVERY;
-use raft_replica::{
-    Cut, Disk, OpenError, OpenReport, Opened, ReadOnlyDisk, RecordSink, Replica, StateMachine,
-    StorageError, inspect,
-};
+use raft_core::NodeId;
+use raft_replica::{Disk, OpenReport, ReadOnlyDisk, StateMachine, inspect};
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use self::addresses::{BoundAddresses, describe};
 pub use self::builder::ServerBuilder;
+use self::data_dir::{identify, note_origin, open, open_error, report_cut, warn_if_slow};
 pub(crate) use self::joining::{ask_members, first_start};
 pub(crate) use self::preflight::check_memory;
 pub(crate) use self::running::panic_error;
 use self::running::{FLUSH_MAX, OpenPorts, OpenedNode, Running};
-use crate::driver::STALLED_AFTER;
 use crate::error::ServerError;
-use crate::identity::{ClusterIdentity, used};
 use crate::memory::budget::MemoryBudget;
 use crate::monitor::http;
 use crate::process::clock::Clock;
 use crate::process::limits::Limits;
-use crate::process::private_files;
 use crate::process::recording::Recording;
 use crate::service::Services;
 use crate::service::lifecycle::Lifecycle;
 use crate::storage::disk::NodeDisk;
 use crate::storage::fault_injection;
+use crate::transport::LocalNode;
 use crate::transport::accept::LimitedPort;
 use crate::transport::ports::Port;
-use crate::transport::{LocalNode, inflight_bytes_max};
 
 /// Runs a node until `stop` is cancelled, and cancels `serving` when the node begins to serve.
 ///
@@ -267,28 +260,6 @@ fn find_node(options: &ServerBuilder) -> Result<NodeConfig, ServerError> {
     }
 }
 
-/// Converts the error of a data directory. If the directory may be permanently unusable, the result
-/// also says how the node can rejoin without it.
-fn open_error(error: OpenError, config: &ClusterSpec, node: &NodeConfig) -> ServerError {
-    match error {
-        OpenError::Storage(StorageError::NotOurs { ref found, .. })
-            if found == UNFINISHED_RECOVERY =>
-        {
-            error.into()
-        }
-        OpenError::Inconsistent { .. }
-        | OpenError::Storage(
-            StorageError::Damaged(_) | StorageError::NotOurs { .. } | StorageError::Foreign { .. },
-        ) => {
-            let is_alone = is_only_member(config, node);
-            let rejoin_commands =
-                if is_alone { String::new() } else { rejoin_commands(config, node) };
-            ServerError::Lost { error, rejoin_commands }
-        }
-        error => error.into(),
-    }
-}
-
 /// Returns the error for a node that is not in the cluster file.
 pub(crate) fn unknown_node(config: &ClusterSpec, id: NodeId) -> ServerError {
     let known: Vec<_> = config.nodes.iter().map(|node| node.id.0.to_string()).collect();
@@ -300,96 +271,9 @@ pub(crate) fn unknown_node(config: &ClusterSpec, id: NodeId) -> ServerError {
     ServerError::UnknownNode { id: id.0, file, known }
 }
 
-/// Calls `open`, and logs a warning while it runs if it takes long.
-fn warn_if_slow<T>(id: NodeId, open: impl FnOnce() -> T) -> T {
-    let (is_open, opening) = mpsc::channel::<()>();
-    let report = move || {
-        if opening.recv_timeout(STALLED_AFTER) == Err(RecvTimeoutError::Timeout) {
-            let seconds = STALLED_AFTER.as_secs();
-            tracing::warn!(node = %id, "still opening the data directory after {seconds} s: it has much data, or its disk stalls");
-        }
-    };
-    // An error is ignored, because the node can start without the warning.
-    drop(std::thread::Builder::new().spawn(report));
-    let opened = open();
-    drop(is_open);
-    opened
-}
-
 fn record_into(dir: PathBuf, id: NodeId) -> Result<Recording, ServerError> {
     Recording::start(&dir, id).map_err(|error| ServerError::Record { dir, error })
 }
-
-/// Opens the data directory, or creates it, and restores the replica from it.
-fn open<S: StateMachine + Default>(
-    options: &ServerBuilder,
-    node: &NodeConfig,
-    disk: &Arc<dyn Disk>,
-    record: Option<RecordSink>,
-    clock: Clock,
-    budget: &MemoryBudget,
-) -> Result<Opened<S>, OpenError> {
-    let ServerBuilder { config, joins, distrust, .. } = options;
-    let cluster = config.cluster_id();
-    let fresh_incarnation = Incarnation(rand::random());
-    let raft = &config.raft;
-    let defaults = raft_core::Config::new(cluster, node.id, fresh_incarnation);
-    let core = raft_core::Config {
-        // After each start, the node uses different random timeouts.
-        seed: rand::random(),
-        heartbeat: raft.heartbeat,
-        election_timeout: raft.election_timeout.min(),
-        election_jitter: raft.election_timeout.width(),
-        fast_failover: raft.fast_failover,
-        failover_stagger: raft.heartbeat.mul_f64(FAILOVER_STAGGER),
-        trailing_entries: raft.trailing_entries,
-        inflight_bytes_max: inflight_bytes_max(budget),
-        uncommitted_bytes_max: defaults.uncommitted_bytes_max.min(2 * budget.for_buffers()),
-        ..defaults
-    };
-    let options = raft_replica::Options {
-        cluster,
-        cluster_name: config.name.clone(),
-        id: node.id,
-        bootstrap: if *joins { Membership::default() } else { config.membership() },
-        fresh_incarnation,
-        core,
-        segment_bytes: config.storage.segment_bytes,
-        snapshot_entries: raft.snapshot_entries,
-        snapshot_bytes: raft.snapshot_bytes,
-        session_ttl_ms: SESSION_TTL_MS,
-        check_entries: CHECK_ENTRIES,
-        distrust: distrust.clone(),
-        record,
-    };
-    let mut opened = raft_replica::open(disk, &node.data_dir, options, S::default, clock.now())?;
-    opened.replica.free_state_before_loading(S::default);
-    opened.replica.set_history_limits(config.history.bytes_max, config.history.saved_bytes_max);
-    budget.limit(&mut opened.replica);
-    Ok(opened)
-}
-
-/// The identity of a process that has just read its data directory.
-fn identify<S: StateMachine>(replica: &Replica<S>) -> ClusterIdentity {
-    let mut identity = ClusterIdentity::of_new_process();
-    identity.machine = S::NAME;
-    identity.note_newest_rules(replica.machine().version());
-    identity.learn(replica.cluster_id(), used(replica));
-    if replica.cluster_id() == 0 {
-        identity.note_logged_id(replica.cluster_id_in_log());
-    }
-    identity
-}
-
-/// The delay between the elections of nodes that have detected the leader's exit, in heartbeats.
-const FAILOVER_STAGGER: f64 = 0.4;
-
-/// A session that is unused for this time expires. The leaders' clocks determine the time.
-const SESSION_TTL_MS: u64 = 60 * 60 * 1000;
-
-/// The number of entries between two comparisons of the nodes' states. A comparison needs an entry
-/// of 33 bytes. Under load, this number of entries takes a second or less.
-const CHECK_ENTRIES: u64 = 4096;
 
 /// Logs that the node serves. People and programs wait for this line.
 fn log_ready(
@@ -427,51 +311,6 @@ fn log_waiting(node: &NodeConfig) {
     );
 }
 
-/// Logs a warning if the data directory is a copy: the original node does not run now, but it may
-/// have run after the copy was made, or start again later. Then makes the files private and writes
-/// `ORIGIN`.
-fn note_origin(node: &NodeConfig, identity: &ClusterIdentity) {
-    let id = node.id;
-    let data_dir = node.data_dir.display();
-    if let Some(original) = origin::of_copy(&node.data_dir) {
-        identity.note_copy();
-        tracing::warn!(
-            node = %id, %data_dir, %original,
-            "the data directory is a copy. If a node has used the original since then, or will use it again, \
-             stop this node, and make a new cluster from the copy with `{} recover`",
-            crate::program::name()
-        );
-    }
-    // `ORIGIN` can recognise a copy by the time at which an inode changed, and a new mode changes
-    // that time. So the modes must change after `ORIGIN` is read and before it is written.
-    if let Err((path, error)) = private_files::narrow(&node.data_dir) {
-        tracing::warn!(node = %id, path = %path.display(), %error, "could not take the permissions from other users");
-    }
-    if let Err(error) = origin::note(&node.data_dir) {
-        tracing::debug!(node = %id, %data_dir, %error, "could not write the file ORIGIN");
-    }
-}
-
-/// Logs which data was removed after the log's last batch.
-fn report_cut(node: NodeId, report: &OpenReport) {
-    let Some(Cut { path, offset, torn }) = &report.log.cut else { return };
-    let file = path.display();
-    let last_index = report.last;
-    if *torn {
-        tracing::warn!(
-            %node, %file, offset, %last_index,
-            "removed an incomplete write from the end of the log. After a crash, this is normal, and the write \
-             was not acknowledged. Without a crash, the disk has damaged the last write"
-        );
-    } else {
-        tracing::info!(
-            %node, %file, offset, %last_index,
-            "cleared the file after the end of the log. The data there usually comes from an earlier use of the \
-             file, but damaged writes can look the same"
-        );
-    }
-}
-
 /// Returns the configuration of a node that has run here before but is not in the cluster file. Its
 /// data directory, at the default path, must belong to this cluster and this node. Its log contains
 /// its addresses.
@@ -493,18 +332,6 @@ fn find_returning_node(config: &ClusterSpec, id: NodeId) -> Option<NodeConfig> {
         http: or(http, node.http),
         ..node
     })
-}
-
-/// Whether this node is the only member of its cluster, according to the cluster file and the
-/// readable part of the node's data directory.
-fn is_only_member(config: &ClusterSpec, node: &NodeConfig) -> bool {
-    let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
-    let is_only = |membership: &Membership| membership.members() == BTreeSet::from([node.id]);
-    config.nodes.iter().all(|other| other.id == node.id)
-        && inspect(&disk, &node.data_dir).is_ok_and(|inspection| {
-            inspection.membership().is_none_or(is_only)
-                && inspection.snapshots.iter().all(|snapshot| is_only(&snapshot.meta.membership))
-        })
 }
 
 /// Returns the steps with which a node that lost its data directory becomes a member again.
