@@ -81,8 +81,8 @@ impl Schedule {
         };
     }
 
-    /// Skips the operations that are due before `until`, and returns their number. The time for
-    /// this does not depend on their number.
+    /// Skips the operations that are due before `until`, and returns their number. Takes constant
+    /// time, however many operations it skips.
     pub(crate) fn skip(&mut self, until: Duration) -> u64 {
         if until <= self.at {
             return 0;
@@ -121,8 +121,8 @@ impl Schedule {
     /// Draws the distance between two random arrivals.
     fn distance(&mut self) -> Duration {
         // A number in (0, 1], because its logarithm must be finite.
-        let chance = 1.0 - self.chance.random::<f64>();
-        Duration::from_secs_f64(-chance.ln() / self.pace.rate)
+        let uniform = 1.0 - self.chance.random::<f64>();
+        Duration::from_secs_f64(-uniform.ln() / self.pace.rate)
     }
 }
 

@@ -14,7 +14,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::arrivals::{ArrivalRate, Schedule, Timer};
 
-/// Operations may be this late at the end of a run without any pause of the cluster, because of the scheduler.
+/// The backlog that is still sent at the end of a run even if the cluster has never paused. The
+/// scheduler of this machine alone can delay operations by this much.
 const BACKLOG_MIN: Duration = Duration::from_millis(100);
 
 /// The settings that determine the operations of an open loop.
@@ -86,11 +87,14 @@ impl Queue {
             self.note_stop();
             return Ok(None);
         }
-        if let Some(duration) = self.due.duration.filter(|it| self.started + *it <= asked) {
+        if let Some(duration) = self.due.duration
+            && self.started + duration <= asked
+        {
             if self.started + duration + self.due.grace <= asked {
                 return Ok(None);
             }
-            // A backlog that no pause explains shows that the rate is too high.
+            // The run is in its grace period. It still sends the backlog that a pause of the
+            // cluster can explain. Older operations are late because the rate is too high.
             let explained = BACKLOG_MIN.max(2 * longest_gap());
             self.drop_until(&mut next, duration.saturating_sub(explained));
         }
@@ -99,8 +103,11 @@ impl Queue {
         if self.left(&next) == 0 {
             return Ok(None);
         }
+
         let at = next.schedule.at();
-        if let Some(duration) = self.due.duration.filter(|duration| *duration <= at) {
+        if let Some(duration) = self.due.duration
+            && duration <= at
+        {
             // The run has its full duration, even if no more operations are due.
             self.wait(&next, self.started + duration).await?;
             return Ok(None);

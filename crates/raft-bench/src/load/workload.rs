@@ -53,8 +53,8 @@ pub struct Shape {
 pub(crate) struct Workload {
     pub(crate) shape: Shape,
     space: KeySpace,
-    /// For each kind, the number of shared keys that all workers together have chosen. So sequential keys leave
-    /// out no key, however the speeds of the workers differ.
+    /// For each kind, the number of shared keys that all workers together have chosen. With this
+    /// common counter, a sequential load skips no key even if some workers are faster than others.
     chosen: [AtomicU64; Kind::ALL.len()],
     /// Number of workers.
     workers: usize,
@@ -79,7 +79,7 @@ pub(crate) enum Sharing {
     Workers,
     /// Only a single worker. It can check the content of its keys.
     Nobody,
-    /// Only a single write, whose number is that of the key.
+    /// Each key is written only once. The number of the key is the number of its write.
     Once,
 }
 
@@ -127,7 +127,8 @@ impl Workload {
         self.sharing == Sharing::Once
     }
 
-    /// Which of a worker's `present` keys it deletes in this turn, if any.
+    /// The position of the key that a worker deletes in this turn, if any. `present` is the number
+    /// of keys that the worker can delete.
     pub(crate) fn key_to_delete(&self, worker: usize, turn: u64, present: usize) -> Option<usize> {
         if !self.has_deletions || !turn.is_multiple_of(DELETION_TURNS) {
             return None;
@@ -177,7 +178,8 @@ impl Workload {
         name.resize(len, b'0');
         let mut rest = key;
         for digit in name[len - digits..].iter_mut().rev() {
-            (*digit, rest) = (b'0' + (rest % 10) as u8, rest / 10);
+            *digit = b'0' + (rest % 10) as u8;
+            rest /= 10;
         }
         if self.is_text {
             name.iter_mut().filter(|byte| **byte == b'/').for_each(|byte| *byte = b'-');

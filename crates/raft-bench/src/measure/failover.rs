@@ -126,17 +126,14 @@ pub(crate) fn failovers(changes: &[Gap], events: &[FaultEvent]) -> Vec<Failover>
 }
 
 fn failover(change: &Gap, events: &[FaultEvent]) -> Failover {
-    let split = |leader_term: Option<LeaderTerm>| {
-        leader_term.map_or((0, 0), |leader_term| (leader_term.leader, leader_term.term))
-    };
-    let (leader_before, term_before) = split(change.before);
-    let (leader_after, term_after) = split(change.after);
+    let before = change.before.unwrap_or(LeaderTerm::UNKNOWN);
+    let after = change.after.unwrap_or(LeaderTerm::UNKNOWN);
     let end = change.at + change.length;
     let pause = Window { from_us: micros(change.at), to_us: micros(end) };
     // Of several faults, the latest on the old leader is the likeliest cause. Next are those that name no
     // node, such as partitions.
     let causes = events.iter().filter(|event| pause.is_effect_of(micros(event.at)));
-    let fault = causes.max_by_key(|event| (event.node == leader_before, event.node == 0));
+    let fault = causes.max_by_key(|event| (event.node == before.leader, event.node == 0));
     // The last successful operation may have ended shortly before or after the recorded time of the
     // fault.
     let lost = fault.map_or(change.at, |fault| fault.at);
@@ -146,10 +143,10 @@ fn failover(change: &Gap, events: &[FaultEvent]) -> Failover {
     Failover {
         at: lost,
         fault: fault.map(|fault| fault.kind.clone()),
-        leader_before,
-        term_before,
-        leader_after,
-        term_after,
+        leader_before: before.leader,
+        term_before: before.term,
+        leader_after: after.leader,
+        term_after: after.term,
         detect_us: failed.map(|at| micros(at.saturating_sub(lost))),
         elect_us: micros(elected.saturating_sub(failed.unwrap_or(lost))),
         redirect_us: micros(end.saturating_sub(elected)),

@@ -56,7 +56,8 @@ pub(crate) fn bins(nanos: &Histogram<u64>) -> Vec<Bin> {
         scale *= 10;
     }
     let bins = bounds.windows(2).map(|pair| {
-        let (from, to) = (pair[0], pair[1]);
+        let from = pair[0];
+        let to = pair[1];
         // The histogram stores values with three digits. So a value near a bound may count in the
         // neighbouring bin.
         let count = nanos.count_between(from * 1000, to * 1000 - 1);

@@ -1,5 +1,11 @@
 //! Detects the times in which operations were pending and none succeeded, and the changes of the
 //! leader during these times. Writes and reads are watched separately.
+//!
+//! * A *wait* lasts from the sending of an operation, or from a success while other operations are
+//!   pending, until the next success.
+//! * A *gap* is a wait of at least the configured minimum length.
+//! * An *outage* is a gap that is unusually long for this load: see [`OutageTracker::outage_min`].
+//! * In an *idle time* no operation is pending, so the bench learns nothing about the cluster.
 
 use std::time::Duration;
 
@@ -35,13 +41,16 @@ pub(crate) struct Gap {
 
 impl From<Gap> for GapSummary {
     fn from(gap: Gap) -> Self {
-        let split = |leader_term: Option<LeaderTerm>| {
-            leader_term.map_or((0, 0), |leader_term| (leader_term.leader, leader_term.term))
-        };
-        let (leader_before, term_before) = split(gap.before);
-        let (leader_after, term_after) = split(gap.after);
-        let Gap { at, length, .. } = gap;
-        Self { at, length, leader_before, term_before, leader_after, term_after }
+        let before = gap.before.unwrap_or(LeaderTerm::UNKNOWN);
+        let after = gap.after.unwrap_or(LeaderTerm::UNKNOWN);
+        Self {
+            at: gap.at,
+            length: gap.length,
+            leader_before: before.leader,
+            term_before: before.term,
+            leader_after: after.leader,
+            term_after: after.term,
+        }
     }
 }
 
@@ -51,6 +60,11 @@ pub(crate) struct LeaderTerm {
     /// 0 if an answer names only the term, as those of etcd do.
     pub(crate) leader: u64,
     pub(crate) term: u64,
+}
+
+impl LeaderTerm {
+    /// Reports show an unknown leader and term as 0.
+    pub(crate) const UNKNOWN: Self = Self { leader: 0, term: 0 };
 }
 
 /// The results since the last successful operation.
@@ -186,12 +200,20 @@ impl OutageTracker {
             self.first_new_term.get_or_insert(now);
         }
         self.close(now, before, self.leader_term, true);
+
         self.ok += 1;
         self.waiting = self.waiting.saturating_sub(1);
-        self.since = (self.waiting > 0).then_some(now);
-        self.idle_since = self.since.is_none().then_some(now);
+        if self.waiting > 0 {
+            self.since = Some(now);
+            self.idle_since = None;
+        } else {
+            self.since = None;
+            self.idle_since = Some(now);
+        }
         self.since_ok = SinceOk::Nothing;
-        (self.first_fault, self.first_new_term, self.faults) = (None, None, 0);
+        self.first_fault = None;
+        self.first_new_term = None;
+        self.faults = 0;
     }
 
     /// Records the latency of a successful operation.
@@ -205,7 +227,9 @@ impl OutageTracker {
         if self.leader_term == unnamed {
             let gaps = self.gaps.iter_mut().chain(&mut self.changes);
             let records = gaps.flat_map(|gap| [&mut gap.before, &mut gap.after]);
-            records.filter(|it| **it == unnamed).for_each(|it| *it = Some(named));
+            for record in records.filter(|it| **it == unnamed) {
+                *record = Some(named);
+            }
             self.leader_term = Some(named);
         }
     }
@@ -230,6 +254,8 @@ impl OutageTracker {
         self.close(now, self.leader_term, None, false);
     }
 
+    /// Records the current wait. `done` is true if a success ends the wait, and false if the end of
+    /// the run does.
     fn close(
         &mut self,
         now: Instant,
@@ -246,12 +272,13 @@ impl OutageTracker {
         } else if self.since_ok == SinceOk::OnlyRefusals {
             return; // The cluster was available all the time.
         }
+
         let offset = |at: Instant| at.saturating_duration_since(self.started);
         let gap = Gap {
             at: offset(since),
             length,
             before,
-            after: after.filter(|_| done),
+            after: if done { after } else { None },
             first_fault: self.first_fault.map(offset),
             first_new_term: self.first_new_term.map(offset),
             faults: self.faults,
@@ -279,13 +306,13 @@ impl OutageTracker {
     }
 
     /// Minimum length of an outage. It is longer than the usual pauses between the operations of
-    /// this load, and than the way to a distant cluster and back.
+    /// this load, and than the round trip to a distant cluster.
     pub(crate) fn outage_min(&self) -> Duration {
         let round_trip = self.fastest.unwrap_or_default();
         self.unusual_from(self.between.value_at_quantile(0.5)).max(2 * round_trip)
     }
 
-    /// Minimum length of an unusual time among times with this median.
+    /// The length from which a pause is unusual, if the median pause is `median_ns`.
     fn unusual_from(&self, median_ns: u64) -> Duration {
         Duration::from_micros(outage_min_us(median_ns / 1000, micros(self.gap_min)))
     }
@@ -300,7 +327,8 @@ impl OutageTracker {
     pub(crate) fn service(&self, watched: Duration) -> Service {
         let lengths: Vec<Duration> = self.outages().map(|gap| gap.length).collect();
         let total: Duration = lengths.iter().sum();
-        let (mut unasked, mut longest_unasked) = (Duration::ZERO, Duration::ZERO);
+        let mut unasked = Duration::ZERO;
+        let mut longest_unasked = Duration::ZERO;
         for length in self.unasked() {
             unasked += length;
             longest_unasked = longest_unasked.max(length);

@@ -12,7 +12,7 @@ use super::intervals::LATENCY_MAX;
 use super::outages::OutageTracker;
 use crate::load::operation::Kind;
 
-/// The results since the last line.
+/// The results since the last line of progress that the bench sent to the supervisor.
 #[derive(Debug)]
 pub(crate) struct RecentLoad {
     since: Instant,
@@ -61,7 +61,11 @@ impl RecentLoad {
 
     /// Records an operation that did not succeed.
     pub(crate) fn missed(&mut self, is_unknown: bool) {
-        *(if is_unknown { &mut self.unknown } else { &mut self.failed }) += 1;
+        if is_unknown {
+            self.unknown += 1;
+        } else {
+            self.failed += 1;
+        }
     }
 
     /// The results until now. `mono_us` converts a time to the monotonic clock of the machine.

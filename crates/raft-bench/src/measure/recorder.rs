@@ -156,8 +156,8 @@ impl Recorder {
         }
     }
 
-    /// Records a regular look at the clock. `slept` is the total time for which the machine was
-    /// suspended since its start.
+    /// Records a periodic reading of the clocks. `slept` is the total time for which the machine
+    /// was suspended since its start.
     pub(crate) fn look(&mut self, now: Instant, slept: Duration) {
         self.beat(now);
         self.stall_detector.slept(now, slept);
@@ -200,21 +200,25 @@ impl Recorder {
         let Success { wanted, sent, attempts, leader_term, is_miss } = *success;
         let at = self.ends(now);
         let took = |from: Instant| nanos(self.stall_detector.awake(from, now));
-        let (since_wanted, since_sent) = (took(wanted), took(sent));
+        let since_wanted = took(wanted);
+        let since_sent = took(sent);
         self.intervals.record(kind, since_wanted);
         self.slowest = self.slowest.max(Duration::from_nanos(since_sent));
-        let again = u64::from(attempts.saturating_sub(1));
-        self.intervals.row(kind).retries += again;
-        self.retries += again;
-        let (gap, failovers) = (self.writes.lasts(now), self.writes.changes.len());
+        let retries = u64::from(attempts.saturating_sub(1));
+        self.intervals.row(kind).retries += retries;
+        self.retries += retries;
+
+        let gap = self.writes.lasts(now);
+        let failovers_before = self.writes.changes.len();
         self.class(kind).done(now, leader_term);
         self.class(kind).took(Duration::from_nanos(since_sent));
         if let Some(recent) = &mut self.recent {
             recent.done(now, kind, since_wanted, gap);
-            if self.writes.changes.len() > failovers {
+            if self.writes.changes.len() > failovers_before {
                 recent.failover(now, gap);
             }
         }
+
         let tally = self.tally(kind);
         tally.ok += 1;
         tally.misses += u64::from(is_miss);
@@ -239,20 +243,22 @@ impl Recorder {
         } else {
             self.class(kind).missed();
         }
-        let unknown = u64::from(matches!(error, OpError::Unknown(_)));
+
+        let is_unknown = matches!(error, OpError::Unknown(_));
         if let Some(recent) = &mut self.recent {
-            recent.missed(unknown == 1);
+            recent.missed(is_unknown);
         }
         let tally = self.tally(kind);
-        tally.unknown += unknown;
-        tally.failed += 1 - unknown;
+        tally.unknown += u64::from(is_unknown);
+        tally.failed += u64::from(!is_unknown);
         tally.denied += u64::from(matches!(error, OpError::Denied(_)));
-        if let Some(times) = tally.unanswered.as_mut().filter(|_| !is_refusal) {
+        if !is_refusal && let Some(times) = &mut tally.unanswered {
             times.saturating_record(waited);
         }
         let row = self.intervals.row(kind);
-        row.unknown += unknown;
-        row.failed += 1 - unknown;
+        row.unknown += u64::from(is_unknown);
+        row.failed += u64::from(!is_unknown);
+
         let message = error.text();
         if self.messages.len() < MESSAGES_MAX && !self.messages.iter().any(|it| it == message) {
             self.messages.push(message.to_owned());
@@ -293,8 +299,8 @@ impl Recorder {
         longest(&self.writes).max(longest(&self.reads))
     }
 
-    /// Time from the start until now, or until the end of the last operation: the run may then still
-    /// complete its history.
+    /// Time from the start until now. It stops growing when all operations have ended, although the
+    /// run may still be completing its history.
     pub(crate) fn elapsed_until(&self, now: Instant) -> Duration {
         if self.is_over { self.elapsed() } else { now.saturating_duration_since(self.started) }
     }
@@ -334,8 +340,7 @@ impl Recorder {
     /// Closes the intervals that end before this time.
     pub(crate) fn roll(&mut self, now: Instant) {
         let at = now.saturating_duration_since(self.started);
-        let (in_flight, leader_term) = (self.in_flight, self.leader_term());
-        self.intervals.roll(at, in_flight, leader_term);
+        self.intervals.roll(at, self.in_flight, self.leader_term());
     }
 
     /// Records the end of an operation. Returns the time since the start of the run.
@@ -379,7 +384,8 @@ mod tests {
     fn recorder(open_loop: bool) -> (Instant, Recorder) {
         let started = Instant::now();
         let mix = "put=1,get=1".parse().unwrap();
-        let (gap_min, interval) = (ms(100), ms(1000));
+        let gap_min = ms(100);
+        let interval = ms(1000);
         let frame = Frame { started, leader_term: None, mix, gap_min, interval, open_loop };
         (started, Recorder::new(frame))
     }

@@ -74,7 +74,8 @@ impl StallDetector {
         if self.stalls.is_empty() {
             return span;
         }
-        let (from, to) = (from.saturating_duration_since(self.started), to - self.started);
+        let from = from.saturating_duration_since(self.started);
+        let to = to - self.started;
         let mut still = Duration::ZERO;
         for Stall { at, length, .. } in self.stalls.iter().rev().filter(|stall| !stall.asleep) {
             let end = *at + *length;

@@ -18,11 +18,14 @@ pub(crate) fn variation(intervals: &Intervals) -> Variation {
     let part = |number: usize| number * count / SAMPLES..(number + 1) * count / SAMPLES;
     let parts: Vec<_> =
         (0..SAMPLES).map(|it| figures(intervals, &intervals.done[part(it)])).collect();
-    let range = |(name, whole): (String, f64)| {
-        let range = statistics::variation(whole, parts.iter().map(|part| part[&name]));
-        (whole > 0.0).then_some((name, range))
-    };
-    figures(intervals, &intervals.done[..count]).into_iter().filter_map(range).collect()
+    let mut ranges = Variation::new();
+    for (name, whole) in figures(intervals, &intervals.done[..count]) {
+        if whole > 0.0 {
+            let range = statistics::variation(whole, parts.iter().map(|part| part[&name]));
+            ranges.insert(name, range);
+        }
+    }
+    ranges
 }
 
 /// The rate and the latencies in some consecutive intervals.
@@ -35,7 +38,8 @@ fn figures(intervals: &Intervals, part: &[Interval]) -> BTreeMap<String, f64> {
             figures.insert(format!("{prefix}{name}"), as_float(us));
         }
     };
-    let (starts, mut all) = (part[0].at..=part[part.len() - 1].at, histogram());
+    let starts = part[0].at..=part[part.len() - 1].at;
+    let mut all = histogram();
     for kind in &intervals.kinds {
         let nanos = intervals.sum(*kind, |interval| starts.contains(&interval.at));
         add(&format!("{} ", kind.name()), &nanos);
