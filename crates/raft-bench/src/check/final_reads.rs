@@ -10,7 +10,8 @@ use crate::load::operation::{OpError, Operation};
 use crate::target::scripts::{PAUSE, Scripts};
 use crate::target::{Answered, Target};
 
-/// A client gets this part of the whole time for one attempt, so that other nodes get a turn.
+/// The timeout of one attempt is the whole time limit divided by this number, so that a silent node
+/// leaves time to try other nodes.
 pub(crate) const ATTEMPTS_MIN: u32 = 3;
 
 /// The state of a round of reads.
@@ -20,8 +21,8 @@ pub(crate) struct FinalReads<'a> {
     /// Time limit for a key.
     within: Duration,
     leave: &'a CancellationToken,
-    /// For each command of the clients, whether its last read did not succeed. Such a command is
-    /// asked last, so that a silent node does not delay every key.
+    /// With client programs: for each node, whether its last read failed. Such a node is asked
+    /// last, so that a silent node does not delay every key.
     is_failing: Vec<AtomicBool>,
     has_given_up: AtomicBool,
 }
@@ -62,8 +63,9 @@ impl<'a> FinalReads<'a> {
         turn: usize,
         asked: &[u64],
     ) -> Result<Answered, OpError> {
-        let (ends, attempt) = (Instant::now() + self.within, self.within / ATTEMPTS_MIN);
-        let mut last = OpError::Failed("no client could read an earlier key".to_owned());
+        let ends = Instant::now() + self.within;
+        let attempt_timeout = self.within / ATTEMPTS_MIN;
+        let mut last_error = OpError::Failed("no client could read an earlier key".to_owned());
         while !self.has_given_up() {
             let mut order: Vec<usize> = (0..scripts.nodes).collect();
             order.rotate_left(turn % scripts.nodes);
@@ -74,11 +76,12 @@ impl<'a> FinalReads<'a> {
             });
             for position in order {
                 let client = scripts.client_of(position);
-                let ended = self.target.execute(client, get, attempt, self.leave.cancelled()).await;
+                let ended =
+                    self.target.execute(client, get, attempt_timeout, self.leave.cancelled()).await;
                 self.is_failing[position].store(ended.is_err(), Ordering::Relaxed);
                 match ended {
                     Ok(answered) => return Ok(answered),
-                    Err(error) => last = error,
+                    Err(error) => last_error = error,
                 }
             }
             let must_end = self.leave.is_cancelled() || scripts.has_wrong_client();
@@ -87,6 +90,6 @@ impl<'a> FinalReads<'a> {
             }
             sleep(PAUSE).await;
         }
-        Err(last)
+        Err(last_error)
     }
 }

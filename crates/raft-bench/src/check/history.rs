@@ -22,7 +22,14 @@ const ERROR_BYTES_MAX: usize = 200;
 /// A history file with JSON lines, in the format of `lin-check`.
 #[derive(Debug)]
 pub(crate) struct Journal {
-    file: Mutex<(BufWriter<File>, Option<io::Error>)>,
+    file: Mutex<HistoryFile>,
+}
+
+#[derive(Debug)]
+struct HistoryFile {
+    writer: BufWriter<File>,
+    /// The first write error. No line is written after it.
+    error: Option<io::Error>,
 }
 
 /// An operation with its worker and its times.
@@ -35,7 +42,8 @@ pub(crate) struct HistoryRecord<'a> {
     pub(crate) node: Option<u64>,
 }
 
-/// A line of the history. The error of a client program helps to find a wrong `fail`.
+/// A line of the history with the error message of a client program. The message helps the user to
+/// find out why the program answered `fail` for a write that took effect.
 #[derive(Serialize)]
 struct Line {
     #[serde(flatten)]
@@ -60,7 +68,7 @@ impl Journal {
             lock(&file)?;
             file.set_len(0)?;
         }
-        Ok(Self { file: Mutex::new((BufWriter::new(file), None)) })
+        Ok(Self { file: Mutex::new(HistoryFile { writer: BufWriter::new(file), error: None }) })
     }
 
     /// Adds an operation. After an error, nothing more is written, and [`Journal::finish`] returns
@@ -77,9 +85,11 @@ impl Journal {
         {
             let input = ListInput::Append { value: String::from_utf8_lossy(data).into_owned() };
             let ended = ended.as_ref().map(|_| ListOutput::Done).map_err(OpError::clone);
-            return self.write(&list_line(worker, node, input, span, ended));
+            self.write(&list_line(worker, node, input, span, ended));
+            return;
         }
-        let Some((key, input)) = asked(workload, &task.operation) else { return };
+
+        let Some((key, input)) = key_and_input(workload, &task.operation) else { return };
         let outcome = match ended {
             Ok(answered) => Ending::Ok(answer(workload, &answered.outcome)),
             Err(OpError::Refused(_) | OpError::Denied(_) | OpError::Failed(_)) => Ending::Fail,
@@ -120,20 +130,18 @@ impl Journal {
 
     fn write(&self, line: &impl Serialize) {
         let mut file = self.file.lock();
-        let (writer, failed) = &mut *file;
-        if failed.is_none() {
-            let written = serde_json::to_writer(&mut *writer, line).map_err(io::Error::from);
-            *failed = written.and_then(|()| writer.write_all(b"\n")).err();
+        if file.error.is_none() {
+            let written = serde_json::to_writer(&mut file.writer, line).map_err(io::Error::from);
+            file.error = written.and_then(|()| file.writer.write_all(b"\n")).err();
         }
     }
 
     /// Completes the file. Returns an error if an operation is missing in it.
     pub(crate) fn finish(&self) -> io::Result<()> {
         let mut file = self.file.lock();
-        let (writer, failed) = &mut *file;
-        match failed.take() {
+        match file.error.take() {
             Some(error) => Err(error),
-            None => writer.flush(),
+            None => file.writer.flush(),
         }
     }
 }
@@ -151,8 +159,15 @@ fn list_line(
         Err(OpError::Refused(_) | OpError::Denied(_) | OpError::Failed(_)) => ListOutcome::Fail,
         Err(OpError::Unknown(_)) => ListOutcome::Unknown,
     };
-    let (process, CallSpan { called, returned }) = (Process(process as u64), span);
-    ListOperation { process, input, called_ns: called, returned_ns: returned, outcome, node, error }
+    ListOperation {
+        process: Process(process as u64),
+        input,
+        called_ns: span.called,
+        returned_ns: span.returned,
+        outcome,
+        node,
+        error,
+    }
 }
 
 fn short_text(error: &OpError) -> String {
@@ -160,15 +175,14 @@ fn short_text(error: &OpError) -> String {
     text[..text.floor_char_boundary(ERROR_BYTES_MAX)].to_owned()
 }
 
-fn asked(workload: &Workload, operation: &Operation) -> Option<(String, Input)> {
+fn key_and_input(workload: &Workload, operation: &Operation) -> Option<(String, Input)> {
     let name = |value: &Bytes| name_of(workload, value);
     let (key, input) = match operation {
         Operation::Put { key, value } => (key, Input::Put { value: name(value) }),
         Operation::Get { key } => (key, Input::Get),
         Operation::Delete { key } => (key, Input::Delete),
         Operation::Cas { key, expected, value } => {
-            let (expected, value) = (expected.as_ref().map(name), Some(name(value)));
-            (key, Input::Cas { expected, value })
+            (key, Input::Cas { expected: expected.as_ref().map(name), value: Some(name(value)) })
         }
         Operation::Append { .. } | Operation::Propose { .. } => return None,
     };

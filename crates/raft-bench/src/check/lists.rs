@@ -27,22 +27,26 @@ pub(crate) fn verify(path: &Path) -> (Verification, Losses) {
         unknown_applied: found.took_effect as u64,
         ..VerifyResult::default()
     };
-    if let Some(why) = doubt(&history, &found).filter(|_| result.is_clean()) {
+    if result.is_clean()
+        && let Some(why) = why_inconclusive(&history, &found)
+    {
         return undone(why);
     }
+
     let anomalies = [lost, twice, invented, misplaced, diverged];
     result.note(anomalies.iter().filter_map(|anomaly| anomaly.example.clone()));
     if !found.unread.is_empty() {
         result.find(|| format!("nodes without a final list: {}", found.unread.len()));
     }
-    let lost = history.operations().iter().filter(
+    let lost_appends = history.operations().iter().filter(
         |it| matches!(&it.input, ListInput::Append { value } if lost.values.contains(value)),
     );
-    (Verification::Done(result), lost.map(|it| Duration::from_nanos(it.returned_ns)).collect())
+    let losses = lost_appends.map(|it| Duration::from_nanos(it.returned_ns)).collect();
+    (Verification::Done(result), losses)
 }
 
 /// The reason why lists without an anomaly prove nothing, if there is a reason.
-fn doubt(history: &ListHistory, found: &ListFindings) -> Option<String> {
+fn why_inconclusive(history: &ListHistory, found: &ListFindings) -> Option<String> {
     if found.lengths.is_empty() {
         let error = found.unread.first().and_then(|op| history.operations()[op.0].error.as_deref());
         Some(format!("no list could be read: {}", error.unwrap_or("the run ended first")))

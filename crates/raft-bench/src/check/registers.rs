@@ -68,11 +68,11 @@ impl Registers {
                 "worker {worker}, key {key}: nothing there, though write {last} was acknowledged"
             ));
         };
-        let is = |number: &u64| *found == workload.payload(worker, *number);
-        if register.last.is_some_and(|last| is(&last)) {
+        let is_found = |number: &u64| *found == workload.payload(worker, *number);
+        if register.last.is_some_and(|last| is_found(&last)) {
             return ReadCheck::Expected;
         }
-        if let Some(place) = register.maybe.iter().position(is) {
+        if let Some(place) = register.maybe.iter().position(is_found) {
             register.last = Some(register.maybe.remove(place));
             return ReadCheck::UnknownApplied;
         }

@@ -80,9 +80,11 @@ async fn verify_worker(
         let consistency = Consistency::Linearizable;
         let page = client.range(start, end.clone(), 0, consistency).await?.value;
         for (key, value) in &page.pairs {
-            match workload.number_of_key(worker.id, key).filter(|_| !has_lists) {
-                Some(number) => drop(keys.insert(number, value.clone())),
-                None => lists.list(key, value),
+            match workload.number_of_key(worker.id, key) {
+                Some(number) if !has_lists => {
+                    keys.insert(number, value.clone());
+                }
+                _ => lists.list(key, value),
             }
         }
         match page.pairs.last() {
@@ -172,6 +174,7 @@ impl<'a> Judge<'a> {
         self.verdict
     }
 
+    /// Checks the unchecked lists before `list` as empty lists, because the store lacks their keys.
     fn absent_until(&mut self, list: u64) {
         while self.next_list < list {
             self.content(self.next_list, &Bytes::new());
@@ -180,16 +183,16 @@ impl<'a> Judge<'a> {
     }
 
     fn content(&mut self, list: u64, content: &Bytes) {
-        let (workload, worker) = (self.workload, self.worker);
+        let Self { workload, worker, .. } = *self;
         let mut times: BTreeMap<u64, u64> = BTreeMap::new();
         let mut last_acknowledged = None;
         for frame in frames(content) {
-            let ours = frame.as_ref().is_some_and(|(number, payload)| {
+            let valid_frame = frame.filter(|(number, payload)| {
                 *number < self.record.made
                     && workload.list_of(*number) == list
                     && *payload == workload.payload(worker, *number)
             });
-            let Some((number, _)) = frame.filter(|_| ours) else {
+            let Some((number, _)) = valid_frame else {
                 self.verdict.unexpected += 1;
                 self.verdict.find(|| format!("worker {worker}: list {list} is damaged"));
                 continue;
@@ -211,8 +214,10 @@ impl<'a> Judge<'a> {
         }
     }
 
+    /// Checks the append `number`, which occurs `times` times in its list.
     fn write(&mut self, number: u64, times: u64) {
-        let (worker, verdict) = (self.worker, &mut self.verdict);
+        let worker = self.worker;
+        let verdict = &mut self.verdict;
         let doubt = self.record.doubtful.get(&number);
         verdict.checked += u64::from(doubt.is_none());
         match (doubt, times) {

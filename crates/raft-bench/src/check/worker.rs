@@ -32,12 +32,15 @@ pub(crate) struct Worker {
     latest: Option<(u64, Bytes)>,
     /// With keys that are written once: number and time of each acknowledged write.
     pub(crate) acknowledged: Vec<(u64, Instant)>,
-    /// The same for the keys that were deleted afterwards. A key whose deletion has no certain outcome is in neither list.
+    /// Number of the key and time of each acknowledged deletion. A key whose deletion was sent but
+    /// not acknowledged is in neither list.
     pub(crate) deleted: Vec<(u64, Instant)>,
     /// The results of the reads that were checked so far.
     pub(crate) verdict: VerifyResult,
-    /// Numbers of appends and of other writes that were started in the warm-up.
-    warmup: (u64, u64),
+    /// Number of appends that were started in the warm-up.
+    appends_in_warmup: u64,
+    /// Number of other writes that were started in the warm-up.
+    writes_in_warmup: u64,
 }
 
 /// The last known content of a key.
@@ -94,7 +97,8 @@ impl Worker {
             acknowledged: Vec::new(),
             deleted: Vec::new(),
             verdict: VerifyResult::default(),
-            warmup: (0, 0),
+            appends_in_warmup: 0,
+            writes_in_warmup: 0,
         }
     }
 
@@ -105,22 +109,24 @@ impl Worker {
 
     /// Records the end of the warm-up.
     pub(crate) fn end_warmup(&mut self) {
-        self.warmup = (self.record.made, self.writes);
+        self.appends_in_warmup = self.record.made;
+        self.writes_in_warmup = self.writes;
     }
 
     /// Number of the acknowledged writes from the warm-up that can be read back: all appends, and
     /// the last write to each key.
     pub(crate) fn warmup_writes(&self) -> u64 {
-        let (appends, writes) = self.warmup;
-        let doubtful = self.record.doubtful.range(..appends).count() as u64;
+        let doubtful = self.record.doubtful.range(..self.appends_in_warmup).count() as u64;
+        let appends = self.appends_in_warmup - doubtful;
         let last = self.registers.keys().filter_map(|key| self.registers.last(key));
         let last = last.chain(self.acknowledged.iter().map(|(number, _)| *number));
-        appends - doubtful + last.filter(|number| *number < writes).count() as u64
+        appends + last.filter(|number| *number < self.writes_in_warmup).count() as u64
     }
 
     /// Chooses the next operation.
     pub(crate) fn next(&mut self, workload: &Workload) -> Task {
-        let (worker, turn) = (self.id, self.turns);
+        let worker = self.id;
+        let turn = self.turns;
         self.turns += 1;
         let kind = workload.kind(worker, turn);
         if kind == Kind::Append {
@@ -142,9 +148,13 @@ impl Worker {
             let operation = Operation::Delete { key: workload.key(worker, number) };
             return Task { operation, key: number, number };
         }
+
         let number = self.writes;
         self.writes += u64::from(!kind.is_read());
-        let latest = self.latest.take().filter(|_| kind == Kind::Cas);
+        let latest = match self.latest.take() {
+            Some(latest) if kind == Kind::Cas => Some(latest),
+            _ => None,
+        };
         let chosen = match &latest {
             Some((key, _)) => *key,
             None if workload.writes_once() => number,
@@ -181,12 +191,19 @@ impl Worker {
 
     /// Records a successful operation, and checks its result.
     pub(crate) fn done(&mut self, workload: &Workload, task: &Task, outcome: &OpResult) {
+        if matches!(task.operation, Operation::Delete { .. }) {
+            self.deleted.push((task.number, Instant::now()));
+            return;
+        }
+        if workload.writes_once() {
+            self.acknowledged.push((task.number, Instant::now()));
+            return;
+        }
+        if workload.is_text {
+            self.latest = task.value_after(outcome);
+            return;
+        }
         match (task.kind(), outcome) {
-            _ if matches!(task.operation, Operation::Delete { .. }) => {
-                self.deleted.push((task.number, Instant::now()));
-            }
-            _ if workload.writes_once() => self.acknowledged.push((task.number, Instant::now())),
-            _ if workload.is_text => self.latest = task.value_after(outcome),
             (Kind::Get, OpResult::Value(found)) if workload.is_owned() => {
                 self.judge_get(workload, task, found.as_ref());
             }
@@ -205,7 +222,9 @@ impl Worker {
     /// Records a write that failed or has an unknown outcome.
     pub(crate) fn doubt(&mut self, workload: &Workload, task: &Task, doubt: Doubt) {
         match task.kind() {
-            Kind::Append => drop(self.record.doubtful.insert(task.number, doubt)),
+            Kind::Append => {
+                self.record.doubtful.insert(task.number, doubt);
+            }
             Kind::Put | Kind::Cas if workload.is_owned() && doubt == Doubt::Unknown => {
                 self.registers.may_have_written(task.key, task.number);
             }

@@ -4,7 +4,7 @@
 //! it, a second apart, and through different nodes if these answer. A key that cannot be read is
 //! neither present nor lost. With final reads, each miss of a key that exists is a wrong read.
 //!
-//! The deletion of a key is a write, too. A read misses it if it finds the key.
+//! The deletion of a key is a write, too. A read that still finds the key misses the deletion.
 
 use std::time::Duration;
 
@@ -100,6 +100,7 @@ impl KeyCheck<'_> {
                 missing = self.round(missing.into_iter(), parallel, &mut found).await;
             }
         }
+
         let Found { mut result, why_unread, mut present } = found;
         self.read_at_every_node(&mut present).await;
         present.retain(|key| !key.missed_by.is_empty());
@@ -109,9 +110,12 @@ impl KeyCheck<'_> {
         let unread = (result.checked < all).then(|| {
             format!("{} of {all} keys could not be read: {why_unread}", all - result.checked)
         });
-        if let Some(unread) = unread.clone().filter(|_| result.is_clean()) {
+        if result.is_clean()
+            && let Some(unread) = unread
+        {
             return (Verification::Undone(unread), Losses::default());
         }
+
         missing.sort_by_key(|wanted| wanted.acknowledged);
         for wanted in &missing {
             result.find(|| format!("{} is lost", self.describe(wanted)));
@@ -180,10 +184,12 @@ impl KeyCheck<'_> {
         keys.sort_by_key(|key| key.acknowledged);
         let sample = keys.iter().enumerate().step_by(keys.len().div_ceil(SAMPLE_KEYS).max(1));
         let nodes = (0..scripts.nodes).map(async |position| {
-            let (mut missed, node) = (Vec::new(), scripts.node_of(position));
+            let mut missed = Vec::new();
+            let node = scripts.node_of(position);
             for (place, key) in sample.clone().filter(|(_, key)| !key.missed_by.contains(&node)) {
                 let get = Operation::Get { key: self.workload.key(key.worker, key.number) };
-                let (client, within) = (scripts.client_of(position), self.wait / ATTEMPTS_MIN);
+                let client = scripts.client_of(position);
+                let within = self.wait / ATTEMPTS_MIN;
                 let Ok(answer) =
                     self.target.execute(client, &get, within, self.leave.cancelled()).await
                 else {
