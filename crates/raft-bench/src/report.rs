@@ -66,11 +66,10 @@ fn write_report(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Resu
     services(out, summary)?;
     chart::availability(out, summary)?;
     failovers(out, summary)?;
-    let (writes, reads) = (summary.writes, summary.reads);
-    let gaps = if summary.load.has_clients() { gaps_without_leaders } else { gaps };
-    gaps(out, "outages", &summary.gaps, writes.or(reads))?;
-    if writes.is_some() {
-        gaps(out, "outages of reads", &summary.read_gaps, reads)?;
+    let list_gaps = if summary.load.has_clients() { gaps_without_leaders } else { gaps };
+    list_gaps(out, "outages", &summary.gaps, summary.writes.or(summary.reads))?;
+    if summary.writes.is_some() {
+        list_gaps(out, "outages of reads", &summary.read_gaps, summary.reads)?;
     }
     latencies(out, summary)?;
     chart::histogram(out, &summary.histogram, &summary.latency_us)?;
@@ -91,7 +90,7 @@ fn folded(
     part.lines().try_for_each(|line| writeln!(out, "{}", fold(line, COLUMNS, indent)))
 }
 
-/// The end of every report: the errors, the checks of the run, and the answer.
+/// The end of every report: the errors, the checks of the run, and the main figures.
 fn ending(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Result {
     let mut checks = String::new();
     folded(&mut checks, 4, |out| {
@@ -198,7 +197,8 @@ fn stalls(out: &mut String, summary: &Summary) -> fmt::Result {
     } else {
         "stopped, or without processor time (z)"
     };
-    let (at, length) = (seconds(longest.at), span(longest.length));
+    let at = seconds(longest.at);
+    let length = span(longest.length);
     let times = match summary.stalls.len() {
         1 => format!("for {length} at {at}"),
         times => format!("{times} times, longest {length} at {at}"),
@@ -231,7 +231,8 @@ fn services(out: &mut String, summary: &Summary) -> fmt::Result {
             )?;
         }
     }
-    let (gap, changes) = (milliseconds(summary.longest_gap), summary.leader_changes);
+    let gap = milliseconds(summary.longest_gap);
+    let changes = summary.leader_changes;
     let what = if summary.writes.is_some() { "write" } else { "read" };
     write!(out, "  longest time without a {what} {gap}")?;
     if summary.load.has_clients() {
@@ -242,7 +243,8 @@ fn services(out: &mut String, summary: &Summary) -> fmt::Result {
 }
 
 fn outages_in_words(service: &Service) -> String {
-    let (longest, total) = (span(service.longest), span(service.total));
+    let longest = span(service.longest);
+    let total = span(service.total);
     match service.outages {
         0 => "no outage".to_owned(),
         1 => format!("1 outage of {longest}"),
@@ -264,11 +266,12 @@ fn failovers(out: &mut String, summary: &Summary) -> fmt::Result {
         let leaders = format!("{}>{}", node_name(leader_before), node_name(leader_after));
         let terms = format!("{term_before}>{term_after}");
         let fault = failover.fault.as_deref().unwrap_or("?").replace('_', " ");
-        let part = |us: u64| three_digits(us);
-        let detect = failover.detect_us.map_or("-".to_owned(), part);
-        let (elect, redirect) = (part(failover.elect_us), part(failover.redirect_us));
-        let outage = part(micros(failover.outage));
-        let (number, at) = (number + 1, seconds(failover.at));
+        let detect = failover.detect_us.map_or("-".to_owned(), three_digits);
+        let elect = three_digits(failover.elect_us);
+        let redirect = three_digits(failover.redirect_us);
+        let outage = three_digits(micros(failover.outage));
+        let number = number + 1;
+        let at = seconds(failover.at);
         let retries = failover.retries;
         writeln!(
             out,
@@ -337,7 +340,7 @@ fn cost(out: &mut String, summary: &Summary) -> fmt::Result {
     writeln!(out)
 }
 
-/// A row of latencies. `undone` more operations were wanted and never done.
+/// A row of latencies. `undone` is the number of operations that did not succeed.
 fn latency_row(out: &mut String, name: &str, latency: &Latency, undone: u64) -> fmt::Result {
     write!(out, "{:<12}", format!("  {name}"))?;
     for (_, value, above) in latency.quantiles() {
@@ -345,11 +348,12 @@ fn latency_row(out: &mut String, name: &str, latency: &Latency, undone: u64) -> 
             write!(out, "{:>8}", "-")?;
             continue;
         }
-        let carried = as_float(latency.count) * above >= VALUES_ABOVE_MIN;
-        let mark = if carried { "" } else { "~" };
+        let is_reliable = as_float(latency.count) * above >= VALUES_ABOVE_MIN;
+        let mark = if is_reliable { "" } else { "~" };
         write!(out, "{:>8}", format!("{mark}{}", three_digits(value)))?;
     }
-    let (max, mean) = (three_digits(latency.max), three_digits(latency.mean));
+    let max = three_digits(latency.max);
+    let mean = three_digits(latency.mean);
     writeln!(out, "{max:>8}{mean:>8}{:>11}", grouped(latency.count))
 }
 
@@ -386,7 +390,8 @@ fn gaps(
         } else {
             (leader, term_before.to_string())
         };
-        let (at, length) = (seconds(gap.at), milliseconds(gap.length));
+        let at = seconds(gap.at);
+        let length = milliseconds(gap.length);
         writeln!(out, "  {at:>12}{length:>13}     {leaders:<12}  {terms}")?;
     }
     let left_out = all - gaps.len();
@@ -410,10 +415,10 @@ fn gaps_without_leaders(
     }
     writeln!(out, "\nlongest {title}\n            at       length")?;
     gaps.sort_by_key(|gap| std::cmp::Reverse(gap.length));
-    let row = |gap: &&GapSummary| {
-        writeln!(out, "  {:>12}{:>13}", seconds(gap.at), milliseconds(gap.length))
-    };
-    gaps.iter().take(LINES_MAX).try_for_each(row)
+    for gap in gaps.iter().take(LINES_MAX) {
+        writeln!(out, "  {:>12}{:>13}", seconds(gap.at), milliseconds(gap.length))?;
+    }
+    Ok(())
 }
 
 fn failed_attempts(out: &mut String, summary: &Summary) -> fmt::Result {
@@ -448,7 +453,9 @@ fn verification(out: &mut String, summary: &Summary, verify: &Verification) -> f
     if *checked + verdict.reads == 0 {
         writeln!(out, "verify      no write was acknowledged, so there is nothing to verify")?;
     }
-    let (checked, lost, twice) = (grouped(*checked), grouped(*lost), grouped(*applied_twice));
+    let checked = grouped(*checked);
+    let lost = grouped(*lost);
+    let twice = grouped(*applied_twice);
     if summary.ops.iter().any(|op| op.op == "append") {
         writeln!(out, "verify {checked} acknowledged writes: {lost} lost, {twice} applied twice")?;
     } else if summary.load.writes_once() {
@@ -461,7 +468,8 @@ fn verification(out: &mut String, summary: &Summary, verify: &Verification) -> f
         writeln!(out, "  {} of these writes are from the warm-up", grouped(summary.warmup_writes))?;
     }
     if verdict.reads > 0 {
-        let (reads, wrong) = (grouped(verdict.reads), grouped(verdict.wrong_reads));
+        let reads = grouped(verdict.reads);
+        let wrong = grouped(verdict.wrong_reads);
         writeln!(out, "verify {reads} reads: {wrong} stale or wrong")?;
     }
     if *unknown_applied > 0 {

@@ -65,7 +65,7 @@ fn successes(summary: &Summary) -> String {
     if others.is_empty() { all } else { format!("{all} ({})", others.join(", ")) }
 }
 
-/// Whether a successful request gives p99, if the others count as the slowest.
+/// Whether p99 falls on a successful request. Unsuccessful requests count as the slowest.
 fn has_p99(summary: &Summary) -> bool {
     carries(summary.latency_us.count, undone(summary), ABOVE_P99)
 }
@@ -119,7 +119,13 @@ mod tests {
     fn a_figure_says_when_it_is_in_doubt() {
         type SummaryChange = fn(&mut Summary);
         let table: [(SummaryChange, &str); 8] = [
-            (|run| (run.ops[0].ok, run.ops[0].failed) = (0, 9), "unknown: no write succeeded"),
+            (
+                |run| {
+                    run.ops[0].ok = 0;
+                    run.ops[0].failed = 9;
+                },
+                "unknown: no write succeeded",
+            ),
             (
                 |run| run.dropped = 200,
                 "11 644 of 11 845 (1 with unknown outcome, 200 never sent)\n",
@@ -132,7 +138,8 @@ mod tests {
             (|run| run.writes.as_mut().unwrap().available = None, "  unknown: no writes were sent"),
         ];
         for (change, part) in table {
-            let (mut run, mut out) = (summary(), String::new());
+            let mut run = summary();
+            let mut out = String::new();
             change(&mut run);
             write(&mut out, &run).unwrap();
             assert!(out.contains(part), "{part}: {out}");

@@ -1,4 +1,4 @@
-//! The report that fits a screen: the load, every sign of a problem, and the answer.
+//! The report that fits a screen: the load, every sign of a problem, and the main figures.
 
 use std::fmt;
 
@@ -15,9 +15,10 @@ pub fn brief(summary: &Summary, remarks: &str) -> String {
     report(summary, remarks).expect("a string takes all")
 }
 
-/// Problems are never left out. The map of the availability gets the rows that they leave.
+/// Problems are never left out. The map of the availability gets the remaining rows.
 fn report(summary: &Summary, remarks: &str) -> Result<String, fmt::Error> {
-    let (mut top, mut end) = (String::new(), String::new());
+    let mut top = String::new();
+    let mut end = String::new();
     folded(&mut top, 4, |out| heading::write(out, summary))?;
     folded(&mut top, 4, |out| problems(out, summary))?;
     ending(&mut end, summary, remarks)?;
@@ -54,8 +55,8 @@ mod tests {
         run.events = (0..12).map(kill).collect();
         run.gaps.pop();
         let found = VerifyResult { checked: 9_644, reads: 2_000, ..VerifyResult::default() };
-        let (verify, messages) = (Some(Verification::Done(found)), Vec::new());
-        Summary { interrupted: false, unknown: 0, verify, messages, ..run }
+        let verify = Some(Verification::Done(found));
+        Summary { interrupted: false, unknown: 0, verify, messages: Vec::new(), ..run }
     }
 
     fn fitting(summary: &Summary, remarks: &str) -> String {
@@ -103,9 +104,11 @@ retries              61 (requests that were sent again)
     #[test]
     fn a_long_heading_is_folded_between_words() {
         let mut run = chaos();
-        (run.load.rate_per_s, run.load.arrivals) = (Some(300.0), Some("constant".into()));
+        run.load.rate_per_s = Some(300.0);
+        run.load.arrivals = Some("constant".into());
         assert!(fitting(&run, "").starts_with("300 requests (put=80,get=20) per second from"));
-        (run.load.pipeline, run.cluster.name) = (100, "a-long-name".repeat(4));
+        run.load.pipeline = 100;
+        run.cluster.name = "a-long-name".repeat(4);
         fitting(&run, "");
     }
 
@@ -114,7 +117,8 @@ retries              61 (requests that were sent again)
         let mut run = example::summary();
         run.stalls = vec![Stall { at: MS(3_050), length: MS(310), asleep: false }];
         run.forgotten = vec!["at 3.0 s the log was at index 4, after index 10".into()];
-        (run.dropped, run.history_error) = (5, Some("no space left".into()));
+        run.dropped = 5;
+        run.history_error = Some("no space left".into());
         let shown = brief(&run, "expect  p99<1ms  NOT MET: 34.4 ms\n");
         for part in [
             "the run was interrupted",

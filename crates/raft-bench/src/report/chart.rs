@@ -95,12 +95,11 @@ pub(super) fn throughput(out: &mut String, summary: &Summary) -> fmt::Result {
     if cells.len() < 4 {
         return Ok(());
     }
-    let whole = &cells[..];
     let rate = |count: u64| as_float(count) / (SLOT.as_secs_f64() * as_float(width as u64));
-    let (min, max) = (whole.iter().min().copied(), whole.iter().max().copied());
-    let [min, max] = [min, max].map(|it| grouped(rounded(rate(it.unwrap_or(0)))));
-    let every = seconds_short(SLOT * u32::try_from(width).unwrap_or(u32::MAX));
-    writeln!(out, "\n  op/s, {every} a bar  {}  min {min}  max {max}", sparkline(whole))
+    let min = grouped(rounded(rate(cells.iter().min().copied().unwrap_or(0))));
+    let max = grouped(rounded(rate(cells.iter().max().copied().unwrap_or(0))));
+    let every = seconds_short(cell);
+    writeln!(out, "\n  op/s, {every} a bar  {}  min {min}  max {max}", sparkline(&cells))
 }
 
 fn seconds_short(span: Duration) -> String {
@@ -159,8 +158,8 @@ struct MapSize {
 pub(super) fn availability(out: &mut String, summary: &Summary) -> fmt::Result {
     let size = MapSize { lines_max: LINES, faults_max: FAULTS_MAX };
     first_map(out, summary, size)?;
-    let reads = outages(&summary.read_gaps, summary.reads.filter(|_| summary.writes.is_some()));
-    if reads.is_empty() {
+    let reads = outages(&summary.read_gaps, summary.reads);
+    if summary.writes.is_none() || reads.is_empty() {
         return Ok(());
     }
     let slots = &summary.slices.read_slots;
@@ -262,7 +261,8 @@ fn marks(summary: &Summary, of: &MappedOperations<'_>, width: usize) -> Vec<char
     (0..).zip(counts).map(mark).collect()
 }
 
-/// The lines beside a line of the map. They name its faults, above all those of leaders.
+/// The text that names the faults beside a line of the map. If there are more than `faults_max`,
+/// faults of leaders take precedence.
 fn aside<'a>(faults: impl Iterator<Item = &'a FaultEvent>, faults_max: usize) -> Vec<String> {
     let mut named: Vec<&FaultEvent> = faults.collect();
     named.sort_by_key(|fault| fault.role != "leader");
@@ -332,9 +332,11 @@ mod tests {
         let mut summary = super::super::example::summary();
         let faults = [(1_100, "partition", 0), (1_200, "power_loss", 12), (1_300, "kill", 1)];
         let faults = faults.into_iter().chain((4..7).map(|tenth| (1_000 + tenth * 100, "fds", 3)));
-        let event = |(at, kind, node): (u64, &str, u64)| {
-            let (at, role) = (Duration::from_millis(at), "follower".to_owned());
-            FaultEvent { at, kind: kind.to_owned(), node, role }
+        let event = |(at, kind, node): (u64, &str, u64)| FaultEvent {
+            at: Duration::from_millis(at),
+            kind: kind.to_owned(),
+            node,
+            role: "follower".to_owned(),
         };
         summary.events = faults.map(event).collect();
         let mut out = String::new();

@@ -43,12 +43,12 @@ pub enum CompareError {
 /// Maximum size of a report.
 const REPORT_BYTES_MAX: u64 = 256 << 20;
 
-/// If p50, p90, p99 or p99.9 looks worse by at least this factor, the comparison is no pass, even if chance may
-/// explain the difference. The higher a percentile, the more it differs between equal runs. For p99.99, no factor
-/// would be large enough.
+/// One factor each for p50, p90, p99 and p99.9. If a percentile looks worse by at least its factor,
+/// the comparison does not pass, even if chance may explain the difference. The higher a
+/// percentile, the more it differs between equal runs. For p99.99, no factor would be large enough.
 const DOUBT_FACTORS: [f64; 4] = [1.0, 3.0, 5.0, 20.0];
 
-/// The doubt about a run that ended because of `--give-up`.
+/// Why a comparison is inconclusive if a run ended because of `--give-up`.
 const ENDED_EARLY: &str = "ended early, because the cluster acknowledged nothing any more";
 
 impl Run {
@@ -124,11 +124,14 @@ impl Comparison {
     /// Compares two runs. A value is better or worse only if the higher one exceeds the lower one by
     /// the fraction `noise`, and the variation within the runs does not explain the difference.
     pub fn of(before: &Run, after: &Run, noise: f64) -> Result<Self, CompareError> {
-        let both @ [before, after] = [&before.report, &after.report];
+        let before = &before.report;
+        let after = &after.report;
         let unlike = differences(before, after);
         if !unlike.is_empty() {
             return Err(CompareError::Unlike(unlike.join(", ")));
         }
+
+        let both = [before, after];
         let rates = both.map(|run| Estimate::rate(run.ops_per_s, measured(run), &run.variation));
         let rate = ComparisonRow::new(RATE, Unit::Rate, rates, noise);
         let mut rows = vec![ComparisonRow { label: "requests per second".to_owned(), ..rate }];
@@ -136,16 +139,20 @@ impl Comparison {
         rows.extend(counts(both, noise));
         rows.extend(latencies(both, noise));
         rows.extend(failovers(both, noise));
+
         let named = [("first", before), ("second", after)];
-        let doubt = |(name, run)| Some(format!("the {name} run {}", doubt(run)?));
-        let note = |(name, run): (&str, &LoadReport)| {
+        let mut doubts = Vec::new();
+        let mut notes = Vec::new();
+        for (name, run) in named {
+            if let Some(doubt) = doubt(run) {
+                doubts.push(format!("the {name} run {doubt}"));
+            }
             let undone = run.failed + run.unknown + run.dropped;
-            let count = grouped(undone);
-            (undone > 0).then(|| format!("in the {name} run, {count} operations did not succeed"))
-        };
-        let is_unsafe = damage(after).unwrap_or(0) > 0 || show_lost_entries(&after.forgotten);
-        let mut doubts: Vec<String> = named.into_iter().filter_map(doubt).collect();
-        let mut notes: Vec<String> = named.into_iter().filter_map(note).collect();
+            if undone > 0 {
+                let count = grouped(undone);
+                notes.push(format!("in the {name} run, {count} operations did not succeed"));
+            }
+        }
         for (name, run) in named {
             notes
                 .extend(run.warnings.iter().map(|warning| format!("in the {name} run, {warning}")));
@@ -158,6 +165,8 @@ impl Comparison {
         if is_worse && let Some(percent) = after.busy_percent {
             doubts.push(format!("in the second run, {}", BusyMachine { percent }));
         }
+
+        let is_unsafe = damage(after).unwrap_or(0) > 0 || show_lost_entries(&after.forgotten);
         Ok(Self { systems: both.map(system), rows, noise, notes, doubts, is_unsafe })
     }
 
@@ -209,7 +218,8 @@ impl Comparison {
                 Trend::Worse => "  WORSE",
             };
             let change = row.change().map_or("new".to_owned(), |it| format!("{:+.1}%", it * 100.0));
-            let (before, after) = (shown(row.before), shown(row.after));
+            let before = shown(row.before);
+            let after = shown(row.after);
             writeln!(out, "{:<24}{before:>12}{after:>12}{change:>10}{word}", row.label)
                 .expect("a string takes all");
         }
@@ -278,16 +288,19 @@ impl Serialize for Comparison {
 
 /// The reason why a run has no valid measurement, if there is a reason.
 fn doubt(run: &LoadReport) -> Option<String> {
-    Some(match &run.verify {
-        _ if run.gave_up => ENDED_EARLY.to_owned(),
-        _ if run.interrupted => "was interrupted".to_owned(),
-        _ if run.ops_per_s <= 0.0 || measured(run) == 0 => "measured nothing".to_owned(),
-        _ if !run.forgotten.is_empty() => {
-            format!("found that the cluster had lost data: {}", run.forgotten[0])
-        }
-        Some(Verification::Undone(why)) => format!("could not be verified: {why}"),
-        _ => return None,
-    })
+    if run.gave_up {
+        Some(ENDED_EARLY.to_owned())
+    } else if run.interrupted {
+        Some("was interrupted".to_owned())
+    } else if run.ops_per_s <= 0.0 || measured(run) == 0 {
+        Some("measured nothing".to_owned())
+    } else if let Some(sign) = run.forgotten.first() {
+        Some(format!("found that the cluster had lost data: {sign}"))
+    } else if let Some(Verification::Undone(why)) = &run.verify {
+        Some(format!("could not be verified: {why}"))
+    } else {
+        None
+    }
 }
 
 fn system(run: &LoadReport) -> String {
@@ -347,7 +360,8 @@ fn counts(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     rows
 }
 
-/// Shows the failovers, if a run has any. They get no verdict, because their outages have one.
+/// Shows the failovers, if a run has any. These rows get no verdict, because the rows of the
+/// outages already judge the effect of the failovers.
 fn failovers(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     let counts = both.map(|run| run.failovers.len() as u64);
     if counts == [0, 0] {
@@ -373,7 +387,8 @@ fn latencies(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     let mut rows = Vec::new();
     for op in &both[0].ops {
         let Some(other) = both[1].ops.iter().find(|it| it.op == op.op) else { continue };
-        let [old, new] = [op.latency_us, other.latency_us];
+        let old = op.latency_us;
+        let new = other.latency_us;
         let fewer = old.count.min(new.count);
         if fewer == 0 {
             continue;

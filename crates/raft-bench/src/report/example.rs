@@ -37,13 +37,27 @@ fn load() -> Load {
 }
 
 fn gap(at: u64, length: u64, leader_after: u64, term_after: u64) -> GapSummary {
-    let (at, length) = (MS(at), MS(length));
-    GapSummary { at, length, leader_before: 2, term_before: 1, leader_after, term_after }
+    GapSummary {
+        at: MS(at),
+        length: MS(length),
+        leader_before: 2,
+        term_before: 1,
+        leader_after,
+        term_after,
+    }
 }
 
 pub(super) fn latency(count: u64, p99_9: u64) -> Latency {
-    let (p50, p90, p99, p99_99) = (8_470, 15_700, 34_400, 1_300_000);
-    Latency { count, p50, p90, p99, p99_9, p99_99, max: 1_361_900, mean: 10_300 }
+    Latency {
+        count,
+        p50: 8_470,
+        p90: 15_700,
+        p99: 34_400,
+        p99_9,
+        p99_99: 1_300_000,
+        max: 1_361_900,
+        mean: 10_300,
+    }
 }
 
 fn op(op: &'static str, count: u64) -> OpSummary {
@@ -121,10 +135,9 @@ pub(in super::super) fn summary() -> Summary {
     let mut put = op("put", 9_644);
     put.corrected_us = Some(latency(9_700, 412_000));
     put.steady_us = Some(latency(5_002, 41_000));
-    let (kind, role) = ("kill".to_owned(), "leader".to_owned());
-    let event = FaultEvent { at: MS(3_020), kind, node: 2, role };
-    let mut cluster = Cluster { name: "demo".into(), ..Cluster::default() };
-    (cluster.nodes, cluster.up, cluster.leader, cluster.term) = (3, 3, 2, 1);
+    let event = FaultEvent { at: MS(3_020), kind: "kill".into(), node: 2, role: "leader".into() };
+    let cluster =
+        Cluster { name: "demo".into(), nodes: 3, up: 3, leader: 2, term: 1, ..Cluster::default() };
     Summary {
         schema: "raft-bench/1",
         load: load(),

@@ -97,8 +97,11 @@ impl Expectation {
     /// Combines the expectation with its result, for JSON.
     pub fn judged(&self, kept: &Kept) -> Judged {
         let (Kept::Yes(measured) | Kept::No(measured) | Kept::Untold(measured)) = kept;
-        let (what, measured) = (self.text.clone(), measured.clone());
-        Judged { what, kept: matches!(kept, Kept::Yes(_)), measured }
+        Judged {
+            what: self.text.clone(),
+            kept: matches!(kept, Kept::Yes(_)),
+            measured: measured.clone(),
+        }
     }
 
     /// Whether the expectation is about lost writes. It can only be checked by reading the writes
@@ -164,15 +167,9 @@ impl Expectation {
             Some(_) => [summary.writes, None],
         };
         let classes: Vec<Service> = classes.into_iter().flatten().collect();
-        let stalls = summary.stalls.iter().map(|stall| stall.length);
-        let (stood, longest_stall) = (stalls.clone().sum(), stalls.max().unwrap_or_default());
-        // The measured time, and the time that was not observed.
-        let measured = |class: &Service| match self.metric {
-            Metric::Longest(_) => (class.longest_gap, class.longest_unasked.max(longest_stall)),
-            _ => (class.total, class.unasked + stood),
-        };
-        let worst = classes.iter().map(|class| measured(class).0).max();
-        let Some(worst) = worst else {
+        let is_longest = matches!(self.metric, Metric::Longest(_));
+        let measured = |class: &Service| if is_longest { class.longest_gap } else { class.total };
+        let Some(worst) = classes.iter().map(measured).max() else {
             return Kept::Untold("the run has no such operations".to_owned());
         };
         if let Some(class) = classes.iter().find(|class| class.available.is_none()) {
@@ -188,20 +185,28 @@ impl Expectation {
         if !holds(worst) {
             return Kept::No(span(worst));
         }
-        let could_be = |class: &Service| match (self.metric, measured(class)) {
-            (Metric::Longest(_), (seen, unseen)) => (seen.max(unseen), unseen),
-            (_, (seen, unseen)) => (seen + unseen, unseen),
-        };
-        let unseen = classes.iter().map(could_be).find(|(worst, _)| !holds(*worst));
-        match unseen {
-            Some((_, unseen)) => {
-                let (worst, unseen) = (span(worst), span(unseen));
-                Kept::Untold(format!(
-                    "{worst}, but the bench did not observe the cluster for {unseen}"
-                ))
+
+        // The expectation must hold even if the cluster was down whenever the bench did not look.
+        let stalls = summary.stalls.iter().map(|stall| stall.length);
+        let total_stall: Duration = stalls.clone().sum();
+        let longest_stall = stalls.max().unwrap_or_default();
+        for class in &classes {
+            let unseen = if is_longest {
+                class.longest_unasked.max(longest_stall)
+            } else {
+                class.unasked + total_stall
+            };
+            let seen = measured(class);
+            let worst_case = if is_longest { seen.max(unseen) } else { seen + unseen };
+            if !holds(worst_case) {
+                return Kept::Untold(format!(
+                    "{}, but the bench did not observe the cluster for {}",
+                    span(worst),
+                    span(unseen)
+                ));
             }
-            None => Kept::Yes(span(worst)),
         }
+        Kept::Yes(span(worst))
     }
 }
 
@@ -239,8 +244,8 @@ fn latency(summary: &Summary, kind: Option<Kind>, point: Point) -> Result<u64, K
     }
 }
 
-/// Whether a successful operation gives the percentile with the fraction `above` above it, if
-/// `undone` other operations were never done.
+/// Whether a percentile falls on one of the `done` successful operations. The `undone` others count
+/// as the slowest. `above` is the fraction of the operations above the percentile: 0.01 for p99.
 pub(crate) fn carries(done: u64, undone: u64, above: f64) -> bool {
     as_float(undone) <= as_float(done + undone) * above
 }
@@ -414,7 +419,9 @@ mod tests {
     fn the_worse_of_writes_and_reads_counts() {
         let mut summary = example::summary();
         let reads = summary.reads.as_mut().unwrap();
-        (reads.total, reads.longest_gap, reads.outages) = (MS(8_000), MS(7_000), 3);
+        reads.total = MS(8_000);
+        reads.longest_gap = MS(7_000);
+        reads.outages = 3;
         let no = |shown: &str| Kept::No(shown.to_owned());
         assert_eq!(judged("unavail<2s", &summary), no("8.00 s"));
         assert_eq!(judged("longest<2s", &summary), no("7.00 s"));
@@ -435,7 +442,8 @@ mod tests {
     fn expectation_is_not_met_in_unobserved_time() {
         let mut summary = example::summary();
         let reads = summary.reads.as_mut().unwrap();
-        (reads.unasked, reads.longest_unasked) = (MS(3_000), MS(1_500));
+        reads.unasked = MS(3_000);
+        reads.longest_unasked = MS(1_500);
         let why = "511 ms, but the bench did not observe the cluster for 3.00 s".to_owned();
         assert_eq!(judged("unavail<2s", &summary), Kept::Untold(why));
         assert!(matches!(judged("unavail<4s", &summary), Kept::Yes(_)));
@@ -453,7 +461,8 @@ mod tests {
     #[test]
     fn latency_expectation_counts_failed_operations() {
         let mut summary = example::summary();
-        (summary.dropped, summary.unknown) = (300, 0);
+        summary.dropped = 300;
+        summary.unknown = 0;
         let never = Kept::No("300 operations did not succeed".to_owned());
         assert_eq!(judged("p99<50ms", &summary), never);
         assert!(matches!(judged("p90<50ms", &summary), Kept::Yes(_)));

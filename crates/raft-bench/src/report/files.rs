@@ -26,6 +26,7 @@ use super::summary::Summary;
 use crate::check::lock;
 use crate::load::operation::Kind;
 use crate::measure::intervals::{Interval, histogram};
+use crate::measure::outages::LeaderTerm;
 use raft_console::files::write_whole;
 use raft_console::numbers::micros;
 
@@ -87,15 +88,15 @@ impl Summary {
                        p50_us,p90_us,p99_us,max_us,inflight,leader,term\n"
             .to_owned();
         for slice in &self.slices.intervals {
-            let (at, length) = (slice.at.as_secs_f64(), slice.length.as_secs_f64());
-            let (leader, term) = slice
-                .leader_term
-                .map_or((0, 0), |leader_term| (leader_term.leader, leader_term.term));
+            let at = slice.at.as_secs_f64();
+            let length = slice.length.as_secs_f64();
+            let LeaderTerm { leader, term } = slice.leader_term.unwrap_or(LeaderTerm::UNKNOWN);
             for (kind, row) in self.slices.kinds.iter().zip(&slice.rows) {
                 let [p50, p90, p99, max] = [row.p50, row.p90, row.p99, row.max].map(|it| it / 1000);
                 let cells = [row.ok, row.failed, row.unknown, row.retries, p50, p90, p99, max];
                 let cells = cells.map(|cell| cell.to_string()).join(",");
-                let (name, in_flight) = (kind.name(), slice.in_flight);
+                let name = kind.name();
+                let in_flight = slice.in_flight;
                 writeln!(csv, "{at:.3},{length:.3},{name},{cells},{in_flight},{leader},{term}")
                     .expect("a string takes all");
             }
@@ -111,8 +112,8 @@ impl Summary {
         let mut events =
             vec![(0, json!({"kind": "begin", "src": "client", "load": self.load.json()}))];
         for fault in &self.events {
-            let (kind, node, role) = (&fault.kind, fault.node, &fault.role);
-            let event = json!({"kind": kind, "src": "chaos", "node": node, "role": role});
+            let event =
+                json!({"kind": fault.kind, "src": "chaos", "node": fault.node, "role": fault.role});
             events.push((micros(fault.at), event));
         }
         // Without writes, `gaps` already contains the gaps of the reads.
@@ -201,7 +202,8 @@ fn hgrm(latencies: &Histogram<u64>) -> io::Result<Vec<u8>> {
     let mut so_far = 0;
     for step in latencies.iter_quantiles(TICKS) {
         so_far += step.count_since_last_iteration();
-        let (value, part) = (millis(step.value_iterated_to()), step.quantile_iterated_to());
+        let value = millis(step.value_iterated_to());
+        let part = step.quantile_iterated_to();
         if part < 1.0 {
             let inverse = 1.0 / (1.0 - part);
             writeln!(file, "{value:12.3} {part:14.12} {so_far:10} {inverse:14.2}")?;
@@ -209,9 +211,11 @@ fn hgrm(latencies: &Histogram<u64>) -> io::Result<Vec<u8>> {
             writeln!(file, "{value:12.3} {part:14.12} {so_far:10} {:>14}", "inf")?;
         }
     }
-    let (mean, deviation) = (latencies.mean() / DIVISOR, latencies.stdev() / DIVISOR);
+    let mean = latencies.mean() / DIVISOR;
+    let deviation = latencies.stdev() / DIVISOR;
     writeln!(file, "#[Mean    = {mean:12.3}, StdDeviation   = {deviation:12.3}]")?;
-    let (max, count) = (millis(latencies.max()), latencies.len());
+    let max = millis(latencies.max());
+    let count = latencies.len();
     writeln!(file, "#[Max     = {max:12.3}, Total count    = {count:12}]")?;
     writeln!(file, "#[Buckets = {:12}, SubBuckets     = {:12}]", latencies.buckets(), 2048)?;
     Ok(file)

@@ -61,7 +61,8 @@ mod tests {
     fn readers_see_every_field_as_it_was_written() {
         let mut run = summary();
         run.stalls = vec![Stall { length: Duration::from_secs(1), ..Stall::default() }];
-        (run.schedule_lag_us, run.history_error) = (Some(run.latency_us), Some("full".into()));
+        run.schedule_lag_us = Some(run.latency_us);
+        run.history_error = Some("full".into());
         let written = serde_json::to_value(&run).unwrap();
         let read = LoadReport::parse(&written.to_string()).unwrap();
         let Value::Object(fields) = serde_json::to_value(&read).unwrap() else { unreachable!() };

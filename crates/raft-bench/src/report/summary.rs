@@ -234,13 +234,10 @@ impl Slices {
     pub(crate) fn latencies(&self, kind: Option<Kind>) -> Histogram<u64> {
         let mut all = histogram();
         for slice in &self.intervals {
-            for (_, row) in self
-                .kinds
-                .iter()
-                .zip(&slice.rows)
-                .filter(|(it, _)| kind.is_none_or(|kind| kind == **it))
-            {
-                all.add(row.histogram()).expect("all have the same bounds");
+            for (row_kind, row) in self.kinds.iter().zip(&slice.rows) {
+                if kind.is_none_or(|kind| kind == *row_kind) {
+                    all.add(row.histogram()).expect("all have the same bounds");
+                }
             }
         }
         all
@@ -248,7 +245,8 @@ impl Slices {
 }
 
 impl Summary {
-    /// Internal. The usage error if a client program was wrong. The run then has no valid results.
+    /// Internal. The usage error if a client program violated the protocol. The run then has no
+    /// valid results.
     #[doc(hidden)]
     pub fn wrong_client(&self) -> Option<Failure> {
         self.wrong_client.as_ref().map(scripts::usage)
@@ -338,10 +336,13 @@ impl Load {
             load.mix = format!("{} +{} reader{plural}", load.mix, extras.readers);
         }
         if extras.write_once {
-            (load.keys, load.key_choice) = (0, ONCE.to_owned());
+            load.keys = 0;
+            load.key_choice = ONCE.into();
         }
         if !extras.clients.is_empty() {
-            (load.connections, load.consistency, load.read_from) = (0, "unknown", CLIENTS);
+            load.connections = 0;
+            load.consistency = "unknown";
+            load.read_from = CLIENTS;
         }
         load
     }

@@ -5,7 +5,8 @@ use raft_console::exit::ProgramExit;
 
 use super::summary::Summary;
 
-/// The sign that the cluster does not know the run's session any more. It may have ended the session to make room.
+/// The entry of [`Summary::forgotten`] for a session that the cluster no longer knows. This proves
+/// no loss of data, because the cluster may have evicted the session to make room.
 pub(crate) const SESSION_GONE: &str = "the cluster did not know the session of this run any more";
 
 /// The same sign in the reports of older versions.
@@ -14,23 +15,19 @@ const SESSION_GONE_BEFORE: &str = "it did not know the session any more that thi
 impl Summary {
     /// The most serious result of the run, without its expectations.
     pub fn verdict(&self) -> ProgramExit {
-        let (is_wrong, is_read_back, checked) = match &self.verify {
-            Some(Verification::Done(found)) => {
-                (!found.is_clean(), true, found.checked + found.reads)
-            }
-            Some(Verification::Undone(_)) => (false, false, 0),
-            None => (false, true, 1),
+        let is_wrong = matches!(&self.verify, Some(Verification::Done(found)) if !found.is_clean());
+        let has_verified_nothing = match &self.verify {
+            Some(Verification::Done(found)) => found.checked + found.reads == 0,
+            Some(Verification::Undone(_)) => true,
+            None => false, // The user did not ask for a verification.
         };
-        // With `--verify`, a run in which nothing was there to be read back shows nothing. A history with a hole proves
-        // nothing.
-        let shows_nothing = !is_read_back
-            || checked == 0
-            || !self.forgotten.is_empty()
-            || self.history_error.is_some();
+        // An incomplete history proves nothing either.
+        let is_inconclusive =
+            has_verified_nothing || !self.forgotten.is_empty() || self.history_error.is_some();
         let found = [
             (ProgramExit::Unsafe, is_wrong || show_lost_entries(&self.forgotten)),
             (ProgramExit::Interrupted, self.interrupted),
-            (ProgramExit::Inconclusive, shows_nothing),
+            (ProgramExit::Inconclusive, is_inconclusive),
             (ProgramExit::NotAllDone, self.failed + self.unknown + self.dropped > 0),
         ];
         let found = found.into_iter().filter(|(_, happened)| *happened);
@@ -38,7 +35,8 @@ impl Summary {
     }
 }
 
-/// Whether one of these signs is that the cluster's log ended before an entry that had been acknowledged.
+/// Whether these entries of [`Summary::forgotten`] show that the cluster's log has lost an
+/// acknowledged entry.
 pub(crate) fn show_lost_entries(signs: &[String]) -> bool {
     signs.iter().any(|sign| ![SESSION_GONE, SESSION_GONE_BEFORE].contains(&sign.as_str()))
 }
@@ -92,7 +90,8 @@ mod tests {
             change(&mut run);
             assert_eq!(run.verdict().exit_code(), code, "{what}");
             // A more serious result than an interruption or an unknown write decides the exit code.
-            (run.interrupted, run.unknown) = (true, 1);
+            run.interrupted = true;
+            run.unknown = 1;
             assert_eq!(run.verdict().exit_code(), if code == 5 { 5 } else { 130 }, "{what}");
         }
     }

@@ -14,10 +14,10 @@ const THREAD_BUSY_MIN: f64 = 0.9;
 /// In a shorter run, the processor time of the bench says nothing about its limit.
 const THREAD_RUN_MIN: Duration = Duration::from_millis(250);
 
-/// A run has missed its rate if it has ended less than this part of it.
+/// A run has missed its rate if less than this fraction of the due operations has ended.
 const RATE_REACHED_MIN: f64 = 0.9;
 
-/// What the summary does not say about a run.
+/// Facts about a run that the warnings need and the summary lacks.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Conditions {
     /// Whether the requests went to the leader itself.
@@ -46,7 +46,8 @@ fn busy_thread(summary: &Summary) -> Option<String> {
     })
 }
 
-/// An outage delays requests too, but by no more than its own length. Such delays are a true result.
+/// Warns if too few clients or a slow cluster kept the run from reaching its rate. An outage also
+/// delays requests, by at most its own length. Such delays are a true result, and get no warning.
 fn missed_rate(summary: &Summary, conditions: Conditions) -> Option<String> {
     let rate = summary.load.rate_per_s?;
     let missed =
@@ -144,7 +145,10 @@ mod tests {
         let table: [(Change, &str); 7] = [
             (|run| wait_for_clients(run, 3_700_000), "because all 10 clients were busy"),
             (
-                |run| (run.elapsed, run.latency_us.p50) = (MS(15_000), 1_500_000),
+                |run| {
+                    run.elapsed = MS(15_000);
+                    run.latency_us.p50 = 1_500_000;
+                },
                 "because the cluster is slower",
             ),
             (
@@ -156,8 +160,20 @@ mod tests {
             ),
             (|run| run.busy_percent = Some(40), "other programs used 40 % of the processor time"),
             (|run| run.ops[1].in_vain = 1_001, "1 001 of 2 000 gets found no key"),
-            (|run| (run.ops[1].in_vain, run.writes) = (2_000, None), "seq --keys 10000 -n 10000"),
-            (|run| (run.ops[0].op, run.ops[0].in_vain) = ("cas", 9_000), "9 000 of 9 644 swaps"),
+            (
+                |run| {
+                    run.ops[1].in_vain = 2_000;
+                    run.writes = None;
+                },
+                "seq --keys 10000 -n 10000",
+            ),
+            (
+                |run| {
+                    run.ops[0].op = "cas";
+                    run.ops[0].in_vain = 9_000;
+                },
+                "9 000 of 9 644 swaps",
+            ),
         ];
         for (change, part) in table {
             let warnings = with_rate(change);
@@ -173,7 +189,10 @@ mod tests {
             |run| wait_for_clients(run, 300_000),
             |run| run.dropped = 50,
             // The run ended with a long outage.
-            |run| (run.elapsed, run.longest_gap) = (MS(15_000), MS(3_000)),
+            |run| {
+                run.elapsed = MS(15_000);
+                run.longest_gap = MS(3_000);
+            },
             |run| run.ops[1].in_vain = 1_000,
         ];
         for change in changes {
