@@ -1,4 +1,9 @@
 //! A run of the benchmark, from its preparation to its summary.
+//!
+//! [`Bench::prepare`] finds the cluster and runs the warm-up. [`Bench::run`] then starts a task for
+//! each worker. A worker chooses an operation, sends it to the [`Target`], and gives the result to
+//! the shared [`Recorder`]. Monitors run beside the workers, and may end the run early. When all
+//! workers have ended, the run creates its summary, and reads its writes back if the plan says so.
 
 mod final_lists;
 mod live_report;
@@ -113,7 +118,8 @@ impl Bench {
     async fn work(shared: &Arc<RunState>, phase: &Arc<Phase>, workers: Vec<Worker>) -> Vec<Worker> {
         let mut tasks = JoinSet::new();
         for mut worker in workers {
-            let (shared, phase) = (Arc::clone(shared), Arc::clone(phase));
+            let shared = Arc::clone(shared);
+            let phase = Arc::clone(phase);
             tasks.spawn(async move {
                 shared.work(&phase, &mut worker).await;
                 worker
@@ -188,14 +194,16 @@ impl Bench {
     /// acknowledged write that have ended since its last call, as a line of JSON.
     #[doc(hidden)]
     pub fn watch_gaps(&self) -> impl FnMut() -> String + Send + use<> {
-        let (shared, mut reported) = (Arc::clone(&self.shared), 0);
+        let shared = Arc::clone(&self.shared);
+        let mut reported = 0;
         move || shared.new_gaps(&mut reported)
     }
 
     /// Runs all operations, reads the acknowledged writes back if the plan requires it, and returns
     /// the summary.
     pub fn run(self) -> impl Future<Output = Summary> {
-        // The caller's crate would compile a future without a box, and perhaps not optimize it.
+        // Without the box, the future would be compiled as part of the caller's crate, which may
+        // be built without optimization.
         self.measure().boxed_local()
     }
 
@@ -211,6 +219,7 @@ impl Bench {
             never = self.shared.watch_itself() => match never {},
             never = live_report::send(&self.shared) => match never {},
         };
+
         for queue in &phase.queues {
             let dropped = queue.finish().await;
             let mut recorder = self.shared.recorder();
@@ -221,12 +230,12 @@ impl Bench {
             }
         }
         self.shared.recorder().finish();
+
         let cpu = self.meter.read();
-        let events = self.shared.plan.events.as_ref();
         let elapsed = self.shared.recorder().elapsed();
-        let events = events.map(|path| {
-            let mut events = FaultLog::new(path.clone(), self.shared.started_mono_us);
-            events.read().iter().filter(|event| event.at <= elapsed).cloned().collect()
+        let events = self.shared.plan.events.as_ref().map(|path| {
+            let mut log = FaultLog::new(path.clone(), self.shared.started_mono_us);
+            log.read().iter().filter(|event| event.at <= elapsed).cloned().collect()
         });
         let mut summary = self.summarise(&workers, events.unwrap_or_default(), cpu);
         self.shared.read_back(workers, &mut summary).await;
@@ -251,16 +260,20 @@ impl Plan {
 impl RunState {
     /// Runs the operations of a worker, each after the end of the previous operation.
     async fn work(&self, phase: &Phase, worker: &mut Worker) {
-        if let Some(scripts) = self.target.scripts().filter(|it| it.running() <= worker.id) {
+        if let Some(scripts) = self.target.scripts()
+            && scripts.running() <= worker.id
+        {
             let starting = Box::pin(scripts.start_when_needed(worker.id));
             if phase.ending.run_until_cancelled(starting).await.is_none() {
                 return;
             }
         }
         let is_reader = self.workload.is_reader(worker.id);
-        // A future for each operation would join and leave the token's list of waiters each time.
+        // All operations of the worker share this future. A new future for each operation would
+        // have to join and leave the token's list of waiters.
         let mut aborted = pin!(self.abort.cancelled());
         match phase.queues.get(usize::from(is_reader)) {
+            // A closed loop has no queues.
             None => {
                 while let Some(now) = self.claim(phase) {
                     self.operate(phase, worker, now, now, aborted.as_mut()).await;
@@ -317,11 +330,17 @@ impl RunState {
             recorder.begin(kind, wanted, sent);
             recorder.highest
         };
+
         let within = self.time_for_one(phase, sent);
-        self.extras.written.iter().for_each(|keys| keys.begin(&task.operation));
+        if let Some(keys) = &self.extras.written {
+            keys.begin(&task.operation);
+        }
         let client = self.plan.client_of(worker.id);
         let ended = self.target.execute(client, &task.operation, within, aborted).await;
-        self.extras.written.iter().for_each(|keys| keys.end(&task.operation, &ended));
+        if let Some(keys) = &self.extras.written {
+            keys.end(&task.operation, &ended);
+        }
+
         let now = Instant::now();
         let node = self.target.scripts().map(|scripts| scripts.node_of(worker.id));
         let span = self.span(sent, now);
@@ -333,8 +352,9 @@ impl RunState {
                     OpResult::Value(None) | OpResult::Mismatch(_) | OpResult::Differs
                 );
                 let success = Success { wanted, sent, attempts, leader_term, is_miss };
-                let fresh = self.plan.reads.consistency == Consistency::Linearizable;
-                let is_fresh = fresh || kind != Kind::Get;
+                // A stale read may return an old index and an old value, so neither is checked.
+                let is_fresh =
+                    self.plan.reads.consistency == Consistency::Linearizable || kind != Kind::Get;
                 {
                     let mut recorder = self.recorder();
                     recorder.done(now, kind, &success);
@@ -360,8 +380,8 @@ impl RunState {
         }
     }
 
-    /// Ends the run if a client program is wrong, and otherwise lets its worker pause. The built-in
-    /// clients pause between their attempts.
+    /// Ends the run if a client program has violated the protocol, and otherwise lets its worker
+    /// pause. The built-in clients need no pause here, because they pause between their attempts.
     async fn on_client_error(&self) {
         let Some(scripts) = self.target.scripts() else { return };
         if scripts.has_wrong_client() {

@@ -167,7 +167,8 @@ impl Raft {
         &self.clients[0]
     }
 
-    /// Finds the cluster and its leader, and opens the connections. Each client may need this time.
+    /// Finds the cluster and its leader, and opens the connections. `within` is the time limit for
+    /// each client, not for all together.
     pub(crate) async fn ready(&self, within: Duration) -> Result<Cluster, ClientError> {
         let leader = self.client().ready(within).await?;
         for batch in self.clients[1..].chunks(CONNECTS_MAX) {
@@ -312,7 +313,7 @@ mod tests {
 
     use super::*;
 
-    /// A client program would get a request for which nothing waits.
+    /// Otherwise a client program would get a request whose answer nobody waits for.
     #[tokio::test]
     async fn abandoned_work_does_not_begin() {
         assert_eq!(unless(ready(()), ready("begun")).await, None);

@@ -28,19 +28,23 @@ impl RunState {
 
     /// Appends new values through the nodes in turn, and returns the first acknowledged value.
     async fn append_last(&self, scripts: &Scripts, process: usize) -> Option<String> {
-        let (mut worker, ends) = (Worker::new(process), Instant::now() + self.wait);
+        let mut worker = Worker::new(process);
+        let ends = Instant::now() + self.wait;
         loop {
             for client in 0..scripts.nodes {
-                let (task, called) = (worker.next(&self.workload), Instant::now());
+                let task = worker.next(&self.workload);
+                let called = Instant::now();
                 let within = self.wait / ATTEMPTS_MIN;
                 let ended = self
                     .target
                     .execute(client, &task.operation, within, self.leave.cancelled())
                     .await;
-                let (span, node) =
-                    (self.span(called, Instant::now()), Some(scripts.node_of(client)));
+                let span = self.span(called, Instant::now());
+                let node = Some(scripts.node_of(client));
                 self.record(&HistoryRecord { worker: process, task: &task, span, node }, &ended);
-                if let (Ok(_), Operation::Append { data, .. }) = (ended, &task.operation) {
+                if ended.is_ok()
+                    && let Operation::Append { data, .. } = &task.operation
+                {
                     return Some(String::from_utf8_lossy(data).into_owned());
                 }
             }
@@ -70,9 +74,10 @@ impl RunState {
         let (mut span, mut ended) = ask().await;
         while !ended.as_ref().is_ok_and(is_complete) && !self.must_end(scripts, ends) {
             sleep(PAUSE).await;
-            let next = ask().await;
-            if next.1.is_ok() || ended.is_err() {
-                (span, ended) = next;
+            let (next_span, next_ended) = ask().await;
+            if next_ended.is_ok() || ended.is_err() {
+                span = next_span;
+                ended = next_ended;
             }
         }
         if let Ok(list) = &mut ended {

@@ -2,8 +2,8 @@
 //! page, and takes the costs of its faults from it.
 //!
 //! The supervisor listens on a socket beside its event log. The bench sends a line of
-//! JSON for each tenth of a second. It never waits for the supervisor: what the supervisor does not take
-//! becomes part of the next line.
+//! JSON for each tenth of a second. The bench never waits for the supervisor: if the socket is
+//! full, the results become part of the next line.
 
 use std::convert::Infallible;
 use std::fs::File;
@@ -42,8 +42,8 @@ pub(crate) async fn send(run: &RunState) -> Infallible {
     }
 }
 
-/// Connects to the supervisor without waiting for it. The path through the open directory is short: the
-/// kernel accepts no path that is longer than about 100 bytes.
+/// Connects to the supervisor without waiting for it. The kernel limits the path of a socket to
+/// about 100 bytes, so the path names the directory by its file descriptor.
 async fn connect(home: &Path) -> io::Result<UnixStream> {
     let home = File::open(home)?;
     UnixStream::connect(format!("/proc/self/fd/{}/{SOCKET}", home.as_raw_fd())).await

@@ -23,6 +23,7 @@ pub(super) struct Phase {
     pub(super) started: Instant,
     pub(super) duration: Option<Duration>,
     pub(super) requests: Option<u64>,
+    /// Counts the operations that the workers of a closed loop have claimed.
     pub(super) begun: AtomicU64,
     /// The due operations of an open loop. The workers that only read have the second queue, so
     /// that they keep their share of the rate whatever happens to the writes.
@@ -54,11 +55,15 @@ impl Phase {
         let reads = requests.map_or(0, |requests| requests / all.max(1) * readers);
         let is_test = !extras.clients.is_empty() || readers > 0;
         let backlog = if is_test { BACKLOG_MAX } else { Duration::MAX };
+
         let mut queues = Vec::new();
         let groups =
             [(all - readers, requests.map(|it| it - reads)), (readers, requests.map(|_| reads))];
         for (workers, requests) in groups {
-            let Some(pace) = plan.pace.filter(|_| workers > 0) else { continue };
+            let Some(pace) = plan.pace else { continue };
+            if workers == 0 {
+                continue;
+            }
             let share = as_float(workers) / as_float(all);
             let due = Due {
                 pace: ArrivalRate { rate: pace.rate * share, ..pace },

@@ -61,8 +61,8 @@ impl Bench {
         Self::prepare_with_extras(options, certificate, plan, Extras::default(), wait).await
     }
 
-    /// Like [`Bench::prepare_with`], with further settings that name no clients. Internal.
-    /// The box has the same reason as that of [`Bench::run`].
+    /// Like [`Bench::prepare_with`], with further settings, but without client programs. Internal.
+    /// The future is boxed so that it is compiled and optimized as part of this crate.
     #[doc(hidden)]
     pub fn prepare_with_extras(
         options: Options,
@@ -79,10 +79,11 @@ impl Bench {
         options: Options,
         certificate: Option<ClientCertificate>,
     ) -> Result<Self, ClientError> {
-        let (witness, reads) = (Arc::clone(&setup.recorder), setup.plan.reads);
+        let recorder = Arc::clone(&setup.recorder);
+        let reads = setup.plan.reads;
         let observer = Observer::new(move |attempt| {
             if attempt.fault.is_some() {
-                witness.lock().fault(Instant::now(), attempt.write, attempt.term);
+                recorder.lock().fault(Instant::now(), attempt.write, attempt.term);
             }
         });
         let (cluster, target) = match setup.plan.system {
@@ -133,7 +134,7 @@ impl Setup {
 
     async fn start(self, target: Target, cluster: Cluster) -> Bench {
         let Self { plan, extras, wait, mut frame, recorder } = self;
-        let (leader, term) = (cluster.leader, cluster.term);
+        let Cluster { leader, term, .. } = cluster;
         frame.leader_term = (term != 0).then_some(LeaderTerm { leader, term });
         let round_trips = calibrate(&target, extras.initial_workers(&plan), plan.calibration).await;
         let mut shared = RunState {
@@ -155,7 +156,9 @@ impl Setup {
             wait,
         };
         let mut workers: Vec<Worker> = (0..shared.plan.workers()).map(Worker::new).collect();
-        let (warmup, mut overrun) = (shared.plan.warmup, None);
+
+        let warmup = shared.plan.warmup;
+        let mut overrun = None;
         if !warmup.is_zero() {
             let arc = Arc::new(shared);
             let phase = Arc::new(Phase::warmup(&arc));
@@ -166,6 +169,8 @@ impl Setup {
             shared = Arc::into_inner(arc).expect("the workers have ended");
             frame.leader_term = shared.recorder().leader_term().or(frame.leader_term);
         }
+
+        // The measurement starts here, with new start times and an empty recorder.
         let counters_before = shared.target.counters();
         let reaches_leader = shared.target.reaches_leader();
         let meter = shared.target.meter().await;
@@ -187,11 +192,14 @@ impl Setup {
 }
 
 fn workload(plan: &Plan, extras: &Extras) -> Workload {
-    let sharing = match (plan.verify.is_some(), plan.history.is_some()) {
-        _ if extras.write_once => Sharing::Once,
-        (true, _) => Sharing::Nobody,
-        (false, true) => Sharing::Workers,
-        (false, false) => Sharing::Runs,
+    let sharing = if extras.write_once {
+        Sharing::Once
+    } else if plan.verify.is_some() {
+        Sharing::Nobody
+    } else if plan.history.is_some() {
+        Sharing::Workers
+    } else {
+        Sharing::Runs
     };
     let mut workload = Workload::new(plan.shape.clone(), plan.workers(), sharing, rand::random());
     workload.first_reader = extras.first_reader(plan);

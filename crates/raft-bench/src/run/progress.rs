@@ -48,7 +48,8 @@ pub struct Progress {
 impl RunState {
     /// The gaps after the first `reported` ones, as a line of JSON.
     pub(crate) fn new_gaps(&self, reported: &mut usize) -> String {
-        let (recorder, now) = (self.recorder(), Instant::now());
+        let recorder = self.recorder();
+        let now = Instant::now();
         let writes = &recorder.writes;
         let gaps: Vec<GapSummary> =
             writes.gaps.iter().skip(*reported).map(|it| (*it).into()).collect();

@@ -32,19 +32,21 @@ impl RunState {
             scripts.abandon_requests().await;
             summary.client_exits = Some(scripts.exits().await).filter(|exits| *exits > 0);
         }
+
         if has_final_reads {
-            match scripts.filter(|_| has_lists) {
-                Some(scripts) => self.read_lists(scripts, workers.len()).await,
-                None => self.read_all(workers.len()).await,
+            match scripts {
+                Some(scripts) if has_lists => self.read_lists(scripts, workers.len()).await,
+                _ => self.read_all(workers.len()).await,
             }
             summary.interrupted |= self.leave.is_cancelled();
         }
         if let Some(journal) = &self.journal {
             summary.history_error = journal.finish().err().map(|error| error.to_string());
         }
+
         if is_verified {
             summary.warmup_writes = workers.iter().map(Worker::warmup_writes).sum();
-            let (verification, losses) = tokio::select! {
+            let (verification, Losses(lost_at_us)) = tokio::select! {
                 biased;
                 () = self.leave.cancelled() => {
                     summary.interrupted = true;
@@ -52,17 +54,24 @@ impl RunState {
                 }
                 verified = self.verify(workers) => verified,
             };
-            (summary.verify, summary.lost_at_us) = (Some(verification), losses.0);
+            summary.verify = Some(verification);
+            summary.lost_at_us = lost_at_us;
         }
         summary.wrong_client = scripts.and_then(|scripts| scripts.wrong.get().cloned());
     }
 
     async fn verify(&self, workers: Vec<Worker>) -> (Verification, Losses) {
-        let Self { workload, started, wait, leave, .. } = self;
+        let workload = &self.workload;
         if self.extras.write_once {
             let target = &self.target.reading(Reads::default());
-            let (started, wait, has_final_reads) = (*started, *wait, self.plan.final_reads);
-            let check = KeyCheck { target, workload, started, wait, leave, has_final_reads };
+            let check = KeyCheck {
+                target,
+                workload,
+                started: self.started,
+                wait: self.wait,
+                leave: &self.leave,
+                has_final_reads: self.plan.final_reads,
+            };
             return check.verify(&workers).await;
         }
         let verification = match (&self.target, self.plan.verify, &self.plan.history) {
@@ -94,14 +103,13 @@ impl RunState {
             if target.scripts().is_some() { self.wait } else { self.plan.operation_timeout };
         // The end of the load, even an abrupt one, is no reason to give up these reads.
         let final_reads = FinalReads::new(&target, within, &self.leave);
-        let lock = || readers.lock();
         let reads = tasks.enumerate().map(async |(turn, task)| {
-            let worker = lock().pop().expect("there are as many as read at the same time");
+            let worker = readers.lock().pop().expect("there are as many as read at the same time");
             let called = Instant::now();
             let ended = final_reads.read(&task.operation, turn, &[]).await;
             let span = self.span(called, Instant::now());
             self.record(&HistoryRecord { worker, task: &task, span, node: None }, &ended);
-            lock().push(worker);
+            readers.lock().push(worker);
         });
         stream::iter(reads).buffer_unordered(FINAL_READERS).for_each(async |()| ()).await;
     }

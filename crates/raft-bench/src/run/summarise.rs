@@ -42,14 +42,14 @@ impl Bench {
         let ok = recorder.sum(|tally| tally.ok);
         let has = |read: bool| recorder.tallies.iter().any(|it| it.kind.is_read() == read);
         let ended_early = shared.stop.is_cancelled();
-        let wanted = recorder.gave_up || shared.saw_faults.load(Ordering::Relaxed);
+        let stopped_itself = recorder.gave_up || shared.saw_faults.load(Ordering::Relaxed);
         let mut summary = Summary {
             schema: SCHEMA,
             load: self.load(),
             connections_used: self.connections_used(workers),
             cluster: self.cluster.clone(),
             client_debug_build: cfg!(debug_assertions),
-            interrupted: ended_early && !wanted,
+            interrupted: ended_early && !stopped_itself,
             gave_up: recorder.gave_up,
             lacks_rights: recorder.lacks_rights(),
             ok,
@@ -172,10 +172,9 @@ fn op(tally: &KindTally, recorder: &Recorder, unsteady: &[(Duration, Duration)])
     let raw = recorder.intervals.sum(tally.kind, |_| true);
     let latency_us = percentiles(&raw);
     let usual = raw.value_at_quantile(0.5);
-    let closed = tally.service.is_none() && usual > 0;
+    let is_correctable = tally.service.is_none() && usual > 0;
     let is_steady = |slice: &Interval| {
-        let (from, to) = (slice.at, slice.at + slice.length);
-        unsteady.iter().all(|(begins, ends)| to <= *begins || *ends <= from)
+        unsteady.iter().all(|(from, to)| slice.at + slice.length <= *from || *to <= slice.at)
     };
     let steady = || percentiles(&recorder.intervals.sum(tally.kind, is_steady));
     OpSummary {
@@ -185,7 +184,7 @@ fn op(tally: &KindTally, recorder: &Recorder, unsteady: &[(Duration, Duration)])
         unknown: tally.unknown,
         in_vain: tally.misses,
         latency_us,
-        corrected_us: closed.then(|| percentiles(&corrected(&raw, tally, usual))),
+        corrected_us: is_correctable.then(|| percentiles(&corrected(&raw, tally, usual))),
         steady_us: (!unsteady.is_empty()).then(steady),
         service_us: tally.service.as_ref().map(percentiles),
     }
@@ -223,15 +222,16 @@ mod tests {
         let ms = Duration::from_millis;
         let at = |millis| started + ms(millis);
         let mix = "put".parse().unwrap();
-        let (gap_min, interval) = (ms(100), ms(1000));
+        let gap_min = ms(100);
+        let interval = ms(1000);
         let frame = Frame { started, leader_term: None, mix, gap_min, interval, open_loop: false };
         let shown = |error: OpError| {
             let mut recorder = Recorder::new(frame.clone());
             for number in 0..100 {
                 let sent = at(number);
                 recorder.begin(Kind::Put, sent, sent);
-                let (wanted, leader_term) = (sent, None);
-                let success = Success { wanted, sent, attempts: 1, leader_term, is_miss: false };
+                let success =
+                    Success { wanted: sent, sent, attempts: 1, leader_term: None, is_miss: false };
                 recorder.done(at(number + 1), Kind::Put, &success);
             }
             recorder.begin(Kind::Put, at(100), at(100));

@@ -31,14 +31,14 @@ impl WrittenKeys {
         }
     }
 
-    /// Takes the write back if it certainly had no effect.
+    /// Subtracts the write from the count again if it certainly had no effect.
     pub(crate) fn end(&self, operation: &Operation, ended: &Result<Answered, OpError>) {
         let had_no_effect = matches!(
             ended,
             Ok(Answered { outcome: OpResult::Mismatch(_), .. })
                 | Err(OpError::Refused(_) | OpError::Denied(_) | OpError::Failed(_))
         );
-        if let Some(key) = written_key(operation).filter(|_| had_no_effect) {
+        if had_no_effect && let Some(key) = written_key(operation) {
             self.0.lock().entry(key.clone()).and_modify(|writes| *writes -= 1);
         }
     }

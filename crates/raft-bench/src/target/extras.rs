@@ -14,8 +14,8 @@ pub struct Extras {
     pub clients: Vec<String>,
     /// The file for the standard error of these clients.
     pub client_log: Option<PathBuf>,
-    /// If the rate decides how many of the workers are needed: the number that is needed in any case. Further client
-    /// programs start on demand.
+    /// Number of workers that are needed from the start, in a run whose rate decides how many
+    /// workers are busy. The client programs of the other workers start on demand.
     pub workers_min: Option<usize>,
     /// Number of workers that only read. They are the last workers.
     pub readers: usize,

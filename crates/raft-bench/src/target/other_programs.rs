@@ -30,7 +30,7 @@ pub(crate) enum OtherPrograms {
 pub(crate) struct Snapshot {
     at: Instant,
     time: CpuTime,
-    /// Without this process.
+    /// The processes that belong to the run, except this process.
     participants: Vec<Process>,
 }
 

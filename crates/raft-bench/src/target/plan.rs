@@ -115,7 +115,8 @@ impl Plan {
     /// Checks whether the settings fit together.
     pub fn check(&self) -> Result<(), InvalidPlan> {
         let Shape { mix, sizes, .. } = &self.shape;
-        let (lists, keys) = (mix.has(Kind::Append), mix.has(Kind::Put) || mix.has(Kind::Cas));
+        let lists = mix.has(Kind::Append);
+        let keys = mix.has(Kind::Put) || mix.has(Kind::Cas);
         let verified = self.verify.is_some();
         if self.system == System::Etcd {
             self.check_for_etcd()?;
@@ -143,10 +144,11 @@ impl Plan {
             return Err(InvalidPlan::EtcdVerified);
         }
         let mix = &self.shape.mix;
-        let unknown = [Kind::Append, Kind::Propose].into_iter().find(|kind| mix.has(*kind));
-        let streams = (self.pipeline > 1).then_some("--pipeline");
-        if let Some(name) = unknown.map(Kind::name).or(streams) {
-            return Err(InvalidPlan::NotOfEtcd(name));
+        if let Some(kind) = [Kind::Append, Kind::Propose].into_iter().find(|kind| mix.has(*kind)) {
+            return Err(InvalidPlan::NotOfEtcd(kind.name()));
+        }
+        if self.pipeline > 1 {
+            return Err(InvalidPlan::NotOfEtcd("--pipeline"));
         }
         Ok(())
     }

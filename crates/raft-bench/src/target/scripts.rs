@@ -31,7 +31,7 @@ pub(crate) const PAUSE: Duration = Duration::from_millis(100);
 /// limit for its first answer.
 const STARTS_MAX: usize = 6;
 
-/// Time limit for the start of a spare.
+/// Time limit for the start of a spare: a client that starts only when all others are busy.
 const START_MAX: Duration = Duration::from_mins(1);
 
 /// The client programs of a run.
@@ -78,10 +78,13 @@ impl Scripts {
         }
     }
 
-    /// Starts all clients but the spares, and waits until each has answered and any has answered `ok`.
+    /// Starts all clients but the spares. Waits until each has answered, and at least one has
+    /// answered `ok`. The time limit `within` begins after the first round of answers.
     pub(crate) async fn ready(&mut self, within: Duration) -> Result<Cluster, Failure> {
         let request = &self.probe;
-        let (mut up, mut why, mut ends) = (BTreeSet::new(), String::new(), None);
+        let mut up = BTreeSet::new();
+        let mut why = String::new();
+        let mut ends = None;
         loop {
             let asked = if ends.is_none() { self.running() } else { self.nodes };
             let mut answers = stream::iter(self.clients.iter_mut().take(asked).enumerate())
@@ -209,7 +212,8 @@ impl Scripts {
     }
 }
 
-/// Asks again after an exit, which is no answer. The client limits the number of exits.
+/// Repeats the request while the program exits without an answer. [`Client::ask`] returns an error
+/// after too many exits.
 async fn first_answer(client: &mut Client, request: &Request) -> Result<Answer, ClientError> {
     loop {
         let answer = client.ask(request).await?;

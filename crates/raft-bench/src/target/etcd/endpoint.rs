@@ -67,7 +67,8 @@ impl Endpoint {
         }
     }
 
-    /// Makes a call over the connection of this client. Logs in before the first call, and again when the token has ended.
+    /// Makes a call over the connection of this client. Logs in before the first call, and again
+    /// when etcd no longer accepts the token.
     pub(super) async fn call<A: Message + Default>(
         &self,
         client: usize,
@@ -169,7 +170,8 @@ impl Slot {
         self.current.lock().as_ref().map(|connection| connection.channel.clone())
     }
 
-    /// Logs in, unless another task has done so since the caller has seen this number of logins.
+    /// Logs in, unless another task has done so in the meantime. `seen` is the number of logins
+    /// that the caller knows of.
     async fn log_in(
         &self,
         authenticator: &Authenticator,

@@ -54,7 +54,8 @@ impl EtcdError {
     }
 }
 
-/// The cause, if etcd has refused a request because of its user. A new login cures the cause `Credentials`.
+/// The cause, if etcd has refused a request because of its user. After `Credentials`, the request
+/// can succeed with a new login.
 fn missing_right(status: &Status) -> Option<FaultCause> {
     match (status.code(), status.message()) {
         (Code::PermissionDenied, _) | (_, "etcdserver: permission denied") => {

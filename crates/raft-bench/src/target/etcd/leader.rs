@@ -26,15 +26,16 @@ const FIRST_SEARCH: Duration = Duration::from_secs(1);
 pub(super) struct KnownLeader {
     /// The leader is 0 if its member is unknown.
     latest: LeaderTerm,
-    /// etcd's id for each number, counted from 1. The endpoints come first, and have the id 0 until they answer.
-    /// Other members follow in the order in which they were leaders.
+    /// Reports number the members from 1, and `ids[n - 1]` is etcd's id of member `n`. The
+    /// endpoints come first, and have the id 0 until they answer. Other members follow in the order
+    /// in which they were leaders.
     ids: Vec<u64>,
     endpoints: usize,
 }
 
 impl KnownLeader {
     pub(super) fn new(endpoints: usize) -> Self {
-        Self { latest: LeaderTerm { leader: 0, term: 0 }, ids: vec![0; endpoints], endpoints }
+        Self { latest: LeaderTerm::UNKNOWN, ids: vec![0; endpoints], endpoints }
     }
 
     /// The position of the leader among the endpoints, if it is there.
@@ -154,14 +155,14 @@ impl Etcd {
             return Err(views.into_iter().map(|it| it.err().unwrap_or_else(no_leader)).collect());
         };
         if answers().any(|(_, view)| view.cluster != newest.cluster) {
-            let name_cluster = |view: MemberView| {
-                let detail = format!("it belongs to the cluster {:x}", view.cluster);
-                NodeFault::new(FaultKind::Rejected, FaultCause::OtherName, detail)
-            };
-            return Err(views
-                .into_iter()
-                .map(|it| it.map_or_else(|fault| fault, name_cluster))
-                .collect());
+            let faults = views.into_iter().map(|view| match view {
+                Ok(view) => {
+                    let detail = format!("it belongs to the cluster {:x}", view.cluster);
+                    NodeFault::new(FaultKind::Rejected, FaultCause::OtherName, detail)
+                }
+                Err(fault) => fault,
+            });
+            return Err(faults.collect());
         }
 
         let mut known = self.shared.known.lock();
