@@ -1,4 +1,5 @@
-//! Operations that must not become expensive through data that does not concern them.
+//! Measures the CPU time of single operations on a large store. The cost of an operation must not
+//! grow with unrelated keys, changes or watchers.
 
 use std::time::Duration;
 
@@ -82,7 +83,7 @@ impl Keys {
     }
 }
 
-/// Runs the operation on the member at this endpoint, which has this process.
+/// Measures the operation on the member at `endpoint`. `pid` is the process of that member.
 pub(crate) async fn measure(
     endpoint: &str,
     pid: i32,
@@ -95,9 +96,11 @@ pub(crate) async fn measure(
         Operation::Idle => watch_other_ranges(endpoint, 5000, 1).await?,
         _ => Vec::new(),
     };
-    let (first, second) =
-        (revision_of(member, FIRST_MARK).await?, revision_of(member, SECOND_MARK).await?);
-    let (before, began, mut count) = (cpu_time_at_rest(pid).await?, Instant::now(), 0);
+    let first = revision_of(member, FIRST_MARK).await?;
+    let second = revision_of(member, SECOND_MARK).await?;
+    let cpu_before = cpu_time_at_rest(pid).await?;
+    let began = Instant::now();
+    let mut count = 0;
     while began.elapsed() < MEASURED_MIN {
         let numbers = count..count + CLIENTS;
         count += match operation {
@@ -117,7 +120,7 @@ pub(crate) async fn measure(
             Operation::Idle => sleep_seconds(2).await,
         };
     }
-    let each = cpu_time(pid)?.saturating_sub(before) / count;
+    let each = cpu_time(pid)?.saturating_sub(cpu_before) / count;
     Ok(json!({ "passed": true, "operations": count, "cpu_us": each.as_secs_f64() * 1e6 }))
 }
 
@@ -203,14 +206,21 @@ async fn revision_of(member: &Channel, mark: &'static str) -> Result<i64, Failur
 
 /// Reads all pages at the revision of the first, as Kubernetes does.
 async fn list(member: &Channel, keys: Keys, revision: i64) -> Result<(), Failure> {
-    let (key, range_end) = (keys.prefix.into(), prefix_end(keys.prefix.as_bytes()));
-    let mut request =
-        RangeRequest { key, range_end, revision, limit: 500, ..RangeRequest::default() };
+    let mut request = RangeRequest {
+        key: keys.prefix.into(),
+        range_end: prefix_end(keys.prefix.as_bytes()),
+        revision,
+        limit: 500,
+        ..RangeRequest::default()
+    };
     let mut count = 0;
     loop {
         let page = range(member, request.clone()).await?;
         count += u32::try_from(page.kvs.len())?;
-        let Some(last) = page.kvs.last().filter(|_| page.more) else { break };
+        if !page.more {
+            break;
+        }
+        let Some(last) = page.kvs.last() else { break };
         request.key = [&last.key[..], b"\0"].concat().into();
         if request.revision == 0 {
             request.revision = page.header.unwrap_or_default().revision;
@@ -226,16 +236,22 @@ async fn update(member: &Channel, number: u32, times: u32) -> Result<(), Failure
     let found = range(member, read.clone()).await?;
     let mut revision = found.kvs.first().map_or(0, |kv| kv.mod_revision);
     for _ in 0..times {
-        let (target, target_union) =
-            (CompareTarget::Mod.into(), Some(TargetUnion::ModRevision(revision)));
+        let unchanged = Compare {
+            key: key.clone(),
+            target: CompareTarget::Mod.into(),
+            target_union: Some(TargetUnion::ModRevision(revision)),
+            ..Compare::default()
+        };
         let request = TxnRequest {
-            compare: vec![Compare { key: key.clone(), target, target_union, ..Compare::default() }],
+            compare: vec![unchanged],
             success: vec![op(Op::RequestPut(PODS.put(number)))],
             failure: vec![op(Op::RequestRange(read.clone()))],
         };
         let response = txn(member, request).await?;
-        revision =
-            response.header.filter(|_| response.succeeded).ok_or("a comparison failed")?.revision;
+        revision = match response.header {
+            Some(header) if response.succeeded => header.revision,
+            _ => return Err("a comparison failed".into()),
+        };
     }
     Ok(())
 }

@@ -35,10 +35,11 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 type Failure = Box<dyn Error>;
 
-/// The time limit for the last events after the last put. The whole run may take three times this longer than its puts.
+/// How long the watchers wait for missing events after the last put. The time limit of the whole
+/// run is the duration of the load plus three times this value.
 const TIME_LIMIT: Duration = Duration::from_secs(30);
 
-/// With more puts in progress, the rate falls.
+/// Maximum number of puts in flight. At this limit, further puts are sent late.
 const PUTS_MAX: usize = 1_000;
 
 const MESSAGE_BYTES_MAX: usize = 1 << 30;
@@ -112,6 +113,7 @@ struct Reader {
     stream: BidiStream,
     /// The version of the last event, for each watch id.
     versions: Vec<i64>,
+    /// Number of events that have yet to arrive.
     missing: u64,
     /// The microseconds from a put to its event.
     latency: Histogram<u64>,
@@ -183,11 +185,13 @@ impl Run {
 
     /// Opens a stream with its share of the watchers. The watchers of a key are in different streams.
     async fn open(&self, load: WatchLoad, endpoint: &str, number: u32) -> Result<Reader, Failure> {
-        let (WatchLoad { watchers, streams, .. }, keys) = (load, self.arguments.keys);
+        let WatchLoad { watchers, streams, .. } = load;
+        let keys = u64::from(self.arguments.keys);
         let path = "/etcdserverpb.Watch/Watch".parse()?;
         let mut stream = connect(endpoint).await?.open_stream(path, MESSAGE_BYTES_MAX).await?;
         let first = |number: u32| u64::from(watchers) * u64::from(number) / u64::from(streams);
-        let (mut versions, mut missing, keys) = (Vec::new(), 0, u64::from(keys));
+        let mut versions = Vec::new();
+        let mut missing = 0;
         for watcher in first(number)..first(number + 1) {
             let create = WatchCreateRequest { key: self.key(watcher), ..Default::default() };
             stream.put(&WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) });
@@ -208,7 +212,9 @@ impl Run {
         load: WatchLoad,
         leader: &Channel,
     ) -> Result<(Histogram<u64>, Duration), Failure> {
-        let (mut open, mut latency, start) = (FuturesUnordered::new(), histogram(), Instant::now());
+        let mut open = FuturesUnordered::new();
+        let mut latency = histogram();
+        let start = Instant::now();
         let mut next = 0;
         while next < self.puts(load) || !open.is_empty() {
             let due = start + Duration::from_secs(next) / load.rate;
@@ -245,7 +251,8 @@ impl Run {
                 if kv.version != *version + 1 {
                     return Err(format!("version {} follows version {version}", kv.version).into());
                 }
-                (*version, reader.missing) = (kv.version, reader.missing.saturating_sub(1));
+                *version = kv.version;
+                reader.missing = reader.missing.saturating_sub(1);
                 reader.latency.record(self.micros().saturating_sub(kv.value.try_get_u64()?))?;
             }
         }
@@ -265,10 +272,14 @@ impl Run {
         };
         let term = |all: &[StatusResponse]| all.iter().map(|status| status.raft_term).max();
         if term(&before) != term(&statuses(endpoints).await?) {
-            (result["passed"], result["term_changed"]) = (false.into(), true.into());
+            result["passed"] = false.into();
+            result["term_changed"] = true.into();
         }
-        let (key, range_end) = (self.prefix.clone().into(), prefix_end(self.prefix.as_bytes()));
-        let clean = DeleteRangeRequest { key, range_end, prev_kv: false };
+        let clean = DeleteRangeRequest {
+            key: self.prefix.clone().into(),
+            range_end: prefix_end(self.prefix.as_bytes()),
+            prev_kv: false,
+        };
         let leader = connect(&endpoints[at]).await?;
         call::<DeleteRangeResponse>(&leader, "/etcdserverpb.KV/DeleteRange", clean).await?;
         Ok(result)
@@ -278,7 +289,8 @@ impl Run {
         let channels = try_join_all(endpoints.iter().map(|endpoint| connect(endpoint))).await?;
         let mut puts = channels.iter().cycle().zip(0..).map(|(it, number)| self.put(it, number));
         let mut open: FuturesUnordered<_> = puts.by_ref().take(clients as usize).collect();
-        let (mut latency, start) = (histogram(), Instant::now());
+        let mut latency = histogram();
+        let start = Instant::now();
         while let Some(micros) = open.next().await {
             latency.record(micros?)?;
             if start.elapsed() < self.arguments.duration {
@@ -299,7 +311,8 @@ impl Run {
         let mut readers = try_join_all(streams.map(|(it, at)| self.open(load, it, at))).await?;
         let leader = connect(leader).await?;
         let (put_latency, duration, ends) = self.exchange(load, &leader, &mut readers).await?;
-        let (mut latency, mut missing) = (histogram(), 0);
+        let mut latency = histogram();
+        let mut missing = 0;
         for reader in readers {
             latency.add(reader.latency)?;
             missing += reader.missing;
@@ -329,8 +342,8 @@ impl Run {
                 Some(end) = streams.next() => errors.extend(end.err()),
             }
         };
-        let until = Instant::now() + TIME_LIMIT;
-        while let Ok(Some(end)) = timeout_at(until, streams.next()).await {
+        let deadline = Instant::now() + TIME_LIMIT;
+        while let Ok(Some(end)) = timeout_at(deadline, streams.next()).await {
             errors.extend(end.err());
         }
         Ok((latency, duration, errors))
