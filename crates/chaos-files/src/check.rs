@@ -116,7 +116,8 @@ impl Check {
         matches!(self.verdict, CheckResult::Fail | CheckResult::NotPromised)
     }
 
-    /// If the cluster was too slow on a busy machine, this proves nothing about the cluster.
+    /// Changes a failure for slowness to `Unknown` if the machine was busy, because other programs
+    /// may have slowed the cluster down.
     pub fn excuse(&mut self, busy: Option<BusyMachine>) {
         if let Some(busy) = busy
             && self.exit() == ProgramExit::TooSlow
@@ -127,7 +128,7 @@ impl Check {
     }
 }
 
-/// What a run that passed says about its checks. It names those that failed and are not promised.
+/// The summary of a run that passed. It names failed checks that the system does not promise.
 pub fn passed_text(checks: &[Check]) -> String {
     let failed = checks.iter().filter(|check| check.verdict == CheckResult::NotPromised);
     let failed: Vec<String> = failed.map(|check| format!("\"{}\"", check.id.title())).collect();
@@ -137,7 +138,7 @@ pub fn passed_text(checks: &[Check]) -> String {
     format!("the system kept its promises; failed, but not promised: {}", failed.join(", "))
 }
 
-/// A smaller share of the processor time does not make a machine busy.
+/// A machine counts as busy only if other programs use at least this share of its processor time.
 const BUSY_PERCENT_MIN: u32 = 15;
 
 /// Whether other programs, which used `others` percent of the processor time, left too few

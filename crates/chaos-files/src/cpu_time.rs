@@ -43,7 +43,8 @@ impl CpuTime {
     /// The share of the processor time that other programs have used since an earlier moment, in
     /// percent. Children that still run count as other programs.
     pub fn others_since(&self, before: &Self) -> u32 {
-        let (now, then) = (self.machine, before.machine);
+        let now = self.machine;
+        let then = before.machine;
         let total = u128::from(now.total.saturating_sub(then.total)).max(1);
         let used = u128::from(now.used.saturating_sub(then.used)) * 100 / total;
         let available = self.at.duration_since(before.at) * now.processors;

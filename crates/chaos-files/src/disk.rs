@@ -19,11 +19,12 @@ pub const LEDGER_FILE: &str = "ledger.json";
 pub struct Control {
     /// Rises with each change. A server refuses a file without it.
     pub generation: Option<u64>,
-    /// The range of the time that each sync takes longer.
+    /// The shortest and the longest delay that is added to each sync.
     pub slow_sync_ms: Option<[u64; 2]>,
     /// Whether syncs hang.
     pub sync_hangs: bool,
-    /// Only for a launcher: whether a sync hangs only if it has more blocks than each of the last few.
+    /// Limits `sync_hangs` to a sync that has more blocks than each of the last few syncs. Only a
+    /// launcher supports this key.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub only_large: bool,
     /// Whether syncs fail.
@@ -36,7 +37,7 @@ pub struct Control {
     pub writeback: f64,
     /// A byte that is read wrongly.
     pub read_flip: Option<ReadFlip>,
-    /// Restarts the random numbers.
+    /// A new seed for the disk's random numbers.
     pub seed: Option<u64>,
     /// The keys that this program does not know. A server refuses them, and a launcher ignores them.
     #[serde(flatten)]

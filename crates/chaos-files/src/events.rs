@@ -146,7 +146,7 @@ events! {
             fault: FaultKind,
             /// A description of the fault.
             what: String,
-            /// The same without its length, for the live page. The file does not have it.
+            /// The description without the fault's duration, for the live page. Not in the file.
             #[serde(skip)]
             title: String,
         },

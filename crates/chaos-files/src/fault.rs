@@ -103,7 +103,7 @@ pub struct FaultResult {
     pub gap_us: Option<u64>,
     /// The outage that began with the fault. A later one may be longer.
     pub first_gap_us: Option<u64>,
-    /// The longest time without an acknowledged write in the same time, even if it was no outage.
+    /// The longest time without an acknowledged write during the fault, even if it was no outage.
     /// Times below 2 ms count as 2 ms. `None` if it was not measured.
     pub pause_us: Option<u64>,
     /// The number of an earlier fault, if `gap_us` is the same outage as for that fault.
@@ -131,7 +131,7 @@ pub struct FaultResult {
     pub outcome: FaultOutcome,
     /// Why it was skipped, or why its outcome is uncertain.
     pub reason: String,
-    /// What each file kept that lost only a part of its unsynced changes in a power loss.
+    /// For each file that lost only some of its unsynced changes in a power loss: what it kept.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub torn: Vec<String>,
     /// The files whose creation, renaming or removal a power loss has undone, with `strict_names`.
@@ -142,8 +142,8 @@ pub struct FaultResult {
 }
 
 impl FaultResult {
-    /// Whether the fault has reached its nodes, even if it proves nothing. Only then does its outage
-    /// mean anything.
+    /// Whether the fault has reached its nodes, even if its intended effect is not confirmed. An
+    /// outage counts only for such a fault.
     pub fn has_evidence(&self) -> bool {
         self.took_effect() || !self.evidence.is_empty()
     }
@@ -156,7 +156,7 @@ impl FaultResult {
     /// The longest write outage during the fault. `None` if there was none, if the fault did not take
     /// effect, or if the outage counts for an earlier fault.
     pub fn outage_us(&self) -> Option<u64> {
-        self.gap_us.filter(|_| self.has_evidence() && self.same_outage_as.is_none())
+        if self.has_evidence() && self.same_outage_as.is_none() { self.gap_us } else { None }
     }
 }
 

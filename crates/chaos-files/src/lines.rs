@@ -40,7 +40,8 @@ pub fn each<T: DeserializeOwned>(
     let name = path.file_name().unwrap_or_default().display();
     let file = File::open(path).map_err(|error| format!("{name} cannot be read: {error}"))?;
     let mut reader = BufReader::with_capacity(1 << 16, file);
-    let (mut counts, mut line) = (LineCounts::default(), Vec::new());
+    let mut counts = LineCounts::default();
+    let mut line = Vec::new();
     loop {
         line.clear();
         let part = reader.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line);

@@ -116,7 +116,7 @@ pub struct OpReport {
     pub ok: u64,
     /// Their latencies.
     pub latency_us: Latency,
-    /// With a rate: the same, without the time until they were sent.
+    /// With a rate: their latencies from the first attempt on, instead of from the due time.
     pub service_us: Option<Latency>,
 }
 

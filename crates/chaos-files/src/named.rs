@@ -1,4 +1,4 @@
-//! Enums whose values stand in files as names.
+//! Enums that are serialized as names, and that accept the unknown names of later versions.
 
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};

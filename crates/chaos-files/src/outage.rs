@@ -18,7 +18,7 @@ use raft_console::numbers::micros;
 /// A pause can be the direct effect of a fault only if it begins within this time after the fault.
 pub const EFFECT_MAX_US: u64 = 300_000;
 
-/// The clients of a scenario do not report shorter pauses. This value stands for them.
+/// The shortest pause that the clients of a scenario report. Shorter pauses count as this long.
 pub const SHORT_PAUSE_US: u64 = 2000;
 
 /// The minimum length of an outage for a load with this median interval between two writes. No outage
@@ -128,24 +128,29 @@ impl Pauses {
         costs
     }
 
-    /// The cost of the first fault that has no cost in `earlier` yet.
-    fn next_cost(&self, faults: &[FaultSpan], earlier: &[FaultCost], min_us: u64) -> FaultCost {
-        let fault = faults[earlier.len()];
-        let later = faults[earlier.len()..].iter().filter(|other| fault.at_us < other.at_us);
+    /// The cost of the first fault that has no entry in `costs` yet. `min_us` is the minimum length
+    /// of an outage.
+    fn next_cost(&self, faults: &[FaultSpan], costs: &[FaultCost], min_us: u64) -> FaultCost {
+        let fault = faults[costs.len()];
+        let later = faults[costs.len()..].iter().filter(|other| fault.at_us < other.at_us);
         let next_us = later.clone().next().map_or(u64::MAX, |other| other.at_us);
         let until_us = fault.until_us.unwrap_or(u64::MAX).min(next_us);
         let during = Window { from_us: fault.at_us, to_us: until_us };
+
+        // A pause during the fault belongs to it, unless the pause began with a later fault.
         let is_own = |pause: &Window| {
             pause.overlaps(during)
                 && !later.clone().any(|other| other.took_effect && pause.begins_with(other.at_us))
         };
         let own: Vec<Window> = self.all.iter().copied().filter(is_own).collect();
-        let earlier = earlier.iter().enumerate().filter(|(place, _)| faults[*place].took_effect);
+
+        // The outage of an earlier fault is an outage for this fault too, however short it is.
+        let earlier = costs.iter().enumerate().filter(|(place, _)| faults[*place].took_effect);
         let shared = |pause| earlier.clone().find(|(_, cost)| cost.outage == Some(pause));
         let is_outage = |pause: &Window| min_us <= pause.length_us() || shared(*pause).is_some();
 
-        // A failover counts however short it is. If the source of the pauses names none, the longest
-        // pause after the loss of a leader stands for it.
+        // A failover counts however short it is. If the fault hit the leader and no pause is marked
+        // as a failover, the longest pause directly after the fault counts as the failover.
         let effects = own.iter().copied().filter(|pause| pause.is_effect_of(fault.at_us));
         let first = longest(effects.clone().filter(|pause| self.failovers.contains(pause)))
             .or_else(|| longest(effects.filter(|pause| fault.hit_leader || is_outage(pause))));

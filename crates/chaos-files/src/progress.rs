@@ -18,8 +18,8 @@ pub const GAPS_VARIABLE: &str = "RAFT_BENCH_LIVE_GAPS";
 const REST_PERIOD_US: u64 = 4_000_000;
 const REST_US: u64 = 1_200_000;
 
-/// Whether a load with rests sends no writes at this time of the monotonic clock. The clock lets all processes of a run
-/// rest together.
+/// Whether this time is in a rest, in which a load with rests sends no writes. All processes of a
+/// run share the monotonic clock, so they rest together.
 pub fn is_rest(mono_us: u64) -> bool {
     mono_us % REST_PERIOD_US < REST_US
 }

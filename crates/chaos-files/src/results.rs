@@ -133,7 +133,7 @@ pub struct Results {
     /// The load by other programs, if it may have slowed the cluster down.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub busy: Option<BusyMachine>,
-    /// Whether that load is the only reason why the run does not pass. The file does not have it.
+    /// Whether the busy machine is the only reason why the run does not pass. Not in the file.
     #[serde(skip)]
     pub is_speed_open: bool,
     /// The verdict. In results that were read, it is a failure, a pass, a usage error, or
@@ -173,7 +173,7 @@ pub struct HistoryResult {
     pub took_effect: Option<u64>,
     /// A sentence for users. For a violation, it names the operations and their answers.
     pub words: String,
-    /// The same in parts, for a violation.
+    /// For a violation: the operations and the conclusion of `words`, as separate texts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub violation: Option<Violation>,
     /// An error in the log indexes of the servers, although all answers were right.
@@ -215,7 +215,9 @@ impl Violation {
             let gap = format!("… {hidden} more operations, in history.jsonl …");
             lines.splice(FIRST..FIRST + hidden, [gap]);
         }
-        lines.extend((!self.conclusion.is_empty()).then(|| self.conclusion.clone()));
+        if !self.conclusion.is_empty() {
+            lines.push(self.conclusion.clone());
+        }
         lines
     }
 }
@@ -234,7 +236,9 @@ impl HistoryResult {
     /// conclusion.
     pub fn sentence(&self) -> String {
         const LINE_MAX: usize = 200;
-        if let Some(violation) = self.violation.as_ref().filter(|_| LINE_MAX < self.words.len()) {
+        if let Some(violation) = &self.violation
+            && LINE_MAX < self.words.len()
+        {
             return violation.conclusion.clone();
         }
         match &self.incomplete {
@@ -351,7 +355,9 @@ impl Results {
 
     /// Sets all fields of the verdict.
     pub fn set_verdict(&mut self, exit: ProgramExit, why: String) {
-        (self.exit, self.code, self.why) = (exit, Some(exit.exit_code()), why);
+        self.exit = exit;
+        self.code = Some(exit.exit_code());
+        self.why = why;
         self.verdict = VerdictWord::named(exit.word());
         self.not_recovered = Some(exit == ProgramExit::NotRecovered);
     }

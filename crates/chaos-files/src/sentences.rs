@@ -1,4 +1,5 @@
-//! Reads the data that the files of versions up to 0.1.2 have only in sentences. No other code may parse a sentence.
+//! Versions up to 0.1.2 wrote some results only as sentences for people. This module extracts the
+//! data from these sentences. No other code may parse a sentence.
 
 use crate::check::{BusyMachine, CheckId, CheckResult};
 use crate::results::{HistoryVerdict, Results, Violation, value_text};
@@ -6,7 +7,7 @@ use crate::results::{HistoryVerdict, Results, Violation, value_text};
 /// A longer list of operations does not fit a line.
 const LINE_MAX: usize = 200;
 
-/// Fills the fields that such a file lacks.
+/// Fills the fields that the file of such an old version lacks.
 pub(crate) fn convert(results: &mut Results) {
     if results.not_recovered.is_none() {
         convert_recovery_and_machine(results);
@@ -27,13 +28,15 @@ fn convert_recovery_and_machine(results: &mut Results) {
     let mut failed = results.checks.iter().filter(|check| check.verdict == CheckResult::Fail);
     results.not_recovered = Some(failed.any(|check| match check.id {
         CheckId::Recovered => check.evidence.starts_with("the cluster did not become healthy"),
-        // A calm run has no expected times.
+        // A calm run has no expected times, so it cannot have failed for being slow.
         other => other == CheckId::Calm,
     }));
     let number = |name: &str| {
         value_text(results.environment.get(name)?).split(' ').next()?.parse::<u32>().ok()
     };
-    if let (Some(others), Some(cores)) = (number("other_programs"), number("cores")) {
+    if let Some(others) = number("other_programs")
+        && let Some(cores) = number("cores")
+    {
         results.busy = BusyMachine::of(others, cores as usize, results.nodes.len());
     }
 }

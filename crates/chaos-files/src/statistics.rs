@@ -27,15 +27,15 @@ pub const FASTER_WITH_FAULTS: &str = "the rate can be higher with faults, becaus
 /// The name of the rate in a [`Variation`]. Latencies have names like `p99` and `put p99`.
 pub const RATE: &str = "op/s";
 
-/// Fewer operations allow no comparison of rates and latencies.
+/// Minimum number of operations for a comparison of rates and latencies.
 const OPERATIONS_MIN: u64 = 1_000;
 
-/// A single pause delays an operation of each worker, so it can decide a percentile with fewer
-/// operations above it.
+/// Minimum number of operations above a percentile. With fewer, a single pause can determine the
+/// percentile, because the pause delays an operation of each worker.
 const TAIL_MIN: f64 = 100.0;
 
-/// If a run does not show its variation, its rate is taken to be uncertain by this factor. Half the rate
-/// is then just worse.
+/// If a run has no measured variation, its rate counts as uncertain by this factor. The ranges of a
+/// rate and of half that rate then narrowly miss each other, so half the rate counts as worse.
 const RATE_FACTOR: f64 = 1.4;
 
 /// Like [`RATE_FACTOR`], for latencies.
@@ -84,12 +84,13 @@ pub struct Estimate {
 }
 
 impl Estimate {
-    /// The rate of so many operations.
+    /// A rate that was measured over this number of operations.
     pub fn rate(value: f64, operations: u64, variation: &Variation) -> Self {
         Self::varying(value, variation.get(RATE), RATE_FACTOR).of_operations(operations)
     }
 
-    /// A latency of so many operations. The fraction `above` of them took longer.
+    /// A latency that was measured over this number of operations. The fraction `above` of them
+    /// took longer.
     pub fn latency(us: u64, operations: u64, above: f64, variation: Option<&[f64; 2]>) -> Self {
         let estimate = if as_float(operations) * above < TAIL_MIN {
             Self { value: as_float(us), range: Some([0.0, f64::INFINITY]) }
@@ -106,7 +107,8 @@ impl Estimate {
 
     /// The median of a sorted list, with its confidence interval of 95 %.
     pub fn median(sorted: &[u64]) -> Option<Self> {
-        let (count, value) = (sorted.len(), as_float(*sorted.get(sorted.len() / 2)?));
+        let count = sorted.len();
+        let value = as_float(*sorted.get(sorted.len() / 2)?);
         // The normal approximation of the binomial distribution, rounded down.
         let size = as_float(count as u64);
         let rank =
@@ -129,16 +131,17 @@ impl Estimate {
     }
 
     fn of_operations(self, operations: u64) -> Self {
-        Self { range: self.range.filter(|_| operations >= OPERATIONS_MIN), ..self }
+        if operations < OPERATIONS_MIN { Self { range: None, ..self } } else { self }
     }
 }
 
 /// Judges the change of a figure. It counts if it exceeds `noise` and the two ranges do not overlap.
 pub fn trend([before, after]: [Estimate; 2], prefer: Prefer, noise: f64) -> Trend {
-    let (Some(first), Some(second)) = (before.range, after.range) else { return Trend::TooFew };
+    let Some([before_low, before_high]) = before.range else { return Trend::TooFew };
+    let Some([after_low, after_high]) = after.range else { return Trend::TooFew };
     match apparent_trend([before.value, after.value], prefer, noise) {
         Trend::Same => Trend::Same,
-        trend if first[1] < second[0] || second[1] < first[0] => trend,
+        trend if before_high < after_low || after_high < before_low => trend,
         _ => Trend::TooFew,
     }
 }
@@ -176,7 +179,8 @@ mod tests {
     /// The rate of a run on a shared machine. As in measured runs, the whole run deviates by about
     /// 12 %, and its correlated seconds by about 20 %.
     fn run(state: &mut u64, rate: f64, seconds: usize) -> Estimate {
-        let (level, mut deviation) = (0.08 * normal(state), 0.2 * normal(state));
+        let level = 0.08 * normal(state);
+        let mut deviation = 0.2 * normal(state);
         let second = |_| {
             deviation = 0.5 * deviation + 0.173 * normal(state);
             rate * (level + deviation).exp()
@@ -206,7 +210,8 @@ mod tests {
     fn half_the_rate_is_worse_and_rarely_the_same() {
         for (seconds, worse_min) in [(12, 850), (60, 950)] {
             let count = |trend| count([2000.0, 1000.0], seconds, &[trend]);
-            let (worse, same) = (count(Trend::Worse), count(Trend::Same));
+            let worse = count(Trend::Worse);
+            let same = count(Trend::Same);
             assert!(worse >= worse_min && same <= 100, "{seconds} s: {worse} worse, {same} same");
         }
     }

@@ -1,4 +1,4 @@
-//! Applies the rule to a load that still runs, and describes the result.
+//! Attributes pauses to a fault while the load still runs, and describes the result.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
@@ -11,7 +11,7 @@ use crate::progress::BenchProgress;
 /// Pauses are kept for this time after their end, and up to this number.
 const KEPT_US: u64 = 5_000_000;
 const KEPT_MAX: usize = 4096;
-/// The default of `bench --outages-from`. It applies to a source that names no minimum.
+/// The default of `bench --outages-from`. It applies if the progress has no `outage_min_us`.
 const FLOOR_US: u64 = 100_000;
 
 /// The effect of a fault on the writes. It is displayed as a part of a sentence.
@@ -80,9 +80,16 @@ impl LivePauses {
     /// Adds the progress of the load.
     pub fn record(&mut self, progress: &BenchProgress) {
         let longest = Window::ending_at(progress.gap_end_us, progress.gap_us);
-        self.ended.extend(Some(longest).filter(|it| it.length_us() > 0));
-        self.ended.extend(progress.failover.filter(|it| *it != longest));
-        self.failovers.extend(progress.failover);
+        if longest.length_us() > 0 {
+            self.ended.push_back(longest);
+        }
+        if let Some(failover) = progress.failover {
+            if failover != longest {
+                self.ended.push_back(failover);
+            }
+            self.failovers.insert(failover);
+        }
+
         let kept_from_us = progress.mono_us.saturating_sub(KEPT_US);
         while let Some(&oldest) = self.ended.front()
             && (oldest.to_us < kept_from_us || self.ended.len() > KEPT_MAX)
@@ -98,8 +105,8 @@ impl LivePauses {
         &self.latest
     }
 
-    /// The effect of a fault so far. `has_ended` tells whether the load has ended. The first fault that
-    /// this is called for decides which pauses are usual.
+    /// The effect of a fault so far. `has_ended` tells whether the load has ended. The first call
+    /// determines the usual length of a pause, from the pauses before its fault.
     pub fn effect(&mut self, fault: FaultSpan, has_ended: bool) -> WriteEffect {
         let usual_us = self.usual_us.unwrap_or_else(|| self.usual_before(fault.at_us));
         self.usual_us = Some(usual_us);

@@ -20,8 +20,12 @@ fn pauses(plain: &[Span], failovers: &[Span]) -> Pauses {
 }
 
 fn on_follower(from_ms: u64, to_ms: u64) -> FaultSpan {
-    let (at_us, until_us) = (from_ms * MS, Some(to_ms * MS));
-    FaultSpan { at_us, until_us, hit_leader: false, took_effect: true }
+    FaultSpan {
+        at_us: from_ms * MS,
+        until_us: Some(to_ms * MS),
+        hit_leader: false,
+        took_effect: true,
+    }
 }
 
 fn on_leader(from_ms: u64, to_ms: u64) -> FaultSpan {
@@ -60,7 +64,8 @@ fn live_effect(pauses: &Pauses, fault: FaultSpan) -> WriteEffect {
 /// Each row has the lengths of the first outage, of the longest outage, and of the longest pause.
 #[test]
 fn cost_of_one_fault() {
-    let (follower, leader) = (on_follower(1000, 2000), on_leader(1000, 2000));
+    let follower = on_follower(1000, 2000);
+    let leader = on_leader(1000, 2000);
     let quota = [(100, 130), (200, 230), (300, 330), (1000, 1012), (1500, 1535)];
     let table = [
         ("no pause", leader, pauses(&[], &[]), [0, 0, 0]),
@@ -130,7 +135,7 @@ fn outage_belongs_to_the_fault_that_began_with_it() {
     assert_eq!(outages(&faults)[0], 48);
 }
 
-/// The commit index and older load generators name no minimum.
+/// Progress has no `outage_min_us` if it comes from the commit index or an older load generator.
 #[test]
 fn live_minimum_follows_from_the_usual_interval() {
     let effect = |interval_ms: u64, waiting_ms: u64, has_ended| {
@@ -139,7 +144,8 @@ fn live_minimum_follows_from_the_usual_interval() {
         for gap_end_us in (0..5).rev().map(|steps| (1000 - steps * interval_ms) * MS) {
             live.record(&BenchProgress { mono_us: gap_end_us, gap_end_us, ..progress });
         }
-        (progress.gap_us, progress.waiting_us) = (0, waiting_ms * MS);
+        progress.gap_us = 0;
+        progress.waiting_us = waiting_ms * MS;
         live.record(&BenchProgress { mono_us: (1000 + waiting_ms) * MS, ..progress });
         live.effect(on_follower(1000, 9000), has_ended).to_string()
     };
