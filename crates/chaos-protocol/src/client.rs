@@ -9,10 +9,10 @@ use tokio::time::Instant;
 use crate::process::{NoLine, Process};
 use crate::protocol::{Answer, Call, ClientError, Request};
 
-/// A client that has not answered after this time hangs.
+/// A client counts as hung if it has not answered after this time.
 pub const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// A client that exits this often without an answer in between is wrong.
+/// A client that exits this often without an answer in between violates the protocol.
 const EXITS_MAX: u32 = 3;
 
 /// A program that runs operations, each after the end of the previous operation. It runs in its own
@@ -68,7 +68,10 @@ impl Client {
         }
         self.calls += 1;
         let call = Call { id: self.calls, request: request.clone() };
-        let mut process = self.process.take().map_or_else(|| self.start(), Ok)?;
+        let mut process = match self.process.take() {
+            Some(process) => process,
+            None => self.start()?,
+        };
         process.send(call.line());
         self.process = Some(process);
         self.pending = Some((call, Instant::now() + self.timeout));
@@ -101,7 +104,8 @@ impl Client {
         let (call, _) = self.pending.take().expect("a call was sent");
         let ended = match line.map(|line| call.parse(&line)) {
             Ok(Ok(answer)) => {
-                (self.exits, self.has_answered) = (0, true);
+                self.exits = 0;
+                self.has_answered = true;
                 return Ok(answer);
             }
             Ok(Err(error)) => Err(error),
@@ -113,7 +117,8 @@ impl Client {
         ended
     }
 
-    /// A client that has answered before can flush, so it probably waits for its node.
+    /// A client that has never answered may have forgotten to flush its output, which is an error.
+    /// A client that has answered before probably waits for its node.
     fn on_timeout(&self) -> Result<Answer, ClientError> {
         let error = format!("the client did not answer in {} s", self.timeout.as_secs_f64());
         if self.has_answered {

@@ -23,8 +23,9 @@ const TAIL_BYTES_MAX: usize = 8 << 10;
 /// Maximum time between the exit of a process and the end of its pipes.
 const EXIT_WAIT: Duration = Duration::from_secs(1);
 
-/// Ends the process group of a client if this program dies without dropping the client, because
-/// the script's standard input then ends. The pause lets a launcher end its descendants first.
+/// A script that kills the process group of a client if this program dies without dropping the
+/// client. The script notices that death as the end of its standard input. Its pause lets a
+/// launcher end its descendants first.
 const WATCHDOG: &str = "read -r line; sleep 0.2; kill -s KILL 0";
 
 /// A running client. Dropping it kills its process group.
@@ -147,9 +148,14 @@ impl Drop for Process {
 
 /// Reads until the end, also if the log is full, so that the client never blocks.
 async fn copy_to_log(mut stderr: ChildStderr, mut log: Option<File>) -> Vec<u8> {
-    let (mut tail, mut chunk) = (Vec::new(), vec![0; TAIL_BYTES_MAX]);
+    let mut tail = Vec::new();
+    let mut chunk = vec![0; TAIL_BYTES_MAX];
     while let Ok(read @ 1..) = stderr.read(&mut chunk).await {
-        log = log.filter(|file| append(file, &chunk[..read]).unwrap_or(false));
+        if let Some(file) = &log
+            && !append(file, &chunk[..read]).unwrap_or(false)
+        {
+            log = None; // The log is full, or cannot be written.
+        }
         tail.extend_from_slice(&chunk[..read]);
         tail.drain(..tail.len().saturating_sub(TAIL_BYTES_MAX));
     }

@@ -137,7 +137,8 @@ impl Call {
     }
 
     pub(crate) fn too_long(&self) -> ClientError {
-        let (limit, call) = (self.answer_bytes_max() >> 20, quote(&self.line()));
+        let limit = self.answer_bytes_max() >> 20;
+        let call = quote(&self.line());
         let error = format!("the client's answer to {call} is longer than {limit} MiB");
         ClientError::new(error, "end each answer with a line break")
     }
@@ -149,7 +150,8 @@ impl Call {
             _ => return Err(self.no_answer(line)),
         };
         let wrong = |problem: &str, hint: String| {
-            let (call, line) = (quote(&self.line()), quote(line));
+            let call = quote(&self.line());
+            let line = quote(line);
             ClientError::new(format!("the client answered {call} with {line}, {problem}"), hint)
         };
         if fields.get("id").and_then(Value::as_u64) != Some(self.id) {
@@ -174,7 +176,8 @@ impl Call {
     }
 
     fn no_answer(&self, line: &[u8]) -> ClientError {
-        let (call, line) = (quote(&self.line()), quote(line));
+        let call = quote(&self.line());
+        let line = quote(line);
         let error = format!("the client printed \"{line}\", which is not an answer to {call}");
         if line.starts_with('{') {
             let example = format!(r#"{{"id":{},"result":"ok"}}"#, self.id);
@@ -199,9 +202,11 @@ impl Call {
         }
     }
 
-    /// A missing field never gets a default, because a wrong answer could accuse the system.
+    /// Reads the result of a successful operation. A missing field never gets a default, because
+    /// the checker could blame the system under test for the invented value.
     fn reply(&self, fields: &mut Map<String, Value>) -> Result<Reply, WrongField> {
-        let (flag, number) = (|it: Value| it.as_bool(), |it: Value| it.as_u64());
+        let flag = |it: Value| it.as_bool();
+        let number = |it: Value| it.as_u64();
         Ok(match self.request {
             Request::Put { .. } | Request::Delete { .. } | Request::Append { .. } => Reply::Done,
             Request::Get { .. } => {
