@@ -52,7 +52,8 @@ pub fn matches(
     words: &[OsString],
 ) -> Result<ArgMatches, clap::Error> {
     program().try_get_matches_from(words).or_else(|error| match error.kind() {
-        // Only help pages come from the changed parser, because errors also name commands.
+        // `with_groups` hides the commands from clap, so it serves only for help pages. Error
+        // messages must still be able to name commands.
         ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
             with_groups(program(), headings).try_get_matches_from(words)
         }
@@ -63,12 +64,13 @@ pub fn matches(
 /// Hides an unexpected word that follows `--user NAME`, because it is probably the password.
 fn without_password(mut error: clap::Error, words: &[OsString]) -> clap::Error {
     let words: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();
-    let parts: Vec<&str> = words
-        .iter()
-        .flat_map(|word| {
-            word.strip_prefix("--user=").map_or(vec![&**word], |name| vec!["--user", name])
-        })
-        .collect();
+    let mut parts: Vec<&str> = Vec::new();
+    for word in &words {
+        match word.strip_prefix("--user=") {
+            Some(name) => parts.extend(["--user", name]),
+            None => parts.push(word),
+        }
+    }
     let user = parts.windows(3).find(|it| it[0] == "--user" && !it[1].contains(':'));
     let Some(word) = user.map(|it| it[2]).filter(|word| !word.starts_with("--")) else {
         return error;
@@ -83,7 +85,7 @@ fn without_password(mut error: clap::Error, words: &[OsString]) -> clap::Error {
     error
 }
 
-/// Words that new users guess, and what they look for.
+/// Commands and options that new users guess, each with a tip that names the real way.
 const GUESSES: [(&str, &str); 6] = [
     ("--cacert", "--cert takes one file: 'cat client.crt client.key ca.crt > client.pem'"),
     ("--chaos", "'chaos-ctl up --kill-interval 15-30s' runs a cluster, and kills random nodes"),
@@ -108,7 +110,8 @@ fn with_next_step(mut error: clap::Error) -> clap::Error {
 /// Replaces the list of commands, for which clap has only one heading, by a text with groups.
 fn with_groups(program: Command, headings: &[Heading]) -> Command {
     let style = *program.get_styles().get_header();
-    let (mut summary, mut details) = (Vec::new(), String::new());
+    let mut summary = Vec::new();
+    let mut details = String::new();
     for (title, commands) in groups(&program, headings) {
         let names: Vec<&str> = commands.iter().map(Command::get_name).collect();
         summary.push(Command::new(title).about(names.join(", ")));
@@ -134,7 +137,8 @@ fn groups(program: &Command, headings: &[Heading]) -> Vec<(&'static str, Vec<Com
         if let Some(heading) = headings.iter().find(|it| it.first == command.get_name()) {
             groups.push((heading.title, Vec::new()));
         }
-        groups.last_mut().expect("the first command has a heading").1.push(command.clone());
+        let (_, commands) = groups.last_mut().expect("the first command has a heading");
+        commands.push(command.clone());
     }
     assert_eq!(groups.len(), headings.len(), "each heading names a visible command");
     groups

@@ -25,7 +25,8 @@ mod tests {
     #[test]
     fn write_whole_has_the_usual_mode_and_leaves_no_temporary_file() {
         let dir = tempfile::tempdir().unwrap();
-        let [file, taken] = ["file", "taken"].map(|name| dir.path().join(name));
+        let file = dir.path().join("file");
+        let taken = dir.path().join("taken");
         fs::write(&file, "old").unwrap();
         let usual = file.metadata().unwrap().permissions();
         write_whole(&file, b"new").unwrap();

@@ -68,10 +68,12 @@ pub fn counted(count: impl TryInto<u64>, noun: &str) -> String {
 /// Formats a number of bytes with three significant digits.
 pub fn binary_size(bytes: u64) -> String {
     const UNITS: [&str; 6] = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
-    let (mut size, mut unit) = (as_float(bytes), 0);
+    let mut size = as_float(bytes);
+    let mut unit = 0;
     // 999.5 and more would be rounded to four digits.
     while size >= 999.5 && unit + 1 < UNITS.len() {
-        (size, unit) = (size / 1024.0, unit + 1);
+        size /= 1024.0;
+        unit += 1;
     }
     let digits = match size {
         _ if unit == 0 => 0,

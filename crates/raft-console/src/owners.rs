@@ -5,10 +5,10 @@ use std::io;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, absolute};
 
-/// Adds the owner and the mode of `path` to an error about permissions. If the file is missing or hidden, the
-/// cause is the nearest directory above it that the process can see.
+/// Adds the owner and the mode of `path` to an error about permissions. If the file is missing or
+/// inaccessible, the error names the nearest directory above it that the process can see.
 pub fn name_owner(path: &Path, error: io::Error) -> io::Error {
-    // An error without a code has its own explanation.
+    // An error that does not come from the operating system has its own explanation.
     if error.kind() != io::ErrorKind::PermissionDenied || error.raw_os_error().is_none() {
         return error;
     }
@@ -21,7 +21,8 @@ pub fn name_owner(path: &Path, error: io::Error) -> io::Error {
     io::Error::new(error.kind(), text)
 }
 
-/// Reads the file itself, because a statically linked program cannot load the plugins of the C library.
+/// Looks the user up in `/etc/passwd` directly, because a statically linked program cannot load the
+/// plugins with which the C library finds users.
 fn user_name(uid: u32) -> Option<String> {
     let users = fs::read_to_string("/etc/passwd").ok()?;
     users.lines().find_map(|line| {

@@ -18,7 +18,8 @@ pub struct Completions {
 impl Completions {
     /// Returns the script for this program.
     pub fn run(&self, mut program: Command) -> String {
-        let (name, mut script) = (program.get_name().to_owned(), Vec::new());
+        let name = program.get_name().to_owned();
+        let mut script = Vec::new();
         clap_complete::generate(self.shell, &mut program, name, &mut script);
         String::from_utf8_lossy(&script).into_owned()
     }

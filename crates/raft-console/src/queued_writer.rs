@@ -2,8 +2,8 @@
 //!
 //! A terminal stops after Ctrl-S, a pipe is full when its reader hangs, and a file may be on a disk
 //! that hangs. A program that writes there must wait, and then serves no client, measures nothing
-//! and handles no signal. An [`QueuedWriter`] queues the text for a thread of its own, so that only this
-//! thread waits.
+//! and handles no signal. A [`QueuedWriter`] queues the text for a thread of its own, so that only
+//! this thread waits.
 
 use std::collections::VecDeque;
 use std::io::{self, Write};
@@ -34,7 +34,7 @@ struct QueueState {
     texts: VecDeque<Box<[u8]>>,
     /// The memory that `texts` take.
     bytes: usize,
-    /// Texts that were dropped since the last report of it.
+    /// Number of dropped texts that the thread has not reported yet.
     dropped: u64,
     /// Whether the thread is writing a text that is no longer in `texts`.
     writing: bool,
@@ -159,7 +159,8 @@ mod tests {
     }
 
     fn writer() -> (QueuedWriter, Receiver<Vec<u8>>, Receiver<u64>) {
-        let ((end, texts), (report, reports)) = (sync_channel(0), channel());
+        let (end, texts) = sync_channel(0);
+        let (report, reports) = channel();
         let writer = QueuedWriter::start(Reader(end), move |dropped| report.send(dropped).unwrap());
         (writer.unwrap(), texts, reports)
     }
@@ -180,7 +181,8 @@ mod tests {
         assert!(!writer.is_idle() && !writer.flush(Duration::from_millis(1)));
         let state = writer.shared.lock();
         assert!(state.bytes <= BYTES_MAX, "{}", state.bytes);
-        let (waiting, dropped) = (state.texts.len(), usize::try_from(state.dropped).unwrap());
+        let waiting = state.texts.len();
+        let dropped = usize::try_from(state.dropped).unwrap();
         drop(state);
         // The reader thread holds another text, which is no longer in the queue.
         assert_eq!(1 + waiting + dropped, count);

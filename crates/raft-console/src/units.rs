@@ -125,7 +125,8 @@ impl FromStr for DurationRange {
         let Some((low, high)) = text.split_once(['-', '–']) else {
             return text.parse::<HumanDuration>().map(|only| Self::exactly(only.0));
         };
-        let (low, high) = (low.trim(), high.trim());
+        let low = low.trim();
+        let high = high.trim();
         if low.is_empty() || high.is_empty() {
             return Err(fail("a bound is missing; write 15-30s or 500ms-2s".to_owned()));
         }
@@ -247,7 +248,8 @@ impl fmt::Display for DurationRange {
         if self.min == self.max {
             return HumanDuration(self.max).fmt(f);
         }
-        let ((min, min_unit), (max, max_unit)) = (in_time_units(self.min), in_time_units(self.max));
+        let (min, min_unit) = in_time_units(self.min);
+        let (max, max_unit) = in_time_units(self.max);
         if min_unit == max_unit || min == 0 {
             write!(f, "{min}-{max}{max_unit}")
         } else {

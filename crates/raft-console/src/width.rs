@@ -52,8 +52,9 @@ impl TextWidth {
 
     /// Folds a line. The lines after the first are indented by this number of columns.
     pub fn fold(self, line: &str, indent: usize) -> String {
-        let Some(columns) = self.columns.filter(|_| !self.fits(line)) else {
-            return line.to_owned();
+        let columns = match self.columns {
+            Some(columns) if !self.fits(line) => columns,
+            _ => return line.to_owned(),
         };
         let indent = if indent + TEXT_MIN <= columns { indent } else { 2 };
         fold(line, columns, indent)

@@ -66,9 +66,12 @@ fn parts(steps: &[Step]) -> Vec<Part<'static>> {
 impl Source {
     /// Reads a file.
     pub fn read(path: &Path) -> Result<Self, ConfigError> {
-        let (mut bytes, max) = (Vec::new(), MIB_MAX << 20);
-        let len = File::open(path).and_then(|file| file.take(max + 1).read_to_end(&mut bytes));
-        if len.map_err(|error| ConfigError::unreadable(path, error))? as u64 > max {
+        let mut bytes = Vec::new();
+        let max = MIB_MAX << 20;
+        let len = File::open(path)
+            .and_then(|file| file.take(max + 1).read_to_end(&mut bytes))
+            .map_err(|error| ConfigError::unreadable(path, error))?;
+        if len as u64 > max {
             return Err(ConfigError::unreadable(path, io::ErrorKind::FileTooLarge.into()));
         }
         Self::of_bytes(path, &bytes)
@@ -83,7 +86,7 @@ impl Source {
                 column: shown.chars().count() + 1,
                 text: shown.to_owned(),
             };
-            let place = Some(place).filter(|_| !before.is_empty());
+            let place = if before.is_empty() { None } else { Some(place) };
             ConfigError::new(path, place, &what).with_hint(hint)
         })?;
         Ok(Self { path: path.to_owned(), text })
@@ -158,17 +161,18 @@ impl Source {
 
     fn place(&self, error: &serde_yaml::Error) -> Option<Position> {
         let location = error.location()?;
-        let (line, column) = (location.line().max(1), location.column().max(1));
-        let is_there = |text: &&str| column <= text.chars().count() + 1;
-        if let Some(text) = self.lines().nth(line - 1).filter(is_there).filter(|it| !it.is_empty())
+        let line = location.line().max(1);
+        let column = location.column().max(1);
+        if let Some(text) = self.lines().nth(line - 1)
+            && column <= text.chars().count() + 1
+            && !text.is_empty()
         {
             return Some(Position { line, column, text: text.to_owned() });
         }
         // Something is missing at the end of the file, so the error shows the last non-empty line.
         let lines = self.lines().enumerate().take(line);
         let (last, text) = lines.filter(|(_, text)| !text.is_empty()).last()?;
-        let (line, column) = (last + 1, text.chars().count() + 1);
-        Some(Position { line, column, text: text.to_owned() })
+        Some(Position { line: last + 1, column: text.chars().count() + 1, text: text.to_owned() })
     }
 
     /// Explains why the text is not valid YAML.

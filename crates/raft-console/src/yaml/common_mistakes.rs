@@ -56,7 +56,8 @@ pub(super) fn within(lines: &[&str], line: usize) -> Option<Mistake> {
 fn wrong_first_character(line: usize, text: &str) -> Option<Mistake> {
     let begin = text.len() - text.trim_start().len();
     let mut signs = text[begin..].chars();
-    let (first, second) = (signs.next()?, signs.next()?);
+    let first = signs.next()?;
+    let second = signs.next()?;
     let reported =
         |what: String, hint: &str| Some(mistake(line, text, begin, &what, hint.to_owned()));
     if DASHES.contains(&first) {
@@ -97,7 +98,9 @@ fn bare(line: &str) -> String {
             Some(_) => bare.push('x'),
             None if symbol == '#' && begins => break,
             None => {
-                quote = Some(symbol).filter(|symbol| begins && ['"', '\''].contains(symbol));
+                if begins && ['"', '\''].contains(&symbol) {
+                    quote = Some(symbol);
+                }
                 bare.push(symbol);
             }
         }
@@ -146,9 +149,9 @@ fn misread_value(before: &str, value: &str) -> Option<&'static str> {
     if begins && is_ipv6(value) {
         return Some("an IPv6 address without quotes: YAML reads `[` as a list");
     }
-    let is_read = is_in_brackets || begins && value.starts_with('{');
+    let is_brace_special = is_in_brackets || begins && value.starts_with('{');
     let has_placeholder = value.contains("{id}") || value.contains("{name}");
-    (is_read && has_placeholder)
+    (is_brace_special && has_placeholder)
         .then_some("a placeholder without quotes: YAML reads `{` as a mapping")
 }
 

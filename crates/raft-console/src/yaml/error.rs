@@ -23,7 +23,10 @@ pub struct ConfigError {
 impl fmt::Debug for ConfigError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{self}")?;
-        self.hint().map_or(Ok(()), |hint| write!(f, "\nhint: {hint}"))
+        if let Some(hint) = self.hint() {
+            write!(f, "\nhint: {hint}")?;
+        }
+        Ok(())
     }
 }
 

@@ -16,8 +16,10 @@ pub(super) fn start_of_unfinished(what: &str) -> Option<(usize, usize)> {
     let (_, begun) = what.split_once("while scanning a ")?;
     let (kind, place) = begun.split_once(" at line ")?;
     let (line, column) = place.split_once(" column ")?;
-    let is_told = ["simple key", "quoted scalar"].contains(&kind);
-    Some((line.parse().ok()?, column.parse().ok()?)).filter(|_| is_told)
+    if !["simple key", "quoted scalar"].contains(&kind) {
+        return None;
+    }
+    Some((line.parse().ok()?, column.parse().ok()?))
 }
 
 /// The beginnings of the parser's messages about invalid YAML, with our own messages and hints.

@@ -17,8 +17,10 @@ pub(super) const NESTING_MAX: usize = 200;
 pub(super) fn find_excess(text: &str) -> Option<(usize, usize)> {
     let mut parser = MaybeUninit::<yaml::yaml_parser_t>::uninit();
     let mut event = MaybeUninit::<yaml::yaml_event_t>::uninit();
-    let (parser, event) = (parser.as_mut_ptr(), event.as_mut_ptr());
-    let (mut depth, mut excess) = (0_usize, None);
+    let parser = parser.as_mut_ptr();
+    let event = event.as_mut_ptr();
+    let mut depth = 0_usize;
+    let mut excess = None;
     // SAFETY: the parser is initialized before its first use, does not move, and is deleted before
     // `text` is released. An event is read only after a successful step, and is deleted once.
     unsafe {
@@ -26,7 +28,8 @@ pub(super) fn find_excess(text: &str) -> Option<(usize, usize)> {
         yaml::yaml_parser_set_encoding(parser, yaml::YAML_UTF8_ENCODING);
         yaml::yaml_parser_set_input_string(parser, text.as_ptr(), text.len() as u64);
         while excess.is_none() && yaml::yaml_parser_parse(parser, event).ok {
-            let (kind, start) = ((*event).type_, (*event).start_mark);
+            let kind = (*event).type_;
+            let start = (*event).start_mark;
             yaml::yaml_event_delete(event);
             match kind {
                 yaml::YAML_SEQUENCE_START_EVENT | yaml::YAML_MAPPING_START_EVENT => depth += 1,
@@ -34,7 +37,9 @@ pub(super) fn find_excess(text: &str) -> Option<(usize, usize)> {
                 yaml::YAML_STREAM_END_EVENT => break,
                 _ => (),
             }
-            excess = (depth > NESTING_MAX).then_some(start);
+            if depth > NESTING_MAX {
+                excess = Some(start);
+            }
         }
         yaml::yaml_parser_delete(parser);
     }
