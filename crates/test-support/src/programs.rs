@@ -48,14 +48,14 @@ pub fn works(command: &mut Command) -> bool {
     false
 }
 
-/// The path of a program of this workspace, which has the present sources.
+/// The path of a program of this workspace. Builds the program first if it may be out of date.
 pub fn built(name: &str) -> PathBuf {
     // Cargo builds the programs of the tested package, but no others.
     let is_own = env::var_os("CARGO_PKG_NAME").is_some_and(|package| package == name);
-    if is_own { build_dir() } else { UP_TO_DATE.clone() }.join(name)
+    if is_own { build_dir().join(name) } else { UP_TO_DATE.join(name) }
 }
 
-/// The same for an example.
+/// Like [`built`], for an example.
 pub fn example(name: &str) -> PathBuf {
     UP_TO_DATE.join("examples").join(name)
 }
@@ -64,8 +64,8 @@ fn build_dir() -> PathBuf {
     env::current_exe().unwrap().ancestors().nth(2).unwrap().to_owned()
 }
 
-/// The build directory, after a build. With other targets than those of `cargo test --workspace`, cargo
-/// would compile many crates again.
+/// The build directory. The first use builds the workspace, with the same targets as
+/// `cargo test --workspace`. With other targets, cargo would compile many crates again.
 static UP_TO_DATE: LazyLock<PathBuf> = LazyLock::new(|| {
     let dir = build_dir();
     let profile = dir.file_name().filter(|name| *name != "debug").unwrap_or("test".as_ref());

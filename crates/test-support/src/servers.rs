@@ -46,7 +46,8 @@ pub fn cluster_yaml(name: &str, ports: &[u16]) -> String {
 pub fn free_ports(count: usize) -> (Vec<u16>, Vec<TcpListener>) {
     static NEXT: AtomicU16 = AtomicU16::new(0);
     let start = u16::try_from(std::process::id() % 900).unwrap() * 11;
-    let (mut ports, mut reservations) = (Vec::new(), Vec::new());
+    let mut ports = Vec::new();
+    let mut reservations = Vec::new();
     while ports.len() < count {
         let port = 20_000 + (start + NEXT.fetch_add(1, Ordering::Relaxed)) % 10_000;
         let Ok(reservation) = TcpListener::bind(("127.0.0.2", port)) else { continue };
