@@ -27,7 +27,9 @@ impl Launcher {
         }
         if let Some(Disk { data, dir, strict_names, .. }) = &self.disk {
             args.extend(["--disk".into(), data.into(), dir.into()]);
-            args.extend(strict_names.then(|| "--strict-names".into()));
+            if *strict_names {
+                args.push("--strict-names".into());
+            }
         }
         args.push("--".into());
         args.extend_from_slice(command);
@@ -45,7 +47,8 @@ impl Launcher {
                     launcher.redirects.insert(port.parse().ok()?, proxy.parse().ok()?);
                 }
                 "--disk" => {
-                    let (data, dir) = (args.next()?.into(), args.next()?.into());
+                    let data = args.next()?.into();
+                    let dir = args.next()?.into();
                     launcher.disk =
                         Some(Disk { data, dir, strict_names: false, keeps_new_files: false });
                 }

@@ -1,4 +1,4 @@
-//! Tries whether this machine lets a launcher intercept calls.
+//! Checks whether this machine lets a launcher intercept calls.
 
 use std::ffi::OsString;
 use std::io;
@@ -21,9 +21,11 @@ pub fn check(chaos_ctl: &Path) -> Result<(), String> {
     tried.map_err(|error| format!("could not try a launcher, {}: {error}", chaos_ctl.display()))?
 }
 
+/// The outer error means that the check could not run. The inner error is its negative result.
 fn try_redirect(chaos_ctl: &Path) -> io::Result<Result<(), String>> {
     let listen = || TcpListener::bind((Ipv4Addr::LOCALHOST, 0));
-    let (real, proxy) = (listen()?, listen()?);
+    let real = listen()?;
+    let proxy = listen()?;
     let target = real.local_addr()?;
     let launcher =
         Launcher { redirects: [(target.port(), proxy.local_addr()?)].into(), disk: None };

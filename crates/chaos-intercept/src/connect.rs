@@ -43,10 +43,9 @@ impl Redirects {
             return Ok(Reply::Fail(Errno::FAULT));
         }
         let Some(target) = parse_address(&address) else { return Ok(Reply::Continue) };
-        let (Some(&proxy), Some(real)) = (self.0.get(&target.port()), on_this_machine(target))
-        else {
-            return Ok(Reply::Continue);
-        };
+        let Some(real) = on_this_machine(target) else { return Ok(Reply::Continue) };
+        let Some(&proxy) = self.0.get(&target.port()) else { return Ok(Reply::Continue) };
+
         let socket = match caller.duplicate(caller.int(0)) {
             Ok(socket) => socket,
             Err(error) if error.raw_os_error() == Some(libc::EBADF) => {
@@ -62,19 +61,24 @@ impl Redirects {
         if sockopt::socket_type(&socket) != Ok(SocketType::STREAM) || !caller.is_waiting() {
             return Ok(Reply::Continue);
         }
-        // A proxy always accepts. A kernel without socket diagnostics finds no listener at all, not
-        // even the proxy, and then the proxy gets the connection.
+
+        // A proxy accepts even while its target is down, so the launcher refuses in its place. A
+        // kernel without socket diagnostics finds no listener at all, not even the proxy. The proxy
+        // then gets the connection.
         if matches!(has_listener(real), Ok(false)) && matches!(has_listener(proxy), Ok(true)) {
             return Ok(Reply::Fail(Errno::CONNREFUSED));
         }
-        Ok(connect(&socket, target, proxy).map_or_else(Reply::Fail, |()| Reply::Return(0)))
+        match connect(&socket, target, proxy) {
+            Ok(()) => Ok(Reply::Return(0)),
+            Err(errno) => Ok(Reply::Fail(errno)),
+        }
     }
 }
 
 fn connect(socket: &OwnedFd, target: SocketAddr, proxy: SocketAddr) -> Result<(), Errno> {
     let ip = match (target, proxy.ip()) {
         (SocketAddr::V6(_), IpAddr::V4(ip)) => {
-            // This fails for a bound socket. If it matters, `connect` fails too.
+            // A bound socket refuses this option. If it then stays IPv6-only, `connect` fails too.
             sockopt::set_ipv6_v6only(socket, false).ok();
             ip.to_ipv6_mapped().into()
         }

@@ -11,7 +11,8 @@
 //! | `complete` | The copies are complete. Its time is that of the last sync of everything. |
 //! | `refusal` | why the copies are not complete |
 //!
-//! The loss of completeness is the *removal* of a file, because that works on a full disk too.
+//! The launcher marks the copies as incomplete by *removing* `complete`, because a removal works on
+//! a full disk too.
 
 mod content;
 mod faults;
@@ -77,13 +78,13 @@ pub struct Lost {
 /// A fact about a file or directory, beside its copy.
 #[derive(Clone, Copy, Debug)]
 enum Mark {
-    /// It loses nothing.
+    /// A power loss leaves the file or directory unchanged.
     Exempt,
-    /// The node has opened it with `O_SYNC` or `O_DSYNC`.
+    /// The node has opened the file with `O_SYNC` or `O_DSYNC`.
     Synchronous,
-    /// The node could also write to it without these flags.
+    /// The file is `Synchronous`, but the node could also write to it without these flags.
     Mixed,
-    /// The node has truncated it since its last sync. The mark contains the shortest length.
+    /// The node has truncated the file since its last sync. The mark contains the shortest length.
     Truncated,
 }
 
@@ -120,11 +121,15 @@ impl Disk {
             return Err(PowerLossError::Refused(reason.unwrap_or_else(unknown)));
         };
         let all_synced = complete.modified()?;
-        // Such a file came from outside the data directory.
+        // A file that is older than the last sync of everything, but has no copy, came from outside
+        // the data directory.
         let is_old = |id: FileId| id.born() < all_synced && !self.copy_of(id).exists();
         let tree = Tree::read(&self.data)?;
-        let names = self.strict_names.then(|| self.names_after_loss(&tree, is_old)).transpose()?;
-        let (mut lost, mut random) = (Lost::default(), seed.map(ChaCha8Rng::seed_from_u64));
+        let names =
+            if self.strict_names { Some(self.names_after_loss(&tree, is_old)?) } else { None };
+
+        let mut lost = Lost::default();
+        let mut random = seed.map(ChaCha8Rng::seed_from_u64);
         for (path, file) in tree.paths() {
             let name = path.strip_prefix(&self.data).unwrap_or(&path).display();
             if self.has(Mark::Mixed, file.id) {
@@ -143,6 +148,7 @@ impl Disk {
                 }
             }
         }
+
         if let Some(names) = names {
             let below_data =
                 |path: PathBuf| path.strip_prefix(&self.data).unwrap_or(&path).to_owned();
@@ -196,8 +202,8 @@ impl Disk {
         self.has(Mark::Exempt, id)
     }
 
-    /// Refuses power losses until the next start. The first reason stays. The node gets the space of
-    /// the copies, and notices nothing.
+    /// Refuses power losses until the next start, and keeps the first reason. Removes the copies,
+    /// which frees their space for the node. The node sees no error.
     fn refuse(&self, reason: &str) {
         self.remove_copies();
         let file = own_file().create_new(true).open(self.refusal());
@@ -208,7 +214,8 @@ impl Disk {
         self.refuse(&format!("the launcher could not record the node's durable data: {error}"));
     }
 
-    /// Makes everything durable and forgets the past, while no process of the node exists.
+    /// Makes everything durable, and clears all marks and an earlier refusal. No process of the
+    /// node may exist.
     fn reset(&self) {
         fs::remove_file(self.refusal()).ok();
         if let Err(error) = self.try_reset() {
@@ -238,8 +245,8 @@ impl Disk {
         Ok(ids)
     }
 
-    /// Copies all files and names. Returns a time after the birth of all files that existed before,
-    /// and not after that of any later file.
+    /// Copies all files and names. Returns a time that separates old from new files: a file from
+    /// before the call has an earlier birth time, and a file from after the call does not.
     fn copy_all(&self) -> io::Result<SystemTime> {
         let began = SystemTime::now();
         let mut copied = BTreeSet::new();
@@ -289,7 +296,8 @@ impl Disk {
         Ok(())
     }
 
-    /// The shortest length to which the node has truncated a file since its last sync, or the maximum.
+    /// The shortest length to which the node has truncated a file since its last sync. `u64::MAX`
+    /// if there was no truncation.
     fn shortest_length(&self, id: FileId) -> io::Result<u64> {
         let bytes = if_found(fs::read(self.path_of(Mark::Truncated, id)))?.unwrap_or_default();
         Ok(bytes.try_into().map_or(u64::MAX, u64::from_le_bytes))
@@ -297,7 +305,10 @@ impl Disk {
 
     /// The durable content of a file, which is empty before its first sync.
     fn durable(&self, id: FileId) -> io::Result<File> {
-        if_found(File::open(self.copy_of(id)))?.map_or_else(|| File::open("/dev/null"), Ok)
+        match if_found(File::open(self.copy_of(id)))? {
+            Some(copy) => Ok(copy),
+            None => File::open("/dev/null"),
+        }
     }
 
     /// Gives a file its durable content, and with `random` a part of its changes. Returns the number of
@@ -335,7 +346,8 @@ impl Disk {
     }
 }
 
-/// Waits until new files get at least this time. Their clock advances only with the kernel's tick.
+/// Waits until new files get a birth time of at least `time`. The clock for file times lags,
+/// because it advances only with the kernel's tick.
 fn await_file_time(time: SystemTime) {
     const WAITS_MAX: usize = 50;
     for _ in 0..WAITS_MAX {

@@ -86,7 +86,8 @@ const RULES: &[Rule] = &[
 impl Call {
     /// The kind of the call with this number.
     pub(crate) fn of(number: i32) -> Option<Self> {
-        RULES.iter().find(|rule| rule.0 == libc::c_long::from(number)).map(|rule| rule.1)
+        let wanted = libc::c_long::from(number);
+        RULES.iter().find(|(number, ..)| *number == wanted).map(|(_, call, _)| *call)
     }
 
     fn is_needed_by(self, launcher: &Launcher) -> bool {
@@ -117,10 +118,11 @@ pub(crate) fn install(launcher: &Launcher) -> Result<Listener, String> {
     })
 }
 
-/// The program kills a process at its first call of another architecture, such as 32-bit x86.
+/// Compiles the rules to BPF. The filter kills a process at its first call of another architecture,
+/// such as 32-bit x86.
 fn compile(launcher: &Launcher, arch: TargetArch) -> Result<BpfProgram, BackendError> {
     let mut calls = BTreeMap::new();
-    for (number, _, flags) in RULES.iter().filter(|rule| rule.1.is_needed_by(launcher)) {
+    for (number, _, flags) in RULES.iter().filter(|(_, call, _)| call.is_needed_by(launcher)) {
         let (argument, flags) = flags.unwrap_or_default();
         let rules = flags.iter().map(|flag| {
             let flag = u64::from(flag.cast_unsigned());
@@ -132,12 +134,12 @@ fn compile(launcher: &Launcher, arch: TargetArch) -> Result<BpfProgram, BackendE
         let number = &i64::from(*number);
         calls.insert(*number, rules.collect::<Result<_, _>>()?);
     }
-    // seccompiler has no action for notifications, so `Trace` takes its place until the end.
+    // seccompiler has no action for notifications, so the loop below replaces the action `Trace`.
     let filter = SeccompFilter::new(calls, SeccompAction::Allow, SeccompAction::Trace(0), arch)?;
     let mut program = REFUSE_X32.to_vec();
     program.extend(BpfProgram::try_from(filter)?);
     for instruction in &mut program {
-        if (instruction.code, instruction.k) == (RETURN, libc::SECCOMP_RET_TRACE) {
+        if instruction.code == RETURN && instruction.k == libc::SECCOMP_RET_TRACE {
             instruction.k = libc::SECCOMP_RET_USER_NOTIF;
         }
     }

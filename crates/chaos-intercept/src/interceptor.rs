@@ -18,7 +18,8 @@ use crate::filter::Call;
 use crate::print_error;
 use crate::sys::Listener;
 
-/// The log of a node gets this line, because a program that needs these calls exits with an error of its own.
+/// A line for the log of a node. A program that needs these calls exits with an error of its own,
+/// which does not name the filter as the cause.
 const NO_ASYNCHRONOUS_IO: &str =
     "the filter of chaos-ctl refuses AIO and io_uring, because it cannot see their operations";
 
@@ -78,7 +79,10 @@ impl Interceptor {
                     *LAST_INTERRUPTION.lock() = Some(Instant::now());
                     continue;
                 }
-                Err(error) => return print_error(&format!("could not receive a call: {error}")),
+                Err(error) => {
+                    print_error(&format!("could not receive a call: {error}"));
+                    return;
+                }
             };
             let mut threads = self.threads.lock();
             threads.idle -= 1;
@@ -104,10 +108,11 @@ impl Interceptor {
 
     fn on_call(&self, call: Option<Call>, caller: &Caller<'_>) -> Reply {
         match (call, &self.disk) {
-            // Programs know both errors from kernels without these functions, and use other calls.
+            // A kernel without these features also returns ENOSYS and EOPNOTSUPP, so programs fall
+            // back to other calls.
             (Some(Call::IoUring | Call::AioSetup), _) => {
-                static TOLD: Once = Once::new();
-                TOLD.call_once(|| print_error(NO_ASYNCHRONOUS_IO));
+                static PRINTED: Once = Once::new();
+                PRINTED.call_once(|| print_error(NO_ASYNCHRONOUS_IO));
                 Reply::Fail(Errno::NOSYS)
             }
             (Some(Call::FastOpen), _) => Reply::Fail(Errno::OPNOTSUPP),

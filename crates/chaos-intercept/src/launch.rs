@@ -35,12 +35,15 @@ pub(crate) fn run(launcher: Launcher, command: &[OsString]) -> Result<ExitCode, 
     take_charge().map_err(|error| format!("could not set up the launcher: {error}"))?;
     let disk = launcher.disk.clone().map(|disk| Arc::new(RunningDisk::open(disk)));
     let has_filter = launcher != Launcher::default();
-    let ending = start(launcher, disk.as_ref(), command)
-        .map(|child| child.map_or(Ending::Code(NOT_STARTED), |child| supervise(parent, child)));
+    let ending = start(launcher, disk.as_ref(), command).map(|child| match child {
+        Some(child) => supervise(parent, child),
+        None => Ending::Code(NOT_STARTED),
+    });
+
     let has_failed = matches!(ending, Ok(Ending::Code(1..) | Ending::Signal(libc::SIGABRT)));
-    let is_excused = has_filter && has_failed && was_just_interrupted();
+    let was_interrupted = has_filter && has_failed && was_just_interrupted();
     kill_descendants();
-    if is_excused {
+    if was_interrupted {
         print_error(INTERRUPTED);
     }
     if let Some(disk) = disk {
@@ -54,7 +57,7 @@ pub(crate) fn run(launcher: Launcher, command: &[OsString]) -> Result<ExitCode, 
 
 /// Makes sure that the launcher outlives its descendants, and learns of its parent's death.
 fn take_charge() -> nix::Result<()> {
-    // This includes the SIGHUP for a process group that is orphaned while it is stopped.
+    // The blocked signals include the SIGHUP for a process group that is orphaned while stopped.
     SigSet::all().thread_block()?;
     sys::reset_signal(libc::SIGCHLD);
     // This fails only for the leader of a session, which leads its group already.
@@ -77,8 +80,10 @@ fn start(
         return Ok(spawn(&mut process));
     }
     let (listener, child) = spawn_filtered(launcher.clone(), process)?;
-    disk.map_or(Ok(()), RunningDisk::start)
-        .and_then(|()| Interceptor::start(listener, Redirects(launcher.redirects), disk.cloned()))
+    if let Some(disk) = disk {
+        disk.start().map_err(|error| no_thread(&error))?;
+    }
+    Interceptor::start(listener, Redirects(launcher.redirects), disk.cloned())
         .map_err(|error| no_thread(&error))?;
     Ok(child)
 }
@@ -121,8 +126,10 @@ fn supervise(parent: Pid, command: Pid) -> Ending {
     const KILLED: Ending = Ending::Signal(libc::SIGKILL);
     let awaited =
         SigSet::from_iter([KILL_REQUEST, Signal::SIGTERM, Signal::SIGCHLD, Signal::SIGCONT]);
-    let (mut is_terminating, mut ending) = (false, None);
-    // The kernel also sends the signal if only a thread of the parent ends.
+    let mut is_terminating = false;
+    let mut ending = None;
+    // The kernel sends the parent-death signal even if only a thread of the parent ends. So only a
+    // new parent shows that the old parent is dead.
     while getppid() == parent {
         match awaited.wait().expect("the set is valid") {
             KILL_REQUEST => return KILLED,
@@ -168,8 +175,8 @@ fn reap(mut on_exit: impl FnMut(Pid, Ending)) -> bool {
     }
 }
 
-/// A scan can miss a new process. That process becomes a child when its ancestors are dead, and a
-/// later scan finds it.
+/// Kills and reaps processes until the launcher has no child. A scan can miss a new process. That
+/// process becomes a child of the launcher when its ancestors are dead, and a later scan finds it.
 fn kill_descendants() {
     while reap(|_, _| ()) {
         for process in processes::descendants(getpid()) {

@@ -31,7 +31,7 @@ pub(crate) struct Descendant {
 /// * SIGSTOP and SIGCONT also stop and continue the launcher.
 /// * The launcher passes on the first SIGTERM, as soon as it is not stopped.
 pub fn signal(launcher: i32, signal: Signal) {
-    // In a signal, smaller numbers stand for other processes.
+    // For `kill`, the pid 1 is init, and 0 and negative numbers stand for whole sets of processes.
     if launcher <= 1 {
         return;
     }
@@ -74,8 +74,8 @@ fn kill_all(launcher: Pid) {
     killpg(launcher, Signal::SIGSTOP).ok();
     let found = descendants(launcher);
     if found.is_empty() {
-        // The launcher may not be ready for a request yet. A child that it is forking gets both
-        // signals of the group, and never runs.
+        // The launcher may not be ready for `KILL_REQUEST` yet. A child that it is forking gets
+        // both the SIGSTOP and the SIGKILL of the group, and never runs.
         killpg(launcher, Signal::SIGKILL).ok();
         return;
     }
@@ -116,5 +116,7 @@ fn read_stat(pid: Pid) -> Option<(Pid, Descendant)> {
     let fields = str::from_utf8(stat.rsplit(|byte| *byte == b')').next()?).ok()?;
     let mut numbers =
         fields.split_whitespace().skip(1).map(|it| it.parse().ok().map(Pid::from_raw));
-    Some((numbers.next()??, Descendant { pid, group: numbers.next()?? }))
+    let parent = numbers.next()??;
+    let group = numbers.next()??;
+    Some((parent, Descendant { pid, group }))
 }

@@ -88,12 +88,13 @@ fn checked(result: i32) -> io::Result<i32> {
 /// before Linux 6.5, and on a file system that does not tell.
 pub(crate) fn is_dirty(file: &File, offset: u64, length: u64) -> bool {
     const CACHESTAT: libc::c_long = 451;
-    // The numbers of pages that are cached, dirty, being written, evicted and recently evicted.
-    let (range, mut pages) = ([offset, length], [0_u64; 5]);
+    let range = [offset, length];
+    let mut pages = [0_u64; 5];
     // SAFETY: both arrays have the layout of the kernel's structures, which it uses only during the call.
     let result =
         unsafe { libc::syscall(CACHESTAT, file.as_raw_fd(), &raw const range, &raw mut pages, 0) };
-    result == 0 && pages[1] + pages[2] > 0
+    let [_cached, dirty, in_writeback, _evicted, _recently_evicted] = pages;
+    result == 0 && dirty + in_writeback > 0
 }
 
 /// Lets a command begin without blocked signals, and die with the thread that starts it.

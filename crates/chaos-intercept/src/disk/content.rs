@@ -19,7 +19,8 @@ pub(super) fn make_equal(source: &File, target: &File) -> io::Result<u64> {
     update(source, target, |_, _| true)
 }
 
-/// The same, but `target` gets only the blocks that `is_wanted` selects by their content and offset.
+/// Like [`make_equal`], but `target` gets only the blocks that `is_wanted` selects by their content
+/// and offset.
 pub(super) fn update(
     source: &File,
     target: &File,
@@ -49,9 +50,10 @@ pub(super) fn compare(
     target: &File,
     mut on_change: impl FnMut(&[u8], u64) -> io::Result<()>,
 ) -> io::Result<u64> {
-    let (mut new, mut old) =
-        (Chunks::new(source, source_length), Chunks::new(target, target.metadata()?.len()));
-    let (mut offset, mut differed) = (0, 0);
+    let mut new = Chunks::new(source, source_length);
+    let mut old = Chunks::new(target, target.metadata()?.len());
+    let mut offset = 0;
+    let mut differed = 0;
     while let Some(data) =
         [new.next_data(offset)?, old.next_data(offset)?].into_iter().flatten().min()
     {
@@ -62,10 +64,11 @@ pub(super) fn compare(
             if new.padded_block(start) == old.padded_block(start) {
                 continue;
             }
-            let (new, old) = (new.block(start), old.block(start));
-            let changed = new.iter().zip(old).filter(|(new, old)| new != old).count();
-            differed += (changed + new.len().abs_diff(old.len())) as u64;
-            on_change(new, offset + start as u64)?;
+            let new_block = new.block(start);
+            let old_block = old.block(start);
+            let changed = new_block.iter().zip(old_block).filter(|(a, b)| a != b).count();
+            differed += (changed + new_block.len().abs_diff(old_block.len())) as u64;
+            on_change(new_block, offset + start as u64)?;
         }
         offset += CHUNK_BYTES as u64;
     }
@@ -141,7 +144,8 @@ mod tests {
     #[test]
     fn copy_follows_random_writes_and_truncations() {
         let mut random = ChaCha8Rng::seed_from_u64(1);
-        let (source, target) = (tempfile::tempfile().unwrap(), tempfile::tempfile().unwrap());
+        let source = tempfile::tempfile().unwrap();
+        let target = tempfile::tempfile().unwrap();
         for step in 0..300 {
             for _ in 0..random.random_range(1..4) {
                 let offset = random.random_range(0..400_000);
@@ -160,7 +164,8 @@ mod tests {
     /// Reading the holes of this file would take minutes.
     #[test]
     fn holes_are_skipped() {
-        let (source, target) = (tempfile::tempfile().unwrap(), tempfile::tempfile().unwrap());
+        let source = tempfile::tempfile().unwrap();
+        let target = tempfile::tempfile().unwrap();
         source.write_all_at(b"begin", 0).unwrap();
         source.write_all_at(b"end", 1 << 40).unwrap();
         make_equal(&source, &target).unwrap();

@@ -93,9 +93,11 @@ impl SyncFaults {
             state.control = control;
             self.changed.notify_all();
         }
-        let (generation, unsynced_bytes) =
-            (state.control.generation.unwrap_or(0), state.unsynced.values().sum());
-        let ledger = Ledger { generation, unsynced_bytes, ..state.ledger };
+        let ledger = Ledger {
+            generation: state.control.generation.unwrap_or(0),
+            unsynced_bytes: state.unsynced.values().sum(),
+            ..state.ledger
+        };
         drop(state);
         if *written != Some(ledger) {
             let text = serde_json::to_vec(&ledger).expect("plain data becomes JSON");
@@ -119,6 +121,7 @@ impl SyncFaults {
             let control = state.control.clone();
             self.changed.wait_while_for(&mut state, |state| state.control == control, delay);
         }
+
         while state.control.sync_hangs {
             let control = state.control.clone();
             let measured = MutexGuard::unlocked(&mut state, &unsynced);
@@ -132,6 +135,7 @@ impl SyncFaults {
             }
             self.changed.wait_while(&mut state, |state| state.control == control);
         }
+
         if state.control.sync_error && can_fail {
             state.ledger.syncs_failed += 1;
             return None;

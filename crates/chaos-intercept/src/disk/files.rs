@@ -54,7 +54,8 @@ impl fmt::Display for FileId {
     }
 }
 
-/// Refers to a file under any name or none. While it exists, no other file gets the inode number.
+/// Refers to a file, even after the file is renamed or removed. While the handle exists, no other
+/// file gets the inode number.
 #[derive(Debug)]
 pub(super) struct Handle {
     fd: OwnedFd,

@@ -18,7 +18,8 @@ pub(super) fn synced_ranges(
     caller: &Caller<'_>,
     data: &Path,
 ) -> io::Result<Vec<(Handle, Range<u64>)>> {
-    let (start, end) = (caller.word(0), caller.word(0).saturating_add(caller.word(1)));
+    let start = caller.word(0);
+    let end = start.saturating_add(caller.word(1));
     let maps = fs::read(caller.path("maps"))?;
     let mut files = Vec::new();
     for mapping in SharedMapping::all(&maps).filter(|it| start < it.end && it.start < end) {
@@ -62,7 +63,7 @@ pub(super) fn with_unsynced_writers(files: &BTreeSet<FileId>) -> BTreeSet<FileId
             let info = fs::read_to_string(dir.join("fdinfo").join(link.file_name()?)).ok()?;
             let field = |name| Some(info.lines().find_map(|line| line.strip_prefix(name))?.trim());
             let flags = i32::from_str_radix(field("flags:")?, 8).ok()?;
-            // The node may have used the number for another file meanwhile.
+            // The node may have reused the descriptor for another file meanwhile.
             let is_same = field("ino:")?.parse() == Ok(id.inode);
             let is_buffered =
                 flags & libc::O_ACCMODE != libc::O_RDONLY && flags & libc::O_DSYNC == 0;
@@ -105,7 +106,8 @@ impl<'a> SharedMapping<'a> {
 
     fn parse(line: &'a [u8]) -> Option<Self> {
         let mut fields = line.splitn(6, |byte| *byte == b' ');
-        let (range, permissions) = (fields.next()?, fields.next()?);
+        let range = fields.next()?;
+        let permissions = fields.next()?;
         if !permissions.ends_with(b"s") {
             return None;
         }

@@ -59,7 +59,8 @@ impl Disk {
                 names.entry(name.clone()).or_insert(*file);
             }
         }
-        // A launcher copies such files at its exit, unless it is killed itself.
+        // A removed file that is exempt can come back only from a copy. The launcher makes that
+        // copy and clears the mark at its exit, unless the launcher itself is killed.
         let present: BTreeSet<_> = tree.files.values().map(|file| file.id).collect();
         if names.values().any(|file| !present.contains(&file.id) && self.is_exempt(file.id)) {
             let reason = "the node removed a file that it wrote with O_SYNC, and no copy exists";
@@ -76,7 +77,8 @@ impl Disk {
     ) -> io::Result<BTreeSet<PathBuf>> {
         let mut sources: BTreeMap<_, _> =
             tree.paths().map(|(path, file)| (file.id, path)).collect();
-        // Each missing file first gets a temporary name, because its source may have to go.
+        // Each missing file first gets a temporary name, because the next step may remove the name
+        // that the file has now.
         let mut renames = Vec::new();
         for ((dir, name), file) in missing_in(&tree.files, names) {
             let temporary = tree.dirs[&dir].join(format!(".power-loss-{}", renames.len()));
@@ -91,12 +93,14 @@ impl Disk {
             }
             renames.push((temporary, tree.dirs[&dir].join(name)));
         }
+
         let mut changed = BTreeSet::new();
         for ((dir, name), _) in missing_in(names, &tree.files) {
             let path = tree.dirs[&dir].join(name);
             fs::remove_file(&path)?;
             changed.insert(path);
         }
+
         for (temporary, path) in renames {
             // A directory or a symbolic link may have taken the name.
             if if_found(fs::symlink_metadata(&path))?.is_some() {
@@ -110,7 +114,7 @@ impl Disk {
     }
 }
 
-/// Reads the tree until no rename can have hidden a file.
+/// Reads the tree until two reads in a row agree. A single read may miss a file during its rename.
 fn read_unchanging(root: &Path) -> io::Result<Tree> {
     let mut last = Tree::read(root)?;
     for _ in 0..READS_MAX {

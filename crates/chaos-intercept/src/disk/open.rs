@@ -1,7 +1,9 @@
-//! Finds the file that a node truncates, and opens a file with `O_SYNC` or `O_DSYNC` in its place.
+//! Handles the intercepted `open` calls: finds the file that a call truncates, and opens files with
+//! `O_SYNC` or `O_DSYNC` on behalf of the node.
 //!
-//! Writes to such a file are durable without a sync call, so the launcher must know the file. It does
-//! not see the result of a call that the kernel executes, and the node may rename the file at once.
+//! Writes with these flags are durable without a sync call, so the launcher must know the file. It
+//! cannot leave the call to the kernel: it would not see the result, and the node may rename the
+//! file at once.
 
 use std::ffi::{CStr, OsStr};
 use std::os::fd::OwnedFd;
@@ -68,16 +70,18 @@ impl OpenRequest {
         Ok(match call {
             DiskCall::Openat => Some(plain(caller.int(0), 1)),
             DiskCall::Openat2 => {
+                // `struct open_how` has three words: flags, mode and resolve.
                 let how = caller.memory(caller.word(2), 24)?;
                 let word = |place: usize| Some(u64::from_ne_bytes(*how.as_chunks().0.get(place)?));
-                (|| {
+                let parse = || {
                     Some(Self {
                         flags: word(0)?.try_into().ok()?,
                         mode: word(1)?.try_into().ok()?,
                         resolve: Some(ResolveFlags::from_bits_retain(word(2)?)),
                         ..plain(caller.int(0), 1)
                     })
-                })()
+                };
+                parse()
             }
             #[cfg(target_arch = "x86_64")]
             DiskCall::Open => Some(plain(libc::AT_FDCWD, 0)),
@@ -127,7 +131,8 @@ pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<Opened> {
     let dir = if ignores_dir { "cwd".to_owned() } else { format!("fd/{}", request.dir) };
     let dir = rustix::fs::open(caller.path(&dir), OFlags::PATH | OFlags::CLOEXEC, Mode::empty())?;
 
-    // Any other way through a link in `/proc` would lead to the launcher's own files.
+    // Only a translated path may follow the links in `/proc`. In any other path, they would lead
+    // to the launcher's files instead of the caller's.
     let own_path = own_path(caller, path);
     let links =
         if own_path.is_some() { ResolveFlags::empty() } else { ResolveFlags::NO_MAGICLINKS };

@@ -52,14 +52,18 @@ impl RunningDisk {
         Self { faults, disk, tracked: Mutex::default(), failed: Mutex::default() }
     }
 
-    /// Starts the periodic work. The command must exist already, so that it keeps its umask and limits.
+    /// Starts the periodic work, and changes the launcher's umask and limits. The node's command
+    /// must have started already, so that it does not inherit these changes.
     pub(crate) fn start(self: &Arc<Self>) -> io::Result<()> {
         umask(Mode::empty());
         let maximum = getrlimit(Resource::Nofile).maximum;
         setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }).ok();
         self.repeat(UPDATE_INTERVAL, |this| this.faults.update())?;
         // After an error, some copies stay until the next sweep.
-        self.repeat(SWEEP_INTERVAL, |this| this.mark_mixed().and(this.sweep()).unwrap_or(()))
+        self.repeat(SWEEP_INTERVAL, |this| {
+            this.mark_mixed().ok();
+            this.sweep().ok();
+        })
     }
 
     fn repeat(self: &Arc<Self>, interval: Duration, work: fn(&Self)) -> io::Result<()> {
@@ -100,8 +104,10 @@ impl RunningDisk {
             DiskCall::Truncate => open::truncated(call, caller)
                 .map(|file| self.on_truncate(caller, file, caller.word(1))),
             DiskCall::Sync => Ok(self.on_sync_all(caller, call)),
-            DiskCall::Syncfs => descriptor()
-                .map(|file| file.map_or(Reply::Continue, |_| self.on_sync_all(caller, call))),
+            DiskCall::Syncfs => descriptor().map(|file| match file {
+                Some(_) => self.on_sync_all(caller, call),
+                None => Reply::Continue,
+            }),
             DiskCall::Unsupported(interface) => {
                 self.disk.refuse(&format!(
                     "the node uses {interface}, so the launcher cannot tell which data is durable"
@@ -128,7 +134,8 @@ impl RunningDisk {
         let data = if_found(fs::canonicalize(&self.disk.data))?;
         let mut inside = Vec::new();
         for (file, range) in files.into_iter().filter(|(file, _)| file.is_file() || file.is_dir()) {
-            let (path, file) = (file.path()?, Arc::new(file));
+            let path = file.path()?;
+            let file = Arc::new(file);
             if data.as_ref().is_some_and(|data| path.starts_with(data)) {
                 inside.push((file, range));
             } else if file.is_dir() || self.keep(&file, &range).is_err() {
@@ -147,8 +154,8 @@ impl RunningDisk {
         Ok(Reply::Fail(Errno::IO))
     }
 
-    /// The kernel does not execute these calls, because they would wait for the data of all other
-    /// nodes and programs.
+    /// Answers `sync` and `syncfs`. The launcher does not pass them on to the kernel, because they
+    /// would wait for the data of all other nodes and programs.
     fn on_sync_all(&self, caller: &Caller<'_>, call: DiskCall) -> Reply {
         let unsynced = || {
             let tree = Tree::read(&self.disk.data).unwrap_or_default();
@@ -192,8 +199,9 @@ impl RunningDisk {
         Reply::Continue
     }
 
-    /// Marks the synchronous files to which the node can also write in another way. The flag makes only
-    /// the writes through its own descriptor durable, and the launcher sees no write.
+    /// Marks the synchronous files to which the node can also write in another way. `O_SYNC` makes
+    /// only the writes through its own descriptor durable. The launcher does not see writes, so it
+    /// cannot tell which content of such a file is durable.
     fn mark_mixed(&self) -> io::Result<()> {
         let mut files: BTreeSet<FileId> = self.tracked.lock().keys().copied().collect();
         files
@@ -225,10 +233,14 @@ impl RunningDisk {
                     return false;
                 }
                 let mut failed = self.failed.lock();
-                // Only the page cache shows that the node has written the same bytes again.
+                // After a failed sync, a block becomes durable only if the node writes it again. If
+                // the node wrote the same bytes, only the page cache shows that write.
                 let is_new = failed.get(&(file.id(), at)) != Some(&hash(block))
                     || is_dirty(&original, at, BLOCK);
-                is_new.then(|| failed.remove(&(file.id(), at))).is_some()
+                if is_new {
+                    failed.remove(&(file.id(), at));
+                }
+                is_new
             })
         } else if self.disk.strict_names {
             self.track(file);
@@ -243,9 +255,12 @@ impl RunningDisk {
         if !file.is_file() {
             return Ok(());
         }
-        let (original, durable) = (file.read()?, self.disk.durable(file.id())?);
+        let original = file.read()?;
+        let durable = self.disk.durable(file.id())?;
         content::compare(&original, original.metadata()?.len(), &durable, |block, at| {
-            self.failed.lock().extend(has_block(range, at).then(|| ((file.id(), at), hash(block))));
+            if has_block(range, at) {
+                self.failed.lock().insert((file.id(), at), hash(block));
+            }
             Ok(())
         })?;
         // From now on, a dirty page is one that the node has written again.
@@ -272,7 +287,8 @@ impl RunningDisk {
         if !file.is_file() || self.disk.is_exempt(file.id()) {
             return None;
         }
-        let (present, durable) = (file.read().ok()?, self.disk.durable(file.id()).ok()?);
+        let present = file.read().ok()?;
+        let durable = self.disk.durable(file.id()).ok()?;
         let mut blocks = 0;
         let bytes = content::compare(&present, present.metadata().ok()?.len(), &durable, |_, _| {
             blocks += 1;
@@ -292,6 +308,7 @@ impl RunningDisk {
                 self.track(&Arc::new(file));
             }
         }
+
         let mut removed: Vec<_> = self.tracked.lock().values().cloned().collect();
         removed.retain(|file| file.has_no_name());
         if removed.is_empty() {

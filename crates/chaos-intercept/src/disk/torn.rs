@@ -19,15 +19,20 @@ pub(super) fn write_back(
     cut: u64,
     random: &mut ChaCha8Rng,
 ) -> io::Result<Vec<String>> {
-    let (old, new) = (durable.metadata()?.len(), file.metadata()?.len());
+    let old = durable.metadata()?.len();
+    let new = file.metadata()?.len();
     let mut kept = Vec::new();
-    // Beyond this length, the file has new blocks. It never shows them together with the old ones.
+
+    // Blocks below `base` were overwritten in place, and blocks beyond it are new. A truncation
+    // always reaches the disk, so that the file never shows new blocks beside truncated ones.
     let base = old.min(new).min(cut);
     if base < old {
         durable.set_len(base)?;
         kept.push(format!("its truncation to {base} bytes"));
     }
-    let (mut overwritten, mut written) = (0, 0);
+
+    let mut overwritten = 0;
+    let mut written = 0;
     compare(file, base, durable, |block, at| {
         overwritten += 1;
         if random.random_bool(0.5) {
@@ -39,12 +44,16 @@ pub(super) fn write_back(
     if written > 0 {
         kept.push(format!("{written} of {overwritten} overwritten blocks"));
     }
+
     if base < new {
         let some = (random.random_range(base..new) / BLOCK * BLOCK).max(base);
         let zeros = new.min(base.next_multiple_of(BLOCK));
-        let ends = [(base, base), (base, zeros), (some, some), (new, new)];
+        // Each outcome is the end of the data and the length of the file. Of the appended bytes,
+        // the file keeps none, zeros up to the end of the block, some blocks, or all.
+        let outcomes = [(base, base), (base, zeros), (some, some), (new, new)];
         // A truncated file that keeps all new data would look as after a kill.
-        let (data, length) = ends[random.random_range(0..if base < old { 3 } else { 4 })];
+        let choices: usize = if base < old { 3 } else { 4 };
+        let (data, length) = outcomes[random.random_range(0..choices)];
         if base < data {
             let is_appended = |at| base < at + BLOCK;
             compare(file, data, durable, |block, at| {

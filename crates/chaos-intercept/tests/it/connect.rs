@@ -129,7 +129,8 @@ ctypes.CFUNCTYPE(None)(ctypes.addressof(ctypes.c_char.from_buffer(code)))()";
 /// Checks below a filter that makes one call fail, as the filter of a container does.
 fn check_without(call: libc::c_long, errno: i32) -> String {
     let checked = std::thread::spawn(move || {
-        let (fails, arch) = (SeccompAction::Errno(errno.cast_unsigned()), std::env::consts::ARCH);
+        let fails = SeccompAction::Errno(errno.cast_unsigned());
+        let arch = std::env::consts::ARCH;
         let rules = [(call, Vec::new())].into();
         let filter =
             SeccompFilter::new(rules, SeccompAction::Allow, fails, arch.try_into().unwrap());

@@ -121,7 +121,8 @@ pub(crate) struct TestDisk {
 impl TestDisk {
     pub(crate) fn new() -> Self {
         let root = tempfile::tempdir().unwrap();
-        let (data, dir) = (root.path().join("data"), root.path().join("disk"));
+        let data = root.path().join("data");
+        let dir = root.path().join("disk");
         fs::create_dir(&data).unwrap();
         fs::create_dir(&dir).unwrap();
         Self { disk: Disk { data, dir, strict_names: false, keeps_new_files: false }, _root: root }
@@ -146,7 +147,8 @@ impl TestDisk {
 
     /// All files of the data directory, as `path=content`.
     pub(crate) fn files(&self) -> String {
-        let (mut files, mut dirs) = (BTreeMap::new(), vec![PathBuf::new()]);
+        let mut files = BTreeMap::new();
+        let mut dirs = vec![PathBuf::new()];
         while let Some(dir) = dirs.pop() {
             for entry in fs::read_dir(self.disk.data.join(&dir)).unwrap().map(Result::unwrap) {
                 if entry.file_type().unwrap().is_dir() {
