@@ -81,7 +81,8 @@ fn round_trips(address: SocketAddr, times: &mut Histogram<u64>) -> io::Result<()
 /// Measures the throughput in MiB per second until the other side has closed.
 fn throughput(address: SocketAddr) -> io::Result<f64> {
     let mut stream = TcpStream::connect(address)?;
-    let (chunk, begin) = (vec![0; 64 * 1024], Instant::now());
+    let chunk = vec![0; 64 * 1024];
+    let begin = Instant::now();
     for _ in 0..LOAD / chunk.len() {
         stream.write_all(&chunk)?;
     }

@@ -35,7 +35,8 @@ pub(crate) async fn carry(
         let chance = ChaCha8Rng::seed_from_u64(chance.random());
         Flow::new(direction, order, chance, Arc::clone(&shared))
     };
-    let (mut towards, back) = (flow(Direction::Towards), flow(Direction::Back));
+    let mut towards = flow(Direction::Towards);
+    let back = flow(Direction::Back);
     let mut target = match reach(&mut client, &mut towards, &mut orders, &shared).await {
         Ok(target) => target,
         Err(broken) => return end(&client, None, broken, &shared).await,
@@ -92,7 +93,8 @@ async fn reach(
         match order.shape.cut {
             Cut::Refuse => return Err(Broken::Cut),
             Cut::Hang => {
-                if !std::mem::replace(&mut hung, true) {
+                if !hung {
+                    hung = true;
                     Tally::one(&shared.tally.connections_hung);
                 }
                 hang(&reader, towards, orders).await?;

@@ -75,7 +75,9 @@ struct Chunk {
     left: usize,
     /// Whether the chunk was lost so many times that the connection ends when the chunk is due.
     doomed: bool,
+    /// Whether the chunk was counted in `chunks_limited`.
     limited: bool,
+    /// Whether the chunk was counted in `chunks_stalled` because of a pause.
     stalled: bool,
 }
 
@@ -108,10 +110,17 @@ impl Flow {
         chance: ChaCha8Rng,
         shared: Arc<Shared>,
     ) -> Self {
-        let (bytes, chunks) = (VecDeque::new(), VecDeque::new());
-        let scratch = vec![0; CHUNK_MAX].into_boxed_slice();
-        let hold_timer = HoldTimer::default();
-        Self { direction, order, chance, shared, bytes, chunks, end: None, hold_timer, scratch }
+        Self {
+            direction,
+            order,
+            chance,
+            shared,
+            bytes: VecDeque::new(),
+            chunks: VecDeque::new(),
+            end: None,
+            hold_timer: HoldTimer::default(),
+            scratch: vec![0; CHUNK_MAX].into_boxed_slice(),
+        }
     }
 
     /// Whether the flow can read more from the sender.
@@ -153,11 +162,13 @@ impl Flow {
         if order.shape.hangs(self.direction) && !hung {
             Tally::add(&self.shared.tally.bytes_held_total, self.bytes.len());
         }
+
         let mut latest = None;
+        // One delay for each chunk, and one for the end of the stream.
         let late: Vec<Duration> = (0..=self.chunks.len()).map(|_| self.lateness()).collect();
         for (chunk, late) in self.chunks.iter_mut().zip(&late) {
-            (chunk.due, chunk.doomed) =
-                ((chunk.came + *late).max(latest.unwrap_or(chunk.came)), false);
+            chunk.due = (chunk.came + *late).max(latest.unwrap_or(chunk.came));
+            chunk.doomed = false;
             latest = Some(chunk.due);
         }
         if let Some(end) = &mut self.end {
@@ -190,15 +201,19 @@ impl Flow {
         {
             Tally::one(&self.shared.tally.chunks_stalled);
         }
+
         let has_faults = self.order.shape != Shape::default() || self.order.hold.is_some();
         let clear = self.bytes.is_empty() && !has_faults;
-        let given = match writer.filter(|_| clear).map(|to| to.try_write(&self.scratch[..count])) {
-            Some(Ok(given)) => given,
-            Some(Err(error)) if !is_retry(&error) => {
-                Tally::add(&self.shared.tally.bytes_discarded, count);
-                return Err(self.by_receiver());
-            }
-            Some(Err(_)) | None => 0,
+        let given = match writer {
+            Some(writer) if clear => match writer.try_write(&self.scratch[..count]) {
+                Ok(given) => given,
+                Err(error) if is_retry(&error) => 0,
+                Err(_) => {
+                    Tally::add(&self.shared.tally.bytes_discarded, count);
+                    return Err(self.by_receiver());
+                }
+            },
+            _ => 0,
         };
         self.passed(given);
         if given < count {
@@ -249,10 +264,10 @@ impl Flow {
     /// Writes a part of the first chunk, or returns the reason why nothing could be written.
     fn give_some(&mut self, now: Instant, to: &WriteHalf<'_>) -> Result<Option<Next>, Broken> {
         let chunk = self.chunks.front_mut().expect("the caller saw it");
-        let front = self.bytes.as_slices().0;
+        let (front, _) = self.bytes.as_slices();
         let want = chunk.left.min(front.len());
         let shape = &self.order.shape;
-        let mut used = None;
+        let mut locked_throttle = None;
         let mut granted = want;
         if shape.hits(self.direction) && (shape.rate.is_some() || shape.stall.is_some()) {
             let mut throttle = self.shared.throttle(self.direction);
@@ -260,19 +275,21 @@ impl Flow {
                 Ok(bytes) => granted = bytes,
                 Err(why) => return Ok(Some(Next::Time(note(&self.shared.tally, chunk, why)))),
             }
-            used = Some(throttle);
+            locked_throttle = Some(throttle);
         }
+
         let given = match to.try_write(&front[..granted]) {
             Ok(given) => given,
             Err(error) if is_retry(&error) => 0,
             Err(_) => return Err(self.by_receiver()),
         };
-        if let Some(mut throttle) = used {
+        if let Some(mut throttle) = locked_throttle {
             throttle.give_back(granted - given);
         }
         if given == 0 {
             return Ok(Some(Next::Room));
         }
+
         chunk.left -= given;
         if chunk.left == 0 {
             self.chunks.pop_front();
@@ -299,13 +316,14 @@ impl Flow {
 
     /// Appends newly read bytes to the buffer.
     fn buffer(&mut self, from: usize, to: usize) {
-        let (came, shape, tally) = (Instant::now(), self.order.shape, &self.shared.tally);
+        let came = Instant::now();
+        let tally = &self.shared.tally;
         Tally::add(&tally.bytes_held_now, to - from);
-        if shape.hangs(self.direction) {
+        if self.order.shape.hangs(self.direction) {
             Tally::add(&tally.bytes_held_total, to - from);
         }
-        let (late, losses) = self.losses();
-        let late = self.lateness() + late;
+        let (loss_delay, losses) = self.losses();
+        let late = self.lateness() + loss_delay;
         let due = (came + late).max(self.due_last().unwrap_or(came));
         let tally = &self.shared.tally;
         Tally::add(&tally.chunks_lost, losses as usize);
@@ -314,8 +332,14 @@ impl Flow {
         }
         let doomed = losses == LOSSES_MAX;
         self.bytes.extend(&self.scratch[from..to]);
-        let (left, limited, stalled) = (to - from, false, false);
-        self.chunks.push_back(Chunk { came, due, left, doomed, limited, stalled });
+        self.chunks.push_back(Chunk {
+            came,
+            due,
+            left: to - from,
+            doomed,
+            limited: false,
+            stalled: false,
+        });
     }
 
     /// Delay of a chunk that is not lost.
@@ -333,7 +357,8 @@ impl Flow {
     /// Draws how many times a chunk is lost, and the additional delay for that.
     fn losses(&mut self) -> (Duration, u32) {
         let shape = self.order.shape;
-        let (mut late, mut losses) = (Duration::ZERO, 0);
+        let mut late = Duration::ZERO;
+        let mut losses = 0;
         if !shape.hits(self.direction) || shape.loss == 0.0 {
             return (late, losses);
         }
@@ -368,7 +393,8 @@ fn note(tally: &Tally, chunk: &mut Chunk, wait: Wait) -> Instant {
         Wait::Rate(until) => (&mut chunk.limited, &tally.chunks_limited, until),
         Wait::Pause(until) => (&mut chunk.stalled, &tally.chunks_stalled, until),
     };
-    if !std::mem::replace(noted, true) {
+    if !*noted {
+        *noted = true;
         Tally::one(counter);
     }
     until

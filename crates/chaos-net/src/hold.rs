@@ -10,7 +10,8 @@ use tokio::time::Instant;
 /// The mean time between two holds of a busy connection.
 const INTERVAL: Duration = Duration::from_secs(3);
 
-/// Bytes after such a silence are held back with this probability. Votes are such bytes, and heartbeats mostly are not.
+/// Bytes that follow a silence of at least `LONG_SILENCE` are held back with the probability
+/// `AFTER_SILENCE`. Votes follow such a silence, and heartbeats mostly do not.
 const LONG_SILENCE: Duration = Duration::from_millis(150);
 const AFTER_SILENCE: f64 = 0.5;
 
@@ -31,14 +32,16 @@ pub(crate) struct HoldTimer {
 }
 
 impl HoldTimer {
-    /// Decides about bytes that come now. Returns whether a new hold begins.
+    /// Draws whether to hold back the bytes that arrive now. Returns whether a new hold begins.
     pub(crate) fn draw(&mut self, hold: Hold, now: Instant, chance: &mut ChaCha8Rng) -> bool {
         if self.held_until(now).is_some() {
             return false;
         }
-        let silence = self.previous.map(|previous| now - previous).filter(|it| *it < LONG_SILENCE);
-        let begins =
-            chance.random_bool(silence.map_or(AFTER_SILENCE, |it| it.div_duration_f64(INTERVAL)));
+        let probability = match self.previous.map(|previous| now - previous) {
+            Some(silence) if silence < LONG_SILENCE => silence.div_duration_f64(INTERVAL),
+            _ => AFTER_SILENCE,
+        };
+        let begins = chance.random_bool(probability);
         let length = if begins { chance.random_range(hold.min..=hold.max) } else { Duration::ZERO };
         self.previous = Some(now + length);
         begins

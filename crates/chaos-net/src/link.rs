@@ -146,7 +146,8 @@ impl Gate {
                 Cut::Refuse => false,
             };
             self.open_or_close(wanted, cut).await;
-            let (open, ordered) = (self.entrance.is_open(), cut != Cut::None);
+            let open = self.entrance.is_open();
+            let ordered = cut != Cut::None;
             let failed = wanted && !open;
             self.state.send_modify(|state| {
                 *state = PortState { generation: state.generation, open, ordered, target, failed };
@@ -162,12 +163,16 @@ impl Gate {
                 break;
             }
         }
+
         if let Entrance::Own(_, listener) = &mut self.entrance
             && let Some(listener) = listener.take()
         {
             shut(&listener);
         }
-        self.state.send_modify(|state| (state.open, state.ordered) = (false, true));
+        self.state.send_modify(|state| {
+            state.open = false;
+            state.ordered = true;
+        });
         while let Some(ended) = self.connections.join_next().await {
             joined(ended);
         }
@@ -181,7 +186,7 @@ impl Gate {
             tokio::select! {
                 biased;
                 changed = self.orders.changed() => return changed,
-                // The sender lives as long as this task, so this is never the end.
+                // The sender lives as long as this task, so this channel never closes.
                 changed = self.accepts.changed() => return changed,
                 Some(ended) = self.connections.join_next() => joined(ended),
                 accepted = self.entrance.accept(), if room => self.accepted(accepted).await,
@@ -196,7 +201,8 @@ impl Gate {
                 // This call fails if the connection is already gone, which the link will notice
                 // soon.
                 drop(stream.set_nodelay(true));
-                let (seed, orders) = (self.chance.random(), self.orders.clone());
+                let seed = self.chance.random();
+                let orders = self.orders.clone();
                 self.connections.spawn(carry(stream, seed, orders, Arc::clone(&self.shared)));
             }
             Err(error) => {

@@ -130,8 +130,13 @@ impl Net {
     /// on this link. They do not determine the sizes and times of the chunks that these decisions
     /// apply to.
     pub fn new(seed: u64) -> Self {
-        let (links, tasks) = (Mutex::new(BTreeMap::new()), Mutex::new(JoinSet::new()));
-        Self { seed, mirroring: Mirroring::On, links, shared_ports: Mutex::new(Vec::new()), tasks }
+        Self {
+            seed,
+            mirroring: Mirroring::On,
+            links: Mutex::new(BTreeMap::new()),
+            shared_ports: Mutex::new(Vec::new()),
+            tasks: Mutex::new(JoinSet::new()),
+        }
     }
 
     /// Like [`Net::new`], but a link dials its target only for a client. So it does not know whether
@@ -211,9 +216,9 @@ impl Net {
             if links.contains_key(&link) {
                 return Err(NetError::Known(link));
             }
-            let alone = matches!(entrance, Entrance::Own(..));
-            if alone && links.values().any(|other| other.address == address) {
-                // The system would allow this as long as neither link listens.
+            let has_own_port = matches!(entrance, Entrance::Own(..));
+            if has_own_port && links.values().any(|other| other.address == address) {
+                // The kernel lets two links bind the same port as long as neither listens.
                 let source = io::ErrorKind::AddrInUse.into();
                 return Err(NetError::Listen { link, address, source });
             }

@@ -61,12 +61,16 @@ pub fn between(nodes: &Group, groups: &[Group]) -> BTreeSet<Link> {
 
 /// Parses groups like `1,2/3,4,5`. Every node must be in exactly one group.
 pub fn groups(text: &str, nodes: &Group) -> Result<Vec<Group>, GroupsError> {
-    let (mut groups, mut seen) = (Vec::new(), Group::new());
+    let mut groups = Vec::new();
+    let mut seen = Group::new();
     for part in text.split('/') {
         let mut group = Group::new();
         for name in part.split(',').map(str::trim) {
-            let number = name.parse().ok().filter(|_| name.bytes().all(|it| it.is_ascii_digit()));
-            let node: u64 = number.ok_or_else(|| GroupsError::Malformed(name.to_owned()))?;
+            let node = match name.parse::<u64>() {
+                // `parse` alone would accept a leading `+`.
+                Ok(node) if name.bytes().all(|it| it.is_ascii_digit()) => node,
+                _ => return Err(GroupsError::Malformed(name.to_owned())),
+            };
             if !nodes.contains(&node) {
                 return Err(GroupsError::Unknown(node));
             }
@@ -129,7 +133,8 @@ pub fn bridge(nodes: &Group, bridge: u64, seed: u64) -> BTreeSet<Link> {
 /// more neighbour before it than after it. Then some links work in one direction only.
 pub fn ring(nodes: &Group, seed: u64) -> BTreeSet<Link> {
     let order = shuffled(nodes, seed);
-    let (count, majority) = (order.len(), order.len() / 2 + 1);
+    let count = order.len();
+    let majority = order.len() / 2 + 1;
     let mut cut = BTreeSet::new();
     for (at, to) in order.iter().enumerate() {
         for step in majority..count {

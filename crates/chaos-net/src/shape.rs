@@ -37,7 +37,7 @@ pub enum Cut {
     /// The link is not cut.
     #[default]
     None,
-    /// The link holds back bytes and closes without any notice, as if packets were dropped. Open
+    /// The link silently holds back bytes and the ends of streams, as if packets were dropped. Open
     /// connections stay open, and the link accepts new connections silently. After healing, the
     /// link delivers everything that it held back, except on connections that the client has reset
     /// or given up. A new connection reaches the target only then, even if only one [`Side`] hangs,

@@ -58,10 +58,15 @@ impl Shared {
         state: watch::Receiver<PortState>,
     ) -> Self {
         let now = Instant::now();
-        let (towards, back) = (Throttle::new(seed ^ 1, now), Throttle::new(seed ^ 2, now));
-        let (towards, back) = (Mutex::new(towards), Mutex::new(back));
-        let (tally, trouble) = (Tally::default(), Mutex::new(None));
-        Self { target, tally, towards, back, trouble, questions, state }
+        Self {
+            target,
+            tally: Tally::default(),
+            towards: Mutex::new(Throttle::new(seed ^ 1, now)),
+            back: Mutex::new(Throttle::new(seed ^ 2, now)),
+            trouble: Mutex::new(None),
+            questions,
+            state,
+        }
     }
 
     pub(crate) fn throttle(&self, direction: Direction) -> MutexGuard<'_, Throttle> {

@@ -98,7 +98,8 @@ impl ConnectionRouter {
     /// Passes a connection to its link. Resets connections of unknown nodes, as a refusing link
     /// does.
     fn ask(&mut self, stream: TcpStream, from: SocketAddr) {
-        let (who, links) = (Arc::clone(&self.who), self.links.clone());
+        let who = Arc::clone(&self.who);
+        let links = self.links.clone();
         self.asked.spawn(async move {
             let found = tokio::task::spawn_blocking(move || who(from)).await;
             let link = found.ok().flatten().and_then(|id| links.get(&id));

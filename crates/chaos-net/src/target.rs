@@ -69,13 +69,16 @@ pub(crate) async fn watch_target(
                 accepts.send_replace(Some(false));
             }
             // The result does not show whether the target accepts connections, so the last known
-            // state stays.
+            // state stays. Without a known state, the target counts as accepting.
             unclear => {
                 if let Ok(Err(error)) = unclear {
                     shared.report("could not dial the target", &error);
                 }
-                accepts
-                    .send_if_modified(|accepts| accepts.replace(accepts.unwrap_or(true)).is_none());
+                accepts.send_if_modified(|accepts| {
+                    let was_unknown = accepts.is_none();
+                    accepts.get_or_insert(true);
+                    was_unknown
+                });
             }
         }
         dialled = Some(Instant::now());

@@ -42,8 +42,10 @@ impl Throttle {
         want: usize,
     ) -> Result<usize, Wait> {
         if self.generation != generation {
-            (self.generation, self.bucket) = (generation, Bucket::new(now));
-            (self.pause_next, self.pause_until) = (None, now);
+            self.generation = generation;
+            self.bucket = Bucket::new(now);
+            self.pause_next = None;
+            self.pause_until = now;
         }
         if let Some(stall) = shape.stall.filter(|stall| stall.per_second > 0.0) {
             self.pause(now, stall);
@@ -101,8 +103,9 @@ impl Bucket {
         #[expect(clippy::cast_precision_loss, reason = "a rate of 2^53 is no limit")]
         let rate = rate as f64;
         let full = (rate * BURST_SECONDS).max(1.0);
-        let came = now.saturating_duration_since(self.at).as_secs_f64() * rate;
-        (self.at, self.tokens) = (now, (self.tokens + came).min(full));
+        let refill = now.saturating_duration_since(self.at).as_secs_f64() * rate;
+        self.at = now;
+        self.tokens = (self.tokens + refill).min(full);
         let need = as_f64(want).min(full);
         if self.tokens < need {
             let seconds = ((need - self.tokens) / rate).clamp(1e-6, 3600.0);
@@ -134,7 +137,9 @@ mod tests {
     fn a_bucket_keeps_the_rate() {
         for (rate, want) in [(1_u32, 1), (10, 7), (100_000, 16_384), (3_000_000, 900)] {
             let begin = Instant::now();
-            let (mut now, mut bucket, mut passed) = (begin, Bucket::new(begin), 0_usize);
+            let mut now = begin;
+            let mut bucket = Bucket::new(begin);
+            let mut passed = 0_usize;
             for _ in 0..2000 {
                 match bucket.take(now, u64::from(rate), want) {
                     Ok(bytes) => passed += bytes,

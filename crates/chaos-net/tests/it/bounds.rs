@@ -51,7 +51,9 @@ fn sockets(proxy: SocketAddr, target: SocketAddr) -> usize {
     let port = |field: &str| u16::from_str_radix(field.split(':').nth(1).unwrap(), 16).unwrap();
     let is_ours = |line: &&str| {
         let fields: Vec<&str> = line.split_whitespace().collect();
-        let (local, remote, inode) = (port(fields[1]), port(fields[2]), fields[9]);
+        let local = port(fields[1]);
+        let remote = port(fields[2]);
+        let inode = fields[9];
         inode != "0" && (local == proxy.port() || remote == target.port())
     };
     table.lines().skip(1).filter(is_ours).count()

@@ -48,10 +48,12 @@ fn byte(number: u64, end: usize, at: u64) -> u8 {
 async fn sends(
     mut to: OwnedWriteHalf,
     seed: u64,
-    (number, end): (u64, usize),
+    number: u64,
+    end: usize,
     stop: Stop,
 ) -> (u64, bool) {
-    let (mut chance, mut sent) = (ChaCha8Rng::seed_from_u64(seed), 0);
+    let mut chance = ChaCha8Rng::seed_from_u64(seed);
+    let mut sent = 0;
     while !*stop.borrow() {
         let size: u64 = if chance.random_bool(0.2) { 60_000 } else { 200 };
         let count = chance.random_range(1..=size);
@@ -69,8 +71,9 @@ async fn sends(
 
 type Stop = watch::Receiver<bool>;
 
-async fn receives(mut from: OwnedReadHalf, (number, end): (u64, usize)) -> (u64, bool) {
-    let (mut received, mut scratch) = (0, vec![0; 30_000]);
+async fn receives(mut from: OwnedReadHalf, number: u64, end: usize) -> (u64, bool) {
+    let mut received = 0;
+    let mut scratch = vec![0; 30_000];
     loop {
         match from.read(&mut scratch).await {
             Ok(0) => return (received, true),
@@ -86,10 +89,10 @@ async fn receives(mut from: OwnedReadHalf, (number, end): (u64, usize)) -> (u64,
 }
 
 /// Sends and receives until both directions have ended, and records the result.
-async fn talks(stream: TcpStream, seed: u64, (number, end): (u64, usize), stop: Stop, ends: Ends) {
+async fn talks(stream: TcpStream, seed: u64, number: u64, end: usize, stop: Stop, ends: Ends) {
     let (from, to) = stream.into_split();
     let ((sent, unbroken), (received, closed)) =
-        tokio::join!(sends(to, seed, (number, end), stop), receives(from, (number, 1 - end)));
+        tokio::join!(sends(to, seed, number, end, stop), receives(from, number, 1 - end));
     // The kernel reports a reset only once. If the sender gets it, the receiver sees a regular
     // close.
     let end_of = End { sent, received, closed: closed && unbroken };
@@ -105,7 +108,7 @@ async fn client(proxy: SocketAddr, first: u64, seed: u64, stop: Stop, ends: Ends
             continue;
         };
         if stream.write_all(&number.to_le_bytes()).await.is_ok() {
-            talks(stream, seed ^ number, (number, CLIENT), stop.clone(), Arc::clone(&ends)).await;
+            talks(stream, seed ^ number, number, CLIENT, stop.clone(), Arc::clone(&ends)).await;
         }
     }
 }
@@ -114,13 +117,14 @@ async fn target(listener: TcpListener, seed: u64, stop: Stop, ends: Ends) {
     let mut connections = JoinSet::new();
     loop {
         let (mut stream, _) = listener.accept().await.unwrap();
-        let (stop, ends) = (stop.clone(), Arc::clone(&ends));
+        let stop = stop.clone();
+        let ends = Arc::clone(&ends);
         connections.spawn(async move {
             let mut number = [0; 8];
             // The idle connection of the link sends nothing.
             if stream.read_exact(&mut number).await.is_ok() {
                 let number = u64::from_le_bytes(number);
-                talks(stream, seed ^ !number, (number, TARGET), stop, ends).await;
+                talks(stream, seed ^ !number, number, TARGET, stop, ends).await;
             }
         });
         while let Some(ended) = connections.try_join_next() {
@@ -185,8 +189,8 @@ async fn run(seed: u64) -> (usize, u64) {
     let ends = ends.lock().unwrap();
     let mut received = 0;
     for (number, pair) in ends.iter() {
-        for (end, other) in [(pair[0], pair[1]), (pair[1], pair[0])] {
-            let (Some(end), Some(other)) = (end, other) else { continue };
+        let [Some(client), Some(target)] = pair else { continue };
+        for (end, other) in [(client, target), (target, client)] {
             assert!(end.received <= other.sent, "{seed}, {number}: {end:?} of {other:?}");
             assert!(
                 !end.closed || end.received == other.sent,
@@ -200,10 +204,12 @@ async fn run(seed: u64) -> (usize, u64) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn received_bytes_are_a_prefix_of_sent_bytes() {
-    let (mut connections, mut received) = (0, 0);
+    let mut connections = 0;
+    let mut received = 0;
     for seed in 0..8 {
         let (more, bytes) = run(seed).await;
-        (connections, received) = (connections + more, received + bytes);
+        connections += more;
+        received += bytes;
     }
     assert!(connections > 50 && received > 1_000_000, "{connections} {received}: too little");
 }

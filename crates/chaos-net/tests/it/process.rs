@@ -21,7 +21,8 @@ const BE_TARGET: &str = "CHAOS_NET_TEST_TARGET";
 #[tokio::test]
 async fn a_process_is_seen_through_its_link() {
     if let Ok(address) = env::var(BE_TARGET) {
-        return echo(address.parse().unwrap());
+        echo(address.parse().unwrap());
+        return;
     }
     let target = listen("127.0.0.1:0".parse().unwrap()).local_addr().unwrap();
     let net = Net::new(1);

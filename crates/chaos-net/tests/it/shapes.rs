@@ -17,7 +17,8 @@ async fn delay_applies_to_the_chosen_direction() {
     let shape = Shape::late(Duration::from_millis(50), Duration::from_millis(5));
     for (side, late) in [(Side::Both, 100), (Side::Towards, 50), (Side::Back, 50)] {
         lab.shape(shape.only(side)).await;
-        let (begin, before) = (Instant::now(), lab.counters().chunks_delayed);
+        let begin = Instant::now();
+        let before = lab.counters().chunks_delayed;
         says(&mut client, &mut target, b"ping").await;
         says(&mut target, &mut client, b"pong").await;
         assert!(Duration::from_millis(late) <= begin.elapsed(), "{:?}", begin.elapsed());
@@ -125,7 +126,8 @@ async fn rate_limits_all_connections_together() {
     let (mut client, mut target) = lab.connect().await;
     let (mut other, mut other_target) = lab.connect().await;
     lab.shape(Shape { rate: NonZeroU64::new(200_000), ..Shape::default() }).await;
-    let (begin, load) = (Instant::now(), vec![1; 50_000]);
+    let begin = Instant::now();
+    let load = vec![1; 50_000];
     client.write_all(&load).await.unwrap();
     other.write_all(&load).await.unwrap();
     hears(&mut target, &load).await;

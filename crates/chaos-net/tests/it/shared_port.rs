@@ -74,7 +74,8 @@ async fn each_dialler_meets_its_own_link() {
     let mut answering = JoinSet::new();
     answering.spawn(echo(listener));
     let mut heard = [0; 1];
-    let (mut one, mut two) = (port.dial(1).await, port.dial(2).await);
+    let mut one = port.dial(1).await;
+    let mut two = port.dial(2).await;
     for stream in [&mut one, &mut two] {
         within(stream.read_exact(&mut heard)).await.unwrap();
     }
