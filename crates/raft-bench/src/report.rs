@@ -22,7 +22,7 @@ use std::time::Duration;
 use chaos_files::load_report::{GapSummary, Latency, Service, Verification, VerifyResult};
 use raft_console::fold::fold;
 
-use self::expect::carries;
+use self::expect::has_percentile;
 use self::summary::{OpSummary, Summary};
 use self::verdict::show_lost_entries;
 use crate::measure::failover::Failover;
@@ -297,7 +297,10 @@ fn latencies(out: &mut String, summary: &Summary) -> fmt::Result {
         let undone = summary.undone(op);
         latency_row(out, op.op, &op.latency_us, undone)?;
         let quantiles = op.latency_us.quantiles();
-        if quantiles.iter().any(|(_, _, above)| !carries(op.latency_us.count, undone, *above)) {
+        if quantiles
+            .iter()
+            .any(|(_, _, above)| !has_percentile(op.latency_us.count, undone, *above))
+        {
             hidden += undone;
         }
         let views = [
@@ -344,7 +347,7 @@ fn cost(out: &mut String, summary: &Summary) -> fmt::Result {
 fn latency_row(out: &mut String, name: &str, latency: &Latency, undone: u64) -> fmt::Result {
     write!(out, "{:<12}", format!("  {name}"))?;
     for (_, value, above) in latency.quantiles() {
-        if !carries(latency.count, undone, above) {
+        if !has_percentile(latency.count, undone, above) {
             write!(out, "{:>8}", "-")?;
             continue;
         }

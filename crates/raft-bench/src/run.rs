@@ -55,7 +55,7 @@ use raft_sdk::{Client, Consistency, Counters, ReadFrom};
 const AFTERMATH: Duration = Duration::from_secs(1);
 
 /// Interval at which a run checks whether it has seen all expected faults.
-const LOOK: Duration = Duration::from_millis(100);
+const FAULTS_CHECK: Duration = Duration::from_millis(100);
 
 /// Interval at which a run checks whether the cluster denies all operations of a kind.
 const RIGHTS_CHECK: Duration = Duration::from_secs(1);
@@ -216,7 +216,7 @@ impl Bench {
             never = self.shared.stop_without_rights() => match never {},
             never = self.shared.count_faults() => match never {},
             never = phase.watch_stop() => match never {},
-            never = self.shared.watch_itself() => match never {},
+            never = self.shared.detect_stalls() => match never {},
             never = live_report::send(&self.shared) => match never {},
         };
 
@@ -283,10 +283,10 @@ impl RunState {
                 let longest_gap = || self.recorder().longest_gap(Instant::now());
                 let wait =
                     async || queue.take(longest_gap).await.expect("a timer can be waited for");
-                while let Some(Taken { wanted, dropped }) = wait().await {
+                while let Some(Taken { due_at, dropped }) = wait().await {
                     self.recorder().dropped += dropped;
                     if is_reader || !self.is_resting() {
-                        self.operate(phase, worker, wanted, Instant::now(), aborted.as_mut()).await;
+                        self.operate(phase, worker, due_at, Instant::now(), aborted.as_mut()).await;
                     }
                 }
             }
@@ -319,7 +319,7 @@ impl RunState {
         &self,
         phase: &Phase,
         worker: &mut Worker,
-        wanted: Instant,
+        due_at: Instant,
         sent: Instant,
         aborted: impl Future<Output = ()>,
     ) {
@@ -327,11 +327,11 @@ impl RunState {
         let kind = task.kind();
         let highest = {
             let mut recorder = self.recorder();
-            recorder.begin(kind, wanted, sent);
+            recorder.begin(kind, due_at, sent);
             recorder.highest
         };
 
-        let within = self.time_for_one(phase, sent);
+        let within = self.operation_timeout(phase, sent);
         if let Some(keys) = &self.extras.written {
             keys.begin(&task.operation);
         }
@@ -351,7 +351,7 @@ impl RunState {
                     outcome,
                     OpResult::Value(None) | OpResult::Mismatch(_) | OpResult::Differs
                 );
-                let success = Success { wanted, sent, attempts, leader_term, is_miss };
+                let success = Success { due_at, sent, attempts, leader_term, is_miss };
                 // A stale read may return an old index and an old value, so neither is checked.
                 let is_fresh =
                     self.plan.reads.consistency == Consistency::Linearizable || kind != Kind::Get;
@@ -395,7 +395,7 @@ impl RunState {
     /// The timeout of an operation that is sent now. It is limited so that the operation cannot
     /// delay the end of the run. An operation that is sent late still gets the whole timeout.
     /// Otherwise all operations would time out at once as soon as all workers were late.
-    fn time_for_one(&self, phase: &Phase, now: Instant) -> Duration {
+    fn operation_timeout(&self, phase: &Phase, now: Instant) -> Duration {
         let all = self.plan.operation_timeout;
         let Some(duration) = phase.duration else { return all };
         let until_end = (phase.started + duration).saturating_duration_since(now);
@@ -405,11 +405,11 @@ impl RunState {
     }
 
     /// Records regularly that this program is running.
-    async fn watch_itself(&self) -> Infallible {
+    async fn detect_stalls(&self) -> Infallible {
         loop {
             let now = Instant::now();
-            self.recorder().look(now, stall::machine_slept());
-            sleep(stall::LOOK).await;
+            self.recorder().record_clocks(now, stall::machine_slept());
+            sleep(stall::CHECK_INTERVAL).await;
         }
     }
 
@@ -442,11 +442,11 @@ impl RunState {
 
     /// Ends the run after it has seen all expected faults.
     async fn count_faults(&self) -> Infallible {
-        let Some(wanted) = self.plan.faults else { return std::future::pending().await };
+        let Some(expected) = self.plan.faults else { return std::future::pending().await };
         loop {
-            sleep(LOOK).await;
+            sleep(FAULTS_CHECK).await;
             let seen = self.recorder().primary().changes.len() as u64;
-            if wanted <= seen {
+            if expected <= seen {
                 sleep(AFTERMATH).await;
                 self.saw_faults.store(true, Ordering::Relaxed);
                 self.stop.cancel();

@@ -225,7 +225,7 @@ impl Raft {
             Ok(Reply::Cas { swapped: true, .. }) => OpResult::Swapped,
             Ok(Reply::Cas { swapped: false, actual }) => OpResult::Mismatch(actual),
             Ok(_) => OpResult::Written,
-            Err(why) => return Err(OpError::Unknown(senseless(&why))),
+            Err(why) => return Err(OpError::Unknown(invalid_answer(&why))),
         };
         Ok(answered(outcome, &receipt))
     }
@@ -245,8 +245,8 @@ impl Raft {
         let Found { value, receipt } = found.map_err(|error| op_error(&error))?;
         match Answer::decode(&value) {
             Ok(Answer::Value(value)) => Ok(answered(OpResult::Value(value), &receipt)),
-            Ok(Answer::Pairs { .. }) => Err(OpError::Failed(senseless(&"pairs"))),
-            Err(why) => Err(OpError::Failed(senseless(&why))),
+            Ok(Answer::Pairs { .. }) => Err(OpError::Failed(invalid_answer(&"pairs"))),
+            Err(why) => Err(OpError::Failed(invalid_answer(&why))),
         }
     }
 }
@@ -289,7 +289,7 @@ fn op_error(error: &ClientError) -> OpError {
     }
 }
 
-fn senseless(why: &dyn Display) -> String {
+fn invalid_answer(why: &dyn Display) -> String {
     format!("invalid answer from the store: {why}")
 }
 

@@ -63,7 +63,7 @@ impl<'a> FinalReads<'a> {
         turn: usize,
         asked: &[u64],
     ) -> Result<Answered, OpError> {
-        let ends = Instant::now() + self.within;
+        let deadline = Instant::now() + self.within;
         let attempt_timeout = self.within / ATTEMPTS_MIN;
         let mut last_error = OpError::Failed("no client could read an earlier key".to_owned());
         while !self.has_given_up() {
@@ -85,7 +85,7 @@ impl<'a> FinalReads<'a> {
                 }
             }
             let must_end = self.leave.is_cancelled() || scripts.has_wrong_client();
-            if must_end || ends <= Instant::now() {
+            if must_end || deadline <= Instant::now() {
                 break;
             }
             sleep(PAUSE).await;

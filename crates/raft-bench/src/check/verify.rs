@@ -73,7 +73,7 @@ async fn verify_worker(
     let verdict = std::mem::take(&mut worker.verdict);
     let has_lists = workload.shape.mix.has(Kind::Append);
     let mut lists =
-        Judge { workload, worker: worker.id, record: &worker.record, next_list: 0, verdict };
+        ListChecker { workload, worker: worker.id, record: &worker.record, next_list: 0, verdict };
     let mut keys = BTreeMap::new();
     let (mut start, end) = workload.own_range(worker.id);
     loop {
@@ -84,7 +84,7 @@ async fn verify_worker(
                 Some(number) if !has_lists => {
                     keys.insert(number, value.clone());
                 }
-                _ => lists.list(key, value),
+                _ => lists.check_list(key, value),
             }
         }
         match page.pairs.last() {
@@ -133,7 +133,7 @@ fn just_after(key: &[u8]) -> Bytes {
 }
 
 /// Checks the lists of a worker in their order.
-pub(crate) struct Judge<'a> {
+pub(crate) struct ListChecker<'a> {
     workload: &'a Workload,
     worker: usize,
     record: &'a AppendRecord,
@@ -142,9 +142,9 @@ pub(crate) struct Judge<'a> {
     verdict: VerifyResult,
 }
 
-impl<'a> Judge<'a> {
+impl<'a> ListChecker<'a> {
     /// Checks the content of a list during the run, between two writes of the worker.
-    pub(crate) fn at_once(
+    pub(crate) fn check_read(
         workload: &'a Workload,
         worker: usize,
         record: &'a AppendRecord,
@@ -152,37 +152,37 @@ impl<'a> Judge<'a> {
         content: &Bytes,
     ) -> VerifyResult {
         let verdict = VerifyResult::default();
-        let mut judge = Self { workload, worker, record, next_list: list, verdict };
-        judge.content(list, content);
-        judge.verdict
+        let mut checker = Self { workload, worker, record, next_list: list, verdict };
+        checker.check_content(list, content);
+        checker.verdict
     }
 
-    fn list(&mut self, key: &Bytes, content: &Bytes) {
+    fn check_list(&mut self, key: &Bytes, content: &Bytes) {
         let list = self.workload.list_of_key(self.worker, key);
         let Some(list) = list.filter(|list| self.next_list <= *list) else {
             self.verdict.unexpected += 1;
             self.verdict.find(|| format!("no worker wrote the key {}", key.escape_ascii()));
             return;
         };
-        self.absent_until(list);
+        self.check_absent_until(list);
         self.next_list = list + 1;
-        self.content(list, content);
+        self.check_content(list, content);
     }
 
     fn finish(mut self) -> VerifyResult {
-        self.absent_until(self.record.made.div_ceil(self.workload.list_len()));
+        self.check_absent_until(self.record.made.div_ceil(self.workload.list_len()));
         self.verdict
     }
 
     /// Checks the unchecked lists before `list` as empty lists, because the store lacks their keys.
-    fn absent_until(&mut self, list: u64) {
+    fn check_absent_until(&mut self, list: u64) {
         while self.next_list < list {
-            self.content(self.next_list, &Bytes::new());
+            self.check_content(self.next_list, &Bytes::new());
             self.next_list += 1;
         }
     }
 
-    fn content(&mut self, list: u64, content: &Bytes) {
+    fn check_content(&mut self, list: u64, content: &Bytes) {
         let Self { workload, worker, .. } = *self;
         let mut times: BTreeMap<u64, u64> = BTreeMap::new();
         let mut last_acknowledged = None;
@@ -210,12 +210,12 @@ impl<'a> Judge<'a> {
         }
         let first = list * workload.list_len();
         for number in first..self.record.made.min(first + workload.list_len()) {
-            self.write(number, times.get(&number).copied().unwrap_or(0));
+            self.check_write(number, times.get(&number).copied().unwrap_or(0));
         }
     }
 
     /// Checks the append `number`, which occurs `times` times in its list.
-    fn write(&mut self, number: u64, times: u64) {
+    fn check_write(&mut self, number: u64, times: u64) {
         let worker = self.worker;
         let verdict = &mut self.verdict;
         let doubt = self.record.doubtful.get(&number);
@@ -267,12 +267,12 @@ mod tests {
         }
         let record = AppendRecord { made: 50, doubtful: doubtful.iter().copied().collect() };
         let verdict = VerifyResult::default();
-        let mut judge =
-            Judge { workload: &workload, worker: 0, record: &record, next_list: 0, verdict };
+        let mut checker =
+            ListChecker { workload: &workload, worker: 0, record: &record, next_list: 0, verdict };
         for (key, list) in store.iter() {
-            judge.list(&Bytes::copy_from_slice(key), list);
+            checker.check_list(&Bytes::copy_from_slice(key), list);
         }
-        judge.finish()
+        checker.finish()
     }
 
     /// If a key holds an older write than the last, the last write is lost.

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 use chaos_files::load_report::VerifyResult;
 
 use super::registers::{ReadCheck, Registers};
-use super::verify::{AppendRecord, Doubt, Judge};
+use super::verify::{AppendRecord, Doubt, ListChecker};
 use crate::load::operation::{Kind, OpResult, Operation};
 use crate::load::workload::Workload;
 
@@ -237,7 +237,8 @@ impl Worker {
         if workload.shape.mix.has(Kind::Append) {
             // This counts as a single wrong read, however many writes are missing in the list.
             let content = found.cloned().unwrap_or_default();
-            let shown = Judge::at_once(workload, self.id, &self.record, task.key, &content);
+            let shown =
+                ListChecker::check_read(workload, self.id, &self.record, task.key, &content);
             self.verdict.wrong_reads += u64::from(!shown.is_clean());
             self.verdict.note(shown.findings);
             return;

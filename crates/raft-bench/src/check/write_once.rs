@@ -35,7 +35,7 @@ const SAMPLE_KEYS: usize = 100;
 
 /// An acknowledged write that is read back.
 #[derive(Debug)]
-struct Wanted {
+struct AcknowledgedWrite {
     worker: usize,
     number: u64,
     acknowledged: Instant,
@@ -44,7 +44,7 @@ struct Wanted {
     missed_by: Vec<u64>,
 }
 
-impl Wanted {
+impl AcknowledgedWrite {
     fn all_of(worker: &Worker) -> impl Iterator<Item = Self> {
         let puts = worker.acknowledged.iter().map(|write| (write, false));
         let deletions = worker.deleted.iter().map(|write| (write, true));
@@ -84,16 +84,16 @@ struct Found {
     /// The reason why a key could not be read.
     why_unread: String,
     /// The keys that a read has found, if there are final reads.
-    present: Vec<Wanted>,
+    present: Vec<AcknowledgedWrite>,
 }
 
 impl KeyCheck<'_> {
     pub(crate) async fn verify(&self, workers: &[Worker]) -> (Verification, Losses) {
-        let all = workers.iter().flat_map(Wanted::all_of).count() as u64;
-        let wanted = workers.iter().flat_map(Wanted::all_of);
+        let all = workers.iter().flat_map(AcknowledgedWrite::all_of).count() as u64;
+        let writes = workers.iter().flat_map(AcknowledgedWrite::all_of);
         let parallel = self.target.scripts().map_or(PARALLEL_READS, Scripts::running);
         let mut found = Found::default();
-        let mut missing = self.round(wanted, parallel, &mut found).await;
+        let mut missing = self.round(writes, parallel, &mut found).await;
         for _ in 1..ROUNDS {
             if !missing.is_empty() {
                 sleep(ROUND_PAUSE).await;
@@ -116,9 +116,9 @@ impl KeyCheck<'_> {
             return (Verification::Undone(unread), Losses::default());
         }
 
-        missing.sort_by_key(|wanted| wanted.acknowledged);
-        for wanted in &missing {
-            result.find(|| format!("{} is lost", self.describe(wanted)));
+        missing.sort_by_key(|write| write.acknowledged);
+        for write in &missing {
+            result.find(|| format!("{} is lost", self.describe(write)));
         }
         for key in &present {
             result.find(|| format!("{} is missing at n{}", self.describe(key), key.missed_by[0]));
@@ -134,39 +134,39 @@ impl KeyCheck<'_> {
     /// Reads each key once, and returns the missing keys. Ends early if a key cannot be read.
     async fn round(
         &self,
-        keys: impl Iterator<Item = Wanted>,
+        keys: impl Iterator<Item = AcknowledgedWrite>,
         parallel: usize,
         found: &mut Found,
-    ) -> Vec<Wanted> {
+    ) -> Vec<AcknowledgedWrite> {
         let reads = &FinalReads::new(self.target, self.wait, self.leave);
         let mut answers = stream::iter(keys.enumerate().take_while(|_| !reads.has_given_up()))
-            .map(async |(turn, wanted)| {
-                let get = Operation::Get { key: self.workload.key(wanted.worker, wanted.number) };
-                (reads.read(&get, turn, &wanted.missed_by).await, wanted)
+            .map(async |(turn, write)| {
+                let get = Operation::Get { key: self.workload.key(write.worker, write.number) };
+                (reads.read(&get, turn, &write.missed_by).await, write)
             })
             .buffer_unordered(parallel.max(1));
         let mut missing = Vec::new();
-        while let Some((ended, mut wanted)) = answers.next().await {
+        while let Some((ended, mut write)) = answers.next().await {
             match ended {
                 Ok(Answered { outcome: OpResult::Value(value), .. })
-                    if value == wanted.content(self.workload) =>
+                    if value == write.content(self.workload) =>
                 {
                     found.result.checked += 1;
                     if self.has_final_reads {
-                        found.present.push(wanted);
+                        found.present.push(write);
                     }
                 }
                 Ok(Answered { outcome: OpResult::Value(Some(value)), .. })
-                    if !wanted.is_deletion =>
+                    if !write.is_deletion =>
                 {
                     found.result.checked += 1;
                     found.result.unexpected += 1;
                     let shown = value[..value.len().min(40)].escape_ascii();
-                    found.result.find(|| format!("{} holds \"{shown}\"", self.describe(&wanted)));
+                    found.result.find(|| format!("{} holds \"{shown}\"", self.describe(&write)));
                 }
                 Ok(Answered { node, .. }) => {
-                    wanted.missed_by.extend(node);
-                    missing.push(wanted);
+                    write.missed_by.extend(node);
+                    missing.push(write);
                 }
                 Err(error) if found.why_unread.is_empty() => {
                     error.text().clone_into(&mut found.why_unread);
@@ -179,7 +179,7 @@ impl KeyCheck<'_> {
 
     /// Reads a sample of these keys at every node, and notes the nodes that lack them. A node that serves
     /// no reads is left out.
-    async fn read_at_every_node(&self, keys: &mut [Wanted]) {
+    async fn read_at_every_node(&self, keys: &mut [AcknowledgedWrite]) {
         let Some(scripts) = self.target.scripts() else { return };
         keys.sort_by_key(|key| key.acknowledged);
         let sample = keys.iter().enumerate().step_by(keys.len().div_ceil(SAMPLE_KEYS).max(1));
@@ -206,15 +206,15 @@ impl KeyCheck<'_> {
         }
     }
 
-    fn describe(&self, wanted: &Wanted) -> String {
-        let key = self.workload.key(wanted.worker, wanted.number);
-        let node = self.target.scripts().map(|scripts| scripts.node_of(wanted.worker));
+    fn describe(&self, write: &AcknowledgedWrite) -> String {
+        let key = self.workload.key(write.worker, write.number);
+        let node = self.target.scripts().map(|scripts| scripts.node_of(write.worker));
         let by = node.map(|node| format!(" by n{node}")).unwrap_or_default();
-        let when = match wanted.acknowledged.checked_duration_since(self.started) {
+        let when = match write.acknowledged.checked_duration_since(self.started) {
             Some(since) => format!("at {:.2} s", since.as_secs_f64()),
             None => "in the warm-up".to_owned(),
         };
-        let what = if wanted.is_deletion { "the deletion of key" } else { "key" };
+        let what = if write.is_deletion { "the deletion of key" } else { "key" };
         format!("{what} {}, acknowledged{by} {when},", key.escape_ascii())
     }
 }

@@ -59,12 +59,12 @@ pub(crate) struct Schedule {
     passed: u64,
     /// Due time of the next operation.
     at: Duration,
-    chance: SmallRng,
+    rng: SmallRng,
 }
 
 impl Schedule {
     pub(crate) fn new(pace: ArrivalRate, seed: u64) -> Self {
-        Self { pace, passed: 0, at: Duration::ZERO, chance: SmallRng::seed_from_u64(seed) }
+        Self { pace, passed: 0, at: Duration::ZERO, rng: SmallRng::seed_from_u64(seed) }
     }
 
     /// Due time of the next operation.
@@ -104,7 +104,7 @@ impl Schedule {
                 // The number of arrivals in this time has a Poisson distribution, and the distance
                 // to the next arrival does not depend on this number.
                 let mean = until.saturating_sub(self.at).as_secs_f64() * self.pace.rate;
-                let others = Poisson::new(mean).map_or(0.0, |many| many.sample(&mut self.chance));
+                let others = Poisson::new(mean).map_or(0.0, |many| many.sample(&mut self.rng));
                 self.passed += 1 + as_count(others);
                 self.at = until + self.distance();
             }
@@ -121,7 +121,7 @@ impl Schedule {
     /// Draws the distance between two random arrivals.
     fn distance(&mut self) -> Duration {
         // A number in (0, 1], because its logarithm must be finite.
-        let uniform = 1.0 - self.chance.random::<f64>();
+        let uniform = 1.0 - self.rng.random::<f64>();
         Duration::from_secs_f64(-uniform.ln() / self.pace.rate)
     }
 }

@@ -20,7 +20,7 @@ const BACKLOG_MIN: Duration = Duration::from_millis(100);
 
 /// The settings that determine the operations of an open loop.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Due {
+pub(crate) struct QueueSettings {
     pub(crate) pace: ArrivalRate,
     pub(crate) seed: u64,
     /// Number of operations. `None`: no limit.
@@ -38,7 +38,7 @@ pub(crate) struct Due {
 #[derive(Debug)]
 pub(crate) struct Queue {
     started: Instant,
-    due: Due,
+    settings: QueueSettings,
     /// Cancelled when no more operations may be sent.
     stop: CancellationToken,
     /// Time at which the queue noticed the stop. Only operations that were overdue by more than the
@@ -63,16 +63,20 @@ struct Next {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Taken {
     /// Due time of the operation.
-    pub(crate) wanted: Instant,
+    pub(crate) due_at: Instant,
     /// Number of operations that were dropped before it.
     pub(crate) dropped: u64,
 }
 
 impl Queue {
-    pub(crate) fn new(started: Instant, due: Due, stop: CancellationToken) -> io::Result<Self> {
-        let schedule = Schedule::new(due.pace, due.seed);
+    pub(crate) fn new(
+        started: Instant,
+        settings: QueueSettings,
+        stop: CancellationToken,
+    ) -> io::Result<Self> {
+        let schedule = Schedule::new(settings.pace, settings.seed);
         let next = Next { schedule, timer: Timer::new()?, passed: 0, dropped: 0 };
-        Ok(Self { started, due, stop, stopped: OnceLock::new(), next: Mutex::new(next) })
+        Ok(Self { started, settings, stop, stopped: OnceLock::new(), next: Mutex::new(next) })
     }
 
     /// Waits until the next operation is due. Returns `None` if there are no more operations. `longest_gap` returns
@@ -87,10 +91,10 @@ impl Queue {
             self.note_stop();
             return Ok(None);
         }
-        if let Some(duration) = self.due.duration
+        if let Some(duration) = self.settings.duration
             && self.started + duration <= asked
         {
-            if self.started + duration + self.due.grace <= asked {
+            if self.started + duration + self.settings.grace <= asked {
                 return Ok(None);
             }
             // The run is in its grace period. It still sends the backlog that a pause of the
@@ -99,26 +103,26 @@ impl Queue {
             self.drop_until(&mut next, duration.saturating_sub(explained));
         }
         let elapsed = Instant::now().saturating_duration_since(self.started);
-        self.drop_until(&mut next, elapsed.saturating_sub(self.due.time_limit));
+        self.drop_until(&mut next, elapsed.saturating_sub(self.settings.time_limit));
         if self.left(&next) == 0 {
             return Ok(None);
         }
 
         let at = next.schedule.at();
-        if let Some(duration) = self.due.duration
+        if let Some(duration) = self.settings.duration
             && duration <= at
         {
             // The run has its full duration, even if no more operations are due.
             self.wait(&next, self.started + duration).await?;
             return Ok(None);
         }
-        let wanted = self.started + at;
-        if !self.wait(&next, wanted).await? {
+        let due_at = self.started + at;
+        if !self.wait(&next, due_at).await? {
             return Ok(None);
         }
         next.schedule.advance();
         next.passed += 1;
-        Ok(Some(Taken { wanted, dropped: std::mem::take(&mut next.dropped) }))
+        Ok(Some(Taken { due_at, dropped: std::mem::take(&mut next.dropped) }))
     }
 
     /// Waits until this moment. Returns `false` if the run was stopped first.
@@ -144,7 +148,7 @@ impl Queue {
     pub(crate) async fn finish(&self) -> u64 {
         let mut next = self.next.lock().await;
         let end = match self.stopped.get() {
-            Some(stopped) => (*stopped - self.started).saturating_sub(self.due.grace),
+            Some(stopped) => (*stopped - self.started).saturating_sub(self.settings.grace),
             None => self.started.elapsed(),
         };
         self.drop_until(&mut next, end);
@@ -157,14 +161,14 @@ impl Queue {
 
     /// Drops the operations that were due before this time, counted from the start.
     fn drop_until(&self, next: &mut Next, until: Duration) {
-        let until = self.due.duration.map_or(until, |duration| duration.min(until));
+        let until = self.settings.duration.map_or(until, |duration| duration.min(until));
         let dropped = next.schedule.skip(until).min(self.left(next));
         next.passed += dropped;
         next.dropped += dropped;
     }
 
     fn left(&self, next: &Next) -> u64 {
-        self.due.requests.map_or(u64::MAX, |requests| requests.saturating_sub(next.passed))
+        self.settings.requests.map_or(u64::MAX, |requests| requests.saturating_sub(next.passed))
     }
 }
 
@@ -176,22 +180,32 @@ mod tests {
     const SECOND: Duration = Duration::from_secs(1);
 
     /// A run that started ten seconds ago, with a million operations per second.
-    fn late(due: impl FnOnce(Due) -> Due) -> Queue {
+    fn late(settings: impl FnOnce(QueueSettings) -> QueueSettings) -> Queue {
         let pace = ArrivalRate { rate: 1e6, arrivals: Arrivals::Constant };
         let time_limit = 30 * SECOND;
-        let due =
-            due(Due { pace, seed: 1, requests: None, duration: None, grace: SECOND, time_limit });
-        Queue::new(Instant::now() - 10 * SECOND, due, CancellationToken::new()).unwrap()
+        let settings = settings(QueueSettings {
+            pace,
+            seed: 1,
+            requests: None,
+            duration: None,
+            grace: SECOND,
+            time_limit,
+        });
+        Queue::new(Instant::now() - 10 * SECOND, settings, CancellationToken::new()).unwrap()
     }
 
     async fn take(queue: &Queue) -> Option<(Duration, u64)> {
         let taken = queue.take(|| 5 * SECOND).await.unwrap()?;
-        Some((taken.wanted - queue.started, taken.dropped))
+        Some((taken.due_at - queue.started, taken.dropped))
     }
 
     #[tokio::test]
     async fn queue_yields_due_operations_in_order_and_counts_the_rest() {
-        let queue = late(|due| Due { duration: Some(60 * SECOND), requests: Some(5), ..due });
+        let queue = late(|settings| QueueSettings {
+            duration: Some(60 * SECOND),
+            requests: Some(5),
+            ..settings
+        });
         assert_eq!(take(&queue).await, Some((Duration::ZERO, 0)));
         assert_eq!(take(&queue).await, Some((Duration::from_micros(1), 0)));
         queue.stop.cancel();
@@ -202,7 +216,7 @@ mod tests {
 
     #[tokio::test]
     async fn an_operation_that_was_due_for_too_long_is_dropped() {
-        let queue = late(|due| Due { time_limit: 9 * SECOND, ..due });
+        let queue = late(|settings| QueueSettings { time_limit: 9 * SECOND, ..settings });
         let (at, dropped) = take(&queue).await.unwrap();
         assert!(at >= SECOND, "{at:?}");
         assert_eq!(u128::from(dropped), at.as_micros());
@@ -211,7 +225,7 @@ mod tests {
     /// Nine million operations were due before the end, and no worker has taken any of them.
     #[tokio::test]
     async fn queue_yields_nothing_after_its_end() {
-        let queue = late(|due| Due { duration: Some(9 * SECOND), ..due });
+        let queue = late(|settings| QueueSettings { duration: Some(9 * SECOND), ..settings });
         assert_eq!(take(&queue).await, None);
         assert_eq!(queue.finish().await, 9_000_000);
     }
@@ -220,7 +234,12 @@ mod tests {
     #[tokio::test]
     async fn overdue_operations_are_sent_within_the_grace() {
         let pace = ArrivalRate { rate: 0.2, arrivals: Arrivals::Constant };
-        let queue = late(|due| Due { pace, duration: Some(9 * SECOND), grace: 60 * SECOND, ..due });
+        let queue = late(|settings| QueueSettings {
+            pace,
+            duration: Some(9 * SECOND),
+            grace: 60 * SECOND,
+            ..settings
+        });
         assert_eq!(take(&queue).await, Some((Duration::ZERO, 0)));
         assert_eq!(take(&queue).await, Some((5 * SECOND, 0)));
         assert_eq!(take(&queue).await, None);
@@ -230,14 +249,18 @@ mod tests {
     /// The cluster has never paused for more than 0.5 s, so it is too slow for the rate.
     #[tokio::test]
     async fn a_backlog_without_a_pause_is_dropped_at_the_end() {
-        let queue = late(|due| Due { duration: Some(9 * SECOND), grace: 60 * SECOND, ..due });
+        let queue = late(|settings| QueueSettings {
+            duration: Some(9 * SECOND),
+            grace: 60 * SECOND,
+            ..settings
+        });
         let taken = queue.take(|| SECOND / 2).await.unwrap().unwrap();
-        assert_eq!((taken.wanted - queue.started, taken.dropped), (8 * SECOND, 8_000_000));
+        assert_eq!((taken.due_at - queue.started, taken.dropped), (8 * SECOND, 8_000_000));
     }
 
     #[tokio::test]
     async fn a_stop_drops_no_operation_that_has_just_become_due() {
-        let queue = late(|due| Due { grace: 60 * SECOND, ..due });
+        let queue = late(|settings| QueueSettings { grace: 60 * SECOND, ..settings });
         queue.stop.cancel();
         assert_eq!(take(&queue).await, None);
         assert_eq!(queue.finish().await, 0);
@@ -248,7 +271,7 @@ mod tests {
     #[tokio::test]
     async fn a_stop_ends_the_wait_for_an_operation() {
         let pace = ArrivalRate { rate: 0.001, arrivals: Arrivals::Constant };
-        let queue = late(|due| Due { pace, ..due });
+        let queue = late(|settings| QueueSettings { pace, ..settings });
         assert_eq!(take(&queue).await, Some((Duration::ZERO, 0)));
         let stop = async {
             tokio::task::yield_now().await;

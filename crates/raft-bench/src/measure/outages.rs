@@ -171,7 +171,7 @@ impl OutageTracker {
 
     /// Excludes a pause of this program from the current wait and the current idle time. The pause
     /// ends now.
-    pub(crate) fn stood_still(&mut self, stall: Duration) {
+    pub(crate) fn exclude_stall(&mut self, stall: Duration) {
         self.since = self.since.map(|since| since + stall);
         self.idle_since = self.idle_since.map(|since| since + stall);
     }
@@ -199,7 +199,7 @@ impl OutageTracker {
             self.leader_term = Some(leader_term);
             self.first_new_term.get_or_insert(now);
         }
-        self.close(now, before, self.leader_term, true);
+        self.end_wait(now, before, self.leader_term, true);
 
         self.ok += 1;
         self.waiting = self.waiting.saturating_sub(1);
@@ -251,12 +251,12 @@ impl OutageTracker {
     /// Ends the run. A wait that lasts until the end of the run is a gap, too.
     pub(crate) fn finish(&mut self, now: Instant) {
         self.end_idle(now);
-        self.close(now, self.leader_term, None, false);
+        self.end_wait(now, self.leader_term, None, false);
     }
 
     /// Records the current wait. `done` is true if a success ends the wait, and false if the end of
     /// the run does.
-    fn close(
+    fn end_wait(
         &mut self,
         now: Instant,
         before: Option<LeaderTerm>,
@@ -357,7 +357,7 @@ impl OutageTracker {
     }
 
     /// Length of the current wait.
-    pub(crate) fn lasts(&self, now: Instant) -> Duration {
+    pub(crate) fn current_wait(&self, now: Instant) -> Duration {
         self.since.map_or(Duration::ZERO, |since| now.saturating_duration_since(since))
     }
 }
@@ -471,7 +471,7 @@ mod tests {
                 tracker.done(now + ms(2), Some(FIRST));
                 now += ms(2 + idle);
             }
-            tracker.stood_still(ms(50));
+            tracker.exclude_stall(ms(50));
             tracker.finish(now + ms(50));
             tracker.unasked().collect::<Vec<_>>()
         };

@@ -91,7 +91,7 @@ impl RecentLoad {
             max_us: latency(1.0),
             gap_us: self.longest_gap.map_or(0, |(length, _)| micros(length)),
             gap_end_us: self.longest_gap.map_or(0, |(_, end)| mono_us(end)),
-            waiting_us: micros(writes.lasts(now)),
+            waiting_us: micros(writes.current_wait(now)),
             failover: self.failover.map(|(gap, end)| Window::ending_at(mono_us(end), micros(gap))),
             outage_min_us: Some(micros(writes.outage_min())),
         }

@@ -25,7 +25,7 @@ pub(crate) const SLOT: Duration = Duration::from_millis(100);
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Success {
     /// Due time of the operation. In a closed loop, this is the time at which it was sent.
-    pub(crate) wanted: Instant,
+    pub(crate) due_at: Instant,
     /// Time of the first attempt.
     pub(crate) sent: Instant,
     pub(crate) attempts: u32,
@@ -96,7 +96,7 @@ pub(crate) struct Recorder {
 
 /// The settings of a recorder.
 #[derive(Clone, Debug)]
-pub(crate) struct Frame {
+pub(crate) struct RecorderSettings {
     pub(crate) started: Instant,
     /// The leader at the start.
     pub(crate) leader_term: Option<LeaderTerm>,
@@ -108,8 +108,8 @@ pub(crate) struct Frame {
 }
 
 impl Recorder {
-    pub(crate) fn new(frame: Frame) -> Self {
-        let Frame { started, leader_term, mix, gap_min, interval, open_loop } = frame;
+    pub(crate) fn new(settings: RecorderSettings) -> Self {
+        let RecorderSettings { started, leader_term, mix, gap_min, interval, open_loop } = settings;
         let kinds: Vec<Kind> = mix.kinds().collect();
         let tally = |kind: &Kind| KindTally {
             kind: *kind,
@@ -151,26 +151,26 @@ impl Recorder {
     /// waiting time.
     pub(crate) fn beat(&mut self, now: Instant) {
         if let Some(stall) = self.stall_detector.beat(now) {
-            self.writes.stood_still(stall);
-            self.reads.stood_still(stall);
+            self.writes.exclude_stall(stall);
+            self.reads.exclude_stall(stall);
         }
     }
 
     /// Records a periodic reading of the clocks. `slept` is the total time for which the machine
     /// was suspended since its start.
-    pub(crate) fn look(&mut self, now: Instant, slept: Duration) {
+    pub(crate) fn record_clocks(&mut self, now: Instant, slept: Duration) {
         self.beat(now);
         self.stall_detector.slept(now, slept);
     }
 
-    /// Records that an operation is sent. It was due at `wanted`. Until now, it waited for this
+    /// Records that an operation is sent. It was due at `due_at`. Until now, it waited for this
     /// program and not for the cluster.
-    pub(crate) fn begin(&mut self, kind: Kind, wanted: Instant, now: Instant) {
+    pub(crate) fn begin(&mut self, kind: Kind, due_at: Instant, now: Instant) {
         self.beat(now);
         self.in_flight += 1;
         self.class(kind).begin(now);
         if let Some(lag) = &mut self.lag {
-            lag.saturating_record(nanos(now.saturating_duration_since(wanted)));
+            lag.saturating_record(nanos(now.saturating_duration_since(due_at)));
         }
     }
 
@@ -197,23 +197,23 @@ impl Recorder {
     }
 
     pub(crate) fn done(&mut self, now: Instant, kind: Kind, success: &Success) {
-        let Success { wanted, sent, attempts, leader_term, is_miss } = *success;
-        let at = self.ends(now);
+        let Success { due_at, sent, attempts, leader_term, is_miss } = *success;
+        let at = self.end_operation(now);
         let took = |from: Instant| nanos(self.stall_detector.awake(from, now));
-        let since_wanted = took(wanted);
+        let since_due = took(due_at);
         let since_sent = took(sent);
-        self.intervals.record(kind, since_wanted);
+        self.intervals.record(kind, since_due);
         self.slowest = self.slowest.max(Duration::from_nanos(since_sent));
         let retries = u64::from(attempts.saturating_sub(1));
         self.intervals.row(kind).retries += retries;
         self.retries += retries;
 
-        let gap = self.writes.lasts(now);
+        let gap = self.writes.current_wait(now);
         let failovers_before = self.writes.changes.len();
         self.class(kind).done(now, leader_term);
         self.class(kind).took(Duration::from_nanos(since_sent));
         if let Some(recent) = &mut self.recent {
-            recent.done(now, kind, since_wanted, gap);
+            recent.done(now, kind, since_due, gap);
             if self.writes.changes.len() > failovers_before {
                 recent.failover(now, gap);
             }
@@ -235,7 +235,7 @@ impl Recorder {
     /// Records the end of an operation that did not succeed. `sent` is the time of its first
     /// attempt.
     pub(crate) fn missed(&mut self, now: Instant, kind: Kind, sent: Instant, error: &OpError) {
-        self.ends(now);
+        self.end_operation(now);
         let waited = nanos(self.stall_detector.awake(sent, now));
         let is_refusal = matches!(error, OpError::Refused(_) | OpError::Denied(_));
         if is_refusal {
@@ -286,7 +286,7 @@ impl Recorder {
         if self.is_over {
             return Duration::ZERO;
         }
-        match (self.writes.lasts(now), self.reads.lasts(now)) {
+        match (self.writes.current_wait(now), self.reads.current_wait(now)) {
             (Duration::ZERO, reads) => reads,
             (writes, Duration::ZERO) => writes,
             (writes, reads) => writes.min(reads),
@@ -295,7 +295,7 @@ impl Recorder {
 
     /// The longest time in which writes or reads were pending without any success.
     pub(crate) fn longest_gap(&self, now: Instant) -> Duration {
-        let longest = |class: &OutageTracker| class.longest.max(class.lasts(now));
+        let longest = |class: &OutageTracker| class.longest.max(class.current_wait(now));
         longest(&self.writes).max(longest(&self.reads))
     }
 
@@ -344,7 +344,7 @@ impl Recorder {
     }
 
     /// Records the end of an operation. Returns the time since the start of the run.
-    fn ends(&mut self, now: Instant) -> Duration {
+    fn end_operation(&mut self, now: Instant) -> Duration {
         self.beat(now);
         self.roll(now);
         self.in_flight = self.in_flight.saturating_sub(1);
@@ -386,8 +386,9 @@ mod tests {
         let mix = "put=1,get=1".parse().unwrap();
         let gap_min = ms(100);
         let interval = ms(1000);
-        let frame = Frame { started, leader_term: None, mix, gap_min, interval, open_loop };
-        (started, Recorder::new(frame))
+        let settings =
+            RecorderSettings { started, leader_term: None, mix, gap_min, interval, open_loop };
+        (started, Recorder::new(settings))
     }
 
     /// An operation that waits for a free worker is late, but this is no outage of the cluster.
@@ -400,7 +401,7 @@ mod tests {
             let sent = due + ms(900);
             recorder.begin(Kind::Get, due, sent);
             let success =
-                Success { wanted: due, sent, attempts: 1, leader_term: None, is_miss: false };
+                Success { due_at: due, sent, attempts: 1, leader_term: None, is_miss: false };
             recorder.done(sent + ms(2), Kind::Get, &success);
         }
         recorder.finish();
@@ -418,12 +419,12 @@ mod tests {
         recorder.beat(started + ms(50));
         let woken = started + ms(3050);
         let success =
-            Success { wanted: sent, sent, attempts: 1, leader_term: None, is_miss: false };
+            Success { due_at: sent, sent, attempts: 1, leader_term: None, is_miss: false };
         recorder.done(woken, Kind::Put, &success);
         recorder.begin(Kind::Get, started + ms(1000), woken);
-        let wanted = started + ms(1000);
+        let due_at = started + ms(1000);
         let success =
-            Success { wanted, sent: woken, attempts: 1, leader_term: None, is_miss: false };
+            Success { due_at, sent: woken, attempts: 1, leader_term: None, is_miss: false };
         recorder.done(woken + ms(5), Kind::Get, &success);
         recorder.finish();
         assert_eq!(recorder.stall_detector.stalls.len(), 1);
@@ -454,7 +455,7 @@ mod tests {
         let due = started + ms(10);
         let sent = due + ms(5);
         recorder.begin(Kind::Put, due, sent);
-        let success = Success { wanted: due, sent, attempts: 3, leader_term: None, is_miss: false };
+        let success = Success { due_at: due, sent, attempts: 3, leader_term: None, is_miss: false };
         recorder.done(sent + ms(2), Kind::Put, &success);
         recorder.begin(Kind::Get, due, sent);
         (1..30).for_each(|tick| recorder.beat(sent + ms(50 * tick)));

@@ -12,7 +12,7 @@ use nix::time::{ClockId, clock_gettime};
 use tokio::time::Instant;
 
 /// Interval between two readings of the clock.
-pub(crate) const LOOK: Duration = Duration::from_millis(50);
+pub(crate) const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Minimum length of a pause. A running program is never so late.
 const STALL_MIN: Duration = Duration::from_millis(250);

@@ -4,7 +4,7 @@ use std::fmt::{self, Write as _};
 
 use chaos_files::load_report::{Latency, Service};
 
-use super::expect::carries;
+use super::expect::has_percentile;
 use super::summary::Summary;
 use super::{VALUES_ABOVE_MIN, outages_in_words};
 use raft_console::numbers::{as_float, grouped, rounded, span, three_digits};
@@ -67,7 +67,7 @@ fn successes(summary: &Summary) -> String {
 
 /// Whether p99 falls on a successful request. Unsuccessful requests count as the slowest.
 fn has_p99(summary: &Summary) -> bool {
-    carries(summary.latency_us.count, undone(summary), ABOVE_P99)
+    has_percentile(summary.latency_us.count, undone(summary), ABOVE_P99)
 }
 
 fn average(summary: &Summary) -> String {

@@ -231,7 +231,7 @@ fn latency(summary: &Summary, kind: Option<Kind>, point: Point) -> Result<u64, K
         Point::Percentile(percent) => {
             // Without the rounding, 10 000 values would have slightly less than ten above p99.9.
             let above = ((100.0 - percent) * 1e9).round() / 1e11;
-            if !carries(latency.count, undone, above) {
+            if !has_percentile(latency.count, undone, above) {
                 return Err(never());
             }
             if as_float(latency.count) * above < VALUES_ABOVE_MIN {
@@ -246,7 +246,7 @@ fn latency(summary: &Summary, kind: Option<Kind>, point: Point) -> Result<u64, K
 
 /// Whether a percentile falls on one of the `done` successful operations. The `undone` others count
 /// as the slowest. `above` is the fraction of the operations above the percentile: 0.01 for p99.
-pub(crate) fn carries(done: u64, undone: u64, above: f64) -> bool {
+pub(crate) fn has_percentile(done: u64, undone: u64, above: f64) -> bool {
     as_float(undone) <= as_float(done + undone) * above
 }
 

@@ -29,7 +29,7 @@ impl RunState {
     /// Appends new values through the nodes in turn, and returns the first acknowledged value.
     async fn append_last(&self, scripts: &Scripts, process: usize) -> Option<String> {
         let mut worker = Worker::new(process);
-        let ends = Instant::now() + self.wait;
+        let deadline = Instant::now() + self.wait;
         loop {
             for client in 0..scripts.nodes {
                 let task = worker.next(&self.workload);
@@ -48,7 +48,7 @@ impl RunState {
                     return Some(String::from_utf8_lossy(data).into_owned());
                 }
             }
-            if self.must_end(scripts, ends) {
+            if self.must_end(scripts, deadline) {
                 return None;
             }
             sleep(PAUSE).await;
@@ -63,7 +63,7 @@ impl RunState {
         process: usize,
         last: Option<&str>,
     ) {
-        let ends = Instant::now() + self.wait;
+        let deadline = Instant::now() + self.wait;
         let ask = async || {
             let called = Instant::now();
             let ended = scripts.ask(client, &Request::List, self.wait).await.map(values);
@@ -72,7 +72,7 @@ impl RunState {
         let is_complete =
             |list: &Vec<String>| last.is_none_or(|last| list.iter().any(|it| it == last));
         let (mut span, mut ended) = ask().await;
-        while !ended.as_ref().is_ok_and(is_complete) && !self.must_end(scripts, ends) {
+        while !ended.as_ref().is_ok_and(is_complete) && !self.must_end(scripts, deadline) {
             sleep(PAUSE).await;
             let (next_span, next_ended) = ask().await;
             if next_ended.is_ok() || ended.is_err() {
@@ -88,7 +88,7 @@ impl RunState {
         }
     }
 
-    fn must_end(&self, scripts: &Scripts, ends: Instant) -> bool {
-        ends <= Instant::now() || self.leave.is_cancelled() || scripts.has_wrong_client()
+    fn must_end(&self, scripts: &Scripts, deadline: Instant) -> bool {
+        deadline <= Instant::now() || self.leave.is_cancelled() || scripts.has_wrong_client()
     }
 }

@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::RunState;
 use crate::load::arrivals::ArrivalRate;
-use crate::load::queue::{Due, Queue};
+use crate::load::queue::{Queue, QueueSettings};
 use crate::target::plan::GRACE;
 
 /// With clients or readers, an operation is dropped if it has been due for this long. Such a load
@@ -65,7 +65,7 @@ impl Phase {
                 continue;
             }
             let share = as_float(workers) / as_float(all);
-            let due = Due {
+            let settings = QueueSettings {
                 pace: ArrivalRate { rate: pace.rate * share, ..pace },
                 seed: plan.shape.seed.wrapping_add(queues.len() as u64),
                 requests,
@@ -73,7 +73,7 @@ impl Phase {
                 grace,
                 time_limit: plan.operation_timeout.min(backlog),
             };
-            let queue = Queue::new(started, due, run.stop.clone());
+            let queue = Queue::new(started, settings, run.stop.clone());
             queues.push(queue.expect("a timer costs one file descriptor"));
         }
         Self {

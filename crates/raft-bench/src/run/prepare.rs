@@ -19,7 +19,7 @@ use crate::check::worker::Worker;
 use crate::load::operation::Kind;
 use crate::load::workload::{Sharing, Workload};
 use crate::measure::outages::LeaderTerm;
-use crate::measure::recorder::{Frame, Recorder};
+use crate::measure::recorder::{Recorder, RecorderSettings};
 use crate::target::calibration::calibrate;
 use crate::target::etcd::Etcd;
 use crate::target::extras::Extras;
@@ -35,7 +35,7 @@ struct Setup {
     plan: Plan,
     extras: Extras,
     wait: Duration,
-    frame: Frame,
+    settings: RecorderSettings,
     recorder: Arc<Mutex<Recorder>>,
 }
 
@@ -120,7 +120,7 @@ impl Bench {
 impl Setup {
     fn new(plan: Plan, extras: Extras, wait: Duration) -> Self {
         let mix = plan.shape.mix.clone();
-        let frame = Frame {
+        let settings = RecorderSettings {
             started: Instant::now(),
             leader_term: None,
             mix: if extras.readers > 0 { mix.with(Kind::Get) } else { mix },
@@ -128,14 +128,14 @@ impl Setup {
             interval: plan.interval,
             open_loop: plan.pace.is_some(),
         };
-        let recorder = Arc::new(Mutex::new(Recorder::new(frame.clone())));
-        Self { plan, extras, wait, frame, recorder }
+        let recorder = Arc::new(Mutex::new(Recorder::new(settings.clone())));
+        Self { plan, extras, wait, settings, recorder }
     }
 
     async fn start(self, target: Target, cluster: Cluster) -> Bench {
-        let Self { plan, extras, wait, mut frame, recorder } = self;
+        let Self { plan, extras, wait, mut settings, recorder } = self;
         let Cluster { leader, term, .. } = cluster;
-        frame.leader_term = (term != 0).then_some(LeaderTerm { leader, term });
+        settings.leader_term = (term != 0).then_some(LeaderTerm { leader, term });
         let round_trips = calibrate(&target, extras.initial_workers(&plan), plan.calibration).await;
         let mut shared = RunState {
             workload: workload(&plan, &extras),
@@ -143,7 +143,7 @@ impl Setup {
             round_trips,
             journal: None,
             recorder,
-            started: frame.started,
+            started: settings.started,
             started_mono_us: 0,
             started_at: SystemTime::now(),
             stop: CancellationToken::new(),
@@ -167,18 +167,18 @@ impl Setup {
             let took = phase.started.elapsed();
             overrun = (warmup + OVERRUN < took).then_some((warmup, took));
             shared = Arc::into_inner(arc).expect("the workers have ended");
-            frame.leader_term = shared.recorder().leader_term().or(frame.leader_term);
+            settings.leader_term = shared.recorder().leader_term().or(settings.leader_term);
         }
 
         // The measurement starts here, with new start times and an empty recorder.
         let counters_before = shared.target.counters();
         let reaches_leader = shared.target.reaches_leader();
         let meter = shared.target.meter().await;
-        frame.started = Instant::now();
-        shared.started = frame.started;
+        settings.started = Instant::now();
+        shared.started = settings.started;
         shared.started_mono_us = monotonic_us();
         shared.started_at = SystemTime::now();
-        *shared.recorder() = Recorder::new(frame);
+        *shared.recorder() = Recorder::new(settings);
         Bench {
             shared: Arc::new(shared),
             cluster,

@@ -56,7 +56,9 @@ impl RunState {
         *reported += gaps.len();
         let line = GapLine {
             started_mono_us: self.started_mono_us,
-            complete_us: micros(recorder.elapsed_until(now).saturating_sub(writes.lasts(now))),
+            complete_us: micros(
+                recorder.elapsed_until(now).saturating_sub(writes.current_wait(now)),
+            ),
             outage_min_us: micros(writes.outage_min()),
             gaps,
         };

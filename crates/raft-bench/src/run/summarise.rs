@@ -211,7 +211,7 @@ mod tests {
 
     use super::*;
     use crate::load::operation::{Kind, OpError};
-    use crate::measure::recorder::{Frame, Success};
+    use crate::measure::recorder::{RecorderSettings, Success};
 
     /// A hundred writes take a millisecond each. The next write gets no answer and is given up
     /// after five seconds. Users who continue to send requests would have waited for most of this
@@ -224,14 +224,21 @@ mod tests {
         let mix = "put".parse().unwrap();
         let gap_min = ms(100);
         let interval = ms(1000);
-        let frame = Frame { started, leader_term: None, mix, gap_min, interval, open_loop: false };
+        let settings = RecorderSettings {
+            started,
+            leader_term: None,
+            mix,
+            gap_min,
+            interval,
+            open_loop: false,
+        };
         let shown = |error: OpError| {
-            let mut recorder = Recorder::new(frame.clone());
+            let mut recorder = Recorder::new(settings.clone());
             for number in 0..100 {
                 let sent = at(number);
                 recorder.begin(Kind::Put, sent, sent);
                 let success =
-                    Success { wanted: sent, sent, attempts: 1, leader_term: None, is_miss: false };
+                    Success { due_at: sent, sent, attempts: 1, leader_term: None, is_miss: false };
                 recorder.done(at(number + 1), Kind::Put, &success);
             }
             recorder.begin(Kind::Put, at(100), at(100));

@@ -14,15 +14,15 @@ use crate::target::Target;
 pub(crate) async fn calibrate(
     target: &Target,
     workers: usize,
-    lasts: Duration,
+    duration: Duration,
 ) -> Option<Histogram<u64>> {
-    if lasts.is_zero() {
+    if duration.is_zero() {
         return None;
     }
-    let ends = Instant::now() + lasts;
+    let deadline = Instant::now() + duration;
     let trips = Mutex::new(histogram());
     let worker = async || {
-        while Instant::now() < ends {
+        while Instant::now() < deadline {
             let sent = Instant::now();
             if target.round_trip().await.is_ok() {
                 let nanos = u64::try_from(sent.elapsed().as_nanos()).unwrap_or(u64::MAX);

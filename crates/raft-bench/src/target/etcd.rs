@@ -96,7 +96,7 @@ impl Etcd {
         within: Duration,
     ) -> Result<Answered, OpError> {
         let Shared { endpoints, options, tally, .. } = &*self.shared;
-        let ends = Instant::now() + within;
+        let deadline = Instant::now() + within;
         let is_read = operation.kind().is_read();
         let serializable = self.reads.consistency == Consistency::Stale;
         let mut reader = if is_read { self.reader() } else { None };
@@ -108,9 +108,10 @@ impl Etcd {
             if attempts > 1 {
                 tally.retry();
             }
-            let attempt_ends = ends.min(Instant::now() + options.attempt_timeout);
-            let attempt = endpoint.execute(client, operation.clone(), serializable, attempt_ends);
-            let EtcdError { fault, doubt } = match attempt.await {
+            let attempt_deadline = deadline.min(Instant::now() + options.attempt_timeout);
+            let attempt =
+                endpoint.execute(client, operation.clone(), serializable, attempt_deadline);
+            let EtcdError { fault, may_have_effect } = match attempt.await {
                 Ok((outcome, header)) => {
                     let index = header.as_ref().and_then(|it| it.revision.try_into().ok());
                     let leader_term = self.follow(header).await;
@@ -121,24 +122,26 @@ impl Etcd {
             };
 
             tally.fault(fault.kind);
-            let said = format!("{}: {}", endpoint.addr, *fault);
+            let message = format!("{}: {}", endpoint.addr, *fault);
             if fault.cause == Some(FaultCause::Denied) {
-                return Err(OpError::Denied(said));
+                return Err(OpError::Denied(message));
             }
             if is_about_the_request(fault.kind) {
-                return Err(OpError::Refused(said));
+                return Err(OpError::Refused(message));
             }
             match &mut reader {
                 Some(reader) => *reader = (position + 1) % endpoints.len(),
-                None => self.leave(position),
+                None => self.move_to_next_endpoint(position),
             }
-            if doubt && !is_read {
-                return Err(OpError::Unknown(format!("the write may or may not be done ({said})")));
+            if may_have_effect && !is_read {
+                return Err(OpError::Unknown(format!(
+                    "the write may or may not be done ({message})"
+                )));
             }
             // If a write starts too late, its outcome can only be unknown.
-            if ends <= Instant::now() + 2 * PAUSE {
+            if deadline <= Instant::now() + 2 * PAUSE {
                 return Err(OpError::Failed(format!(
-                    "no node served the request in time ({said})"
+                    "no node served the request in time ({message})"
                 )));
             }
             sleep(PAUSE).await;
@@ -148,16 +151,16 @@ impl Etcd {
     /// Deletes a key. A repeated deletion does no harm, so the client tries until the time limit.
     pub(crate) async fn delete(&self, key: Bytes) -> Result<(), String> {
         let Shared { endpoints, options, .. } = &*self.shared;
-        let ends = Instant::now() + options.operation_timeout;
+        let deadline = Instant::now() + options.operation_timeout;
         loop {
             let position = self.current();
             let endpoint = &endpoints[position];
             let attempt = endpoint.delete(key.clone(), Instant::now() + options.attempt_timeout);
             let Err(EtcdError { fault, .. }) = attempt.await else { return Ok(()) };
-            if is_about_the_request(fault.kind) || ends <= Instant::now() {
+            if is_about_the_request(fault.kind) || deadline <= Instant::now() {
                 return Err(format!("{}: {}", endpoint.addr, *fault));
             }
-            self.leave(position);
+            self.move_to_next_endpoint(position);
             sleep(PAUSE).await;
         }
     }
@@ -168,7 +171,7 @@ impl Etcd {
     }
 
     /// Moves all later requests to the next endpoint, unless another failed request has done so.
-    fn leave(&self, position: usize) {
+    fn move_to_next_endpoint(&self, position: usize) {
         let next = (position + 1) % self.shared.endpoints.len();
         let order = Ordering::Relaxed;
         self.shared.current.compare_exchange(position, next, order, order).ok();

@@ -84,9 +84,9 @@ impl Scripts {
         let request = &self.probe;
         let mut up = BTreeSet::new();
         let mut why = String::new();
-        let mut ends = None;
+        let mut deadline = None;
         loop {
-            let asked = if ends.is_none() { self.running() } else { self.nodes };
+            let asked = if deadline.is_none() { self.running() } else { self.nodes };
             let mut answers = stream::iter(self.clients.iter_mut().take(asked).enumerate())
                 .map(async |(place, client)| (place, first_answer(client.get_mut(), request).await))
                 .buffer_unordered(STARTS_MAX);
@@ -104,7 +104,7 @@ impl Scripts {
                 let name = "clients".to_owned();
                 return Ok(Cluster { name, nodes: self.nodes, up: up.len(), ..Cluster::default() });
             }
-            if *ends.get_or_insert(Instant::now() + within) <= Instant::now() {
+            if *deadline.get_or_insert(Instant::now() + within) <= Instant::now() {
                 let error = format!("no client answered `ok` in {}: {why}", HumanDuration(within));
                 let hint = "check that the system runs, or allow more time with --wait";
                 return Err(Failure::new(ProgramExit::NotReady, error).hint(hint));
@@ -241,16 +241,16 @@ fn request(operation: &Operation) -> Request {
 
 /// A read has no effect, so its outcome is never unknown.
 fn outcome(request: &Request, answer: Answer) -> Result<Reply, OpError> {
-    let said = |text: String, result: &str| {
+    let message = |text: String, result: &str| {
         if text.is_empty() { format!("the client answered `{result}`") } else { text }
     };
     match answer {
         Answer::Ok(reply) => Ok(reply),
-        Answer::Fail(text) => Err(OpError::Failed(said(text, "fail"))),
+        Answer::Fail(text) => Err(OpError::Failed(message(text, "fail"))),
         Answer::Unknown(text) if matches!(request, Request::Get { .. } | Request::List) => {
-            Err(OpError::Failed(said(text, "unknown")))
+            Err(OpError::Failed(message(text, "unknown")))
         }
-        Answer::Unknown(text) => Err(OpError::Unknown(said(text, "unknown"))),
+        Answer::Unknown(text) => Err(OpError::Unknown(message(text, "unknown"))),
     }
 }
 

@@ -53,7 +53,7 @@ struct Slot {
 struct Connection {
     channel: Channel,
     /// Time of the last answer over this connection.
-    heard: Instant,
+    last_answer: Instant,
 }
 
 impl Endpoint {
@@ -74,21 +74,21 @@ impl Endpoint {
         client: usize,
         path: &PathAndQuery,
         request: &impl Message,
-        ends: Instant,
+        deadline: Instant,
     ) -> Result<A, EtcdError> {
         let slot = &self.slots[client % self.slots.len()];
-        let channel = &EtcdError::before_request(timeout_at(ends, self.connect(client)).await)?;
+        let channel = &EtcdError::before_request(timeout_at(deadline, self.connect(client)).await)?;
         let Some(authenticator) = &self.access.authenticator else {
-            return self.send(slot, channel, path, request, ends).await;
+            return self.send(slot, channel, path, request, deadline).await;
         };
         if authenticator.logins() == 0 {
-            slot.log_in(authenticator, channel, 0, ends).await?;
+            slot.log_in(authenticator, channel, 0, deadline).await?;
         }
         let logins = authenticator.logins();
-        match self.send(slot, channel, path, request, ends).await {
+        match self.send(slot, channel, path, request, deadline).await {
             Err(error) if error.fault.cause == Some(FaultCause::Credentials) => {
-                slot.log_in(authenticator, channel, logins, ends).await?;
-                self.send(slot, channel, path, request, ends).await
+                slot.log_in(authenticator, channel, logins, deadline).await?;
+                self.send(slot, channel, path, request, deadline).await
             }
             answer => answer,
         }
@@ -100,11 +100,11 @@ impl Endpoint {
         channel: &Channel,
         path: &PathAndQuery,
         request: &impl Message,
-        ends: Instant,
+        deadline: Instant,
     ) -> Result<A, EtcdError> {
         let asked = Instant::now();
         let call = channel.unary(path.clone(), request, MESSAGE_BYTES_MAX);
-        let Ok(answer) = timeout_at(ends, call).await else {
+        let Ok(answer) = timeout_at(deadline, call).await else {
             slot.discard_if_silent(asked);
             return Err(EtcdError::timed_out());
         };
@@ -137,7 +137,8 @@ impl Endpoint {
         if let Some(authenticator) = &self.access.authenticator {
             channel.use_token(&authenticator.token);
         }
-        *slot.current.lock() = Some(Connection { channel: channel.clone(), heard: Instant::now() });
+        *slot.current.lock() =
+            Some(Connection { channel: channel.clone(), last_answer: Instant::now() });
         Ok(channel)
     }
 
@@ -177,9 +178,9 @@ impl Slot {
         authenticator: &Authenticator,
         channel: &Channel,
         seen: u64,
-        ends: Instant,
+        deadline: Instant,
     ) -> Result<(), EtcdError> {
-        let login = timeout_at(ends, Box::pin(authenticator.log_in(channel, seen))).await;
+        let login = timeout_at(deadline, Box::pin(authenticator.log_in(channel, seen))).await;
         EtcdError::before_request(login).inspect_err(|error| {
             if !error.fault.kind.is_answer() {
                 self.discard();
@@ -189,7 +190,7 @@ impl Slot {
 
     fn note_answer(&self) {
         if let Some(connection) = &mut *self.current.lock() {
-            connection.heard = Instant::now();
+            connection.last_answer = Instant::now();
         }
     }
 
@@ -201,6 +202,6 @@ impl Slot {
     /// over the connection since then, the node may be gone, and the next request opens a new
     /// connection. Requests in flight keep the old connection.
     fn discard_if_silent(&self, asked: Instant) {
-        self.current.lock().take_if(|connection| connection.heard <= asked);
+        self.current.lock().take_if(|connection| connection.last_answer <= asked);
     }
 }

@@ -9,13 +9,13 @@ use tonic::{Code, Status};
 pub(super) struct EtcdError {
     pub(super) fault: NodeFault,
     /// Whether the request may have taken effect.
-    pub(super) doubt: bool,
+    pub(super) may_have_effect: bool,
 }
 
 impl EtcdError {
     /// The request was sent, and no answer came in time.
     pub(super) fn timed_out() -> Self {
-        Self { fault: Fault::new(FaultKind::TimedOut, "").into(), doubt: true }
+        Self { fault: Fault::new(FaultKind::TimedOut, "").into(), may_have_effect: true }
     }
 
     /// Converts the result of a step that comes before the request is sent.
@@ -23,19 +23,23 @@ impl EtcdError {
         result: Result<Result<T, NodeFault>, Elapsed>,
     ) -> Result<T, Self> {
         let result = result.unwrap_or_else(|_elapsed| Err(Self::timed_out().fault));
-        result.map_err(|fault| Self { fault, doubt: false })
+        result.map_err(|fault| Self { fault, may_have_effect: false })
     }
 
     /// Interprets the status of a failed attempt.
     pub(super) fn of(status: &Status) -> Self {
-        let said = status.message();
+        let message = status.message();
         if let Some(cause) = missing_right(status) {
-            return Self { fault: NodeFault::new(FaultKind::Rejected, cause, said), doubt: false };
+            return Self {
+                fault: NodeFault::new(FaultKind::Rejected, cause, message),
+                may_have_effect: false,
+            };
         }
-        let certain = |kind| Self { fault: Fault::new(kind, said).into(), doubt: false };
+        let certain =
+            |kind| Self { fault: Fault::new(kind, message).into(), may_have_effect: false };
         // etcd returns these errors before it proposes the write. So another node may accept it, or the
         // same node later.
-        match said {
+        match message {
             "etcdserver: no leader" | "etcdserver: too many requests" => {
                 return certain(FaultKind::Overloaded);
             }
@@ -45,12 +49,15 @@ impl EtcdError {
         if let Some(kind) = refusal(status) {
             return certain(kind);
         }
-        if said.starts_with("etcdserver: ") {
-            return Self { fault: Fault::new(FaultKind::OutcomeUnknown, said).into(), doubt: true };
+        if message.starts_with("etcdserver: ") {
+            return Self {
+                fault: Fault::new(FaultKind::OutcomeUnknown, message).into(),
+                may_have_effect: true,
+            };
         }
         let fault = fault_of(status);
-        let doubt = fault.kind != FaultKind::ConnectionClosed;
-        Self { fault: fault.into(), doubt }
+        let may_have_effect = fault.kind != FaultKind::ConnectionClosed;
+        Self { fault: fault.into(), may_have_effect }
     }
 }
 

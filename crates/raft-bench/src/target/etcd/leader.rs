@@ -69,8 +69,8 @@ struct MemberView {
 }
 
 impl Endpoint {
-    async fn view(&self, ends: Instant) -> Result<MemberView, NodeFault> {
-        match self.status(ends).await {
+    async fn view(&self, deadline: Instant) -> Result<MemberView, NodeFault> {
+        match self.status(deadline).await {
             Ok(status) => Ok(MemberView {
                 cluster: status.header.unwrap_or_default().cluster_id,
                 id: status.header.unwrap_or_default().member_id,
@@ -79,7 +79,7 @@ impl Endpoint {
                 version: status.version,
             }),
             Err(error) if error.fault.cause == Some(FaultCause::Denied) => {
-                let members = self.members(ends).await.map_err(|error| error.fault)?;
+                let members = self.members(deadline).await.map_err(|error| error.fault)?;
                 let header = members.header.unwrap_or_default();
                 Ok(MemberView {
                     cluster: header.cluster_id,
@@ -115,11 +115,11 @@ impl Etcd {
     }
 
     async fn find(&self, within: Duration) -> Result<Cluster, ClientError> {
-        let ends = Instant::now() + within;
+        let deadline = Instant::now() + within;
         let mut reasons = Reasons::default();
         let mut limit = FIRST_SEARCH;
         loop {
-            let faults = match self.search(ends.min(Instant::now() + limit)).await {
+            let faults = match self.search(deadline.min(Instant::now() + limit)).await {
                 Ok(cluster) => return Ok(cluster),
                 Err(faults) => faults,
             };
@@ -131,7 +131,7 @@ impl Etcd {
             if reasons.are_final() {
                 return Err(failed(FailedKind::Rejected, within, reasons));
             }
-            if ends <= Instant::now() {
+            if deadline <= Instant::now() {
                 let answered = reasons.iter().any(|(_, fault)| fault.kind.is_answer());
                 let kind = if answered { FailedKind::NoLeader } else { FailedKind::NoCluster };
                 return Err(failed(kind, within, reasons));
@@ -143,10 +143,10 @@ impl Etcd {
 
     /// Asks every endpoint for the leader. If none knows a leader, or if they belong to different clusters, returns
     /// the fault of each.
-    async fn search(&self, ends: Instant) -> Result<Cluster, Vec<NodeFault>> {
+    async fn search(&self, deadline: Instant) -> Result<Cluster, Vec<NodeFault>> {
         // The endpoints are asked in parallel, so that a silent node does not use up the time of the others.
         let endpoints = &self.shared.endpoints;
-        let views = join_all(endpoints.iter().map(|endpoint| endpoint.view(ends))).await;
+        let views = join_all(endpoints.iter().map(|endpoint| endpoint.view(deadline))).await;
         let answers =
             || views.iter().enumerate().filter_map(|(at, it)| Some((at, it.as_ref().ok()?)));
         let newest = answers().filter(|(_, view)| view.term > 0).max_by_key(|(_, view)| view.term);
@@ -226,8 +226,8 @@ impl Etcd {
     /// Sends a request that the node answers without asking other nodes. This measures the
     /// round-trip time.
     pub(crate) async fn round_trip(&self) -> Result<(), String> {
-        let ends = Instant::now() + self.shared.options.attempt_timeout;
-        match self.shared.endpoints[self.current()].status(ends).await {
+        let deadline = Instant::now() + self.shared.options.attempt_timeout;
+        match self.shared.endpoints[self.current()].status(deadline).await {
             Err(error) if !error.fault.kind.is_answer() => Err(error.fault.to_string()),
             _ => Ok(()),
         }
@@ -244,8 +244,8 @@ impl Etcd {
             }
             known.latest = LeaderTerm { leader: 0, term };
         }
-        let ends = Instant::now() + self.shared.options.attempt_timeout;
-        let Cluster { leader, term, .. } = Box::pin(self.search(ends)).await.ok()?;
+        let deadline = Instant::now() + self.shared.options.attempt_timeout;
+        let Cluster { leader, term, .. } = Box::pin(self.search(deadline)).await.ok()?;
         Some(LeaderTerm { leader, term })
     }
 }

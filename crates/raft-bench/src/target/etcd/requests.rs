@@ -25,25 +25,26 @@ impl Endpoint {
         client: usize,
         operation: Operation,
         serializable: bool,
-        ends: Instant,
+        deadline: Instant,
     ) -> Result<(OpResult, Option<wire::ResponseHeader>), EtcdError> {
         match operation {
             Operation::Get { key } => {
                 let request = wire::RangeRequest { key, serializable, ..Default::default() };
-                let found: wire::RangeResponse = self.call(client, &RANGE, &request, ends).await?;
+                let found: wire::RangeResponse =
+                    self.call(client, &RANGE, &request, deadline).await?;
                 Ok((OpResult::Value(first(found.kvs)), found.header))
             }
             Operation::Put { key, value } => {
                 let request = wire::PutRequest { key, value, ..Default::default() };
-                let done: wire::PutResponse = self.call(client, &PUT, &request, ends).await?;
+                let done: wire::PutResponse = self.call(client, &PUT, &request, deadline).await?;
                 Ok((OpResult::Written, done.header))
             }
             Operation::Delete { key } => {
-                self.delete(key, ends).await.map(|()| (OpResult::Written, None))
+                self.delete(key, deadline).await.map(|()| (OpResult::Written, None))
             }
             Operation::Cas { key, expected, value } => {
                 let request = swap(key, expected, value);
-                let done: wire::TxnResponse = self.call(client, &TXN, &request, ends).await?;
+                let done: wire::TxnResponse = self.call(client, &TXN, &request, deadline).await?;
                 if done.succeeded {
                     return Ok((OpResult::Swapped, done.header));
                 }
@@ -59,22 +60,25 @@ impl Endpoint {
         }
     }
 
-    pub(super) async fn delete(&self, key: Bytes, ends: Instant) -> Result<(), EtcdError> {
+    pub(super) async fn delete(&self, key: Bytes, deadline: Instant) -> Result<(), EtcdError> {
         let request = wire::DeleteRangeRequest { key, ..Default::default() };
-        self.call::<wire::DeleteRangeResponse>(0, &DELETE, &request, ends).await.map(drop)
+        self.call::<wire::DeleteRangeResponse>(0, &DELETE, &request, deadline).await.map(drop)
     }
 
     /// With authentication, only root may ask for the status.
-    pub(super) async fn status(&self, ends: Instant) -> Result<wire::StatusResponse, EtcdError> {
-        self.call(0, &STATUS, &wire::StatusRequest {}, ends).await
+    pub(super) async fn status(
+        &self,
+        deadline: Instant,
+    ) -> Result<wire::StatusResponse, EtcdError> {
+        self.call(0, &STATUS, &wire::StatusRequest {}, deadline).await
     }
 
     /// The members that this node knows. Every user may ask for them.
     pub(super) async fn members(
         &self,
-        ends: Instant,
+        deadline: Instant,
     ) -> Result<wire::MemberListResponse, EtcdError> {
-        self.call(0, &MEMBERS, &wire::MemberListRequest { linearizable: false }, ends).await
+        self.call(0, &MEMBERS, &wire::MemberListRequest { linearizable: false }, deadline).await
     }
 }
 
