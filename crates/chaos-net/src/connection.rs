@@ -29,11 +29,11 @@ pub(crate) async fn carry(
 ) {
     Tally::one(&shared.tally.connections);
     let _open = Open::new(&shared.tally);
-    let mut chance = ChaCha8Rng::seed_from_u64(seed);
+    let mut rng = ChaCha8Rng::seed_from_u64(seed);
     let order = *orders.borrow_and_update();
     let mut flow = |direction| {
-        let chance = ChaCha8Rng::seed_from_u64(chance.random());
-        Flow::new(direction, order, chance, Arc::clone(&shared))
+        let rng = ChaCha8Rng::seed_from_u64(rng.random());
+        Flow::new(direction, order, rng, Arc::clone(&shared))
     };
     let mut towards = flow(Direction::Towards);
     let back = flow(Direction::Back);
@@ -54,7 +54,7 @@ pub(crate) async fn carry(
         };
         tokio::select! {
             ended = both => ended.err(),
-            broken = misfortune(chance, orders.clone()) => Some(broken),
+            broken = random_reset(rng, orders.clone()) => Some(broken),
         }
     };
     if let Some(broken) = broken {
@@ -89,7 +89,7 @@ async fn reach(
     let mut hung = false;
     loop {
         let order = *orders.borrow_and_update();
-        towards.obey(order);
+        towards.apply(order);
         match order.shape.cut {
             Cut::Refuse => return Err(Broken::Cut),
             Cut::Hang => {
@@ -135,7 +135,7 @@ async fn hang(
                     return Err(Broken::Client);
                 }
                 if towards.has_room() {
-                    towards.take(reader, None)?;
+                    towards.receive(reader, None)?;
                 }
                 if towards.has_ended() {
                     return Err(Broken::Client);
@@ -165,9 +165,9 @@ async fn pump(
             if order.shape.cut == Cut::Refuse {
                 return Err(Broken::Cut);
             }
-            flow.obey(order);
+            flow.apply(order);
         }
-        let next = flow.give(&writer)?;
+        let next = flow.deliver(&writer)?;
         if next == Next::Close {
             break;
         }
@@ -179,7 +179,7 @@ async fn pump(
             }
             ready = reader.ready(interest(&flow)), if !flow.has_ended() => {
                 if flow.has_room() {
-                    flow.take(&reader, Some(&writer))?;
+                    flow.receive(&reader, Some(&writer))?;
                 } else if ready.map_or(true, Ready::is_error) {
                     flow.ended(true);
                 }
@@ -206,19 +206,19 @@ async fn until(next: Next) {
 }
 
 /// Waits for the next random reset.
-async fn misfortune(mut chance: ChaCha8Rng, mut orders: Orders) -> Broken {
+async fn random_reset(mut rng: ChaCha8Rng, mut orders: Orders) -> Broken {
     loop {
         let per_second = orders.borrow_and_update().shape.resets_per_second;
-        let strikes = async {
+        let next_reset = async {
             match per_second {
                 0.0 => std::future::pending().await,
-                _ => sleep(interval(&mut chance, per_second)).await,
+                _ => sleep(interval(&mut rng, per_second)).await,
             }
         };
         tokio::select! {
             biased;
             changed = orders.changed() => if changed.is_err() { return Broken::Cut },
-            () = strikes => return Broken::Chance,
+            () = next_reset => return Broken::Chance,
         }
     }
 }

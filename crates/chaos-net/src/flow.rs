@@ -70,7 +70,7 @@ pub(crate) enum Next {
 /// Bytes that the link read together. They are due together.
 #[derive(Debug)]
 struct Chunk {
-    came: Instant,
+    arrived: Instant,
     due: Instant,
     left: usize,
     /// Whether the chunk was lost so many times that the connection ends when the chunk is due.
@@ -85,7 +85,7 @@ struct Chunk {
 #[derive(Clone, Copy, Debug)]
 struct End {
     reset: bool,
-    came: Instant,
+    arrived: Instant,
     due: Instant,
 }
 
@@ -94,7 +94,7 @@ struct End {
 pub(crate) struct Flow {
     direction: Direction,
     order: Order,
-    chance: ChaCha8Rng,
+    rng: ChaCha8Rng,
     shared: Arc<Shared>,
     bytes: VecDeque<u8>,
     chunks: VecDeque<Chunk>,
@@ -107,13 +107,13 @@ impl Flow {
     pub(crate) fn new(
         direction: Direction,
         order: Order,
-        chance: ChaCha8Rng,
+        rng: ChaCha8Rng,
         shared: Arc<Shared>,
     ) -> Self {
         Self {
             direction,
             order,
-            chance,
+            rng,
             shared,
             bytes: VecDeque::new(),
             chunks: VecDeque::new(),
@@ -150,7 +150,7 @@ impl Flow {
 
     /// Applies a new shape. Buffered chunks get the delay that they would have had under this
     /// shape, but cannot be lost a second time.
-    pub(crate) fn obey(&mut self, order: Order) {
+    pub(crate) fn apply(&mut self, order: Order) {
         if order == self.order {
             return;
         }
@@ -165,19 +165,19 @@ impl Flow {
 
         let mut latest = None;
         // One delay for each chunk, and one for the end of the stream.
-        let late: Vec<Duration> = (0..=self.chunks.len()).map(|_| self.lateness()).collect();
+        let late: Vec<Duration> = (0..=self.chunks.len()).map(|_| self.draw_delay()).collect();
         for (chunk, late) in self.chunks.iter_mut().zip(&late) {
-            chunk.due = (chunk.came + *late).max(latest.unwrap_or(chunk.came));
+            chunk.due = (chunk.arrived + *late).max(latest.unwrap_or(chunk.arrived));
             chunk.doomed = false;
             latest = Some(chunk.due);
         }
         if let Some(end) = &mut self.end {
-            end.due = (end.came + late[late.len() - 1]).max(latest.unwrap_or(end.came));
+            end.due = (end.arrived + late[late.len() - 1]).max(latest.unwrap_or(end.arrived));
         }
     }
 
     /// Reads from the sender. If the link is clear, writes the bytes to the receiver at once.
-    pub(crate) fn take(
+    pub(crate) fn receive(
         &mut self,
         reader: &ReadHalf<'_>,
         writer: Option<&WriteHalf<'_>>,
@@ -197,16 +197,16 @@ impl Flow {
         };
         Tally::add(&self.shared.tally.bytes_read, count);
         if let Some(hold) = self.order.hold
-            && self.hold_timer.draw(hold, Instant::now(), &mut self.chance)
+            && self.hold_timer.draw(hold, Instant::now(), &mut self.rng)
         {
             Tally::one(&self.shared.tally.chunks_stalled);
         }
 
         let has_faults = self.order.shape != Shape::default() || self.order.hold.is_some();
         let clear = self.bytes.is_empty() && !has_faults;
-        let given = match writer {
+        let written = match writer {
             Some(writer) if clear => match writer.try_write(&self.scratch[..count]) {
-                Ok(given) => given,
+                Ok(written) => written,
                 Err(error) if is_retry(&error) => 0,
                 Err(_) => {
                     Tally::add(&self.shared.tally.bytes_discarded, count);
@@ -215,23 +215,23 @@ impl Flow {
             },
             _ => 0,
         };
-        self.passed(given);
-        if given < count {
-            self.buffer(given, count);
+        self.count_delivered(written);
+        if written < count {
+            self.buffer(written, count);
         }
         Ok(())
     }
 
     /// Records the end of the sender's stream.
     pub(crate) fn ended(&mut self, reset: bool) {
-        let came = Instant::now();
-        let due = (came + self.lateness()).max(self.due_last().unwrap_or(came));
-        self.end.get_or_insert(End { reset, came, due });
+        let arrived = Instant::now();
+        let due = (arrived + self.draw_delay()).max(self.due_last().unwrap_or(arrived));
+        self.end.get_or_insert(End { reset, arrived, due });
     }
 
     /// Writes everything that is due to the receiver, and returns the event to wait for before the
     /// rest.
-    pub(crate) fn give(&mut self, writer: &WriteHalf<'_>) -> Result<Next, Broken> {
+    pub(crate) fn deliver(&mut self, writer: &WriteHalf<'_>) -> Result<Next, Broken> {
         loop {
             if self.order.shape.hangs(self.direction) {
                 return Ok(Next::Heal);
@@ -250,7 +250,7 @@ impl Flow {
             if chunk.doomed {
                 return Err(Broken::Loss);
             }
-            match self.give_some(now, writer)? {
+            match self.deliver_some(now, writer)? {
                 Some(Next::Room) if self.end.is_some_and(|end| end.reset) => {
                     // The sender has reset the connection, so the rest could never be sent again.
                     return Err(self.by_sender());
@@ -262,7 +262,7 @@ impl Flow {
     }
 
     /// Writes a part of the first chunk, or returns the reason why nothing could be written.
-    fn give_some(&mut self, now: Instant, to: &WriteHalf<'_>) -> Result<Option<Next>, Broken> {
+    fn deliver_some(&mut self, now: Instant, to: &WriteHalf<'_>) -> Result<Option<Next>, Broken> {
         let chunk = self.chunks.front_mut().expect("the caller saw it");
         let (front, _) = self.bytes.as_slices();
         let want = chunk.left.min(front.len());
@@ -273,33 +273,35 @@ impl Flow {
             let mut throttle = self.shared.throttle(self.direction);
             match throttle.permit(now, self.order.generation, shape, want) {
                 Ok(bytes) => granted = bytes,
-                Err(why) => return Ok(Some(Next::Time(note(&self.shared.tally, chunk, why)))),
+                Err(why) => {
+                    return Ok(Some(Next::Time(count_wait(&self.shared.tally, chunk, why))));
+                }
             }
             locked_throttle = Some(throttle);
         }
 
-        let given = match to.try_write(&front[..granted]) {
-            Ok(given) => given,
+        let written = match to.try_write(&front[..granted]) {
+            Ok(written) => written,
             Err(error) if is_retry(&error) => 0,
             Err(_) => return Err(self.by_receiver()),
         };
         if let Some(mut throttle) = locked_throttle {
-            throttle.give_back(granted - given);
+            throttle.give_back(granted - written);
         }
-        if given == 0 {
+        if written == 0 {
             return Ok(Some(Next::Room));
         }
 
-        chunk.left -= given;
+        chunk.left -= written;
         if chunk.left == 0 {
             self.chunks.pop_front();
         }
-        self.bytes.drain(..given);
+        self.bytes.drain(..written);
         if self.bytes.is_empty() && self.bytes.capacity() > CHUNK_MAX {
             self.bytes = VecDeque::new();
         }
-        Tally::subtract(&self.shared.tally.bytes_held_now, given);
-        self.passed(given);
+        Tally::subtract(&self.shared.tally.bytes_held_now, written);
+        self.count_delivered(written);
         Ok(None)
     }
 
@@ -316,24 +318,24 @@ impl Flow {
 
     /// Appends newly read bytes to the buffer.
     fn buffer(&mut self, from: usize, to: usize) {
-        let came = Instant::now();
+        let arrived = Instant::now();
         let tally = &self.shared.tally;
         Tally::add(&tally.bytes_held_now, to - from);
         if self.order.shape.hangs(self.direction) {
             Tally::add(&tally.bytes_held_total, to - from);
         }
-        let (loss_delay, losses) = self.losses();
-        let late = self.lateness() + loss_delay;
-        let due = (came + late).max(self.due_last().unwrap_or(came));
+        let (loss_delay, losses) = self.draw_losses();
+        let late = self.draw_delay() + loss_delay;
+        let due = (arrived + late).max(self.due_last().unwrap_or(arrived));
         let tally = &self.shared.tally;
         Tally::add(&tally.chunks_lost, losses as usize);
-        if came < due {
+        if arrived < due {
             Tally::one(&tally.chunks_delayed);
         }
         let doomed = losses == LOSSES_MAX;
         self.bytes.extend(&self.scratch[from..to]);
         self.chunks.push_back(Chunk {
-            came,
+            arrived,
             due,
             left: to - from,
             doomed,
@@ -343,7 +345,7 @@ impl Flow {
     }
 
     /// Delay of a chunk that is not lost.
-    fn lateness(&mut self) -> Duration {
+    fn draw_delay(&mut self) -> Duration {
         let shape = self.order.shape;
         if !shape.hits(self.direction) {
             return Duration::ZERO;
@@ -351,18 +353,18 @@ impl Flow {
         if shape.jitter.is_zero() {
             return shape.delay;
         }
-        shape.delay + shape.jitter.mul_f64(self.chance.random())
+        shape.delay + shape.jitter.mul_f64(self.rng.random())
     }
 
     /// Draws how many times a chunk is lost, and the additional delay for that.
-    fn losses(&mut self) -> (Duration, u32) {
+    fn draw_losses(&mut self) -> (Duration, u32) {
         let shape = self.order.shape;
         let mut late = Duration::ZERO;
         let mut losses = 0;
         if !shape.hits(self.direction) || shape.loss == 0.0 {
             return (late, losses);
         }
-        while losses < LOSSES_MAX && self.chance.random_bool(shape.loss) {
+        while losses < LOSSES_MAX && self.rng.random_bool(shape.loss) {
             late += RETRANSMISSION * 2_u32.pow(losses);
             losses += 1;
         }
@@ -373,7 +375,7 @@ impl Flow {
         self.chunks.back().map(|chunk| chunk.due)
     }
 
-    fn passed(&self, bytes: usize) {
+    fn count_delivered(&self, bytes: usize) {
         let tally = &self.shared.tally;
         let towards = self.direction == Direction::Towards;
         Tally::add(if towards { &tally.bytes_towards } else { &tally.bytes_back }, bytes);
@@ -388,7 +390,7 @@ impl Drop for Flow {
 }
 
 /// Counts a chunk that has to wait, once for each reason, and returns the end of the wait.
-fn note(tally: &Tally, chunk: &mut Chunk, wait: Wait) -> Instant {
+fn count_wait(tally: &Tally, chunk: &mut Chunk, wait: Wait) -> Instant {
     let (noted, counter, until) = match wait {
         Wait::Rate(until) => (&mut chunk.limited, &tally.chunks_limited, until),
         Wait::Pause(until) => (&mut chunk.stalled, &tally.chunks_stalled, until),

@@ -33,7 +33,7 @@ pub(crate) struct HoldTimer {
 
 impl HoldTimer {
     /// Draws whether to hold back the bytes that arrive now. Returns whether a new hold begins.
-    pub(crate) fn draw(&mut self, hold: Hold, now: Instant, chance: &mut ChaCha8Rng) -> bool {
+    pub(crate) fn draw(&mut self, hold: Hold, now: Instant, rng: &mut ChaCha8Rng) -> bool {
         if self.held_until(now).is_some() {
             return false;
         }
@@ -41,8 +41,8 @@ impl HoldTimer {
             Some(silence) if silence < LONG_SILENCE => silence.div_duration_f64(INTERVAL),
             _ => AFTER_SILENCE,
         };
-        let begins = chance.random_bool(probability);
-        let length = if begins { chance.random_range(hold.min..=hold.max) } else { Duration::ZERO };
+        let begins = rng.random_bool(probability);
+        let length = if begins { rng.random_range(hold.min..=hold.max) } else { Duration::ZERO };
         self.previous = Some(now + length);
         begins
     }

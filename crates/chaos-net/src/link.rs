@@ -107,9 +107,9 @@ pub(crate) struct Serve {
 pub(crate) async fn serve(link: Serve) {
     let Serve { entrance, mirroring, seed, orders, state, questions, shared } = link;
     let (sender, accepts) = watch::channel(None);
-    let chance = ChaCha8Rng::seed_from_u64(seed);
+    let rng = ChaCha8Rng::seed_from_u64(seed);
     let connections = JoinSet::new();
-    let mut gate = Gate { entrance, chance, orders, state, accepts, shared, connections };
+    let mut gate = Gate { entrance, rng, orders, state, accepts, shared, connections };
     let shared = Arc::clone(&gate.shared);
     let watcher = async {
         match mirroring {
@@ -126,7 +126,7 @@ pub(crate) async fn serve(link: Serve) {
 /// The port of a link, and the connections through it.
 struct Gate {
     entrance: Entrance,
-    chance: ChaCha8Rng,
+    rng: ChaCha8Rng,
     orders: watch::Receiver<Order>,
     state: watch::Sender<PortState>,
     accepts: watch::Receiver<Option<bool>>,
@@ -201,7 +201,7 @@ impl Gate {
                 // This call fails if the connection is already gone, which the link will notice
                 // soon.
                 drop(stream.set_nodelay(true));
-                let seed = self.chance.random();
+                let seed = self.rng.random();
                 let orders = self.orders.clone();
                 self.connections.spawn(carry(stream, seed, orders, Arc::clone(&self.shared)));
             }

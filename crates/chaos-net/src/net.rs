@@ -120,7 +120,7 @@ struct Handle {
 
 /// Timeout for a link to apply a shape. A link normally does so at once, but the machine may be
 /// busy.
-const OBEY_MAX: Duration = Duration::from_secs(10);
+const APPLY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Connections that wait at a shared port until their link accepts them.
 const ARRIVALS_MAX: usize = 64;
@@ -159,7 +159,7 @@ impl Net {
         let port = Port::reserve(listen);
         let port = port.map_err(|source| NetError::Listen { link, address: listen, source })?;
         let address = port.address;
-        self.enter(link, address, target, Entrance::Own(port, None)).await?;
+        self.start_link(link, address, target, Entrance::Own(port, None)).await?;
         Ok(address)
     }
 
@@ -184,7 +184,8 @@ impl Net {
         let mut links = BTreeMap::new();
         for &from in from {
             let (to_link, arrivals) = mpsc::channel(ARRIVALS_MAX);
-            self.enter(Link::new(from, to), address, target, Entrance::Shared(arrivals)).await?;
+            self.start_link(Link::new(from, to), address, target, Entrance::Shared(arrivals))
+                .await?;
             links.insert(from, to_link);
         }
         let (close, open) = watch::channel(());
@@ -197,7 +198,7 @@ impl Net {
         Ok(address)
     }
 
-    async fn enter(
+    async fn start_link(
         &self,
         link: Link,
         address: SocketAddr,
@@ -228,7 +229,7 @@ impl Net {
             self.tasks.lock().spawn(serve(task));
         }
         let ready = opened.wait_for(|state| state.target.is_some() && state.generation == 1);
-        match timeout(OBEY_MAX, ready).await {
+        match timeout(APPLY_TIMEOUT, ready).await {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(_)) | Err(_) => Err(NetError::Stuck(link)),
         }
@@ -265,8 +266,9 @@ impl Net {
             }
         }
         for (link, generation, mut state, shared) in changed {
-            let obeyed = timeout(OBEY_MAX, state.wait_for(|state| generation <= state.generation));
-            let failed = match obeyed.await {
+            let applied =
+                timeout(APPLY_TIMEOUT, state.wait_for(|state| generation <= state.generation));
+            let failed = match applied.await {
                 Ok(Ok(state)) => state.failed,
                 Ok(Err(_)) | Err(_) => return Err(NetError::Stuck(link)),
             };

@@ -158,14 +158,14 @@ pub struct Swizzle {
 /// Chooses some of the links, and both orders, at random. Chooses at least one link if there are
 /// any.
 pub fn swizzle(links: &BTreeSet<Link>, seed: u64) -> Swizzle {
-    let mut chance = ChaCha8Rng::seed_from_u64(seed);
+    let mut rng = ChaCha8Rng::seed_from_u64(seed);
     let mut cut: Vec<Link> = links.iter().copied().collect();
-    cut.shuffle(&mut chance);
+    cut.shuffle(&mut rng);
     if !cut.is_empty() {
-        cut.truncate(rand::RngExt::random_range(&mut chance, 1..=cut.len()));
+        cut.truncate(rand::RngExt::random_range(&mut rng, 1..=cut.len()));
     }
     let mut heal = cut.clone();
-    heal.shuffle(&mut chance);
+    heal.shuffle(&mut rng);
     Swizzle { cut, heal }
 }
 

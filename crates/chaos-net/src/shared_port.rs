@@ -22,7 +22,7 @@ use crate::target::{DIAL_EVERY, watch_target};
 pub type Who = Arc<dyn Fn(SocketAddr) -> Option<u64> + Send + Sync>;
 
 /// Maximum number of connections whose origin is being determined at the same time.
-const ASKED_MAX: usize = 64;
+const LOOKUPS_MAX: usize = 64;
 
 /// The parameters of the task of a shared port.
 pub(crate) struct SharedPort {
@@ -41,7 +41,7 @@ pub(crate) struct SharedPort {
 pub(crate) async fn serve_shared(shared_port: SharedPort) {
     let SharedPort { port, who, links, mut open, questions, shared } = shared_port;
     let (sender, accepts) = watch::channel(None);
-    let mut router = ConnectionRouter { port, who, links, accepts, asked: JoinSet::new() };
+    let mut router = ConnectionRouter { port, who, links, accepts, lookups: JoinSet::new() };
     tokio::select! {
         never = watch_target(&shared, questions, sender) => match never {},
         () = router.run(&shared) => (),
@@ -55,7 +55,7 @@ struct ConnectionRouter {
     who: Who,
     links: BTreeMap<u64, mpsc::Sender<TcpStream>>,
     accepts: watch::Receiver<Option<bool>>,
-    asked: JoinSet<()>,
+    lookups: JoinSet<()>,
 }
 
 impl ConnectionRouter {
@@ -74,17 +74,17 @@ impl ConnectionRouter {
                 }
             }
             let failed = wanted && listener.is_none();
-            let room = self.asked.len() < ASKED_MAX;
+            let room = self.lookups.len() < LOOKUPS_MAX;
             tokio::select! {
                 biased;
                 changed = self.accepts.changed() => if changed.is_err() { return },
-                Some(ended) = self.asked.join_next() => {
+                Some(ended) = self.lookups.join_next() => {
                     if let Err(error) = ended {
                         std::panic::resume_unwind(error.into_panic());
                     }
                 }
                 accepted = accept(listener.as_ref()), if room => match accepted {
-                    Ok((stream, from)) => self.ask(stream, from),
+                    Ok((stream, from)) => self.route(stream, from),
                     Err(error) => {
                         shared.report("could not accept a connection", &error);
                         sleep(DIAL_EVERY).await;
@@ -97,10 +97,10 @@ impl ConnectionRouter {
 
     /// Passes a connection to its link. Resets connections of unknown nodes, as a refusing link
     /// does.
-    fn ask(&mut self, stream: TcpStream, from: SocketAddr) {
+    fn route(&mut self, stream: TcpStream, from: SocketAddr) {
         let who = Arc::clone(&self.who);
         let links = self.links.clone();
-        self.asked.spawn(async move {
+        self.lookups.spawn(async move {
             let found = tokio::task::spawn_blocking(move || who(from)).await;
             let link = found.ok().flatten().and_then(|id| links.get(&id));
             let refused = match link {

@@ -54,7 +54,7 @@ pub(crate) async fn watch_target(
     loop {
         let question = tokio::select! {
             question = questions.recv() => question,
-            () = wait_for_news(idle.as_ref(), dialled) => None,
+            () = wait_for_redial(idle.as_ref(), dialled) => None,
         };
         match timeout(DIAL_MAX, dial(shared.target)).await {
             Ok(Ok(stream)) => {
@@ -101,7 +101,7 @@ pub(crate) async fn assume_target(
 }
 
 /// Waits until the target must be dialled again.
-async fn wait_for_news(idle: Option<&TcpStream>, dialled: Option<Instant>) {
+async fn wait_for_redial(idle: Option<&TcpStream>, dialled: Option<Instant>) {
     let mut scratch = [0; 1024];
     while let Some(stream) = idle {
         if stream.readable().await.is_err() {

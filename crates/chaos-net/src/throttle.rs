@@ -12,7 +12,7 @@ use crate::shape::{Shape, Stall};
 /// The rate limit and the pauses of one direction of a link.
 #[derive(Debug)]
 pub(crate) struct Throttle {
-    chance: ChaCha8Rng,
+    rng: ChaCha8Rng,
     /// Number of the shape that the other fields belong to. A new shape resets them.
     generation: u64,
     bucket: Bucket,
@@ -29,8 +29,8 @@ pub(crate) enum Wait {
 
 impl Throttle {
     pub(crate) fn new(seed: u64, now: Instant) -> Self {
-        let chance = ChaCha8Rng::seed_from_u64(seed);
-        Self { chance, generation: 0, bucket: Bucket::new(now), pause_next: None, pause_until: now }
+        let rng = ChaCha8Rng::seed_from_u64(seed);
+        Self { rng, generation: 0, bucket: Bucket::new(now), pause_next: None, pause_until: now }
     }
 
     /// Returns how many of the `want` bytes may pass now, at least one, or why they have to wait.
@@ -66,19 +66,19 @@ impl Throttle {
     fn pause(&mut self, now: Instant, stall: Stall) {
         let mut next = match self.pause_next {
             Some(next) => next,
-            None => now + interval(&mut self.chance, stall.per_second),
+            None => now + interval(&mut self.rng, stall.per_second),
         };
         while next <= now {
             self.pause_until = next + stall.length;
-            next = self.pause_until + interval(&mut self.chance, stall.per_second);
+            next = self.pause_until + interval(&mut self.rng, stall.per_second);
         }
         self.pause_next = Some(next);
     }
 }
 
 /// Draws the time until the next random event, with `per_second` events in a second on average.
-pub(crate) fn interval(chance: &mut ChaCha8Rng, per_second: f64) -> Duration {
-    let seconds = -(1.0 - chance.random::<f64>()).ln() / per_second;
+pub(crate) fn interval(rng: &mut ChaCha8Rng, per_second: f64) -> Duration {
+    let seconds = -(1.0 - rng.random::<f64>()).ln() / per_second;
     // At least a microsecond, so that callers who add up intervals make progress.
     Duration::from_secs_f64(seconds.clamp(1e-6, 1e6))
 }

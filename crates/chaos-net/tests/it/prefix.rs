@@ -52,18 +52,18 @@ async fn sends(
     end: usize,
     stop: Stop,
 ) -> (u64, bool) {
-    let mut chance = ChaCha8Rng::seed_from_u64(seed);
+    let mut rng = ChaCha8Rng::seed_from_u64(seed);
     let mut sent = 0;
     while !*stop.borrow() {
-        let size: u64 = if chance.random_bool(0.2) { 60_000 } else { 200 };
-        let count = chance.random_range(1..=size);
+        let size: u64 = if rng.random_bool(0.2) { 60_000 } else { 200 };
+        let count = rng.random_range(1..=size);
         let bytes: Vec<u8> = (sent..sent + count).map(|at| byte(number, end, at)).collect();
         // Counts all bytes before the write, because a failed write may have sent some of them.
         sent += count;
         if to.write_all(&bytes).await.is_err() {
             return (sent, false);
         }
-        sleep(Duration::from_millis(chance.random_range(0..3))).await;
+        sleep(Duration::from_millis(rng.random_range(0..3))).await;
     }
     let closed = to.shutdown().await.is_ok();
     (sent, closed)
@@ -133,20 +133,20 @@ async fn target(listener: TcpListener, seed: u64, stop: Stop, ends: Ends) {
     }
 }
 
-fn drawn(chance: &mut ChaCha8Rng) -> Shape {
-    let ms = |chance: &mut ChaCha8Rng| Duration::from_millis(chance.random_range(0..20));
+fn random_shape(rng: &mut ChaCha8Rng) -> Shape {
+    let ms = |rng: &mut ChaCha8Rng| Duration::from_millis(rng.random_range(0..20));
     let mut shape = Shape::default();
-    for _ in 0..chance.random_range(0..4) {
-        match chance.random_range(0..9) {
+    for _ in 0..rng.random_range(0..4) {
+        match rng.random_range(0..9) {
             0 => shape.cut = Cut::Hang,
             1 => shape.cut = Cut::Refuse,
-            2 => shape.delay = ms(chance),
-            3 => shape.jitter = ms(chance),
+            2 => shape.delay = ms(rng),
+            3 => shape.jitter = ms(rng),
             4 => shape.loss = 0.05,
-            5 => shape.rate = NonZeroU64::new(chance.random_range(100..5_000_000)),
+            5 => shape.rate = NonZeroU64::new(rng.random_range(100..5_000_000)),
             6 => shape.resets_per_second = 2.0,
-            7 => shape.stall = Some(Stall { length: ms(chance), per_second: 20.0 }),
-            _ => shape.side = if chance.random() { Side::Towards } else { Side::Back },
+            7 => shape.stall = Some(Stall { length: ms(rng), per_second: 20.0 }),
+            _ => shape.side = if rng.random() { Side::Towards } else { Side::Back },
         }
     }
     shape
@@ -157,20 +157,20 @@ async fn run(seed: u64) -> (usize, u64) {
     let mut lab = Lab::new().await;
     let listener = lab.listener.take().unwrap();
     let ends = Ends::default();
-    let (tell, stop) = watch::channel(false);
+    let (stop_sender, stop) = watch::channel(false);
     let mut tasks = JoinSet::new();
     let served = tasks.spawn(target(listener, seed, stop.clone(), Arc::clone(&ends)));
     for who in 1..=3 {
         tasks.spawn(client(lab.proxy, who << 32, seed, stop.clone(), Arc::clone(&ends)));
     }
-    let mut chance = ChaCha8Rng::seed_from_u64(seed);
+    let mut rng = ChaCha8Rng::seed_from_u64(seed);
     for _ in 0..30 {
-        lab.shape(drawn(&mut chance)).await;
-        sleep(Duration::from_millis(chance.random_range(0..40))).await;
+        lab.shape(random_shape(&mut rng)).await;
+        sleep(Duration::from_millis(rng.random_range(0..40))).await;
     }
     lab.net.heal().await.unwrap();
     sleep(Duration::from_millis(20)).await;
-    tell.send_replace(true);
+    stop_sender.send_replace(true);
     for _ in 1..=3 {
         within(tasks.join_next()).await.unwrap().unwrap();
     }

@@ -31,13 +31,13 @@ async fn jitter_keeps_the_order() {
     let lab = Lab::new().await;
     let (mut client, mut target) = lab.connect().await;
     lab.shape(Shape::late(Duration::ZERO, Duration::from_millis(20))).await;
-    let mut said = Vec::new();
+    let mut sent = Vec::new();
     for number in 0..200_u32 {
         client.write_all(&number.to_le_bytes()).await.unwrap();
-        said.extend(number.to_le_bytes());
+        sent.extend(number.to_le_bytes());
         tokio::task::yield_now().await;
     }
-    hears(&mut target, &said).await;
+    hears(&mut target, &sent).await;
     assert!(lab.counters().chunks_delayed > 0);
 }
 

@@ -59,10 +59,10 @@ async fn echo(listener: TcpListener) {
     loop {
         let (mut stream, _) = listener.accept().await.unwrap();
         answering.spawn(async move {
-            let mut said = [0; 1];
-            if stream.read_exact(&mut said).await.is_ok() {
-                stream.write_all(&said).await.ok();
-                stream.read_exact(&mut said).await.ok();
+            let mut byte = [0; 1];
+            if stream.read_exact(&mut byte).await.is_ok() {
+                stream.write_all(&byte).await.ok();
+                stream.read_exact(&mut byte).await.ok();
             }
         });
     }
