@@ -32,7 +32,7 @@ enum Ending {
 /// Runs a command, and ends as the command did when no descendant is left.
 pub(crate) fn run(launcher: Launcher, command: &[OsString]) -> Result<ExitCode, String> {
     let parent = getppid();
-    take_charge().map_err(|error| format!("could not set up the launcher: {error}"))?;
+    become_subreaper().map_err(|error| format!("could not set up the launcher: {error}"))?;
     let disk = launcher.disk.clone().map(|disk| Arc::new(RunningDisk::open(disk)));
     let has_filter = launcher != Launcher::default();
     let ending = start(launcher, disk.as_ref(), command).map(|child| match child {
@@ -56,7 +56,7 @@ pub(crate) fn run(launcher: Launcher, command: &[OsString]) -> Result<ExitCode, 
 }
 
 /// Makes sure that the launcher outlives its descendants, and learns of its parent's death.
-fn take_charge() -> nix::Result<()> {
+fn become_subreaper() -> nix::Result<()> {
     // The blocked signals include the SIGHUP for a process group that is orphaned while stopped.
     SigSet::all().thread_block()?;
     sys::reset_signal(libc::SIGCHLD);
