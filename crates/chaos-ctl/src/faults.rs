@@ -14,6 +14,7 @@ mod disks;
 mod effect;
 mod guards;
 mod links;
+mod list;
 mod manual;
 mod membership;
 mod node_limits;
@@ -31,6 +32,7 @@ use tokio::time::sleep;
 use self::active::{ActiveFault, Undo};
 use self::capabilities::Capabilities;
 use self::commands::ManualState;
+use self::list::FaultList;
 use self::record::FaultRecord;
 use self::removed_nodes::RemovedNode;
 use self::simulated_disks::SimulatedDisks;
@@ -47,9 +49,7 @@ const RECOVERY_MAX: Duration = Duration::from_secs(30);
 pub(crate) struct FaultInjector {
     pub(crate) supervisor: Supervisor,
     pub(crate) capabilities: Capabilities,
-    active: Vec<ActiveFault>,
-    /// The records of the scenario's faults that have ended.
-    finished: Vec<FaultRecord>,
+    list: FaultList,
     /// Nodes that were removed from the cluster and still run.
     removed: Vec<RemovedNode>,
     /// The lowest id that no node has had yet.
@@ -70,8 +70,7 @@ impl FaultInjector {
             next_id: highest.map_or(0, |id| id.0) + 1,
             supervisor,
             capabilities,
-            active: Vec::new(),
-            finished: Vec::new(),
+            list: FaultList::default(),
             removed: Vec::new(),
             has_dropped_data: false,
             awaits_effects: false,
@@ -91,14 +90,14 @@ impl FaultInjector {
             self.end_what_is_over().await?;
             self.tell_costs(false).await;
             // Random faults wait while another fault is active.
-            self.supervisor.fault_timer.is_blocked = !self.active.is_empty();
+            self.supervisor.fault_timer.is_blocked = !self.list.active().is_empty();
             if let Some(draw) = self.supervisor.fault_timer.take_due() {
                 self.inject_at_random(draw).await?;
                 continue;
             }
             // A fault may last beyond its planned end, for example until a node is back.
             let now = Instant::now();
-            let ends = self.active.iter().filter_map(|active| active.ends);
+            let ends = self.list.active().iter().filter_map(|active| active.ends);
             let due = ends.filter(|ends| now < *ends).chain(self.next_look_at_costs()).min();
             let happened = async {
                 tokio::select! { biased;
@@ -160,7 +159,7 @@ impl FaultInjector {
             // The supervisor starts the node again.
             Ok(Some(Undo::Kill) | None) => Ok(()),
             Ok(Some(undo)) => {
-                self.active.push(ActiveFault::new(&draw, record, undo));
+                self.list.add_active(ActiveFault::new(&draw, record, undo));
                 Ok(())
             }
             // The node exited by itself at the same moment. The supervisor has recorded the crash.

@@ -131,11 +131,11 @@ impl FaultInjector {
                 if let Fault::Partition(partition) = &draw.fault {
                     active.misses = self.cut_off(partition, &active.record.nodes, draw.random_bits);
                 }
-                self.active.push(active);
+                self.list.add_active(active);
                 Ok(())
             }
             ended => {
-                self.finished.push(record);
+                self.list.add_finished(record);
                 ended.map(drop)
             }
         }
@@ -208,7 +208,7 @@ impl FaultInjector {
     /// Records a fault of a scenario that could not begin in time.
     pub(crate) fn skip_step(&mut self, mut record: FaultRecord, why: String) {
         self.skip(&mut record, why);
-        self.finished.push(record);
+        self.list.add_finished(record);
     }
 
     /// Ends the faults whose time is over, or whose end condition is met.
@@ -216,9 +216,9 @@ impl FaultInjector {
         let now = Instant::now();
         self.take_steps(now).await?;
         let mut place = 0;
-        while place < self.active.len() {
+        while place < self.list.active().len() {
             if self.is_over(place, now).await {
-                let active = self.active.remove(place);
+                let active = self.list.remove(place);
                 self.end(active).await?;
             } else {
                 place += 1;
@@ -229,24 +229,25 @@ impl FaultInjector {
 
     /// When the first fault expires that should last until a later step of its sequence.
     pub(crate) fn sequence_deadline(&self) -> Option<Instant> {
-        let latest = self.active.last().filter(|it| it.until == Some(Condition::NextStep));
-        let until_last = self.active.iter().filter(|it| it.until == Some(Condition::LastStep));
+        let latest = self.list.active().last().filter(|it| it.until == Some(Condition::NextStep));
+        let until_last =
+            self.list.active().iter().filter(|it| it.until == Some(Condition::LastStep));
         until_last.chain(latest).filter_map(|it| it.ends).min()
     }
 
     /// Ends all active faults.
     pub(crate) async fn end_all_faults(&mut self) -> Result<(), Failure> {
-        while let Some(active) = self.active.pop() {
+        while let Some(active) = self.list.pop() {
             self.end(active).await?;
         }
         Ok(())
     }
 
     async fn is_over(&mut self, place: usize, now: Instant) -> bool {
-        if let Some(until) = self.active[place].until
+        if let Some(until) = self.list.active()[place].until
             && self.is_met(until, place).await
         {
-            let active = &mut self.active[place];
+            let active = &mut self.list.active_mut()[place];
             match until {
                 Condition::SnapshotNeeded => active.record.count("snapshots needed", 1),
                 Condition::NewLeader => active.record.count("new leaders", 1),
@@ -259,7 +260,7 @@ impl FaultInjector {
             return false;
         }
         self.await_need_for_space(place);
-        let ActiveFault { record, ends, undo, .. } = &mut self.active[place];
+        let ActiveFault { record, ends, undo, .. } = &mut self.list.active_mut()[place];
         let due = ends.is_some_and(|ends| ends <= now);
         match undo {
             // The nodes are back when the supervisor has started them again.
@@ -276,13 +277,10 @@ impl FaultInjector {
 
     /// Whether the end condition of an active fault is met.
     async fn is_met(&mut self, condition: Condition, place: usize) -> bool {
-        let record = &self.active[place].record;
+        let record = &self.list.active()[place].record;
         match condition {
             Condition::LastStep => !self.is_in_sequence,
-            Condition::NextStep => {
-                let mut all = self.finished.iter().chain(self.active.iter().map(|it| &it.record));
-                !self.is_in_sequence || all.any(|other| record.number < other.number)
-            }
+            Condition::NextStep => !self.is_in_sequence || self.list.has_fault_after(record),
             Condition::NewLeader => {
                 let before = record.before.map_or(0, |(_, term)| term);
                 self.supervisor.leader().is_some_and(|(_, term)| before < term)
@@ -321,7 +319,7 @@ impl FaultInjector {
             }
         });
         if of_scenario {
-            self.finished.push(record);
+            self.list.add_finished(record);
         }
         lines
     }
@@ -343,26 +341,23 @@ impl FaultInjector {
 
     /// Whether no fault of a scenario is active.
     pub(crate) fn is_idle(&self) -> bool {
-        !self.active.iter().any(|active| active.of_scenario)
+        self.list.active_of_scenario().next().is_none()
     }
 
     /// The records of the scenario's faults that have ended, in the order in which they began.
     pub(crate) fn take_records(&mut self) -> Vec<FaultRecord> {
-        let mut records = std::mem::take(&mut self.finished);
-        records.sort_by_key(|record| record.number);
-        records
+        self.list.take_finished()
     }
 
     /// The records of the scenario's faults that have ended, and those of its active faults.
     pub(crate) fn ended_and_active(&self) -> (&[FaultRecord], Vec<&FaultRecord>) {
-        let active = self.active.iter().filter(|active| active.of_scenario);
-        (&self.finished, active.map(|active| &active.record).collect())
+        let active = self.list.active_of_scenario();
+        (self.list.finished(), active.map(|active| &active.record).collect())
     }
 
     /// The records of the scenario's faults, those of active faults last.
     pub(crate) fn records(&mut self) -> impl Iterator<Item = &mut FaultRecord> {
-        let active = self.active.iter_mut().filter(|active| active.of_scenario);
-        self.finished.iter_mut().chain(active.map(|active| &mut active.record))
+        self.list.records_mut()
     }
 }
 

@@ -306,7 +306,7 @@ impl FaultInjector {
         };
         let lines = paused.iter().map(line).collect();
         let record = FaultRecord::new(None, FaultKind::Pause, paused);
-        self.active.push(ActiveFault::manual(record, lasts, Undo::Pause));
+        self.list.add_active(ActiveFault::manual(record, lasts, Undo::Pause));
         Ok(lines)
     }
 
@@ -320,14 +320,7 @@ impl FaultInjector {
         if paused.is_empty() {
             return Ok(vec!["no node is paused".to_owned()]);
         }
-        // The planned ends of these pauses have no effect any more.
-        self.active.retain_mut(|active| {
-            let pause = matches!(active.undo, Undo::Pause) && !active.of_scenario;
-            if pause {
-                active.record.nodes.retain(|id| !paused.contains(id));
-            }
-            !pause || !active.record.nodes.is_empty()
-        });
+        self.list.forget_pauses_of(&paused);
         Ok(self.resume(&paused))
     }
 

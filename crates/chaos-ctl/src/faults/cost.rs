@@ -146,7 +146,7 @@ impl FaultInjector {
             Ok(lines) => lines,
             failed => return self.answer(pending, Answer::of(failed)).await,
         };
-        let begun = self.active.last().filter(|active| before.at_us <= active.record.at_us);
+        let begun = self.list.active().last().filter(|active| before.at_us <= active.record.at_us);
         let what = begun.map(|active| active.record.what.clone());
         match self.measure(before, verb, what.unwrap_or_else(|| format!("`{command}` began"))) {
             Some(fault) => fault.command = Some((pending, lines)),

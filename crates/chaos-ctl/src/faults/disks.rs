@@ -149,8 +149,8 @@ impl FaultInjector {
     /// reserved, so a disk that is full for a moment may have no effect. The time of the fault
     /// therefore begins when the disk refuses something.
     pub(super) fn await_need_for_space(&mut self, place: usize) {
-        let ledgers = self.ledgers(&self.active[place].record.nodes);
-        let ActiveFault { ends, undo, .. } = &mut self.active[place];
+        let ledgers = self.ledgers(&self.list.active()[place].record.nodes);
+        let ActiveFault { ends, undo, .. } = &mut self.list.active_mut()[place];
         let Undo::Disks(faults) = undo else { return };
         let Some(UnneededSpace { lasts, gives_up }) = faults.unneeded else { return };
         faults.note(&ledgers);

@@ -59,7 +59,7 @@ impl FaultInjector {
     /// Whether an active fault must go on, because it has not had its effect. If the effect does not
     /// come, the fault proves nothing, and its record says why.
     pub(super) async fn lacks_effect(&mut self, place: usize, now: Instant) -> bool {
-        let active = &mut self.active[place];
+        let active = &mut self.list.active_mut()[place];
         let (Some(effect), Some(ends)) = (&mut active.effect, active.ends) else { return false };
         if effect.next_look <= now {
             effect.next_look = now + INTERVAL;

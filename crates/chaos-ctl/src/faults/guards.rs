@@ -37,7 +37,7 @@ impl FaultInjector {
 
     /// Members that are down, suspended or cut off.
     fn missing(&self) -> BTreeSet<NodeId> {
-        let cut_off = self.active.iter().flat_map(|active| &active.misses);
+        let cut_off = self.list.active().iter().flat_map(|active| &active.misses);
         self.supervisor.absent().into_iter().chain(cut_off.copied()).collect()
     }
 
@@ -51,8 +51,7 @@ impl FaultInjector {
         if fault.target().is_some() && victims.is_empty() {
             return false;
         }
-        let mut scheduled = self.active.iter().filter(|active| active.of_scenario);
-        if scheduled.any(|active| active.excludes(fault, victims)) {
+        if self.list.active_of_scenario().any(|active| active.excludes(fault, victims)) {
             return false;
         }
         if max_down == MaxDown::All {

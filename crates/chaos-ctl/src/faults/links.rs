@@ -139,7 +139,7 @@ impl FaultInjector {
 
     /// Sets the fault of every link. It combines all active faults and the `new` fault.
     async fn apply_links(&mut self, new: Option<&LinkFaults>) -> Result<(), Failure> {
-        let active = self.active.iter().filter_map(|active| match &active.undo {
+        let active = self.list.active().iter().filter_map(|active| match &active.undo {
             Undo::Links(links) => Some(links),
             _ => None,
         });
@@ -170,7 +170,7 @@ impl FaultInjector {
     /// Applies the changes of links that are due, such as the next cut of a swizzle.
     pub(super) async fn take_steps(&mut self, now: Instant) -> Result<(), Failure> {
         let mut changed = false;
-        for active in &mut self.active {
+        for active in self.list.active_mut() {
             let Undo::Links(links) = &mut active.undo else { continue };
             while let Some((_, link, shape)) = links.steps.pop_front_if(|(due, ..)| *due <= now) {
                 links.shapes.insert(link, shape);

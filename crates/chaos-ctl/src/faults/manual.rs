@@ -187,10 +187,10 @@ impl FaultInjector {
     ) -> Lines {
         let mut so_far = record.clone();
         let active = ActiveFault::manual(record, lasts, undo);
-        self.active.push(active);
+        self.list.add_active(active);
         let time_limit = EVIDENCE_MAX.min(lasts.unwrap_or(EVIDENCE_MAX));
         self.supervisor.wait_until(time_limit, |_| false).await?;
-        match self.active.last().map(|active| &active.undo) {
+        match self.list.active().last().map(|active| &active.undo) {
             Some(Undo::Links(links)) => self.measure_links(&mut so_far, links),
             Some(Undo::Disks(disks)) => self.measure_disks(&mut so_far, disks),
             _ => (),
@@ -262,8 +262,8 @@ impl FaultInjector {
         let ends = |active: &ActiveFault| {
             !active.of_scenario && (what != Scope::Links || matches!(active.undo, Undo::Links(_)))
         };
-        while let Some(place) = self.active.iter().position(ends) {
-            let active = self.active.remove(place);
+        while let Some(place) = self.list.active().iter().position(ends) {
+            let active = self.list.remove(place);
             lines.extend(self.end(active).await?);
         }
         if what == Scope::All {
