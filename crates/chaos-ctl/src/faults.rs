@@ -16,6 +16,7 @@ mod guards;
 mod links;
 mod list;
 mod manual;
+mod manual_numbers;
 mod membership;
 mod node_limits;
 mod processes;

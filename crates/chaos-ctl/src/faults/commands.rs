@@ -15,6 +15,7 @@ use super::FaultInjector;
 use super::active::{ActiveFault, Undo};
 use super::bench_listener::BenchListener;
 use super::cost::MeasuredFault;
+use super::manual_numbers::ManualNumbers;
 use super::record::{FaultRecord, names};
 use crate::NodeId;
 use crate::control::{Answer, CommandSocket, ControlCommand, PendingCommand};
@@ -43,10 +44,7 @@ pub(super) struct ManualState {
     selections: u32,
     /// The nodes that the user stopped.
     stopped: BTreeSet<NodeId>,
-    /// The number of the last manual fault of links or disks.
-    pub(super) last_number: u32,
-    /// Whether the cluster belongs to a scenario, which controls its disks itself.
-    pub(super) in_scenario: bool,
+    pub(super) numbers: ManualNumbers,
 }
 
 impl ManualState {

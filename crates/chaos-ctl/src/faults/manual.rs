@@ -13,6 +13,7 @@ use super::capabilities::Capabilities;
 use super::commands::{Lines, until};
 use super::disks::describe;
 use super::links::{between, in_words, links_cut_by, shape_of};
+use super::manual_numbers::ManualNumbers;
 use super::processes::with_roles;
 use super::record::{FaultRecord, names};
 use crate::NodeId;
@@ -23,8 +24,6 @@ use crate::observe::View;
 use crate::plan::{self, Links, LinksOf, Target};
 use crate::supervisor::{Shutdown, Supervisor};
 
-/// In a scenario, manual faults are numbered from here, above the faults of the scenario.
-const MANUAL_FROM: u32 = 1000;
 /// How long to wait for evidence of a new fault before the command is answered.
 const EVIDENCE_MAX: Duration = Duration::from_millis(300);
 /// How long a node may take to read the new faults of its disk.
@@ -37,10 +36,8 @@ impl FaultInjector {
     /// Numbers manual faults so that they differ from the faults of a scenario. The disks belong to
     /// the scenario alone.
     pub(crate) fn share_with_scenario(&mut self) {
-        self.manual.last_number = MANUAL_FROM;
-        self.manual.in_scenario = true;
-        // The files count the faults of a scenario from 0, and people count from 1.
-        self.supervisor.journal().number_faults(|it| it + u32::from(it < MANUAL_FROM));
+        self.manual.numbers = ManualNumbers::in_scenario();
+        self.supervisor.journal().number_faults(ManualNumbers::shown_in_scenario);
     }
 
     /// Refuses a command that needs proxies or simulated disks if the cluster has none.
@@ -51,13 +48,13 @@ impl FaultInjector {
                 "proxies on its links"
             }
             ControlCommand::PowerLoss { .. } | ControlCommand::Disk { .. }
-                if disks.is_none() || self.manual.in_scenario =>
+                if disks.is_none() || self.manual.numbers.is_in_scenario() =>
             {
                 "simulated disks that take commands"
             }
             _ => return Ok(()),
         };
-        let hint = if self.manual.in_scenario {
+        let hint = if self.manual.numbers.is_in_scenario() {
             "a scenario has proxies only if it has link faults, and it controls its disks itself"
         } else {
             "start it with `chaos-ctl up --lab`"
@@ -169,8 +166,8 @@ impl FaultInjector {
         what: &str,
         lasts: Option<Duration>,
     ) -> FaultRecord {
-        self.manual.last_number += 1;
-        let mut record = FaultRecord::new(Some(self.manual.last_number), kind, nodes);
+        let number = self.manual.numbers.take_next();
+        let mut record = FaultRecord::new(Some(number), kind, nodes);
         what.clone_into(&mut record.what);
         record.length = until(lasts, "heal");
         self.announce(&record);
