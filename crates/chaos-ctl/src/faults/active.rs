@@ -14,6 +14,7 @@ use super::links::LinkFaults;
 use super::membership::{ClusterRequest, TRANSFER_MAX};
 use super::record::FaultRecord;
 use crate::NodeId;
+use crate::control::DiskEffect;
 use crate::events::{HumanMicros, monotonic_us};
 use crate::exit::Failure;
 use crate::observe::View;
@@ -103,7 +104,11 @@ impl ActiveFault {
             Undo::Pause | Undo::Disks(_) | Undo::Clocks(_) | Undo::OpenFiles(_) => {
                 !self.record.nodes.is_disjoint(victims)
             }
-            _ => other.takes_down() && !self.misses.is_disjoint(victims),
+            Undo::Kill
+            | Undo::Links(_)
+            | Undo::BlockedLogs
+            | Undo::Transfer(_)
+            | Undo::Membership(..) => other.takes_down() && !self.misses.is_disjoint(victims),
         };
         // Cuts of single nodes add up, if the guards allow so many missing nodes.
         if same_kind && matches!(other, Fault::Partition(it) if it.shape == [Shape::Isolate]) {
@@ -164,12 +169,16 @@ impl FaultInjector {
             Fault::PowerLoss(_) => self.lose_power(record, draw, view).await?,
             Fault::Restart(_) => return self.restart(record, view).await,
             Fault::Pause(_) => self.pause(record, time, view).await?,
-            Fault::Partition(_) | Fault::Link(_) | Fault::Swizzle(_) => {
-                self.begin_links(record, draw, view).await?
+            Fault::Partition(partition) => {
+                self.begin_partition(record, partition, draw.random_bits).await?
             }
-            Fault::SlowDisk(_) | Fault::DiskError(_) | Fault::DiskFull(_) => {
-                self.begin_disks(record, &draw.fault, view)?
+            Fault::Link(links) => self.begin_links(record, links, draw.random_bits, view).await?,
+            Fault::Swizzle(_) => self.begin_swizzle(record, time, draw.random_bits).await?,
+            Fault::SlowDisk(slow) => {
+                self.begin_disks(record, DiskEffect::SlowFsync(slow.sync), time, view)?
             }
+            Fault::DiskError(_) => self.begin_disks(record, DiskEffect::IoError, time, view)?,
+            Fault::DiskFull(_) => self.begin_disks(record, DiskEffect::Full, time, view)?,
             Fault::Clock(clock) => self.begin_clocks(record, clock, view)?,
             Fault::FileDescriptors(_) => self.begin_open_files(record, time, view),
             Fault::BitFlip(_) => return self.flip_bit(record, draw.random_bits, view).await,
@@ -271,7 +280,12 @@ impl FaultInjector {
             }
             Undo::Transfer(transfer) => transfer.is_done() || due,
             Undo::Membership(change, _) => change.is_done(),
-            _ => due,
+            Undo::Pause
+            | Undo::Links(_)
+            | Undo::Disks(_)
+            | Undo::Clocks(_)
+            | Undo::OpenFiles(_)
+            | Undo::BlockedLogs => due,
         }
     }
 

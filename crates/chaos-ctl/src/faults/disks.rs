@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use chaos_files::disk::{Control, Ledger};
 
 use super::FaultInjector;
-use super::active::{ActiveFault, Undo, lasts};
+use super::active::{ActiveFault, Undo};
 use super::processes::with_roles;
 use super::record::FaultRecord;
 use super::simulated_disks::{HANG_MAX, SimulatedDisks};
@@ -15,7 +15,6 @@ use crate::NodeId;
 use crate::control::DiskEffect;
 use crate::exit::Failure;
 use crate::observe::View;
-use crate::plan::Fault;
 use crate::supervisor::Supervisor;
 
 /// How long the end of a disk fault waits until the nodes have noticed it.
@@ -121,15 +120,10 @@ impl FaultInjector {
     pub(super) fn begin_disks(
         &mut self,
         record: &mut FaultRecord,
-        fault: &Fault,
+        effect: DiskEffect,
+        time: Duration,
         view: &View,
     ) -> Result<Undo, Failure> {
-        let effect = match fault {
-            Fault::SlowDisk(slow) => DiskEffect::SlowFsync(slow.sync),
-            Fault::DiskError(_) => DiskEffect::IoError,
-            _ => DiskEffect::Full,
-        };
-        let time = lasts(fault);
         record.what = describe(&effect, &with_roles(&record.nodes, view));
         let is_full = effect == DiskEffect::Full;
         if effect != DiskEffect::IoError {

@@ -42,7 +42,20 @@ impl FaultInjector {
             Fault::Partition(it) if matches!(it.shape[..], [Shape::Isolate | Shape::Halves]) => {
                 self.cut_off(it, nodes, draw.random_bits)
             }
-            _ => return None,
+            Fault::PowerLoss(_)
+            | Fault::Restart(_)
+            | Fault::Partition(_)
+            | Fault::Link(_)
+            | Fault::Swizzle(_)
+            | Fault::SlowDisk(_)
+            | Fault::DiskError(_)
+            | Fault::DiskFull(_)
+            | Fault::BitFlip(_)
+            | Fault::Clock(_)
+            | Fault::FileDescriptors(_)
+            | Fault::BlockLog(_)
+            | Fault::Transfer(_)
+            | Fault::Membership(_) => return None,
         };
         let is_minority = absent.len() <= down_max(self.supervisor.members().len());
         let is_long =

@@ -8,14 +8,14 @@ use chaos_net::partition::{self, Place};
 use chaos_net::{Counters, Cut, Hold, Link, Shape, Side, Stall};
 
 use super::FaultInjector;
-use super::active::{Undo, lasts};
+use super::active::Undo;
 use super::processes::with_roles;
 use super::record::FaultRecord;
 use crate::NodeId;
 use crate::events::id_list;
 use crate::exit::Failure;
 use crate::observe::View;
-use crate::plan::{self, Draw, Fault, Links, LinksOf, Mode, Partition, down_max};
+use crate::plan::{self, Links, LinksOf, Mode, Partition, down_max};
 
 /// The faults of links that begin and end together.
 #[derive(Debug, Default)]
@@ -35,53 +35,69 @@ impl FaultInjector {
         self.supervisor.members().into_iter().map(|id| id.0).collect()
     }
 
-    /// Begins a fault of links that was drawn.
+    /// Begins a partition that was drawn.
+    pub(super) async fn begin_partition(
+        &mut self,
+        record: &mut FaultRecord,
+        partition: &Partition,
+        random_bits: u64,
+    ) -> Result<Undo, Failure> {
+        let nodes = self.member_numbers();
+        let victim = record.nodes.first().map_or(0, |id| id.0);
+        let shape = partition.shape.first().copied().unwrap_or(plan::Shape::Isolate);
+        let (links, words) = links_cut_by(shape, &nodes, victim, random_bits);
+        let (cut, how) = match partition.mode {
+            Mode::Hang => (Shape::hang(), ""),
+            Mode::Refuse => (Shape::refuse(), ", connections refused"),
+        };
+        record.what = format!("{words}{how}");
+        record.set_length(partition.lasts.max());
+        self.announce(record);
+        self.shape_links(links.into_iter().map(|link| (link, cut)).collect()).await
+    }
+
+    /// Begins a `link` fault that was drawn.
     pub(super) async fn begin_links(
         &mut self,
         record: &mut FaultRecord,
-        draw: &Draw,
+        links: &Links,
+        random_bits: u64,
         view: &View,
     ) -> Result<Undo, Failure> {
-        let time = lasts(&draw.fault);
-        record.set_length(time);
         let nodes = self.member_numbers();
-        let mut faults = LinkFaults::default();
-        record.what = match &draw.fault {
-            Fault::Partition(partition) => {
-                let victim = record.nodes.first().map_or(0, |id| id.0);
-                let shape = partition.shape.first().copied().unwrap_or(plan::Shape::Isolate);
-                let (links, words) = links_cut_by(shape, &nodes, victim, draw.random_bits);
-                let (cut, how) = match partition.mode {
-                    Mode::Hang => (Shape::hang(), ""),
-                    Mode::Refuse => (Shape::refuse(), ", connections refused"),
-                };
-                faults.shapes = links.into_iter().map(|link| (link, cut)).collect();
-                format!("{words}{how}")
-            }
-            Fault::Link(links) => {
-                let shape = shape_of(links);
-                let chosen = chosen_links(links, &nodes, &record.nodes, draw.random_bits);
-                let whose = match links.links {
-                    LinksOf::All => "all links".to_owned(),
-                    LinksOf::Target => format!("links of {}", with_roles(&record.nodes, view)),
-                    LinksOf::Pair => chosen.first().map_or_else(String::new, |link| {
-                        format!("links between n{} and n{}", link.from, link.to)
-                    }),
-                };
-                faults.shapes = chosen.iter().map(|link| (*link, shape)).collect();
-                if let Some(range) = links.hold {
-                    let hold = Hold { min: range.min(), max: range.max() };
-                    faults.holds = chosen.iter().map(|link| (*link, hold)).collect();
-                }
-                format!("{whose} {}", in_words(links))
-            }
-            _ => {
-                faults.steps = swizzle(&nodes, draw.random_bits, time);
-                "links cut and repaired one by one".to_owned()
-            }
+        let shape = shape_of(links);
+        let chosen = chosen_links(links, &nodes, &record.nodes, random_bits);
+        let whose = match links.links {
+            LinksOf::All => "all links".to_owned(),
+            LinksOf::Target => format!("links of {}", with_roles(&record.nodes, view)),
+            LinksOf::Pair => chosen.first().map_or_else(String::new, |link| {
+                format!("links between n{} and n{}", link.from, link.to)
+            }),
         };
+        let shapes = chosen.iter().map(|link| (*link, shape)).collect();
+        let mut faults = LinkFaults { shapes, ..LinkFaults::default() };
+        if let Some(range) = links.hold {
+            let hold = Hold { min: range.min(), max: range.max() };
+            faults.holds = chosen.iter().map(|link| (*link, hold)).collect();
+        }
+        record.what = format!("{whose} {}", in_words(links));
+        record.set_length(links.lasts.max());
         self.announce(record);
         self.begin_link_faults(faults).await
+    }
+
+    /// Begins to cut and heal the links of one node.
+    pub(super) async fn begin_swizzle(
+        &mut self,
+        record: &mut FaultRecord,
+        time: Duration,
+        random_bits: u64,
+    ) -> Result<Undo, Failure> {
+        let steps = swizzle(&self.member_numbers(), random_bits, time);
+        "links cut and repaired one by one".clone_into(&mut record.what);
+        record.set_length(time);
+        self.announce(record);
+        self.begin_link_faults(LinkFaults { steps, ..LinkFaults::default() }).await
     }
 
     /// Gives links these shapes.

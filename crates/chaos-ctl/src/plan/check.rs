@@ -121,8 +121,7 @@ impl Scenario {
     /// Checks the sequences, and that the nodes of all faults exist. Otherwise a fault would wait for its
     /// node, and be skipped.
     fn check_steps(&self) -> Result<(), ScenarioError> {
-        let adds = |fault: &Fault| matches!(fault, Fault::Membership(_) | Fault::BitFlip(_));
-        let has_fixed_nodes = !self.faults().any(adds);
+        let has_fixed_nodes = self.faults().all(|fault| fault.membership_change().is_none());
         let random = self.random.iter().flat_map(|random| &random.faults).enumerate();
         let random = random.filter(|(_, step)| 0 < step.weight);
         let random =

@@ -498,15 +498,47 @@ impl Fault {
 
     /// Whether the nodes that the fault hits may be missing while it is active.
     pub(crate) fn takes_down(&self) -> bool {
-        !matches!(
-            self,
+        match self {
+            Self::Kill(_)
+            | Self::PowerLoss(_)
+            | Self::Restart(_)
+            | Self::Pause(_)
+            | Self::Partition(_)
+            | Self::Swizzle(_)
+            | Self::DiskError(_)
+            | Self::DiskFull(_)
+            | Self::BitFlip(_)
+            | Self::BlockLog(_) => true,
             Self::Link(_)
-                | Self::SlowDisk(_)
-                | Self::Clock(_)
-                | Self::FileDescriptors(_)
-                | Self::Transfer(_)
-                | Self::Membership(_)
-        )
+            | Self::SlowDisk(_)
+            | Self::Clock(_)
+            | Self::FileDescriptors(_)
+            | Self::Transfer(_)
+            | Self::Membership(_) => false,
+        }
+    }
+
+    /// How the fault changes the members of the cluster, if it does.
+    pub(crate) fn membership_change(&self) -> Option<MembershipChange> {
+        match self {
+            Self::Membership(membership) => Some(membership.change),
+            // A new member replaces the node with the damaged log.
+            Self::BitFlip(_) => Some(MembershipChange::Replace),
+            Self::Kill(_)
+            | Self::PowerLoss(_)
+            | Self::Restart(_)
+            | Self::Pause(_)
+            | Self::Partition(_)
+            | Self::Link(_)
+            | Self::Swizzle(_)
+            | Self::SlowDisk(_)
+            | Self::DiskError(_)
+            | Self::DiskFull(_)
+            | Self::Clock(_)
+            | Self::FileDescriptors(_)
+            | Self::BlockLog(_)
+            | Self::Transfer(_) => None,
+        }
     }
 
     /// Checks the parameters of the fault.

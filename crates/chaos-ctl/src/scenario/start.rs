@@ -216,15 +216,11 @@ fn highest_id(scenario: &Scenario, system: &SystemFile) -> u16 {
     let mut ids = scenario.nodes;
     // A run with a duration has any number of rounds.
     let rounds = scenario.rounds.and_then(|it| u16::try_from(it).ok()).unwrap_or(u16::MAX);
-    let more = |fault: &Fault| match fault {
+    let more = |fault: &Fault| match fault.membership_change() {
         _ if system.adapter().cannot(fault).is_some() => 0,
-        Fault::Membership(it) => match it.change {
-            MembershipChange::Grow => 2,
-            MembershipChange::Replace => 1,
-            MembershipChange::Shrink => 0,
-        },
-        Fault::BitFlip(_) => 1,
-        _ => 0,
+        Some(MembershipChange::Grow) => 2,
+        Some(MembershipChange::Replace) => 1,
+        Some(MembershipChange::Shrink) | None => 0,
     };
     for step in &scenario.schedule {
         ids = ids.saturating_add(more(&step.fault));

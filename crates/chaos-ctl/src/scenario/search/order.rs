@@ -83,7 +83,18 @@ fn short_form(
     let loses_data = |fault: &Fault| match fault {
         Fault::PowerLoss(_) | Fault::DiskError(_) => true,
         Fault::Kill(_) | Fault::Restart(_) => restarts_majority,
-        _ => false,
+        Fault::Pause(_)
+        | Fault::Partition(_)
+        | Fault::Link(_)
+        | Fault::Swizzle(_)
+        | Fault::SlowDisk(_)
+        | Fault::DiskFull(_)
+        | Fault::BitFlip(_)
+        | Fault::Clock(_)
+        | Fault::FileDescriptors(_)
+        | Fault::BlockLog(_)
+        | Fault::Transfer(_)
+        | Fault::Membership(_) => false,
     };
     let cannot_take = |step: &Step| {
         let faults = || step.sequence().map(|it| &it.fault);
