@@ -40,7 +40,7 @@ use self::simulated_disks::SimulatedDisks;
 use crate::events::{Event, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
 use crate::plan::{Draw, MaxDown};
-use crate::supervisor::{EndReason, FaultTimer, PATIENCE, Recovery, Supervisor, Turn};
+use crate::supervisor::{EndReason, FaultTimer, LONG_TIME_LIMIT, Recovery, Supervisor, Turn};
 
 /// How long the cluster may take to become healthy after the last fault.
 const RECOVERY_MAX: Duration = Duration::from_secs(30);
@@ -89,7 +89,7 @@ impl FaultInjector {
         let mut done = pin!(done);
         loop {
             self.end_what_is_over().await?;
-            self.tell_costs(false).await;
+            self.report_costs(false).await;
             // Random faults wait while another fault is active.
             self.supervisor.fault_timer.is_blocked = !self.list.active().is_empty();
             if let Some(draw) = self.supervisor.fault_timer.take_due() {
@@ -99,7 +99,7 @@ impl FaultInjector {
             // A fault may last beyond its planned end, for example until a node is back.
             let now = Instant::now();
             let ends = self.list.active().iter().filter_map(|active| active.ends);
-            let due = ends.filter(|ends| now < *ends).chain(self.next_look_at_costs()).min();
+            let due = ends.filter(|ends| now < *ends).chain(self.next_cost_poll()).min();
             let happened = async {
                 tokio::select! { biased;
                     command = self.manual.next_command() => Some(command),
@@ -110,7 +110,7 @@ impl FaultInjector {
                 Turn::Happened(Some(command)) => self.serve(command).await,
                 Turn::Happened(None) => return Ok(EndReason::Done),
                 Turn::Ended(ending) => {
-                    self.tell_costs(true).await;
+                    self.report_costs(true).await;
                     return Ok(ending);
                 }
                 Turn::Again => (),
@@ -201,7 +201,7 @@ impl FaultInjector {
         Ok(match self.drive_until_healthy(within).await? {
             Ok(true) => Recovery::Healthy,
             Ok(false) => {
-                let view = self.supervisor.observe_within(PATIENCE).await;
+                let view = self.supervisor.observe_within(LONG_TIME_LIMIT).await;
                 self.supervisor.report_missing(&view);
                 Recovery::Late
             }
@@ -212,7 +212,7 @@ impl FaultInjector {
     /// Answers the last commands, stops the proxies, and removes the copies of the disks. The nodes
     /// must have exited.
     pub(crate) async fn stop_proxies(&mut self) {
-        self.tell_costs(true).await;
+        self.report_costs(true).await;
         for net in &self.capabilities.nets {
             net.shutdown().await;
         }

@@ -303,7 +303,7 @@ impl Run {
 fn conclude(findings: Findings, engine: Engine, dir: &Path) -> EndedRun {
     let lasted = findings.halts.is_empty().then_some(engine.lasted);
     let (results, mut supervisor) = (findings.conclude(dir), engine.faults.supervisor);
-    for fault in results.faults.iter().filter(|fault| !engine.narrator.has_told(fault)) {
+    for fault in results.faults.iter().filter(|fault| !engine.narrator.has_reported(fault)) {
         supervisor.journal().say(&fault_text::line(fault, engine.begun_us, TextWidth::of_stdout()));
     }
     EndedRun { results, dir: dir.to_owned(), supervisor, lasted, _lock: None }

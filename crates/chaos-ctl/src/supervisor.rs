@@ -43,13 +43,13 @@ pub(crate) use shutdown::{COMPARE_MAX, HashComparison, Recovery, left_over};
 const TIME_LIMIT: Duration = Duration::from_millis(100);
 
 /// The same during the start, and before a command is refused. A busy machine must not make the nodes look dead.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(1);
+pub(crate) const LONG_TIME_LIMIT: Duration = Duration::from_secs(1);
 
 /// The nodes of a cluster, and what is known of them.
 #[derive(Debug)]
 pub(crate) struct Supervisor {
     cluster: Cluster,
-    watch: StatusPoller,
+    poller: StatusPoller,
     journal: Journal,
     signals: Signals,
     nodes: BTreeMap<NodeId, Node>,
@@ -177,7 +177,7 @@ impl Supervisor {
         format: Format,
     ) -> Result<Self, Failure> {
         let signals = Signals::listen().context("could not listen for signals")?;
-        let watch = StatusPoller::new(&config, &setup.system)?;
+        let poller = StatusPoller::new(&config, &setup.system)?;
         let cluster = Cluster::prepare(config, setup).await?;
         let events = cluster.run_dir().events();
         let journal = Journal::open(&events, format, Output::live()).map_err(|error| {
@@ -187,7 +187,7 @@ impl Supervisor {
         Ok(Self {
             nodes: cluster.ids().into_iter().map(node).collect(),
             cluster,
-            watch,
+            poller,
             journal,
             signals,
             leader: None,
@@ -233,7 +233,7 @@ impl Supervisor {
 
     /// Whether the terms come from the nodes. Otherwise they only number the claims to lead.
     pub(crate) fn has_terms(&self) -> bool {
-        self.watch.observer.has_terms()
+        self.poller.observer.has_terms()
     }
 
     /// A term as the files of the run record it: 0 if the nodes report none.
@@ -297,7 +297,7 @@ impl Supervisor {
 
     async fn do_what_is_due(&mut self) -> Result<(), Failure> {
         let now = Instant::now();
-        self.watch.observer.check_clients()?;
+        self.poller.observer.check_clients()?;
         self.restart_due(now).await?;
         if self.poll_due() <= now {
             self.observe().await;
@@ -336,13 +336,13 @@ impl Supervisor {
         let up = members.all(|(id, node)| {
             matches!(node.phase, Phase::Up) && node.paused.is_none() && self.keeps_up(*id, now)
         });
-        let rivals = self.watch.observer.has_rival_leaders(now);
+        let rivals = self.poller.observer.has_rival_leaders(now);
         let has_leader = self.election.is_none() && self.leader.is_some() && !rivals;
         up && (has_leader || !self.cluster.system().file.reports_leader())
     }
 
     fn keeps_up(&self, id: NodeId, now: Instant) -> bool {
-        self.watch.observer.serves(id, now, self.catch_up.keeps_up(id, now))
+        self.poller.observer.serves(id, now, self.catch_up.keeps_up(id, now))
     }
 
     /// A number that grows with each write that the nodes acknowledge, apart from the absent ones.
@@ -350,6 +350,6 @@ impl Supervisor {
         let others = self.members().into_iter().filter(|id| !absent.contains(id));
         let others: Vec<_> = others.collect();
         let commit_index = others.iter().filter_map(|id| Some(view.of(*id)?.commit_index)).max();
-        self.watch.observer.writes(&others, commit_index.unwrap_or(0))
+        self.poller.observer.writes(&others, commit_index.unwrap_or(0))
     }
 }

@@ -43,7 +43,7 @@ pub(super) fn divergence(node: u64, other: u64, index: u64) -> String {
 }
 
 /// The message of a panic in the last lines of a log, because a stack trace follows it. Otherwise the last line.
-fn last_words(tail: &[String]) -> Option<String> {
+fn crash_message(tail: &[String]) -> Option<String> {
     const MESSAGE_STARTS: [&str; 3] = ["panic: ", "fatal error: ", "Exception in thread "];
     let mut lines = tail.iter().map(|line| line.trim_end());
     while let Some(line) = lines.next() {
@@ -70,7 +70,8 @@ impl Summary {
                 self.elections_us.extend(after_us);
             }
             Event::Crash { node, cause, tail, .. } => {
-                let last = last_words(tail).map(|words| format!(": {words}")).unwrap_or_default();
+                let last =
+                    crash_message(tail).map(|words| format!(": {words}")).unwrap_or_default();
                 self.first_crash
                     .get_or_insert((monotonic_us(), format!("n{node} exited with {cause}{last}")));
                 self.crashes += 1;
@@ -149,7 +150,7 @@ mod tests {
         ];
         for (log, expected) in table {
             let tail: Vec<String> = log.lines().map(str::to_owned).collect();
-            assert_eq!(last_words(&tail).unwrap(), expected);
+            assert_eq!(crash_message(&tail).unwrap(), expected);
         }
     }
 

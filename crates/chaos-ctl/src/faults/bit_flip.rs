@@ -92,8 +92,10 @@ fn flip_in(dir: &Path, random_bits: u64) -> io::Result<Option<String>> {
     // A crash can tear the end of the last batch, and recovery truncates it. Damage before the end
     // always counts as corruption.
     let end = u64::try_from(used / 2).unwrap_or(0);
-    let Some(span) = end.checked_sub(HEAD).filter(|span| *span > 0) else { return Ok(None) };
-    let chosen = usize::try_from(HEAD + random_bits % span).unwrap_or_default();
+    let Some(span) = end.checked_sub(HEADER_BYTES).filter(|span| *span > 0) else {
+        return Ok(None);
+    };
+    let chosen = usize::try_from(HEADER_BYTES + random_bits % span).unwrap_or_default();
     // Zeros between frames only fill sectors. A flipped bit there would have no effect.
     let place =
         bytes.iter().skip(chosen).position(|byte| *byte != 0).map_or(chosen, |n| chosen + n);
@@ -108,7 +110,7 @@ fn flip_in(dir: &Path, random_bits: u64) -> io::Result<Option<String>> {
 }
 
 /// The size of the file header. The flipped bit is behind it.
-const HEAD: u64 = 128;
+const HEADER_BYTES: u64 = 128;
 
 fn collect(dir: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {
     for entry in fs::read_dir(dir)? {

@@ -23,7 +23,7 @@ use crate::events::{Event, HumanMicros, micros};
 use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::{Choice, Target};
-use crate::supervisor::{EndedNode, ExitCause, PATIENCE, Shutdown, Supervisor};
+use crate::supervisor::{EndedNode, ExitCause, LONG_TIME_LIMIT, Shutdown, Supervisor};
 
 /// How long a command waits for a leader.
 const LEADER_MAX: Duration = Duration::from_secs(3);
@@ -184,7 +184,7 @@ impl FaultInjector {
             }
             self.supervisor.wait_until(Duration::from_millis(50), |_| false).await?;
         }
-        let view = self.supervisor.observe_within(PATIENCE).await;
+        let view = self.supervisor.observe_within(LONG_TIME_LIMIT).await;
         if view.leader().is_some() {
             return Ok(view);
         }

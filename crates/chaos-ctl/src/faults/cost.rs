@@ -33,7 +33,7 @@ const STEPS_MIN: u32 = 5;
 /// The maximum time to wait for the end of an outage, in microseconds.
 const OUTAGE_MAX_US: u64 = 3_000_000;
 /// How often the supervisor looks for the end of an outage.
-const LOOK_AGAIN: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Reports the times in which the commit index does not grow as pauses, until it is dropped.
 #[derive(Debug)]
@@ -113,7 +113,7 @@ impl MeasuredFault {
 }
 
 /// How long a node may take to say whether it leads.
-const LEADER_ANSWERS: Duration = Duration::from_millis(200);
+const LEADER_ANSWER_MAX: Duration = Duration::from_millis(200);
 
 impl FaultInjector {
     /// Begins to receive the pauses that load generators measure.
@@ -209,12 +209,12 @@ impl FaultInjector {
     }
 
     /// When the faults whose cost is being measured must be looked at again.
-    pub(super) fn next_look_at_costs(&self) -> Option<Instant> {
-        (!self.manual.measured.is_empty()).then(|| Instant::now() + LOOK_AGAIN)
+    pub(super) fn next_cost_poll(&self) -> Option<Instant> {
+        (!self.manual.measured.is_empty()).then(|| Instant::now() + POLL_INTERVAL)
     }
 
     /// Answers the commands whose cost is known. If the run is about to end, answers all.
-    pub(super) async fn tell_costs(&mut self, is_last_chance: bool) {
+    pub(super) async fn report_costs(&mut self, is_last_chance: bool) {
         let (can_elect, has_leader) = (self.can_elect(), !self.supervisor.is_leaderless());
         for mut fault in std::mem::take(&mut self.manual.measured) {
             let effect = self.supervisor.journal().costs.effect(fault.injection);
@@ -261,7 +261,7 @@ impl FaultInjector {
     /// The node that leads now. The supervisor may not have noticed yet that a leader was replaced,
     /// because a leader that is cut off still answers.
     async fn current_leader(&self) -> Option<NodeId> {
-        let view = self.supervisor.poller().poll(LEADER_ANSWERS).await;
+        let view = self.supervisor.poller().poll(LEADER_ANSWER_MAX).await;
         let now = view.leader().map(|(leader, status)| (leader, status.term));
         let newest = [now, self.supervisor.leader()].into_iter().flatten().max_by_key(|it| it.1);
         newest.map(|(leader, _term)| leader)

@@ -46,7 +46,7 @@ struct UnneededSpace {
     /// How long the disk stays full after it has refused a write.
     lasts: Duration,
     /// When the fault ends without an effect.
-    gives_up: Instant,
+    deadline: Instant,
 }
 
 /// Counts how often a fault took effect on a disk. The counter of the node begins at 0 again when the
@@ -134,8 +134,8 @@ impl FaultInjector {
         }
         self.announce(record);
         let mut faults = self.break_disks(&record.nodes, effect, time)?;
-        let gives_up = Instant::now() + NEEDS_SPACE_MAX.max(time);
-        faults.unneeded = is_full.then_some(UnneededSpace { lasts: time, gives_up });
+        let deadline = Instant::now() + NEEDS_SPACE_MAX.max(time);
+        faults.unneeded = is_full.then_some(UnneededSpace { lasts: time, deadline });
         Ok(Undo::Disks(faults))
     }
 
@@ -146,13 +146,13 @@ impl FaultInjector {
         let ledgers = self.ledgers(&self.list.active()[place].record.nodes);
         let ActiveFault { ends, undo, .. } = &mut self.list.active_mut()[place];
         let Undo::Disks(faults) = undo else { return };
-        let Some(UnneededSpace { lasts, gives_up }) = faults.unneeded else { return };
+        let Some(UnneededSpace { lasts, deadline }) = faults.unneeded else { return };
         faults.note(&ledgers);
         if faults.effects.values().any(|count| count.total > 0) {
             faults.unneeded = None;
             *ends = Some(Instant::now() + lasts);
         } else {
-            *ends = Some(gives_up);
+            *ends = Some(deadline);
         }
     }
 
@@ -193,7 +193,7 @@ impl FaultInjector {
         change: impl Fn(&mut Control),
     ) -> Result<BTreeMap<NodeId, u64>, Failure> {
         let disks = self.disks();
-        nodes.iter().map(|id| Ok((*id, disks.order(*id, &change)?))).collect()
+        nodes.iter().map(|id| Ok((*id, disks.change_control(*id, &change)?))).collect()
     }
 
     /// The nodes whose disks have the fault.
@@ -294,7 +294,7 @@ impl FaultInjector {
         nodes: &BTreeSet<NodeId>,
         time_limit: Duration,
     ) -> Result<bool, Failure> {
-        let gives_up = Instant::now() + time_limit;
+        let deadline = Instant::now() + time_limit;
         loop {
             let generations = self.control_disks(nodes, |control| control.sync_hangs = true)?;
             let disks = self.capabilities.disks.as_ref();
@@ -303,7 +303,7 @@ impl FaultInjector {
             };
             self.supervisor.wait_until(HANG_MAX, |_| generations.iter().all(holds)).await?;
             let is_held = generations.iter().any(holds);
-            if is_held || gives_up <= Instant::now() {
+            if is_held || deadline <= Instant::now() {
                 return Ok(is_held);
             }
             self.resume_syncs(nodes)?;

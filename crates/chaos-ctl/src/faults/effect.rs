@@ -31,7 +31,7 @@ pub(super) struct AwaitedEffect {
     /// The number of writes when one of the other nodes was first seen as leader.
     writes_before: Option<u64>,
     writes_since: u64,
-    next_look: Instant,
+    next_poll: Instant,
 }
 
 impl FaultInjector {
@@ -60,12 +60,12 @@ impl FaultInjector {
         let is_minority = absent.len() <= down_max(self.supervisor.members().len());
         let is_long =
             PLANNED_MIN <= lasts(&draw.fault) && draw.until.is_none() && !self.is_in_sequence;
-        let next_look = Instant::now();
+        let next_poll = Instant::now();
         (self.awaits_effects && is_minority && is_long).then_some(AwaitedEffect {
             absent,
             writes_before: None,
             writes_since: 0,
-            next_look,
+            next_poll,
         })
     }
 
@@ -74,8 +74,8 @@ impl FaultInjector {
     pub(super) async fn lacks_effect(&mut self, place: usize, now: Instant) -> bool {
         let active = &mut self.list.active_mut()[place];
         let (Some(effect), Some(ends)) = (&mut active.effect, active.ends) else { return false };
-        if effect.next_look <= now {
-            effect.next_look = now + INTERVAL;
+        if effect.next_poll <= now {
+            effect.next_poll = now + INTERVAL;
             let view = self.supervisor.observe().await;
             let has_leader = !self.capabilities.system.file.reports_leader()
                 || view.leader().is_some_and(|(leader, _)| !effect.absent.contains(&leader));

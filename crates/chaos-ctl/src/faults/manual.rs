@@ -320,8 +320,8 @@ fn links_in(text: &str, nodes: &BTreeSet<u64>) -> Result<BTreeSet<Link>, String>
     };
     let (from, to) = text.split_once(['>', ':', '-']).ok_or_else(wrong)?;
     let (from, to) = (node(from)?, node(to)?);
-    if let Some(stranger) = [from, to].into_iter().find(|id| !nodes.contains(id)) {
-        return Err(format!("there is no node n{stranger}"));
+    if let Some(unknown) = [from, to].into_iter().find(|id| !nodes.contains(id)) {
+        return Err(format!("there is no node n{unknown}"));
     }
     if from == to {
         return Err(format!("n{from} has no link to itself"));

@@ -40,9 +40,9 @@ impl Informed {
 }
 
 /// How long a removed node may take to learn of its removal, including restarts.
-const TOLD_MAX: Duration = Duration::from_secs(15);
+const INFORMED_MAX: Duration = Duration::from_secs(15);
 /// After this time, the configuration in the node's own log is checked, too.
-const TOLD_SOON: Duration = Duration::from_secs(3);
+const CHECK_LOG_AFTER: Duration = Duration::from_secs(3);
 /// How long the node is watched after it has learnt of its removal: several election timeouts.
 const WATCHED: Duration = Duration::from_secs(2);
 
@@ -85,17 +85,18 @@ impl FaultInjector {
                     self.supervisor.journal().record(&Event::Told { node, after_us });
                     self.removed[place].informed = Some(Informed::by(status));
                 }
-                (None, _) if removed.since.elapsed() > TOLD_MAX => {
+                (None, _) if removed.since.elapsed() > INFORMED_MAX => {
                     let what = format!(
-                        "{} did not know after {TOLD_MAX:?} that it was removed",
+                        "{} did not know after {INFORMED_MAX:?} that it was removed",
                         removed.node
                     );
                     return Err(Failure::new(ProgramExit::NotRecovered, what));
                 }
                 (Some(informed), Some(status)) if informed.is_refuted_by(status) => {
-                    if removed.since.elapsed() > TOLD_MAX {
-                        let what =
-                            format!("{id} still starts elections {TOLD_MAX:?} after its removal");
+                    if removed.since.elapsed() > INFORMED_MAX {
+                        let what = format!(
+                            "{id} still starts elections {INFORMED_MAX:?} after its removal"
+                        );
                         return Err(Failure::new(ProgramExit::NotRecovered, what));
                     }
                     self.removed[place].informed = Some(Informed::by(status));
@@ -105,7 +106,7 @@ impl FaultInjector {
                     self.removed.remove(place);
                     continue;
                 }
-                (Some(informed), None) if informed.since.elapsed() > TOLD_MAX => {
+                (Some(informed), None) if informed.since.elapsed() > INFORMED_MAX => {
                     let what = format!("{} does not answer after it was removed", removed.node);
                     return Err(Failure::new(ProgramExit::Inconclusive, what));
                 }
@@ -120,7 +121,7 @@ impl FaultInjector {
     /// removal, its log may contain the new configuration. Such a node sends no messages, so no
     /// member tells it that it was removed. After a while, the configuration of the node decides.
     async fn knows(&self, removed: &RemovedNode, status: &StatusResponse) -> bool {
-        if status.removed || !(TOLD_SOON..TOLD_MAX).contains(&removed.since.elapsed()) {
+        if status.removed || !(CHECK_LOG_AFTER..INFORMED_MAX).contains(&removed.since.elapsed()) {
             return status.removed;
         }
         let Ok(mut api) = self.supervisor.client_of(removed.node) else { return false };

@@ -24,7 +24,7 @@ use crate::supervisor::ExpectedExit;
 #[derive(Debug)]
 pub(crate) struct SimulatedDisks {
     dir: PathBuf,
-    orders: BTreeMap<NodeId, Control>,
+    controls: BTreeMap<NodeId, Control>,
     /// The disks whose syncs a launcher intercepts.
     intercepted: BTreeMap<NodeId, Disk>,
 }
@@ -45,7 +45,7 @@ impl SimulatedDisks {
             }
             _ => (),
         }
-        let mut disks = Self { dir, orders: BTreeMap::new(), intercepted: BTreeMap::new() };
+        let mut disks = Self { dir, controls: BTreeMap::new(), intercepted: BTreeMap::new() };
         for &id in ids {
             let node = NodeId(id);
             let place = disks.place(node);
@@ -54,8 +54,10 @@ impl SimulatedDisks {
             };
             fs::create_dir_all(&place).map_err(failed)?;
             let seed = Some(seed.wrapping_add(id));
-            disks.orders.insert(node, Control { writeback: WRITEBACK, seed, ..Control::default() });
-            disks.order(node, |_as_it_is| ())?;
+            disks
+                .controls
+                .insert(node, Control { writeback: WRITEBACK, seed, ..Control::default() });
+            disks.change_control(node, |_as_it_is| ())?;
         }
         Ok(disks)
     }
@@ -104,13 +106,13 @@ impl SimulatedDisks {
     }
 
     /// Changes the faults of a disk, and returns the generation of the new control file.
-    pub(crate) fn order(
+    pub(crate) fn change_control(
         &mut self,
         node: NodeId,
         change: impl FnOnce(&mut Control),
     ) -> Result<u64, Failure> {
         let place = self.place(node);
-        let control = self.orders.entry(node).or_default();
+        let control = self.controls.entry(node).or_default();
         change(control);
         // A disk restarts its random numbers with each file. With the same seed, it would treat the first
         // write after each change alike, for example always write it back.
@@ -210,7 +212,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let mut disks = SimulatedDisks::prepare(dir.path(), &[2].into(), 155_921).unwrap();
         let seeds = (0..20).map(|_| {
-            disks.order(NodeId(2), |control| control.sync_hangs ^= true).unwrap();
+            disks.change_control(NodeId(2), |control| control.sync_hangs ^= true).unwrap();
             let text = fs::read(disks.place(NodeId(2)).join(CONTROL_FILE)).unwrap();
             serde_json::from_slice::<Control>(&text).unwrap().seed.unwrap()
         });

@@ -59,7 +59,7 @@ impl Launch {
 pub struct Spawner {
     // The channel has room for one request, because `spawn` waits for the answer before the next
     // request. `None` only during the drop.
-    orders: Option<SyncSender<SpawnRequest>>,
+    requests: Option<SyncSender<SpawnRequest>>,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -68,24 +68,24 @@ type SpawnRequest = (Launch, oneshot::Sender<io::Result<Child>>);
 impl Spawner {
     /// Starts the thread. The given runtime will wait for the children.
     pub fn start(runtime: Handle) -> io::Result<Self> {
-        let (orders, inbox) = sync_channel(1);
+        let (requests, inbox) = sync_channel(1);
         let thread = std::thread::Builder::new().name("spawner".into());
         let thread = thread.spawn(move || serve(&runtime, &inbox))?;
-        Ok(Self { orders: Some(orders), thread: Some(thread) })
+        Ok(Self { requests: Some(requests), thread: Some(thread) })
     }
 
     /// Starts a process. It leads a new process group whose number is its pid.
     pub async fn spawn(&self, launch: Launch) -> io::Result<Child> {
         let (answer, outcome) = oneshot::channel();
-        let orders = self.orders.as_ref().expect("orders are open until drop");
-        orders.send((launch, answer)).map_err(|_gone| gone())?;
+        let requests = self.requests.as_ref().expect("orders are open until drop");
+        requests.send((launch, answer)).map_err(|_gone| gone())?;
         outcome.await.map_err(|_gone| gone())?
     }
 }
 
 impl Drop for Spawner {
     fn drop(&mut self) {
-        drop(self.orders.take());
+        drop(self.requests.take());
         let thread = self.thread.take().expect("the thread is joined once");
         if thread.join().is_err() {
             tracing::error!("the spawner thread panicked");

@@ -121,7 +121,7 @@ impl Engine {
             self.faults.check_removed_nodes().await?;
             self.clients.set_members(&self.faults.supervisor.members());
             self.note_what_followed().await;
-            self.tell_faults();
+            self.report_faults();
             if self.faults.supervisor.journal().summary().diverged > 0 {
                 // Further faults would only hide the cause.
                 self.lasted = self.zero.elapsed();
@@ -172,7 +172,7 @@ impl Engine {
         self.faults.capabilities.system.file.own_timeout().unwrap_or(RECOVERY_MAX)
     }
 
-    fn not_whole(&self) -> Failure {
+    fn not_recovered(&self) -> Failure {
         let what = format!("the cluster did not become healthy within {:?}", self.recovery_max());
         let problems = self.faults.supervisor.client_problems();
         Failure::new(ProgramExit::NotRecovered, [vec![what], problems].concat().join("; "))
@@ -206,16 +206,16 @@ impl Engine {
                 note_recovery(self.faults.records());
                 self.lasted = self.zero.elapsed();
                 self.pass(Duration::from_millis(500)).await?;
-                self.tell_faults();
+                self.report_faults();
                 Ok(())
             }
-            Ok(false) => Err(self.not_whole()),
+            Ok(false) => Err(self.not_recovered()),
             Err(ending) => self.go_on(ending),
         }
     }
 
     /// Prints a sentence for each fault whose cost has become known.
-    fn tell_faults(&mut self) {
+    fn report_faults(&mut self) {
         let (ended, active) = self.faults.ended_and_active();
         for fault in self.narrator.news(ended, &active) {
             let line = fault_text::line(&fault, self.begun_us, TextWidth::of_stdout());
@@ -307,7 +307,7 @@ impl Engine {
         if !overlap && !healthy && idle {
             let since = *self.waiting.get_or_insert(now);
             if since.elapsed() > self.recovery_max() {
-                return Err(self.not_whole());
+                return Err(self.not_recovered());
             }
         }
         let Some((due, draw)) = self.next.take_if(|(due, _)| *due <= now) else { return Ok(()) };

@@ -154,8 +154,8 @@ pub(super) async fn compact(mut caller: Caller<'_>) {
 /// Lets a lease expire, and meanwhile asks for its time. At the end of the run, revokes it instead, so
 /// that the run need not wait.
 async fn abandon(caller: &mut Caller<'_>, lease: i64, ttl: Duration) {
-    let until = Instant::now() + ttl;
-    while Instant::now() < until {
+    let deadline = Instant::now() + ttl;
+    while Instant::now() < deadline {
         if caller.state.is_finishing() {
             return caller.revoke(lease).await;
         }

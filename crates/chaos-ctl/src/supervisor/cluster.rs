@@ -324,8 +324,8 @@ fn process(
 /// usually none are left.
 async fn end_previous(run_dir: &RunDir) -> Result<(), Failure> {
     let nodes = run_dir.state().map(|state| state.nodes).unwrap_or_default();
-    let births: Vec<ProcessIdentity> = nodes.into_iter().map(|node| node.process).collect();
-    match end_groups(&births).await.first() {
+    let processes: Vec<ProcessIdentity> = nodes.into_iter().map(|node| node.process).collect();
+    match end_groups(&processes).await.first() {
         None => Ok(()),
         Some(pid) => {
             Err(Failure::usage(format!("process {pid} of an earlier run cannot be stopped")))

@@ -19,8 +19,8 @@ const AT_REST: Duration = Duration::from_millis(500);
 impl Supervisor {
     /// Waits until all nodes are at the same position, and compares their hashes there.
     pub(super) async fn compare_at_rest(&mut self, time_limit: Duration) -> HashComparison {
-        self.watch.observer.notify(Change::LoadEnded);
-        let Hashes::AtRest { unit, is_in_status } = self.watch.observer.hashes() else {
+        self.poller.observer.notify(Change::LoadEnded);
+        let Hashes::AtRest { unit, is_in_status } = self.poller.observer.hashes() else {
             let caught_up = true; // The recovery has shown this.
             self.compared = ComparisonResult { index: None, caught_up, is_without_hashes: true };
             return HashComparison::NotReported;
@@ -53,7 +53,7 @@ impl Supervisor {
 
     /// The position of the nodes and their hashes, if all nodes are at the same position.
     async fn common_hashes(&self) -> Option<(u64, BTreeMap<NodeId, u64>)> {
-        let (observer, mut positions) = (&self.watch.observer, Vec::new());
+        let (observer, mut positions) = (&self.poller.observer, Vec::new());
         for id in self.members() {
             positions.push(timeout(TIME_LIMIT, observer.position(id)).await.ok()??);
         }

@@ -45,7 +45,7 @@ impl Supervisor {
     /// Starts a new node. It waits until it is added to the cluster.
     pub(crate) async fn join(&mut self, id: NodeId) -> Result<(), Failure> {
         let place = self.cluster.add(id)?;
-        self.watch.add(&place)?;
+        self.poller.add(&place)?;
         self.nodes.insert(id, Node::new(MemberStatus::Newcomer, Phase::Up));
         let pid = self.cluster.start(id).await?;
         self.journal.record(&Event::Join { node: id.0, pid });
@@ -81,7 +81,7 @@ impl Supervisor {
             self.nodes[&id].membership == MemberStatus::Former
                 && self.cluster.process(id).is_running()
         };
-        self.watch.poll_nodes(former, TIME_LIMIT).await
+        self.poller.poll_nodes(former, TIME_LIMIT).await
     }
 
     /// Ends a removed node for good.
@@ -99,7 +99,7 @@ impl Supervisor {
                 }
             }
         }
-        self.watch.remove(id);
+        self.poller.remove(id);
         self.nodes.remove(&id);
         self.catch_up.forget(id);
         Ok(())
@@ -107,7 +107,7 @@ impl Supervisor {
 
     /// Asks all nodes for their status, independently of the supervisor.
     pub(crate) fn poller(&self) -> StatusPoller {
-        self.watch.clone()
+        self.poller.clone()
     }
 
     /// The management client of a node.

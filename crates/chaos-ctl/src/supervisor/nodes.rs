@@ -245,7 +245,7 @@ impl Supervisor {
     /// Requires that a node prove again that it keeps up.
     pub(crate) fn forget_progress(&mut self, id: NodeId) {
         self.catch_up.forget(id);
-        self.watch.observer.notify(Change::FaultEnded);
+        self.poller.observer.notify(Change::FaultEnded);
     }
 
     /// Whether the kernel reports the process of a node as stopped.
@@ -315,7 +315,7 @@ impl Supervisor {
     }
 
     pub(super) fn expect_election(&mut self, gone: NodeId, since: Instant, cause: LeaderLoss) {
-        self.watch.observer.notify(Change::Gone(gone, Instant::now()));
+        self.poller.observer.notify(Change::Gone(gone, Instant::now()));
         if let Some((_, term)) = self.leader.filter(|(leader, _)| *leader == gone) {
             self.election = Some(Election { since, term, cause });
         }
@@ -339,7 +339,7 @@ impl Supervisor {
             let pid = self.cluster.start(id).await?;
             self.journal.record(&Event::Start { node, pid, down_us: micros(since.elapsed()) });
             let since = Instant::now();
-            self.watch.observer.notify(Change::Gone(id, since));
+            self.poller.observer.notify(Change::Gone(id, since));
             self.set_phase(
                 id,
                 Phase::Joining { since, goal: None, missed_from, complained: false },
@@ -359,7 +359,7 @@ impl Supervisor {
             self.nodes[&id].membership != MemberStatus::Former
                 && self.cluster.process(id).is_running()
         };
-        let view = self.watch.poll_nodes(running, time_limit).await;
+        let view = self.poller.poll_nodes(running, time_limit).await;
         self.polled = view.at;
         for (id, status) in view.answers() {
             let node = self.nodes.get_mut(&id).expect("only our nodes are asked");
@@ -377,7 +377,7 @@ impl Supervisor {
 
     pub(super) fn compare_hashes(&mut self, view: &View) {
         let reports = matches!(
-            self.watch.observer.hashes(),
+            self.poller.observer.hashes(),
             Hashes::Always | Hashes::AtRest { is_in_status: true, .. }
         );
         for (id, status) in view.answers().filter(|_| reports) {
@@ -413,7 +413,7 @@ impl Supervisor {
             self.election = None;
         }
         let known = self.leader.map_or(0, |(_, term)| term);
-        let observer = &self.watch.observer;
+        let observer = &self.poller.observer;
         if self.leader == Some(seen) && self.election.is_none()
             || !observer.can_be_current(seen.1, known)
         {
@@ -452,7 +452,7 @@ impl Supervisor {
             *goal = goal.or(commit);
             let applied = view.of(id).map(|status| status.applied_index);
             let has_applied = goal.zip(applied).is_some_and(|(goal, applied)| goal <= applied);
-            if self.watch.observer.serves(id, view.at, has_applied) {
+            if self.poller.observer.serves(id, view.at, has_applied) {
                 let goal = goal.unwrap_or(0);
                 let (took_us, entries) =
                     (micros(since.elapsed()), goal.saturating_sub(*missed_from));

@@ -120,7 +120,7 @@ impl Supervisor {
         let all = self.nodes.keys().copied().collect();
         self.end_downtime(&all);
         self.catch_up.restart();
-        self.watch.observer.notify(Change::FaultEnded);
+        self.poller.observer.notify(Change::FaultEnded);
     }
 
     /// Reports the nodes that keep the cluster from being healthy.
@@ -134,7 +134,7 @@ impl Supervisor {
             Some((_, claim)) => view.short_of(claim.commit_index),
             None => vec!["no node leads".to_owned()],
         };
-        lines.extend(self.watch.observer.problems(&members, by_indexes));
+        lines.extend(self.poller.observer.problems(&members, by_indexes));
         for text in lines {
             self.journal.record(&Event::note(text));
         }
@@ -144,7 +144,7 @@ impl Supervisor {
     /// be below the commit index at the start of the search. If two nodes differ,
     /// this is also recorded as an event.
     pub(crate) async fn compare(&mut self, time_limit: Duration) -> HashComparison {
-        if self.watch.observer.hashes() != Hashes::Always {
+        if self.poller.observer.hashes() != Hashes::Always {
             return self.compare_at_rest(time_limit).await;
         }
         let nodes = self.members();
@@ -155,7 +155,7 @@ impl Supervisor {
         let deadline = Instant::now() + time_limit;
         let mut fresh = StateComparison::default();
         while self.members_running() == nodes.len() && Instant::now() < deadline {
-            let view = self.watch.poll_nodes(among, TIME_LIMIT).await;
+            let view = self.poller.poll_nodes(among, TIME_LIMIT).await;
             self.compare_hashes(&view);
             fresh.note(&view, nodes.len());
             if fresh.compared(nodes.len()).is_some() || self.journal.output_lost().is_some() {
@@ -166,7 +166,7 @@ impl Supervisor {
                     self.skip_grace = true;
                     break;
                 }
-                views = self.watch.poll_repeatedly(among, BURST, TIME_LIMIT) => views,
+                views = self.poller.poll_repeatedly(among, BURST, TIME_LIMIT) => views,
             };
             for view in views {
                 self.compare_hashes(&view);
@@ -210,7 +210,7 @@ impl Supervisor {
     pub(crate) async fn stop(&mut self, reason: &str) -> Result<usize, Failure> {
         let begun = Instant::now();
         self.journal.record(&Event::Stop { reason: reason.to_owned() });
-        self.watch.observer.notify(Change::Stopping);
+        self.poller.observer.notify(Change::Stopping);
         let names = self.nodes_with_process();
         self.cluster.signal_all(self.cluster.system().adapter().stop_signal());
         // A suspended node cannot handle SIGTERM before it is resumed.

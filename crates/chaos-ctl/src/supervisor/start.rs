@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use raft_console::units::HumanDuration;
 use tokio::time::sleep;
 
-use super::{MemberStatus, Node, PATIENCE, Phase, ReadyNodes, Supervisor};
+use super::{LONG_TIME_LIMIT, MemberStatus, Node, Phase, ReadyNodes, Supervisor};
 use crate::NodeId;
 use crate::events::{Event, micros};
 use crate::exit::{Failure, ProgramExit};
@@ -58,7 +58,7 @@ impl Supervisor {
     /// Returns the problems of single nodes.
     async fn bring_up(&mut self, enough: ReadyNodes) -> Result<Vec<String>, Failure> {
         let mut problems = Vec::new();
-        let observer = Arc::clone(&self.watch.observer);
+        let observer = Arc::clone(&self.poller.observer);
         let system = self.cluster.system().clone();
         let config = self.cluster.config().clone();
         self.while_starting(observer.try_client_alone(&system, &config)).await??;
@@ -72,10 +72,10 @@ impl Supervisor {
         // no-op entry at the start of its term.
         let mut opening: Option<(NodeId, u64, u64)> = None;
         loop {
-            let view = self.watch.poll(PATIENCE).await;
+            let view = self.poller.poll(LONG_TIME_LIMIT).await;
             self.check_identities(&view)?;
             if self.shows_messages() {
-                self.record(&view, PATIENCE).await;
+                self.record(&view, LONG_TIME_LIMIT).await;
             }
             let leader = view.leader().map(|(leader, claim)| (leader, claim.term));
             let end = view.leader().map_or(0, |(leader, claim)| {
@@ -143,7 +143,7 @@ impl Supervisor {
 
     /// The errors of clients that keep the cluster from being healthy.
     pub(crate) fn client_problems(&self) -> Vec<String> {
-        self.watch.observer.client_problems(&self.members())
+        self.poller.observer.client_problems(&self.members())
     }
 
     fn not_serving(&self) -> Failure {
@@ -152,7 +152,7 @@ impl Supervisor {
         lines.extend(self.client_problems().iter().map(|line| format!("  {line}")));
         let now = Instant::now();
         if let Some(id) =
-            self.members().into_iter().find(|id| !self.watch.observer.serves(*id, now, true))
+            self.members().into_iter().find(|id| !self.poller.observer.serves(*id, now, true))
         {
             let tail = self.cluster.process(id).tail();
             let latest = tail.iter().skip(tail.len().saturating_sub(5));

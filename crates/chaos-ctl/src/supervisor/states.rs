@@ -86,7 +86,7 @@ impl Supervisor {
     /// Records the result of a poll. Then asks the nodes for their traces, which so contain all steps up to this
     /// result, and records what is new in the order of its times.
     pub(super) async fn record(&mut self, view: &View, time_limit: Duration) {
-        let answers = self.watch.traces(view, self.shows_messages(), time_limit).await;
+        let answers = self.poller.traces(view, self.shows_messages(), time_limit).await;
         let mut traces = Traces::new();
         let mut steps = Vec::new();
         let mut messages = Vec::new();

@@ -343,7 +343,7 @@ fn recovered(evidence: &Evidence<'_>) -> Check {
     let halted = |code| evidence.findings.halts.iter().any(|halt| halt.code == code);
     let late =
         evidence.findings.cluster == ProgramExit::NotRecovered || halted(ProgramExit::NotRecovered);
-    let times: Vec<u64> = evidence.lines.iter().filter_map(|line| line.whole_us).collect();
+    let times: Vec<u64> = evidence.faults.iter().filter_map(|line| line.whole_us).collect();
     let run = &evidence.findings.run;
     let bound =
         run.scenario.expect.recovered_within.filter(|_| run.system.file.own_timeout().is_none());

@@ -35,7 +35,7 @@ impl Findings {
         let gaps = fault_results::outages(effective.iter().copied());
         let leader_gaps = fault_results::outages(on_leader());
         let later_gaps = Spread::of(effective.iter().filter_map(|line| line.later_gap_us));
-        let evidence = Evidence { findings: &self, judged: &judged, lines: &lines, dir };
+        let evidence = Evidence { findings: &self, judged: &judged, faults: &lines, dir };
         let pauses = [
             fault_results::pauses(effective.iter().copied()),
             fault_results::pauses(on_leader()),

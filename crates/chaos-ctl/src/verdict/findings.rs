@@ -105,7 +105,7 @@ pub(crate) struct Findings {
 pub(super) struct Evidence<'a> {
     pub(crate) findings: &'a Findings,
     pub(super) judged: &'a CheckedHistory,
-    pub(crate) lines: &'a [FaultResult],
+    pub(crate) faults: &'a [FaultResult],
     pub(crate) dir: &'a Path,
 }
 

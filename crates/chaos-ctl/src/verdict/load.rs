@@ -28,7 +28,7 @@ pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
         return open("the clients did not finish".to_owned());
     };
     let clock = |at_us: u64| at_us.saturating_sub(registers.started_mono_us) * 1000;
-    let (first_ns, last_ns) = match (evidence.lines.first(), evidence.lines.last()) {
+    let (first_ns, last_ns) = match (evidence.faults.first(), evidence.faults.last()) {
         (Some(first), Some(last)) => (clock(first.at_mono_us), clock(last.at_mono_us)),
         // A calm run needs the same load at any time.
         _ if evidence.is_calm() => (u64::MAX, 0),
@@ -112,7 +112,7 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) 
         Some(Check::new(id, CheckResult::Unknown, how, evidence))
     };
     let (Some(registers), Some(lists)) = (registers, lists) else { return unmeasured() };
-    let (from_us, median, longest) = match (during, evidence.lines.first()) {
+    let (from_us, median, longest) = match (during, evidence.faults.first()) {
         (Some(all), Some(first)) => (
             first.at_mono_us,
             Some(leader.map_or(all.median_us, |leader| leader.median_us.max(all.median_us))),
@@ -125,8 +125,8 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) 
         longest_since(from_us, load.stalls.iter().map(|it| load.window(it.at, it.length)))
     };
     let reads = registers.read_gaps.iter().map(|it| registers.window(it.at, it.length));
-    let (reads, blind) = (longest_since(from_us, reads), stalls(registers).max(stalls(lists)));
-    let seen = Seen { median, longest, reads, blind };
+    let (reads, stalled) = (longest_since(from_us, reads), stalls(registers).max(stalls(lists)));
+    let seen = Seen { median, longest, reads, stalled };
     let (verdict, evidence) = seen.verdict(&expect, findings.run.debug_build);
     Some(Check::new(id, verdict, how, evidence))
 }
@@ -146,12 +146,12 @@ struct Seen {
     reads: u64,
     /// The longest time in which a client itself did not run. In such a time it sent no requests
     /// and measured nothing.
-    blind: u64,
+    stalled: u64,
 }
 
 impl Seen {
     fn verdict(self, expect: &Expect, debug_build: bool) -> (CheckResult, String) {
-        let Self { median, longest, reads, blind } = self;
+        let Self { median, longest, reads, stalled } = self;
         let first = median.map(|it| format!("median {}, ", HumanMicros(it))).unwrap_or_default();
         let words =
             format!("{first}longest {}, for reads {}", HumanMicros(longest), HumanMicros(reads));
@@ -182,11 +182,11 @@ impl Seen {
         }
         // If a client did not run for too long, the cluster is not to blame, but its times are not
         // known either.
-        if median_max.max(longest_max).is_some_and(|most| most < blind) {
-            let blind = HumanMicros(blind);
+        if median_max.max(longest_max).is_some_and(|most| most < stalled) {
+            let stalled = HumanMicros(stalled);
             return (
                 CheckResult::Unknown,
-                format!("{words}; but a client itself did not run for {blind}"),
+                format!("{words}; but a client itself did not run for {stalled}"),
             );
         }
         (CheckResult::Pass, words)
@@ -228,12 +228,13 @@ mod tests {
             ..Expect::default()
         };
         let both = expect("100ms", "1s");
-        let seen = Seen { median: Some(90_000), longest: 900_000, reads: 200_000, blind: 900_000 };
+        let seen =
+            Seen { median: Some(90_000), longest: 900_000, reads: 200_000, stalled: 900_000 };
         let verdict = |seen: Seen| seen.verdict(&both, false).0;
         assert_eq!(verdict(seen), CheckResult::Pass);
-        assert_eq!(verdict(Seen { blind: 3_000_000, ..seen }), CheckResult::Unknown);
+        assert_eq!(verdict(Seen { stalled: 3_000_000, ..seen }), CheckResult::Unknown);
         assert_eq!(
-            verdict(Seen { median: Some(110_000), blind: 3_000_000, ..seen }),
+            verdict(Seen { median: Some(110_000), stalled: 3_000_000, ..seen }),
             CheckResult::Fail
         );
         assert_eq!(verdict(Seen { longest: 1_100_000, ..seen }), CheckResult::Fail);

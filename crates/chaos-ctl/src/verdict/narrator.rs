@@ -15,18 +15,19 @@ use crate::process::live_gaps::LiveGaps;
 /// left out, so that the work for a fault does not grow during a long run.
 const EARLIER_MAX: u32 = 8;
 
-/// Knows which faults have been told.
+/// Knows which faults have been reported.
 #[derive(Debug)]
 pub(crate) struct Narrator {
     gaps: LiveGaps,
-    /// The number of faults that have been told. Faults are told in the order in which they began.
-    told: u32,
+    /// The number of faults that have been reported. Faults are reported in the order in which they
+    /// began.
+    reported: u32,
 }
 
 impl Narrator {
     /// `log` is the log of the list client.
     pub(crate) fn new(log: &Path) -> Self {
-        Self { gaps: LiveGaps::open(log), told: 0 }
+        Self { gaps: LiveGaps::open(log), reported: 0 }
     }
 
     /// When the list client began its load, on the monotonic clock. `None` if it has not said so yet.
@@ -35,9 +36,9 @@ impl Narrator {
         Some(self.gaps.load.started_mono_us).filter(|begun_us| *begun_us > 0)
     }
 
-    /// Whether this fault has been told.
-    pub(crate) fn has_told(&self, fault: &FaultResult) -> bool {
-        fault.number < self.told
+    /// Whether this fault has been reported.
+    pub(crate) fn has_reported(&self, fault: &FaultResult) -> bool {
+        fault.number < self.reported
     }
 
     /// The faults whose cost has become known since the last call.
@@ -49,12 +50,12 @@ impl Narrator {
         if !self.gaps.read() {
             return Vec::new();
         }
-        let from = self.told;
+        let from = self.reported;
         let record = |number| ended.iter().rfind(|record| record.number == Some(number));
-        while record(self.told).and_then(over_at).is_some_and(|us| us < self.gaps.complete_us) {
-            self.told += 1;
+        while record(self.reported).and_then(over_at).is_some_and(|us| us < self.gaps.complete_us) {
+            self.reported += 1;
         }
-        if from == self.told {
+        if from == self.reported {
             return Vec::new();
         }
         // The time before the first fault shows which gaps are usual.
@@ -73,7 +74,7 @@ impl Narrator {
             .map(|it| FaultRecord { outcome: FaultOutcome::Installed, ..(*it).clone() });
         let records: Vec<FaultRecord> = kept.cloned().chain(active).collect();
         let mut results = fault_results::of(&records, Some(&Pauses::of(load)));
-        results.retain(|result| (from..self.told).contains(&result.number));
+        results.retain(|result| (from..self.reported).contains(&result.number));
         results
     }
 }
@@ -125,7 +126,7 @@ mod tests {
     fn a_fault_is_told_once_when_its_outage_is_known() {
         let mut log = tempfile::NamedTempFile::new().unwrap();
         let mut narrator = Narrator::new(log.path());
-        let mut told = |text: &str, ended: &[FaultRecord]| {
+        let mut reported = |text: &str, ended: &[FaultRecord]| {
             log.write_all(text.as_bytes()).unwrap();
             narrator
                 .news(ended, &[])
@@ -135,19 +136,19 @@ mod tests {
                 .join("|")
         };
         let mut ended = vec![kill(0)];
-        assert_eq!(told(&line(1000, &[]), &ended), "", "the clients still wait");
+        assert_eq!(reported(&line(1000, &[]), &ended), "", "the clients still wait");
         let next = line(1900, &[(1000, 800)]);
         let (begin, end) = next.split_at(30);
-        assert_eq!(told(&format!("{{\"level\":\"progress\"}}\n{begin}"), &ended), "");
-        assert_eq!(told(end, &ended), "n1 killed; writes stopped for 800 ms; n2 leads");
-        assert_eq!(told(&line(1950, &[]), &ended), "");
+        assert_eq!(reported(&format!("{{\"level\":\"progress\"}}\n{begin}"), &ended), "");
+        assert_eq!(reported(end, &ended), "n1 killed; writes stopped for 800 ms; n2 leads");
+        assert_eq!(reported(&line(1950, &[]), &ended), "");
         for number in 1..30 {
             let (at, length) = (u64::from(number + 1) * 1000, u64::from(number) + 10);
             ended.push(FaultRecord { recovery: RecoveryTime::NotYet, ..kill(number) });
-            assert_eq!(told(&line(at + 700, &[(at, length)]), &ended), "", "not healthy yet");
+            assert_eq!(reported(&line(at + 700, &[(at, length)]), &ended), "", "not healthy yet");
             *ended.last_mut().unwrap() = kill(number);
             let expected = format!("n1 killed; writes stopped for {length} ms; n2 leads");
-            assert_eq!(told(&line(at + 900, &[]), &ended), expected);
+            assert_eq!(reported(&line(at + 900, &[]), &ended), expected);
         }
         assert!(narrator.gaps.load.gaps.len() <= 10, "old gaps are forgotten");
     }

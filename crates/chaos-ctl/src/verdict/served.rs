@@ -26,7 +26,7 @@ fn tested_times(evidence: &Evidence<'_>) -> Vec<Window> {
     if evidence.is_calm() {
         return vec![Window { from_us: run.begun_us, to_us: run.ended_us }];
     }
-    let effective = evidence.lines.iter().filter(|fault| fault.took_effect());
+    let effective = evidence.faults.iter().filter(|fault| fault.took_effect());
     let times = effective.map(|fault| Window {
         from_us: fault.at_mono_us,
         to_us: fault.until_mono_us.unwrap_or(run.ended_us),
