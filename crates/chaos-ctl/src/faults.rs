@@ -1,7 +1,14 @@
 //! Injects faults into a running cluster, ends them, and collects the evidence that they took effect.
 //!
-//! Scenarios, the random faults of `chaos-ctl up` and the commands of users all use this module. The
-//! files below contain one family of faults each.
+//! Scenarios, the random faults of `chaos-ctl up` and the commands of users all use this module.
+//! A fault of a scenario takes these steps:
+//!
+//! 1. `guards.rs` selects the nodes, and decides whether the cluster can take the fault now.
+//! 2. `inject` in `active.rs` calls the file of the fault's family, such as `links.rs` or
+//!    `disks.rs`, and gets an [`Undo`].
+//! 3. [`FaultInjector::drive`] runs the cluster until the fault is over.
+//! 4. `end` in `active.rs` undoes the fault, and decides from the evidence in its [`FaultRecord`]
+//!    whether the fault took effect.
 
 mod active;
 mod bench_listener;
@@ -193,7 +200,7 @@ impl FaultInjector {
         self.recover_within(RECOVERY_MAX).await
     }
 
-    /// The same, with another time limit.
+    /// Like [`Self::recover`], with another time limit.
     pub(crate) async fn recover_within(&mut self, within: Duration) -> Result<Recovery, Failure> {
         self.end_all_faults().await?;
         self.start_stopped_nodes().await?;

@@ -51,7 +51,7 @@ pub(super) enum Undo {
     Disks(DiskFaults),
     /// Wall clocks are wrong. The task updates the clocks that run at another rate.
     Clocks(JoinSet<()>),
-    /// Nodes have a limit of open files. These were their limits before.
+    /// Nodes have a limit of open files. The map has their previous soft and hard limits.
     OpenFiles(BTreeMap<NodeId, (u64, u64)>),
     /// The logs of nodes are not read.
     BlockedLogs,
@@ -97,8 +97,8 @@ impl ActiveFault {
 
     /// Whether another fault must wait until this one has ended.
     pub(super) fn excludes(&self, other: &Fault, victims: &BTreeSet<NodeId>) -> bool {
-        let partitions = |kind| matches!(kind, FaultKind::Partition | FaultKind::Swizzle);
-        let changes = matches!(self.undo, Undo::Membership(..) | Undo::Transfer(_));
+        let is_partition = |kind| matches!(kind, FaultKind::Partition | FaultKind::Swizzle);
+        let is_cluster_request = matches!(self.undo, Undo::Membership(..) | Undo::Transfer(_));
         let same_kind = self.record.kind == other.kind();
         let same_nodes = match &self.undo {
             Undo::Pause | Undo::Disks(_) | Undo::Clocks(_) | Undo::OpenFiles(_) => {
@@ -110,12 +110,12 @@ impl ActiveFault {
             | Undo::Transfer(_)
             | Undo::Membership(..) => other.takes_down() && !self.misses.is_disjoint(victims),
         };
-        // Cuts of single nodes add up, if the guards allow so many missing nodes.
+        // Several nodes may be isolated at once. The guards limit the number of missing nodes.
         if same_kind && matches!(other, Fault::Partition(it) if it.shape == [Shape::Isolate]) {
             return false;
         }
-        partitions(self.record.kind) && partitions(other.kind())
-            || changes && matches!(other, Fault::Membership(_) | Fault::Transfer(_))
+        is_partition(self.record.kind) && is_partition(other.kind())
+            || is_cluster_request && matches!(other, Fault::Membership(_) | Fault::Transfer(_))
             || same_kind && same_nodes
     }
 }
@@ -163,8 +163,12 @@ impl FaultInjector {
         let time = lasts(&draw.fault);
         let undo = match &draw.fault {
             Fault::Kill(_) => {
-                let extension = self.effect_of(draw, &record.nodes).map(|_| EXTENSION_MAX);
-                self.kill(record, time.saturating_add(extension.unwrap_or_default()), view).await?
+                // `lacks_effect` ends the longer downtime once the kill has had its effect.
+                let downtime = match self.effect_of(draw, &record.nodes) {
+                    Some(_) => time.saturating_add(EXTENSION_MAX),
+                    None => time,
+                };
+                self.kill(record, downtime, view).await?
             }
             Fault::PowerLoss(_) => self.lose_power(record, draw, view).await?,
             Fault::Restart(_) => return self.restart(record, view).await,
@@ -236,7 +240,8 @@ impl FaultInjector {
         Ok(())
     }
 
-    /// When the first fault expires that should last until a later step of its sequence.
+    /// The earliest planned end among the faults that should last until a later step of their
+    /// sequence.
     pub(crate) fn sequence_deadline(&self) -> Option<Instant> {
         let latest = self.list.active().last().filter(|it| it.until == Some(Condition::NextStep));
         let until_last =

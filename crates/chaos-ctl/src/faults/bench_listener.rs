@@ -111,7 +111,7 @@ mod tests {
 
     use super::*;
 
-    /// It lacks the newest fields, and has an unknown one.
+    /// A valid line that lacks the newest fields, and has an unknown one.
     const LINE: &str = "{\"mono_us\":900000,\"length_us\":100000,\"writes\":30,\"reads\":0,\"failed\":0,\
         \"unknown\":0,\"gap_us\":900,\"gap_end_us\":850000,\"waiting_us\":80,\"more\":1}\n";
 

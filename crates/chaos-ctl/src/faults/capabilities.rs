@@ -97,7 +97,9 @@ impl Capabilities {
 
     /// Records a file that the nodes have written since this time, and that no disk fault can reach.
     pub(crate) fn note_writes_outside_disks(&mut self, since: SystemTime) {
-        if let Some(why) = self.disks.as_ref().and_then(|_| self.system.write_outside_data(since)) {
+        if self.disks.is_some()
+            && let Some(why) = self.system.write_outside_data(since)
+        {
             self.missing.insert("other files", why);
         }
     }
@@ -115,7 +117,7 @@ impl Capabilities {
         let net = Net::new(seed);
         let mut targets = BTreeMap::new();
         for &id in ids {
-            targets.insert(id, plain(&node_of(config, NodeId(id))?.peer)?);
+            targets.insert(id, parse_address(&node_of(config, NodeId(id))?.peer)?);
         }
         for link in chaos_net::partition::all(ids) {
             let target = targets[&link.to];
@@ -138,8 +140,8 @@ impl Capabilities {
         dir: &Path,
     ) -> Result<(), Failure> {
         self.is_intercepted = true;
-        let [needs_net, needs_disk] =
-            [Requirement::Net, Requirement::Disk].map(|it| scenario.requires(it));
+        let needs_net = scenario.requires(Requirement::Net);
+        let needs_disk = scenario.requires(Requirement::Disk);
         if !needs_net && !needs_disk {
             return Ok(());
         }
@@ -147,7 +149,8 @@ impl Capabilities {
         if self.forbidden.is_some() {
             return Ok(());
         }
-        for port in (0..self.system.file.ports.names.len()).filter(|_| needs_net) {
+        let proxied_ports = if needs_net { self.system.file.ports.names.len() } else { 0 };
+        for port in 0..proxied_ports {
             let net = Net::without_idle_connections(seed.wrapping_add(port as u64));
             let targets = self.system.addresses(port);
             for link in chaos_net::partition::all(ids) {
@@ -214,7 +217,7 @@ impl Capabilities {
     }
 }
 
-fn plain(address: &str) -> Result<SocketAddr, Failure> {
+fn parse_address(address: &str) -> Result<SocketAddr, Failure> {
     address
         .parse()
         .map_err(|_no_address| Failure::usage(format!("a link to {address} needs a plain address")))

@@ -97,10 +97,12 @@ async fn run_clock(jump_s: i64, rate_percent: u32, files: Vec<PathBuf>) {
 
 /// The offset of a clock after this time, in seconds, in the format of libfaketime.
 fn offset_after(jump_s: i64, rate_percent: u32, elapsed: Duration) -> String {
-    let (percent, micros) = (i128::from(rate_percent) - 100, elapsed.as_micros());
+    let percent = i128::from(rate_percent) - 100;
+    let micros = elapsed.as_micros();
     let drift_us = i128::try_from(micros).unwrap_or(i128::MAX).saturating_mul(percent) / 100;
     let offset_us = i128::from(jump_s) * 1_000_000 + drift_us;
-    let (sign, size) = (if offset_us < 0 { '-' } else { '+' }, offset_us.unsigned_abs());
+    let sign = if offset_us < 0 { '-' } else { '+' };
+    let size = offset_us.unsigned_abs();
     format!("{sign}{}.{:06}", size / 1_000_000, size % 1_000_000)
 }
 

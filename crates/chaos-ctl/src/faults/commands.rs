@@ -90,8 +90,11 @@ impl FaultInjector {
     }
 
     pub(super) async fn answer(&mut self, pending: PendingCommand, answer: Answer) {
-        if let (Ok(command), Answer::Refused { why, .. }) = (&pending.command, &answer) {
-            let (what, why) = (command.to_string(), why.clone());
+        if let Ok(command) = &pending.command
+            && let Answer::Refused { why, .. } = &answer
+        {
+            let what = command.to_string();
+            let why = why.clone();
             self.supervisor.journal().record(&Event::Refused { what, why });
         }
         if let Some(socket) = &self.manual.socket {
@@ -164,7 +167,8 @@ impl FaultInjector {
         if matches!(target, Target::Any | Target::Follower | Target::Next) {
             nodes.retain(|id| qualifies(&self.supervisor, *id));
         }
-        let (leader, turn) = (view.leader().map(|(id, _)| id), u64::from(self.manual.selections));
+        let leader = view.leader().map(|(id, _)| id);
+        let turn = u64::from(self.manual.selections);
         self.manual.selections = self.manual.selections.wrapping_add(1);
         let random_bits = rand::random();
         let chosen = target.resolve(&Choice { nodes: &nodes, leader, turn, random_bits });
@@ -243,20 +247,21 @@ impl FaultInjector {
             }
             let late =
                 if *cause == ExitCause::Timeout { " without effect, then SIGKILL" } else { "" };
-            let (signal, took) = (shutdown.signal, HumanMicros(micros(*took)));
+            let signal = shutdown.signal;
+            let took = HumanMicros(micros(*took));
             lines.push(format!(
                 "{id} {role}, pid {pid}, {signal}{late}; ended after {took}: {exit}"
             ));
             self.manual.stopped.insert(*id);
         }
-        let quorum = self.supervisor.members_responsive().len();
+        let responsive = self.supervisor.members_responsive().len();
         let nodes = self.supervisor.members().len();
         let down: Vec<String> = ended.iter().map(|node| node.id.to_string()).collect();
-        let back = shutdown.restart_after.map_or_else(
-            || format!("down until `chaos-ctl start {}`", down.join(" ")),
-            |after| format!("starts again {} after the signal", HumanMicros(micros(after))),
-        );
-        lines.push(format!("{quorum} of {nodes} nodes up; {back}"));
+        let back = match shutdown.restart_after {
+            Some(after) => format!("starts again {} after the signal", HumanMicros(micros(after))),
+            None => format!("down until `chaos-ctl start {}`", down.join(" ")),
+        };
+        lines.push(format!("{responsive} of {nodes} nodes up; {back}"));
         lines
     }
 
@@ -289,8 +294,8 @@ impl FaultInjector {
     }
 
     async fn pause_by_command(&mut self, target: &Target, lasts: Option<Duration>) -> Lines {
-        let moves = |it: &Supervisor, id| it.is_running(id) && !it.is_paused(id);
-        let (view, chosen) = self.select(target, moves).await?;
+        let can_pause = |it: &Supervisor, id| it.is_running(id) && !it.is_paused(id);
+        let (view, chosen) = self.select(target, can_pause).await?;
         let paused = self.suspend(&chosen, &view).await?;
         if paused.is_empty() {
             return Err(Failure::usage(format!("{} down, or already paused", are(&chosen))));

@@ -1,5 +1,5 @@
-//! Tells what a fault cost that a user ordered or that `up` drew at random. If no bench reports its
-//! pauses, the supervisor measures them with the commit index.
+//! Measures and reports the cost of a manual or random fault: how long the writes stopped. If no
+//! bench reports the pauses of its writes, the supervisor measures them with the commit index.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ use crate::plan::down_max;
 
 /// How long the commit index is observed before the fault.
 const BEFORE: Duration = Duration::from_millis(100);
-/// How much longer it is observed if it grows slowly.
+/// How much longer the commit index is observed if it grows slowly.
 const BEFORE_MORE: Duration = Duration::from_millis(400);
 /// With fewer new values of the commit index in this time, there is too little load to measure an
 /// outage.
@@ -49,17 +49,22 @@ impl CommitObserver {
     fn start(nodes: StatusPoller, source: PauseSource) -> Self {
         let steps = Arc::new(AtomicU32::new(0));
         let source = Arc::new(source);
-        let (counter, weak) = (Arc::clone(&steps), Arc::downgrade(&source));
+        let counter = Arc::clone(&steps);
+        let weak = Arc::downgrade(&source);
         // The highest index, and when it was first seen.
         let highest = Mutex::new((0, 0));
         let note = move |index| {
             let mut highest = highest.lock();
-            let ((before, since_us), mono_us) = (*highest, monotonic_us());
+            let (before, since_us) = *highest;
+            let mono_us = monotonic_us();
             let mut progress = BenchProgress { mono_us, ..BenchProgress::default() };
-            *highest = if index > before { (index, mono_us) } else { *highest };
+            if index > before {
+                *highest = (index, mono_us);
+            }
             if before > 0 && index > before {
                 counter.fetch_add(1, Ordering::Relaxed);
-                (progress.gap_us, progress.gap_end_us) = (mono_us - since_us, mono_us);
+                progress.gap_us = mono_us - since_us;
+                progress.gap_end_us = mono_us;
             } else if before > 0 {
                 progress.waiting_us = mono_us - since_us;
             }
@@ -97,7 +102,7 @@ pub(super) struct MeasuredFault {
     /// The time in which the fault was injected.
     injection: Window,
     _before: StateBefore,
-    /// Whether the log says already that writes have stopped. It says later for how long.
+    /// Whether the event log already says that writes have stopped. A later note gives the length.
     is_announced: bool,
 }
 
@@ -107,8 +112,9 @@ impl MeasuredFault {
     fn is_due(&self, effect: WriteEffect, can_elect: bool, has_leader: bool) -> bool {
         let lasted_us = monotonic_us().saturating_sub(self.injection.from_us);
         let is_stuck = !can_elect && effect != WriteEffect::Pending && lasted_us >= EFFECT_MAX_US;
-        effect.is_final() && has_leader
-            || !self.is_announced && (is_stuck || lasted_us >= OUTAGE_MAX_US)
+        let is_over = effect.is_final() && has_leader;
+        let is_overdue = is_stuck || lasted_us >= OUTAGE_MAX_US;
+        is_over || (is_overdue && !self.is_announced)
     }
 }
 
@@ -136,15 +142,22 @@ impl FaultInjector {
     ) {
         let Some(verb) = verb(command) else {
             let lines = self.execute(command).await;
-            return self.answer(pending, Answer::of(lines)).await;
+            self.answer(pending, Answer::of(lines)).await;
+            return;
         };
         let before = match self.observe_writes().await {
             Ok(before) => before,
-            Err(failure) => return self.answer(pending, Answer::of(Err(failure))).await,
+            Err(failure) => {
+                self.answer(pending, Answer::of(Err(failure))).await;
+                return;
+            }
         };
         let lines = match self.execute(command).await {
             Ok(lines) => lines,
-            failed => return self.answer(pending, Answer::of(failed)).await,
+            failed => {
+                self.answer(pending, Answer::of(failed)).await;
+                return;
+            }
         };
         let begun = self.list.active().last().filter(|active| before.at_us <= active.record.at_us);
         let what = begun.map(|active| active.record.what.clone());
@@ -163,9 +176,12 @@ impl FaultInjector {
             let source = costs.add_source(SourceKind::CommitIndex);
             let started = CommitObserver::start(self.supervisor.poller(), source);
             self.supervisor.wait_until(BEFORE, |_| false).await?;
+            // An index that stands still or grows fast needs no further observation.
             let is_clear = |_: &_| !(1..STEPS_MIN).contains(&started.steps());
             self.supervisor.wait_until(BEFORE_MORE, is_clear).await?;
-            observer = Some(started).filter(|it| it.steps() >= STEPS_MIN);
+            if started.steps() >= STEPS_MIN {
+                observer = Some(started);
+            }
         }
         Ok(StateBefore {
             _observer: observer,
@@ -215,7 +231,8 @@ impl FaultInjector {
 
     /// Answers the commands whose cost is known. If the run is about to end, answers all.
     pub(super) async fn report_costs(&mut self, is_last_chance: bool) {
-        let (can_elect, has_leader) = (self.can_elect(), !self.supervisor.is_leaderless());
+        let can_elect = self.can_elect();
+        let has_leader = !self.supervisor.is_leaderless();
         for mut fault in std::mem::take(&mut self.manual.measured) {
             let effect = self.supervisor.journal().costs.effect(fault.injection);
             let is_due = fault.is_due(effect, can_elect, has_leader);
@@ -248,8 +265,8 @@ impl FaultInjector {
     /// The effect and the state of the cluster after it, in words.
     async fn describe(&self, effect: WriteEffect) -> String {
         if !effect.is_final() {
-            let (up, all) =
-                (self.supervisor.members_responsive().len(), self.supervisor.members().len());
+            let up = self.supervisor.members_responsive().len();
+            let all = self.supervisor.members().len();
             return format!("{effect}, with {up} of {all} nodes up");
         }
         match self.current_leader().await.filter(|_| !self.supervisor.is_leaderless()) {
@@ -263,7 +280,8 @@ impl FaultInjector {
     async fn current_leader(&self) -> Option<NodeId> {
         let view = self.supervisor.poller().poll(LEADER_ANSWER_MAX).await;
         let now = view.leader().map(|(leader, status)| (leader, status.term));
-        let newest = [now, self.supervisor.leader()].into_iter().flatten().max_by_key(|it| it.1);
+        let newest =
+            [now, self.supervisor.leader()].into_iter().flatten().max_by_key(|(_, term)| *term);
         newest.map(|(leader, _term)| leader)
     }
 }

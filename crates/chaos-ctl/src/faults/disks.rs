@@ -220,14 +220,17 @@ impl FaultInjector {
         record: &mut FaultRecord,
         faults: &DiskFaults,
     ) -> Result<(), Failure> {
-        // Without a power loss, a node that ignores the error keeps its data in the page cache, and a node
-        // that rightly refuses further writes never serves again.
+        // Below a launcher, a power loss follows the failed sync. Otherwise a node that ignores the
+        // error would keep its data in the page cache, and a node that rightly refuses further
+        // writes would never serve again.
         let loses_power = faults.effect == DiskEffect::IoError && self.capabilities.is_intercepted;
-        // Every second fault first lets the nodes repeat their syncs.
+        // Faults with an even number cut the power at once. The others first let the nodes repeat
+        // their syncs.
         let is_abrupt = loses_power && record.number.unwrap_or(0).is_multiple_of(2);
         if is_abrupt {
             self.cut_power_briefly(&record.nodes).await?;
         }
+
         let generations = self.control_disks(&record.nodes, |control| match faults.effect {
             DiskEffect::SlowFsync(_) => control.slow_sync_ms = None,
             DiskEffect::Full => control.full = false,
@@ -236,13 +239,15 @@ impl FaultInjector {
         let disks = self.capabilities.disks.as_ref();
         let is_settled = |it: &Supervisor| {
             generations.iter().all(|(&id, &generation)| {
-                let (Some(pid), Some(disks)) = (it.cluster().pid(id), disks) else { return true };
+                let Some(pid) = it.cluster().pid(id) else { return true };
+                let Some(disks) = disks else { return true };
                 // A suspended node can notice nothing.
                 it.is_seen_paused(id) || disks.is_settled(id, pid, generation)
             })
         };
         self.supervisor.wait_until(SETTLE_MAX, is_settled).await?;
         self.measure_disks(record, faults);
+
         if loses_power {
             if !is_abrupt {
                 let are_down = |it: &Supervisor| !record.nodes.iter().any(|id| it.is_running(*id));
@@ -273,8 +278,10 @@ impl FaultInjector {
         &mut self,
         nodes: &BTreeSet<NodeId>,
     ) -> Result<(), Failure> {
-        let generations =
-            self.control_disks(nodes, |it| (it.sync_hangs, it.only_large) = (true, true))?;
+        let generations = self.control_disks(nodes, |it| {
+            it.sync_hangs = true;
+            it.only_large = true;
+        })?;
         let disks = self.capabilities.disks.as_ref();
         let holds = |(id, generation): (&NodeId, &u64)| {
             disks.is_some_and(|disks| disks.holds_back(*id, *generation))

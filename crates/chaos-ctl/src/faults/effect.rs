@@ -60,12 +60,14 @@ impl FaultInjector {
         let is_minority = absent.len() <= down_max(self.supervisor.members().len());
         let is_long =
             PLANNED_MIN <= lasts(&draw.fault) && draw.until.is_none() && !self.is_in_sequence;
-        let next_poll = Instant::now();
-        (self.awaits_effects && is_minority && is_long).then_some(AwaitedEffect {
+        if !(self.awaits_effects && is_minority && is_long) {
+            return None;
+        }
+        Some(AwaitedEffect {
             absent,
             writes_before: None,
             writes_since: 0,
-            next_poll,
+            next_poll: Instant::now(),
         })
     }
 
@@ -73,7 +75,8 @@ impl FaultInjector {
     /// come, the fault proves nothing, and its record says why.
     pub(super) async fn lacks_effect(&mut self, place: usize, now: Instant) -> bool {
         let active = &mut self.list.active_mut()[place];
-        let (Some(effect), Some(ends)) = (&mut active.effect, active.ends) else { return false };
+        let Some(effect) = &mut active.effect else { return false };
+        let Some(ends) = active.ends else { return false };
         if effect.next_poll <= now {
             effect.next_poll = now + INTERVAL;
             let view = self.supervisor.observe().await;

@@ -160,24 +160,25 @@ impl FaultInjector {
             _ => None,
         });
         let faults: Vec<&LinkFaults> = active.chain(new).collect();
-        let mut wanted: BTreeMap<Link, Shape> = BTreeMap::new();
+        let mut shapes: BTreeMap<Link, Shape> = BTreeMap::new();
         for (link, shape) in faults.iter().flat_map(|links| &links.shapes) {
-            let merged = wanted.entry(*link).or_default();
+            let merged = shapes.entry(*link).or_default();
             *merged = merge(*merged, *shape);
         }
         let delayed = |it: Shape| Shape { delay: it.delay + self.capabilities.delay, ..it };
-        let wanted = |link| delayed(wanted.get(&link).copied().unwrap_or_default());
+        let wanted = |link| delayed(shapes.get(&link).copied().unwrap_or_default());
         self.supervisor.note_cuts(|from, to| wanted(Link::new(from, to)).cut != Cut::None);
+
         // A node with its own proxies sends only over the connections that it has dialled.
         let is_one_way = !self.capabilities.is_intercepted;
         let shape =
             |it| if is_one_way { wanted(it) } else { two_way(wanted(it), wanted(reverse(it))) };
         for net in &self.capabilities.nets {
             net.hold(|link| faults.iter().find_map(|it| it.holds.get(&link)).copied());
-            let is = |link| net.status(link).map(|status| status.shape);
+            let current = |link| net.status(link).map(|status| status.shape);
             let all = net.names().into_iter().map(|link| (link, shape(link)));
             let changed: Vec<(Link, Shape)> =
-                all.filter(|(link, shape)| is(*link) != Some(*shape)).collect();
+                all.filter(|(link, shape)| current(*link) != Some(*shape)).collect();
             net.shape_each(&changed).await.map_err(anyhow::Error::from)?;
         }
         Ok(())
@@ -201,9 +202,10 @@ impl FaultInjector {
         for ((place, link), before) in &links.before {
             let Some(now) = self.capabilities.nets[*place].counters(*link) else { continue };
             for ((counter, then), (_, now)) in before.rows().iter().zip(now.rows()) {
-                // A link counts a refusal when it dials itself. Other systems may never use the link.
+                // A proxy counts a refusal when it dials its own port. That is no evidence below a
+                // launcher, because the nodes may never use the link.
                 let counts = *counter != "refusals_seen" || !self.capabilities.is_intercepted;
-                if let Some(words) = evidence(counter).filter(|_| counts) {
+                if counts && let Some(words) = evidence(counter) {
                     record.count(words, now.saturating_sub(*then));
                 }
             }
@@ -345,13 +347,14 @@ fn chosen_links(
     victims: &BTreeSet<NodeId>,
     random_bits: u64,
 ) -> BTreeSet<Link> {
-    let of = |link: &Link| victims.iter().any(|id| id.0 == link.from || id.0 == link.to);
+    let touches_victim =
+        |link: &Link| victims.iter().any(|id| id.0 == link.from || id.0 == link.to);
     let all = partition::all(nodes);
     match links.links {
         LinksOf::All => all,
-        LinksOf::Target => all.into_iter().filter(of).collect(),
+        LinksOf::Target => all.into_iter().filter(touches_victim).collect(),
         LinksOf::Pair => {
-            let mine: Vec<Link> = all.into_iter().filter(of).collect();
+            let mine: Vec<Link> = all.into_iter().filter(touches_victim).collect();
             let count = u64::try_from(mine.len()).unwrap_or(1).max(1);
             let place = usize::try_from(random_bits % count).unwrap_or_default();
             let pair = mine.get(place).map(|link| [*link, Link::new(link.to, link.from)]);
@@ -372,7 +375,8 @@ fn swizzle(
     let place = usize::try_from(random_bits % count).unwrap_or_default();
     let Some(victim) = nodes.iter().nth(place) else { return VecDeque::new() };
     let order = partition::swizzle(&partition::isolate(nodes, *victim), random_bits);
-    let (begun, half) = (Instant::now(), time / 2);
+    let begun = Instant::now();
+    let half = time / 2;
     let spread = |links: Vec<Link>, from: Duration, shape: Shape| {
         let count = u32::try_from(links.len()).unwrap_or(1).max(1);
         let step = half / count;
@@ -391,7 +395,8 @@ mod tests {
 
     #[test]
     fn one_way_cut_holds_the_same_direction_on_the_connections_of_both_nodes() {
-        let (hang, clear) = (Shape::hang(), Shape::clear());
+        let hang = Shape::hang();
+        let clear = Shape::clear();
         assert_eq!(two_way(hang, clear), hang.only(Side::Towards));
         assert_eq!(two_way(clear, hang), hang.only(Side::Back));
         assert_eq!([two_way(hang, hang), two_way(clear, clear)], [hang, clear]);

@@ -75,12 +75,12 @@ impl FaultInjector {
             "ring" => Some(("a ring", plan::Shape::Ring)),
             _ => None,
         };
-        let groups = cut.contains('/');
-        if one_way.is_some() && (groups || whole.is_some()) {
+        let has_groups = cut.contains('/');
+        if one_way.is_some() && (has_groups || whole.is_some()) {
             let what = whole.map_or("groups", |(what, _)| what);
             return Err(Failure::usage(format!("--one-way needs a single node, not {what}")));
         }
-        let (links, words) = if groups {
+        let (links, words) = if has_groups {
             let groups = partition::groups(&cut.replace('n', ""), &nodes)
                 .map_err(|error| Failure::usage(format!("`{cut}`: {error}")))?;
             between(&nodes, &groups)
@@ -92,8 +92,11 @@ impl FaultInjector {
                 Failure::usage(format!("`{cut}` is not a partition: {forms}"))
             })?;
             let (_, chosen) = self.select(&target, Supervisor::is_running).await?;
-            let (1, Some(id)) = (chosen.len(), chosen.first()) else {
-                return Err(Failure::usage(format!("`{cut}` is not a single node: {forms}")));
+            let id = match chosen.first() {
+                Some(id) if chosen.len() == 1 => id,
+                _ => {
+                    return Err(Failure::usage(format!("`{cut}` is not a single node: {forms}")));
+                }
             };
             let shape = match one_way {
                 None => plan::Shape::Isolate,
@@ -211,7 +214,8 @@ impl FaultInjector {
         let ended = self.cut_power(nodes, restart_after, view).await?;
         let mut lines = self.report_ended(&ended, Shutdown::kill(restart_after));
         for (id, disk) in self.ledgers(nodes) {
-            let (bytes, names) = (grouped(disk.unsynced_bytes), disk.unsynced_names);
+            let bytes = grouped(disk.unsynced_bytes);
+            let names = disk.unsynced_names;
             let text = format!("{id} lost its unsynced data: {bytes} bytes, {names} names");
             self.supervisor.journal().record(&Event::note(text.clone()));
             lines.push(text);
@@ -293,9 +297,17 @@ fn shape_and_words(effect: &LinkEffect) -> Result<(Shape, String), Failure> {
     let delay = delay.and_then(|delay| {
         DurationRange::new(delay.0, delay.0 + jitter.map_or(Duration::ZERO, |jitter| jitter.0))
     });
-    let (links, target) = (LinksOf::All, Target::All.into());
-    let lasts = DurationRange::default();
-    let links = Links { links, target, delay, loss, rate, reset, stall: None, hold: None, lasts };
+    let links = Links {
+        links: LinksOf::All,
+        target: Target::All.into(),
+        delay,
+        loss,
+        rate,
+        reset,
+        stall: None,
+        hold: None,
+        lasts: DurationRange::default(),
+    };
     let cut = if hang { Cut::Hang } else { Cut::None };
     let words = [if hang { "cut".to_owned() } else { String::new() }, in_words(&links)];
     let words: Vec<String> = words.into_iter().filter(|words| !words.is_empty()).collect();
@@ -319,7 +331,8 @@ fn links_in(text: &str, nodes: &BTreeSet<u64>) -> Result<BTreeSet<Link>, String>
         digits.parse::<u64>().map_err(|_no_number| wrong())
     };
     let (from, to) = text.split_once(['>', ':', '-']).ok_or_else(wrong)?;
-    let (from, to) = (node(from)?, node(to)?);
+    let from = node(from)?;
+    let to = node(to)?;
     if let Some(unknown) = [from, to].into_iter().find(|id| !nodes.contains(id)) {
         return Err(format!("there is no node n{unknown}"));
     }

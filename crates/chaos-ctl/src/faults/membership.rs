@@ -22,7 +22,7 @@ use crate::system::{channel, node_of};
 const CHANGE_MAX: Duration = Duration::from_mins(1);
 /// How long a leadership transfer may take.
 pub(super) const TRANSFER_MAX: Duration = Duration::from_secs(5);
-/// The time before a change is requested again that the leader refused for the moment.
+/// The delay before a retry, if the leader has refused a change for the moment.
 const PAUSE: Duration = Duration::from_millis(20);
 
 /// A request to the cluster that has begun.
@@ -101,8 +101,13 @@ impl FaultInjector {
         let mut target = Vec::new();
         for id in &members {
             let node = node_of(self.supervisor.cluster().config(), *id)?;
-            let (peer, client, http, role) = (node.peer, node.client, node.http, MemberRole::Voter);
-            target.push(Member { id: id.0, role, peer, client, http });
+            target.push(Member {
+                id: id.0,
+                role: MemberRole::Voter,
+                peer: node.peer,
+                client: node.client,
+                http: node.http,
+            });
         }
         let client = self.client()?;
         let request = async move { change_members(&client, &target).await };
@@ -115,12 +120,10 @@ impl FaultInjector {
         record: &mut FaultRecord,
         view: &View,
     ) -> Result<Undo, Failure> {
-        let (Some(&to), Some((leader, _))) = (record.nodes.first(), view.leader()) else {
-            return Err(Failure::new(
-                ProgramExit::Internal,
-                "a leadership transfer without a leader",
-            ));
-        };
+        let no_leader =
+            || Failure::new(ProgramExit::Internal, "a leadership transfer without a leader");
+        let to = *record.nodes.first().ok_or_else(no_leader)?;
+        let (leader, _) = view.leader().ok_or_else(no_leader)?;
         record.what = format!("{leader} transfers leadership to {to}");
         self.announce(record);
         let client = self.client()?;

@@ -23,7 +23,8 @@ impl FaultInjector {
             return Some(node.pid);
         }
         let mut below = node.group_members().into_iter().filter(|pid| *pid != node.pid);
-        below.next().filter(|_| below.next().is_none())
+        let server = below.next()?;
+        below.next().is_none().then_some(server)
     }
 
     /// Limits the open files of the nodes to their current number. So they can open no more files,
@@ -46,8 +47,9 @@ impl FaultInjector {
                 before.insert(id, old);
                 // A node may exit if it cannot open a file that it needs.
                 let process = self.supervisor.cluster().process(id);
+                let report = process.exit_report();
                 // The server below a launcher writes no such report.
-                let (report, has_report) = (process.exit_report(), !process.is_launcher());
+                let has_report = !process.is_launcher();
                 let exit = ExpectedExit::new(Duration::from_secs(1), move |exit| {
                     !has_report || report.confirms(exit, ExitKind::OPEN_FILES)
                 });
@@ -100,7 +102,8 @@ impl FaultInjector {
     pub(super) fn end_blocked_logs(&mut self, record: &mut FaultRecord) {
         for id in record.nodes.clone() {
             let process = self.supervisor.cluster().process(id);
-            let [before, after] = [true, false].map(|it| process.block_log(it).unwrap_or(0));
+            let before = process.block_log(true).unwrap_or(0);
+            let after = process.block_log(false).unwrap_or(0);
             record.count("bytes stuck in the pipe", after.saturating_sub(before));
         }
     }

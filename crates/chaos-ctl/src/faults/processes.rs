@@ -39,7 +39,8 @@ impl FaultInjector {
         Ok(Undo::Kill)
     }
 
-    /// Kills nodes, which lose their unsynced data.
+    /// Kills nodes, which lose their unsynced data. The syncs of the nodes hang first, so that
+    /// there is such data. Some power losses tear the files: they drop only a part of that data.
     pub(super) async fn lose_power(
         &mut self,
         record: &mut FaultRecord,
@@ -50,27 +51,33 @@ impl FaultInjector {
         // A scenario needs evidence from one power loss. Later ones do not wait for it, because another
         // fault may keep all writes away from their nodes.
         let time_limit = if self.has_dropped_data { Duration::ZERO } else { UNSYNCED_DATA_MAX };
-        // In a sequence, the moment counts. A correct node may have synced everything by then.
+        // In a sequence, the power must fail right now. A correct node may have no unsynced data at
+        // this moment, so the timing itself counts as evidence.
         record.count(TIMED, self.is_in_sequence.into());
+
         // The first power loss that finds data drops all of it, and so does a quarter of the later ones.
-        let is_drawn = !(draw.random_bits >> 32).is_multiple_of(4);
-        if is_drawn
+        let may_tear = !(draw.random_bits >> 32).is_multiple_of(4);
+        if may_tear
             && self.has_dropped_data
             && !self.is_in_sequence
             && self.capabilities.is_intercepted
         {
             self.hang_large_sync(&record.nodes).await?;
         }
-        let is_in_sync = !self.is_in_sequence && self.hang_syncs(&record.nodes, time_limit).await?;
+        let is_sync_hanging =
+            !self.is_in_sequence && self.hang_syncs(&record.nodes, time_limit).await?;
         if self.capabilities.is_intercepted {
-            // A system that seldom syncs has noticed nothing before the last attempt.
-            let noticed = if is_in_sync { HANG_MAX } else { Duration::ZERO };
+            // A system that seldom syncs was not disturbed before the last attempt to hang a sync,
+            // so the fault counts from that attempt on.
+            let noticed = if is_sync_hanging { HANG_MAX } else { Duration::ZERO };
             record.at_us = record.at_us.max(monotonic_us().saturating_sub(micros(noticed)));
         }
+
         let ended = self.cut_power(&record.nodes, Some(lasts(&draw.fault)), view).await?;
         count_kills(record, &ended)?;
-        // Torn files of a node that hardly syncs would only keep it from showing its lost writes.
-        let is_torn = is_drawn && (self.is_in_sequence || self.has_dropped_data && is_in_sync);
+        // A node that hardly syncs gets no torn files, because they would keep the node from
+        // showing its lost writes.
+        let is_torn = may_tear && (self.is_in_sequence || self.has_dropped_data && is_sync_hanging);
         self.drop_unsynced(record, is_torn.then_some(draw.random_bits))?;
         Ok(Undo::Kill)
     }

@@ -61,9 +61,10 @@ pub(crate) struct FaultRecord {
     pub(crate) is_blocked: bool,
     /// Why the fault proves nothing, whatever its evidence says.
     pub(crate) doubt: Option<String>,
-    /// The writes that the remaining majority acknowledged, if the fault has waited in vain for enough of them.
+    /// The number of writes that the remaining majority acknowledged during the fault. Set only if
+    /// they were too few to show its effect.
     pub(crate) too_few_writes: Option<u64>,
-    /// What each file kept that lost only a part of its unsynced changes.
+    /// Describes what each torn file kept. A torn file lost only a part of its unsynced changes.
     pub(crate) torn: Vec<String>,
     /// The files whose creation, renaming or removal a power loss has undone.
     pub(crate) undone_names: Vec<String>,
@@ -132,7 +133,8 @@ impl FaultRecord {
             return;
         }
         if let Some(doubt) = &self.doubt {
-            (self.outcome, self.reason) = (FaultOutcome::Indeterminate, doubt.clone());
+            self.outcome = FaultOutcome::Indeterminate;
+            self.reason = doubt.clone();
         } else if self.evidence.is_empty() {
             self.outcome = FaultOutcome::Indeterminate;
             if self.reason.is_empty() {
@@ -156,13 +158,14 @@ impl FaultRecord {
         words.collect::<Vec<_>>().join(", ")
     }
 
-    /// Whether this leader is news for the record: the cluster has not recovered from the fault,
+    /// Whether the record should store this leader: the cluster has not recovered from the fault,
     /// and the last recorded leader is another one. If the fault took down the leader, only a leader
     /// of a later term counts.
     pub(crate) fn expects(&self, leader: (NodeId, u64)) -> bool {
+        let (_, term) = leader;
         let open =
             self.recovery == RecoveryTime::NotYet && (self.leader_hit || self.until_us.is_some());
-        open && self.after != Some(leader) && (self.is_later(leader) || !self.leader_hit)
+        open && self.after != Some(leader) && (self.is_later_term(term) || !self.leader_hit)
     }
 
     /// Records a leader after the fault, and the causes of all elections since the fault began. The
@@ -175,20 +178,25 @@ impl FaultRecord {
         if !self.expects(leader) && !lacks_causes {
             return;
         }
-        if self.is_later(leader) {
+        let (_, term) = leader;
+        if self.is_later_term(term) {
             how.clone_into(&mut self.election);
         }
         self.after = Some(leader);
     }
 
-    fn is_later(&self, (_, term): (NodeId, u64)) -> bool {
+    fn is_later_term(&self, term: u64) -> bool {
         self.before.is_none_or(|(_, before)| before < term)
     }
 
     /// The event for the end of the fault, if it has a number.
     pub(crate) fn over(&self) -> Option<Event> {
-        let (number, fault) = (self.number?, self.kind);
-        Some(Event::Over { number, fault, outcome: self.outcome, evidence: self.shown() })
+        Some(Event::Over {
+            number: self.number?,
+            fault: self.kind,
+            outcome: self.outcome,
+            evidence: self.shown(),
+        })
     }
 
     /// The name of the fault for the user: `partition 1`.
@@ -198,7 +206,7 @@ impl FaultRecord {
     }
 }
 
-/// Records that the cluster is healthy. This ends all faults before.
+/// Records that the cluster is healthy. All earlier faults count as ended.
 pub(crate) fn note_recovery<'a>(records: impl Iterator<Item = &'a mut FaultRecord>) {
     let now = monotonic_us();
     for record in records.filter(|record| record.recovery == RecoveryTime::NotYet) {

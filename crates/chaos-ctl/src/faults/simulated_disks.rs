@@ -206,7 +206,8 @@ mod tests {
         }
     }
 
-    /// With the seeds 36095 and 155921, no attempt of a power loss found unsynced data.
+    /// With one seed for all files, such as 155921, every attempt of a power loss can miss the
+    /// unsynced data.
     #[test]
     fn each_control_file_has_another_seed() {
         let dir = tempfile::tempdir().unwrap();
