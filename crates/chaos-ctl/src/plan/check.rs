@@ -88,7 +88,7 @@ impl Scenario {
             let what = format!("the fault {} in `schedule` needs `at`", step.fault.kind());
             return Err(ScenarioError::new([Key("schedule"), Item(place)], what));
         }
-        if self.guards.max_down == MaxDown::Minority && self.nodes < 3 && self.has_faults() {
+        if self.guards.max_down == MaxDown::Minority && self.nodes < 3 && self.takes_nodes_down() {
             let what = format!(
                 "a cluster of {} has no minority that may fail: use three nodes or more, or \
                  `guards: {{max_down: all}}`",
@@ -157,7 +157,7 @@ impl Scenario {
         Ok(())
     }
 
-    fn has_faults(&self) -> bool {
+    fn takes_nodes_down(&self) -> bool {
         self.faults().any(Fault::takes_down)
     }
 }

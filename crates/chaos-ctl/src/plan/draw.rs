@@ -25,7 +25,7 @@ pub(crate) struct Draw {
     pub(crate) number: u32,
     /// The time to wait before the fault.
     pub(crate) delay: Duration,
-    /// The fault. Only its node is still open.
+    /// The fault, with its duration drawn. Its target is not resolved to nodes yet.
     pub(crate) fault: Fault,
     /// A condition that ends the fault early.
     pub(crate) until: Option<Condition>,
@@ -63,7 +63,7 @@ impl Plan {
             return None;
         }
         let delay = within(random.every, self.stream.next_u64());
-        // The last rounds belong to the needed kinds that chance has left out.
+        // The last rounds are reserved for the needed kinds that have not been drawn yet.
         let left = self.scenario.rounds.map_or(u32::MAX, |rounds| rounds - self.drawn);
         let is_free = self.undrawn.len() < left as usize;
         let is_allowed = |step: &Step| is_free || self.undrawn.contains(&step.fault.kind());
@@ -71,7 +71,7 @@ impl Plan {
         let weights: Vec<u32> = random.faults.iter().map(weight).collect();
         let place = weighted(&weights, self.stream.next_u64())?;
         let step = random.faults.into_iter().nth(place)?;
-        let draw = self.settle(delay, step);
+        let draw = self.draw_parameters(delay, step);
         self.drawn += 1;
         Some(draw)
     }
@@ -87,18 +87,23 @@ impl Plan {
         steps.sort_by_key(|step| step.at);
         let mut draws = Vec::new();
         for step in steps {
-            let (_delay, _kind) = (self.stream.next_u64(), self.stream.next_u64());
+            // Skip the numbers that a random fault takes for its delay and its kind.
+            self.stream.next_u64();
+            self.stream.next_u64();
             let at = step.at.unwrap_or_default();
-            draws.push(self.settle(at, step));
+            draws.push(self.draw_parameters(at, step));
             self.drawn += 1;
         }
         self.drawn = 0; // Only random faults count as rounds.
         draws
     }
 
-    fn settle(&mut self, delay: Duration, step: Step) -> Draw {
-        let (selector, random_bits) = (self.stream.next_u64(), self.stream.next_u64());
-        let (time, shape) = (self.stream.next_u64(), self.stream.next_u64());
+    /// Draws the target, the duration and the shape of a step, and of the steps that follow it.
+    fn draw_parameters(&mut self, delay: Duration, step: Step) -> Draw {
+        let selector = self.stream.next_u64();
+        let random_bits = self.stream.next_u64();
+        let time = self.stream.next_u64();
+        let shape = self.stream.next_u64();
         let mut fault = step.fault;
         self.undrawn.remove(&fault.kind());
         if let Some(target) = fault.target().map(|target| target.pick(selector)) {
@@ -114,10 +119,19 @@ impl Plan {
         }
         let then = step.then.into_iter().map(|step| {
             let random = self.stream.next_u64();
-            self.settle(step.wait.map_or(Duration::ZERO, |wait| within(wait, random)), step)
+            let delay = step.wait.map_or(Duration::ZERO, |wait| within(wait, random));
+            self.draw_parameters(delay, step)
         });
-        let (then, until, after) = (then.collect(), step.until, step.after);
-        Draw { number: self.drawn, delay, fault, until, random_bits, after, then }
+        let then = then.collect();
+        Draw {
+            number: self.drawn,
+            delay,
+            fault,
+            until: step.until,
+            random_bits,
+            after: step.after,
+            then,
+        }
     }
 }
 
@@ -178,7 +192,7 @@ impl RandomFaults {
         let place = usize::try_from((random_bits >> 32).checked_rem(count)?).ok()?;
         let fault = self.faults.get(place)?.clone();
         let lasts = fault.lasts().map_or(Duration::ZERO, |range| within(range, time));
-        let delay = self.first.filter(|_| self.drawn == 0).unwrap_or(delay);
+        let delay = if self.drawn == 0 { self.first.unwrap_or(delay) } else { delay };
         let number = self.drawn;
         self.drawn += 1;
         let fault = fault.lasting(lasts);
@@ -281,7 +295,8 @@ schedule:
 
     fn up(seed: u64, kinds: &str) -> RandomFaults {
         let range = |text: &str| text.parse().unwrap();
-        let (target, downtime) = (|| Target::Any.into(), range("1-5s"));
+        let target = || Target::Any.into();
+        let downtime = range("1-5s");
         let faults = kinds.split(',').map(|kind| match kind {
             "kill" => Fault::Kill(Kill { target: target(), downtime }),
             _ => Fault::Pause(Pause { target: target(), lasts: downtime }),
@@ -322,7 +337,8 @@ schedule:
     fn random_faults_reach_their_whole_range() {
         for seed in 0..50 {
             let draws = first(up(seed, "kill"), 200);
-            let (least, most) = (Duration::from_secs(15), Duration::from_secs(30));
+            let least = Duration::from_secs(15);
+            let most = Duration::from_secs(30);
             assert!(draws.iter().all(|draw| least <= draw.delay && draw.delay <= most));
             assert!(draws.iter().any(|draw| draw.delay < Duration::from_secs(17)));
             assert!(draws.iter().any(|draw| Duration::from_secs(28) < draw.delay));

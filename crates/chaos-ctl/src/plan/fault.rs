@@ -453,7 +453,8 @@ impl Fault {
 
     /// The target. `None` if the fault concerns no single node.
     pub(crate) fn target(&self) -> Option<&TargetSelector> {
-        self.parameters().0
+        let (target, _) = self.parameters();
+        target
     }
 
     /// The same fault with another target.
@@ -466,7 +467,8 @@ impl Fault {
 
     /// The duration of the fault or the downtime of its node. `None` if the fault has no duration.
     pub(crate) fn lasts(&self) -> Option<DurationRange> {
-        self.parameters().1.copied()
+        let (_, lasts) = self.parameters();
+        lasts.copied()
     }
 
     /// The same fault with exactly this duration.

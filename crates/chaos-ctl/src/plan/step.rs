@@ -147,7 +147,9 @@ impl Serialize for Step {
         let mut entry = Entry::of(self.fault.clone());
         entry.weight = (self.weight != 1).then_some(self.weight);
         entry.at = self.at.map(HumanDuration);
-        (entry.until, entry.after, entry.wait) = (self.until, self.after, self.wait);
+        entry.until = self.until;
+        entry.after = self.after;
+        entry.wait = self.wait;
         entry.then.clone_from(&self.then);
         entry.serialize(serializer)
     }
@@ -156,15 +158,16 @@ impl Serialize for Step {
 impl<'de> Deserialize<'de> for Step {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let mut entry = Entry::deserialize(deserializer)?;
-        let (then, after, wait) = (std::mem::take(&mut entry.then), entry.after, entry.wait);
+        let then = std::mem::take(&mut entry.then);
         if then.iter().any(|step| step.at.is_some() || step.weight != 1 || !step.then.is_empty()) {
             return Err(serde::de::Error::custom(
                 "a step in `then` has no `at`, `weight` or `then`",
             ));
         }
-        let (weight, at, until) = (entry.weight.unwrap_or(1), entry.at, entry.until);
-        let mut faults = entry.faults();
-        let (Some(fault), None) = (faults.next(), faults.next()) else {
+        let Entry { at, until, after, wait, .. } = entry;
+        let weight = entry.weight.unwrap_or(1);
+        let faults: Vec<Fault> = entry.faults().collect();
+        let Ok([fault]) = <[Fault; 1]>::try_from(faults) else {
             return Err(serde::de::Error::custom(
                 "a step has exactly one fault, such as `kill: {target: leader}`",
             ));

@@ -59,7 +59,8 @@ impl Load {
             let path = files.with_extension(extension);
             File::create(&path).with_context(|| format!("could not create {}", path.display()))
         };
-        let (report, log) = (create("json")?, create("log")?);
+        let report = create("json")?;
+        let log = create("log")?;
         let ms = |time: Duration| format!("{}ms", time.as_millis());
         let mut args: Vec<OsString> = ["bench", "-o", "json"].map(Into::into).into();
         args.extend(self.more.iter().cloned());
@@ -76,11 +77,18 @@ impl Load {
         if let Some(from) = self.gaps_from {
             add("--gaps-from", ms(from).into());
         }
-        let live = self.gaps_from.map(|_| (GAPS_VARIABLE.to_owned(), "1".to_owned()));
-        let events = (EVENTS_VARIABLE.to_owned(), self.events.display().to_string());
-        let (program, env) = (self.client.clone(), [events].into_iter().chain(live).collect());
-        let (stdout, stderr) = (Stdio::from(report), Stdio::from(log));
-        let launch = Launch { program, args, env, stdout, stderr };
+
+        let mut env = vec![(EVENTS_VARIABLE.to_owned(), self.events.display().to_string())];
+        if self.gaps_from.is_some() {
+            env.push((GAPS_VARIABLE.to_owned(), "1".to_owned()));
+        }
+        let launch = Launch {
+            program: self.client.clone(),
+            args,
+            env,
+            stdout: Stdio::from(report),
+            stderr: Stdio::from(log),
+        };
         let child = spawner.spawn(launch).await;
         let child = child.with_context(|| format!("could not start {}", self.client.display()))?;
         let has_script = self.more.iter().any(|arg| arg == "--client");
@@ -119,7 +127,8 @@ impl Bench {
     /// The error for a bench that has exited early: the signal that killed it, or its exit code and
     /// its last message. `None` if it has not exited.
     pub(crate) fn failure(&self, files: &Path) -> Option<Failure> {
-        let (status, LogLine { message, hint }) = (self.status?, last_message(files));
+        let status = self.status?;
+        let LogLine { message, hint } = last_message(files);
         let message = message.unwrap_or_default();
         // This exit code says that the bench has refused its client script.
         let is_refusal = status.code() == Some(ProgramExit::Usage.exit_code().into());

@@ -12,15 +12,18 @@ pub(crate) const VARIABLE: &str = "RAFT_EXIT_FILE";
 
 /// An exit that a fault may cause: its exit code, and its cause in the file.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct ExitKind(i32, &'static str);
+pub(crate) struct ExitKind {
+    code: i32,
+    cause: &'static str,
+}
 
 impl ExitKind {
     /// A running node could not open a file.
-    pub(crate) const OPEN_FILES: Self = Self(1, "open_files");
+    pub(crate) const OPEN_FILES: Self = Self { code: 1, cause: "open_files" };
     /// The disk of a running node reported an error.
-    pub(crate) const DISK_ERROR: Self = Self(1, "disk_error");
+    pub(crate) const DISK_ERROR: Self = Self { code: 1, cause: "disk_error" };
     /// A node did not start, because a file is damaged.
-    pub(crate) const DAMAGED: Self = Self(2, "damaged");
+    pub(crate) const DAMAGED: Self = Self { code: 2, cause: "damaged" };
 }
 
 /// The file of one node.
@@ -48,10 +51,10 @@ impl ExitReport {
     }
 
     /// Whether the exit is of this kind. For a program that names no cause, the exit code decides.
-    pub(crate) fn confirms(&self, exit: &Exit, ExitKind(code, cause): ExitKind) -> bool {
+    pub(crate) fn confirms(&self, exit: &Exit, kind: ExitKind) -> bool {
         let text = fs::read(&self.0).unwrap_or_default();
         let reported = serde_json::from_slice::<ReportedCause>(&text).ok();
-        exit.status.code() == Some(code) && reported.is_none_or(|it| it.cause == cause)
+        exit.status.code() == Some(kind.code) && reported.is_none_or(|it| it.cause == kind.cause)
     }
 }
 
@@ -81,7 +84,9 @@ mod tests {
             };
             report.confirms(&exit, ExitKind::OPEN_FILES)
         };
-        let (code_1, code_2, abort) = (1 << 8, 2 << 8, 6);
+        let code_1 = 1 << 8;
+        let code_2 = 2 << 8;
+        let abort = 6;
         for (cause, expected) in [("open_files", true), ("diverged", false), ("later", false)] {
             fs::write(report.path(), format!("{{\"cause\": \"{cause}\"}}\n")).unwrap();
             assert_eq!([code_1, code_2, abort].map(confirms), [expected, false, false], "{cause}");

@@ -32,7 +32,7 @@ impl BlockablePipe {
         let (sender, mut receiver) = pipe::pipe()?;
         rustix::pipe::fcntl_setpipe_size(&receiver, CAPACITY)?;
         let (blocked, mut gate) = watch::channel(false);
-        let (stuck, unread) = (AtomicU64::new(0), receiver.as_fd().try_clone_to_owned()?);
+        let unread = receiver.as_fd().try_clone_to_owned()?;
         let mut tasks = JoinSet::new();
         tasks.spawn(async move {
             let mut buffer = vec![0; CAPACITY];
@@ -42,7 +42,7 @@ impl BlockablePipe {
                 }
             }
         });
-        Ok((Self { blocked, stuck, unread, tasks }, sender.into_blocking_fd()?))
+        Ok((Self { blocked, stuck: AtomicU64::new(0), unread, tasks }, sender.into_blocking_fd()?))
     }
 
     /// Stops or continues reading the pipe.

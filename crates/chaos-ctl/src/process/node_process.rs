@@ -107,9 +107,9 @@ impl Exit {
         match self.ending {
             Some(Signal::SIGKILL) => self.status.signal() == Some(Signal::SIGKILL as i32),
             Some(signal) => {
-                let by_it = self.status.signal() == Some(signal as i32);
-                let at_rest = self.ends_by_signal || self.uptime < LISTENS_AFTER;
-                self.status.success() || by_it && at_rest
+                let died_of_signal = self.status.signal() == Some(signal as i32);
+                let may_die_of_signal = self.ends_by_signal || self.uptime < LISTENS_AFTER;
+                self.status.success() || died_of_signal && may_die_of_signal
             }
             None => false,
         }
@@ -183,7 +183,8 @@ impl Process {
         self.exit_report().remove();
         let log = open_log(&self.launch_spec.log)?;
         let log_start = log.metadata()?.len();
-        let (program, args) = (self.launch_spec.program.clone(), self.launch_spec.args.clone());
+        let program = self.launch_spec.program.clone();
+        let args = self.launch_spec.args.clone();
         let (pipe, log) = if self.launch_spec.piped {
             let (pipe, end) = BlockablePipe::into_file(log)?;
             (Some(pipe), File::from(end))
@@ -250,10 +251,15 @@ impl Process {
             pipe.drained().await;
         }
         let tail = tail(&self.launch_spec.log, ended.log_start).unwrap_or_default();
-        let (id, identity, ending) = (self.id, ended.identity, ended.ending);
-        let ends_by_signal = self.launch_spec.ends_by_signal;
-        let uptime = ended.since.elapsed();
-        Ok(Exit { id, identity, status, ending, uptime, ends_by_signal, tail })
+        Ok(Exit {
+            id: self.id,
+            identity: ended.identity,
+            status,
+            ending: ended.ending,
+            uptime: ended.since.elapsed(),
+            ends_by_signal: self.launch_spec.ends_by_signal,
+            tail,
+        })
     }
 
     /// The last lines that the running process has logged.

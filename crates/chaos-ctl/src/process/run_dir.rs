@@ -24,8 +24,11 @@ impl RunDir {
     /// `.raft/demo` for `.raft/demo/logs`.
     pub(crate) fn of(config: &ClusterSpec) -> Self {
         let logs = &config.runner.logs_dir;
-        let parent = logs.parent().filter(|_| logs.file_name().is_some_and(|name| name == "logs"));
-        Self { dir: parent.unwrap_or(logs).to_owned() }
+        let is_named_logs = logs.file_name().is_some_and(|name| name == "logs");
+        match logs.parent() {
+            Some(parent) if is_named_logs => Self::at(parent),
+            _ => Self::at(logs),
+        }
     }
 
     /// The run directory at this path.
@@ -165,7 +168,7 @@ pub(crate) struct NodeProcess {
 
 /// Returns an error if the disk of this directory is full. Nodes that fail there are not to blame.
 pub(crate) fn check_space(dir: &Path) -> Result<(), Failure> {
-    // A node may have removed the file that it could not finish.
+    // A full disk can have a little space again, if a node has removed an unfinished file.
     const FREE_MIN: u64 = 1 << 20;
     let is_full =
         statvfs(dir).is_ok_and(|disk| disk.blocks_available() * disk.fragment_size() < FREE_MIN);
