@@ -54,11 +54,11 @@ impl StatusPoller {
         lasts: Duration,
         time_limit: Duration,
     ) -> Vec<View> {
-        let until = Instant::now() + lasts;
+        let deadline = Instant::now() + lasts;
         let asked = self.nodes.iter().filter(|id| who(**id));
         let series = asked.map(async |id| {
             let mut seen = Vec::new();
-            while Instant::now() < until {
+            while Instant::now() < deadline {
                 let nodes = BTreeMap::from([(*id, self.ask(*id, time_limit).await)]);
                 seen.push(View { at: Instant::now(), nodes });
                 tokio::time::sleep(Duration::from_millis(1)).await;
@@ -73,16 +73,18 @@ impl StatusPoller {
         const PAUSE: Duration = Duration::from_millis(2);
         const TIME_LIMIT: Duration = Duration::from_millis(100);
         join_all(self.nodes.iter().map(async |id| {
-            let (mut index, mut grew) = (0, Instant::now());
+            let mut index = 0;
+            let mut grew_at = Instant::now();
             loop {
                 let answer = self.ask(*id, TIME_LIMIT).await;
                 let latest = answer.map_or(index, |status| status.commit_index);
                 note(latest);
                 if index < latest {
-                    (index, grew) = (latest, Instant::now());
+                    index = latest;
+                    grew_at = Instant::now();
                 }
                 // A long outage is measured to a hundredth of its length.
-                tokio::time::sleep((grew.elapsed() / 100).clamp(PAUSE, TIME_LIMIT)).await;
+                tokio::time::sleep((grew_at.elapsed() / 100).clamp(PAUSE, TIME_LIMIT)).await;
             }
         }))
         .await;
@@ -185,9 +187,9 @@ impl View {
         let Some((leader, claim)) = self.leader() else { return false };
         let follows =
             |status: &NodeReport| status.leader_id == leader.0 && status.term == claim.term;
-        let voices = self.answers().filter(|(_, status)| follows(status)).count();
+        let following = self.answers().filter(|(_, status)| follows(status)).count();
         let nodes = self.nodes.keys().filter(|id| !self.is_removed(**id)).count();
-        claim.commit_index > 0 && nodes < 2 * voices
+        claim.commit_index > 0 && nodes < 2 * following
     }
 
     /// Whether all nodes answered and agree on the leader. Removed nodes must answer, but need not
@@ -301,8 +303,6 @@ mod tests {
         assert!(!view([status(Role::Follower, 5, 2), status(Role::Follower, 5, 2)]).is_agreed());
     }
 
-    /// A removed node need not follow the leader, and an unhealthy node does not keep the others
-    /// from serving.
     /// A node with a full disk needs no advice about its data directory.
     #[test]
     fn a_full_disk_explains_why_a_node_is_behind() {
@@ -312,6 +312,8 @@ mod tests {
         assert!(short[1].starts_with("n2 stores nothing: its disk is full"), "{short:?}");
     }
 
+    /// A removed node need not follow the leader, and an unhealthy node does not keep the others
+    /// from serving.
     #[test]
     fn cluster_serves_with_missing_nodes() {
         let led = |role, term| StatusResponse { commit_index: 3, ..status(role, term, 1) };
@@ -330,14 +332,21 @@ mod tests {
         let leader =
             StatusResponse { commit_index: led, applied_index: led, ..status(Role::Leader, 2, 1) };
         let follower = status(Role::Follower, 2, 1);
-        let (commit_index, applied_index) = (follows, follows);
-        let last_index = follows;
-        view([leader, StatusResponse { commit_index, applied_index, last_index, ..follower }])
+        view([
+            leader,
+            StatusResponse {
+                commit_index: follows,
+                applied_index: follows,
+                last_index: follows,
+                ..follower
+            },
+        ])
     }
 
     #[test]
     fn catch_up_needs_progress_under_load() {
-        let (mut pace, n2) = (CatchUp::default(), NodeId(2));
+        let mut pace = CatchUp::default();
+        let n2 = NodeId(2);
         pace.note(&pair(10, 8));
         assert!(!pace.keeps_up(n2, Instant::now()), "not yet");
         pace.note(&pair(20, 12));

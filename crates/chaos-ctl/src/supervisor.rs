@@ -42,7 +42,8 @@ pub(crate) use shutdown::{COMPARE_MAX, HashComparison, Recovery, left_over};
 /// How long a node may take to answer when all nodes are asked at once.
 const TIME_LIMIT: Duration = Duration::from_millis(100);
 
-/// The same during the start, and before a command is refused. A busy machine must not make the nodes look dead.
+/// Replaces [`TIME_LIMIT`] during the start, and before a command is refused. A busy machine must
+/// not make the nodes look dead.
 pub(crate) const LONG_TIME_LIMIT: Duration = Duration::from_secs(1);
 
 /// The nodes of a cluster, and what is known of them.
@@ -68,6 +69,7 @@ pub(crate) struct Supervisor {
     /// Receives the events and the states, for example to show them.
     sink: Option<Arc<dyn EventSink>>,
     polled: Instant,
+    /// Whether a node has crashed so often that the supervisor no longer starts it.
     gave_up: bool,
     /// Whether a second signal has arrived. Then the supervisor does not wait any longer.
     skip_grace: bool,
@@ -123,7 +125,15 @@ enum Phase {
     /// The node is down. It is started again only if `restart` has a time.
     Down { since: Instant, restart: Option<Instant> },
     /// The node was started again. It must apply the entries that were committed when it started.
-    Joining { since: Instant, goal: Option<u64>, missed_from: u64, complained: bool },
+    Joining {
+        since: Instant,
+        /// The index that the node must apply. `None` until a leader has reported its commit index.
+        goal: Option<u64>,
+        /// The applied index of the node before it went down.
+        missed_from: u64,
+        /// Whether the event log already says that the node is late.
+        complained: bool,
+    },
 }
 
 /// The leader is gone, and no new leader has been seen.

@@ -191,7 +191,8 @@ impl Cluster {
     pub(crate) async fn start(&mut self, id: NodeId) -> Result<i32, Failure> {
         let process = self.processes.get_mut(&id).expect("ids come from the configuration");
         process.start(&self.spawner).await.map_err(|error| {
-            let (program, log) = (self.program.display(), process.log().display());
+            let program = self.program.display();
+            let log = process.log().display();
             Failure::usage(format!("could not start {program} with its log in {log}: {error}"))
         })?;
         let identity = process.identity().expect("it was just started").clone();
@@ -238,7 +239,8 @@ impl Cluster {
     /// single nodes still have.
     pub(crate) fn set_ready(
         &mut self,
-        (leader, term): (NodeId, u64),
+        leader: NodeId,
+        term: u64,
         problems: Vec<String>,
     ) -> Result<(), Failure> {
         self.ready = true;
@@ -397,6 +399,7 @@ fn check_system_ports(system: &System) -> Result<(), Failure> {
     Ok(())
 }
 
+/// Checks that a port is free. The error has the problem and a hint.
 fn check_port(address: &str, other_ports: &str) -> Result<(), (String, Option<String>)> {
     let mut resolved = address
         .to_socket_addrs()
@@ -410,10 +413,10 @@ fn check_port(address: &str, other_ports: &str) -> Result<(), (String, Option<St
         Ok(_free) => Ok(()),
         Err(error) if error.kind() == io::ErrorKind::AddrInUse => {
             let holder = procfs::listener_on(address.port());
-            let who = holder.map_or_else(
-                || "another process".to_owned(),
-                |stat| format!("process {} ({})", stat.pid, stat.name),
-            );
+            let who = match holder {
+                Some(stat) => format!("process {} ({})", stat.pid, stat.name),
+                None => "another process".to_owned(),
+            };
             let hint = format!("stop that process, or {other_ports}");
             Err((format!("is used by {who}"), Some(hint)))
         }

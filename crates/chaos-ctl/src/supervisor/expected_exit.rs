@@ -74,7 +74,8 @@ mod tests {
 
     #[test]
     fn only_exits_with_evidence_near_the_fault_are_excused() {
-        let (start, downtime) = (Instant::now(), Duration::from_secs(2));
+        let start = Instant::now();
+        let downtime = Duration::from_secs(2);
         let mut excuse = ExpectedExit::new(downtime, |exit| exit.status.code() == Some(1));
         let later = start + 2 * NOTICED_WITHIN;
         assert_eq!(excuse.downtime_after(&exit(1), later), Some(downtime), "the fault is active");

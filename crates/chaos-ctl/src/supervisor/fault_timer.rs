@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use crate::events::micros;
 use crate::plan::{Draw, RandomFaults};
 
-/// The time before a fault is tried again that the cluster cannot take now.
+/// The delay before a retry, if the cluster cannot take a fault now.
 const AGAIN: Duration = Duration::from_millis(200);
 
 /// The random faults, and the time of the next one. A fault is drawn only while the cluster is

@@ -13,7 +13,7 @@ use crate::system::adapter::{Change, Hashes};
 /// How long a node may take to hash its data.
 const HASHING_MAX: Duration = Duration::from_secs(30);
 
-/// After this time without writes, the status that a probe has last received includes all of them.
+/// This long after the last write, the latest status of each probe includes all writes.
 const AT_REST: Duration = Duration::from_millis(500);
 
 impl Supervisor {
@@ -53,11 +53,13 @@ impl Supervisor {
 
     /// The position of the nodes and their hashes, if all nodes are at the same position.
     async fn common_hashes(&self) -> Option<(u64, BTreeMap<NodeId, u64>)> {
-        let (observer, mut positions) = (&self.poller.observer, Vec::new());
+        let observer = &self.poller.observer;
+        let mut positions = Vec::new();
         for id in self.members() {
             positions.push(timeout(TIME_LIMIT, observer.position(id)).await.ok()??);
         }
-        let (position, mut hashes) = (common(&positions)?, BTreeMap::new());
+        let position = common(&positions)?;
+        let mut hashes = BTreeMap::new();
         for id in self.members() {
             hashes.insert(id, timeout(HASHING_MAX, observer.hash(id, position)).await.ok()??);
         }

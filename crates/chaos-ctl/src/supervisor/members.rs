@@ -55,17 +55,19 @@ impl Supervisor {
     /// Records the new members of the cluster. New members have to catch up. Removed nodes are no
     /// longer expected to keep up.
     pub(crate) fn set_members(&mut self, members: &BTreeSet<NodeId>, took: Duration) {
-        let numbers = |ids: &mut dyn Iterator<Item = NodeId>| ids.map(|id| id.0).collect();
-        let before = numbers(&mut self.members().into_iter());
-        let after = numbers(&mut members.iter().copied());
+        let before = self.members().into_iter().map(|id| id.0).collect();
+        let after = members.iter().map(|id| id.0).collect();
         for (id, node) in &mut self.nodes {
             match (members.contains(id), node.membership) {
                 (true, MemberStatus::Newcomer | MemberStatus::Former) => {
                     node.membership = MemberStatus::Member;
                     if matches!(node.phase, Phase::Up) {
-                        let (since, missed_from) = (Instant::now(), node.applied);
-                        node.phase =
-                            Phase::Joining { since, goal: None, missed_from, complained: false };
+                        node.phase = Phase::Joining {
+                            since: Instant::now(),
+                            goal: None,
+                            missed_from: node.applied,
+                            complained: false,
+                        };
                     }
                 }
                 (false, MemberStatus::Member) => node.membership = MemberStatus::Former,

@@ -66,8 +66,8 @@ pub(crate) struct EndedNode {
 }
 
 impl Supervisor {
-    /// Ends the nodes among these that run. It signals all nodes first, and then waits for each, so
-    /// that they exit at the same moment.
+    /// Ends the given nodes, as far as they run. Signals all nodes first, and then waits for each,
+    /// so that they exit at the same moment.
     pub(crate) async fn end_nodes(
         &mut self,
         nodes: &BTreeSet<NodeId>,
@@ -85,22 +85,32 @@ impl Supervisor {
                 self.cluster.signal(id, Signal::SIGCONT);
             }
         }
-        let nodes = self.members().len();
+
+        let member_count = self.members().len();
         let mut left = self.members_responsive();
         left.retain(|id| !running.iter().any(|(ended, _)| ended == id));
         for &(id, pid) in &running {
-            let (node, role) = (id.0, view.role_of(id));
+            let node = id.0;
+            let role = view.role_of(id);
             self.journal.record(&if signal == Signal::SIGTERM {
                 Event::Terminate { node, role, pid }
             } else {
-                let (signal, running) = (signal.as_str(), left.len());
-                Event::Kill { node, role, pid, signal: signal.to_owned(), running, nodes }
+                Event::Kill {
+                    node,
+                    role,
+                    pid,
+                    signal: signal.as_str().to_owned(),
+                    running: left.len(),
+                    nodes: member_count,
+                }
             });
         }
+
         let mut ended = Vec::new();
         for (id, pid) in running {
             let (exit, cause) = self.await_exit(id, signal, since).await?;
-            let (took, words) = (since.elapsed(), exit.cause());
+            let took = since.elapsed();
+            let words = exit.cause();
             let is_signal = exit.status.code().is_none();
             if cause == ExitCause::Crash {
                 self.on_exit(exit);
@@ -146,7 +156,10 @@ impl Supervisor {
 
     /// Suspends a node with SIGSTOP. Returns whether the node was running and not yet suspended.
     pub(crate) fn pause(&mut self, id: NodeId, role: Role) -> bool {
-        let Some(pid) = self.cluster.pid(id).filter(|_| !self.is_paused(id)) else { return false };
+        let Some(pid) = self.cluster.pid(id) else { return false };
+        if self.is_paused(id) {
+            return false;
+        }
         let since = Instant::now();
         self.node(id).paused = Some(since);
         self.cluster.signal(id, Signal::SIGSTOP);
@@ -296,9 +309,12 @@ impl Supervisor {
         let expected = node.expected_exit.take();
         if let Some(downtime) = expected.and_then(|expected| expected.downtime_after(&exit, now)) {
             node.phase = Phase::Down { since: now, restart: now.checked_add(downtime) };
-            let (node, pid, cause) = (exit.id.0, exit.identity.pid, exit.cause());
-            let is_signal = exit.status.code().is_none();
-            self.journal.record(&Event::Ended { node, pid, cause, is_signal });
+            self.journal.record(&Event::Ended {
+                node: exit.id.0,
+                pid: exit.identity.pid,
+                cause: exit.cause(),
+                is_signal: exit.status.code().is_none(),
+            });
             self.expect_election(exit.id, now, LeaderLoss::Fault);
             return;
         }
@@ -306,9 +322,14 @@ impl Supervisor {
         let delay = backoff(&mut node.crashes, now);
         node.phase = Phase::Down { since: now, restart: delay.map(|delay| now + delay) };
         self.gave_up |= delay.is_none();
-        let (node, pid, uptime_us) = (exit.id.0, exit.identity.pid, micros(exit.uptime));
-        let (cause, tail, restart_us) = (exit.cause(), exit.tail, delay.map(micros));
-        self.journal.record(&Event::Crash { node, pid, cause, uptime_us, tail, restart_us });
+        self.journal.record(&Event::Crash {
+            node: exit.id.0,
+            pid: exit.identity.pid,
+            uptime_us: micros(exit.uptime),
+            cause: exit.cause(),
+            tail: exit.tail,
+            restart_us: delay.map(micros),
+        });
         // The delay before the next fault begins again when the cluster is healthy.
         self.fault_timer.discard();
         self.expect_election(exit.id, now, LeaderLoss::Crash);
@@ -335,9 +356,13 @@ impl Supervisor {
             if now < due {
                 continue;
             }
-            let (node, missed_from) = (id.0, node.applied);
+            let missed_from = node.applied;
             let pid = self.cluster.start(id).await?;
-            self.journal.record(&Event::Start { node, pid, down_us: micros(since.elapsed()) });
+            self.journal.record(&Event::Start {
+                node: id.0,
+                pid,
+                down_us: micros(since.elapsed()),
+            });
             let since = Instant::now();
             self.poller.observer.notify(Change::Gone(id, since));
             self.set_phase(
@@ -353,7 +378,7 @@ impl Supervisor {
         self.observe_within(TIME_LIMIT).await
     }
 
-    /// The same, with another time limit for the answers.
+    /// Like [`Self::observe`], with another time limit for the answers.
     pub(crate) async fn observe_within(&mut self, time_limit: Duration) -> View {
         let running = |id| {
             self.nodes[&id].membership != MemberStatus::Former
@@ -380,7 +405,10 @@ impl Supervisor {
             self.poller.observer.hashes(),
             Hashes::Always | Hashes::AtRest { is_in_status: true, .. }
         );
-        for (id, status) in view.answers().filter(|_| reports) {
+        if !reports {
+            return;
+        }
+        for (id, status) in view.answers() {
             let found = self.hashes.record_hash(id.0, status.applied_index, status.state_hash);
             let Some(found) = found else { continue };
             self.note_divergence(found.index, found.one, found.other);
@@ -391,9 +419,15 @@ impl Supervisor {
     /// once usually differ at every later index.
     pub(super) fn note_divergence(&mut self, index: u64, one: (u64, u64), other: (u64, u64)) {
         if self.journal.summary().diverged == 0 {
-            let [hash, other_hash] = [one.1, other.1].map(|hash| format!("{hash:016x}"));
-            let (node, other) = (one.0, other.0);
-            self.journal.record(&Event::Diverged { node, other, index, hash, other_hash });
+            let (node, hash) = one;
+            let (other, other_hash) = other;
+            self.journal.record(&Event::Diverged {
+                node,
+                other,
+                index,
+                hash: format!("{hash:016x}"),
+                other_hash: format!("{other_hash:016x}"),
+            });
         }
     }
 
@@ -402,33 +436,42 @@ impl Supervisor {
     fn note_leader(&mut self, view: &View) {
         let leaderless = self.leaderless.take();
         let Some((leader, claim)) = view.leader() else {
-            self.leaderless = self.leader.and(leaderless.or(Some(view.at)));
+            if self.leader.is_some() {
+                self.leaderless = Some(leaderless.unwrap_or(view.at));
+            }
             return;
         };
         let seen = (leader, claim.term);
         // A leader that was suspended and resumed may still be the leader.
-        let back =
-            |election: &Election| election.cause == LeaderLoss::Pause && election.term == seen.1;
+        let back = |election: &Election| {
+            election.cause == LeaderLoss::Pause && election.term == claim.term
+        };
         if self.election.as_ref().is_some_and(back) {
             self.election = None;
         }
         let known = self.leader.map_or(0, |(_, term)| term);
         let observer = &self.poller.observer;
         if self.leader == Some(seen) && self.election.is_none()
-            || !observer.can_be_current(seen.1, known)
+            || !observer.can_be_current(claim.term, known)
         {
             return;
         }
-        let election =
-            self.election.take_if(|election| observer.can_be_current(seen.1, election.term + 1));
+
+        // Find out how and when the previous leader was lost.
+        let election = self
+            .election
+            .take_if(|election| observer.can_be_current(claim.term, election.term + 1));
         let cut_off = self.leader.and_then(|(former, _)| self.nodes.get(&former)?.cut_off);
-        let loss = election.map(|election| (election.cause, election.since));
-        let (cause, since) = loss.or(cut_off.map(|since| (LeaderLoss::Partition, since))).unzip();
+        let (cause, since) = match (election, cut_off) {
+            (Some(election), _) => (Some(election.cause), Some(election.since)),
+            (None, Some(since)) => (Some(LeaderLoss::Partition), Some(since)),
+            (None, None) => (None, leaderless),
+        };
         let elected_at = self.time_of_election(leader, claim.term).unwrap_or(view.at);
-        let after_us = since.or(leaderless).map(|since| micros(elected_at.duration_since(since)));
+        let after_us = since.map(|since| micros(elected_at.duration_since(since)));
         if self.leader != Some(seen) {
             self.leader = Some(seen);
-            let term = self.shown_term(seen.1);
+            let term = self.shown_term(claim.term);
             self.journal.record(&Event::Leader { node: leader.0, term, after_us, cause });
         }
     }
@@ -454,8 +497,8 @@ impl Supervisor {
             let has_applied = goal.zip(applied).is_some_and(|(goal, applied)| goal <= applied);
             if self.poller.observer.serves(id, view.at, has_applied) {
                 let goal = goal.unwrap_or(0);
-                let (took_us, entries) =
-                    (micros(since.elapsed()), goal.saturating_sub(*missed_from));
+                let took_us = micros(since.elapsed());
+                let entries = goal.saturating_sub(*missed_from);
                 node.phase = Phase::Up;
                 if self.is_healthy() {
                     self.fault_timer.start();
@@ -489,7 +532,8 @@ mod tests {
 
     #[test]
     fn crash_limit_counts_the_last_minute() {
-        let (mut crashes, start) = (VecDeque::new(), Instant::now());
+        let mut crashes = VecDeque::new();
+        let start = Instant::now();
         let second = Duration::from_secs(1);
         let delays: Vec<_> = (0..6).map(|n| backoff(&mut crashes, start + second * n)).collect();
         let expected = [200, 400, 800, 1600, 3200].map(|ms| Some(Duration::from_millis(ms)));

@@ -86,15 +86,15 @@ pub(super) struct ComparisonResult {
 struct StateComparison {
     hashes: StateHashes,
     /// The highest commit index when all nodes first answered and there was a leader.
-    floor: Option<u64>,
+    index_min: Option<u64>,
     applied: BTreeMap<NodeId, u64>,
 }
 
 impl StateComparison {
     fn note(&mut self, view: &View, nodes: usize) {
-        if self.floor.is_none() && view.leader().is_some() && view.answers().count() == nodes {
+        if self.index_min.is_none() && view.leader().is_some() && view.answers().count() == nodes {
             let commits = view.answers().map(|(_, status)| status.commit_index);
-            self.floor = commits.max().filter(|commit| *commit > 0);
+            self.index_min = commits.max().filter(|commit| *commit > 0);
         }
         for (id, status) in view.answers() {
             self.hashes.record_hash(id.0, status.applied_index, status.state_hash);
@@ -104,12 +104,12 @@ impl StateComparison {
     }
 
     fn compared(&self, nodes: usize) -> Option<u64> {
-        self.hashes.compared(nodes, self.floor?)
+        self.hashes.compared(nodes, self.index_min?)
     }
 
     fn caught_up(&self, nodes: &[NodeId]) -> bool {
-        let Some(floor) = self.floor else { return false };
-        nodes.iter().all(|id| self.applied.get(id).is_some_and(|applied| floor <= *applied))
+        let Some(index_min) = self.index_min else { return false };
+        nodes.iter().all(|id| self.applied.get(id).is_some_and(|applied| index_min <= *applied))
     }
 }
 
@@ -153,12 +153,12 @@ impl Supervisor {
         let time_limit =
             if self.is_healthy() { time_limit } else { time_limit.min(COMPARE_BRIEFLY) };
         let deadline = Instant::now() + time_limit;
-        let mut fresh = StateComparison::default();
+        let mut comparison = StateComparison::default();
         while self.members_running() == nodes.len() && Instant::now() < deadline {
             let view = self.poller.poll_nodes(among, TIME_LIMIT).await;
             self.compare_hashes(&view);
-            fresh.note(&view, nodes.len());
-            if fresh.compared(nodes.len()).is_some() || self.journal.output_lost().is_some() {
+            comparison.note(&view, nodes.len());
+            if comparison.compared(nodes.len()).is_some() || self.journal.output_lost().is_some() {
                 break;
             }
             let views = tokio::select! { biased;
@@ -170,13 +170,13 @@ impl Supervisor {
             };
             for view in views {
                 self.compare_hashes(&view);
-                fresh.note(&view, nodes.len());
+                comparison.note(&view, nodes.len());
             }
         }
-        let index = fresh.compared(nodes.len());
+        let index = comparison.compared(nodes.len());
         self.compared = ComparisonResult {
             index,
-            caught_up: fresh.caught_up(&nodes),
+            caught_up: comparison.caught_up(&nodes),
             is_without_hashes: false,
         };
         if self.journal.summary().diverged > 0 {
@@ -215,6 +215,7 @@ impl Supervisor {
         self.cluster.signal_all(self.cluster.system().adapter().stop_signal());
         // A suspended node cannot handle SIGTERM before it is resumed.
         self.cluster.signal_all(Signal::SIGCONT);
+
         let grace = begun + self.cluster.config().runner.stop_grace;
         let mut killed = false;
         while self.cluster.running() > 0 {
@@ -231,13 +232,15 @@ impl Supervisor {
                 for id in self.cluster.ids() {
                     self.record_hung(id, begun);
                 }
-                (killed, self.skip_grace) = (true, false);
+                killed = true;
+                self.skip_grace = false;
                 let left = self.nodes_with_process();
                 let text = format!("{left} killed after {}", HumanMicros(micros(begun.elapsed())));
                 self.journal.record(&Event::note(text));
                 self.cluster.signal_all(Signal::SIGKILL);
             }
         }
+
         let leftovers = self.cluster.end_leftovers().await.len();
         self.cluster.run_dir().clear_state().map_err(anyhow::Error::from)?;
         let took_us = micros(begun.elapsed());
@@ -260,7 +263,9 @@ impl Supervisor {
     /// sooner may only have been slow: the cluster file can contain a short grace period, and a
     /// second signal ends it.
     pub(super) fn record_hung(&mut self, id: NodeId, since: Instant) {
-        if let Some(pid) = self.cluster.pid(id).filter(|_| since.elapsed() >= HANGS_AFTER) {
+        if let Some(pid) = self.cluster.pid(id)
+            && since.elapsed() >= HANGS_AFTER
+        {
             let after_us = micros(since.elapsed());
             self.journal.record(&Event::Hung { node: id.0, pid, after_us });
         }
@@ -269,10 +274,14 @@ impl Supervisor {
     /// Records a crash if a node did not exit cleanly after SIGTERM.
     pub(super) fn on_last_exit(&mut self, exit: Exit) {
         if !exit.is_expected() && !exit.status.success() {
-            let (node, pid, uptime_us) = (exit.id.0, exit.identity.pid, micros(exit.uptime));
-            let (cause, tail) = (exit.cause(), exit.tail);
-            let restart_us = None;
-            self.journal.record(&Event::Crash { node, pid, cause, uptime_us, tail, restart_us });
+            self.journal.record(&Event::Crash {
+                node: exit.id.0,
+                pid: exit.identity.pid,
+                uptime_us: micros(exit.uptime),
+                cause: exit.cause(),
+                tail: exit.tail,
+                restart_us: None,
+            });
         }
     }
 
@@ -324,13 +333,12 @@ mod tests {
     fn view(applied: [u64; 3]) -> View {
         let nodes = (1..).zip(applied).map(|(id, index)| {
             let role = if id == 1 { Role::Leader } else { Role::Follower }.into();
-            let (commit_index, applied_index, state_hash) = (index, index, index * 7);
             let status = StatusResponse {
                 node_id: id,
                 role,
-                commit_index,
-                applied_index,
-                state_hash,
+                commit_index: index,
+                applied_index: index,
+                state_hash: index * 7,
                 ..Default::default()
             };
             (NodeId(id), Ok(status.into()))
@@ -342,37 +350,39 @@ mod tests {
 
     #[test]
     fn comparison_starts_at_the_commit_index() {
-        let mut fresh = StateComparison::default();
-        fresh.note(&view([20, 18, 19]), 3);
-        assert!(!fresh.caught_up(&NODES));
-        fresh.note(&view([23, 19, 20]), 3);
-        fresh.note(&view([25, 20, 22]), 3);
-        assert_eq!(fresh.compared(3), Some(20), "seen at different moments");
-        assert!(fresh.caught_up(&NODES));
+        let mut comparison = StateComparison::default();
+        comparison.note(&view([20, 18, 19]), 3);
+        assert!(!comparison.caught_up(&NODES));
+        comparison.note(&view([23, 19, 20]), 3);
+        comparison.note(&view([25, 20, 22]), 3);
+        assert_eq!(comparison.compared(3), Some(20), "seen at different moments");
+        assert!(comparison.caught_up(&NODES));
     }
 
     #[test]
     fn comparison_with_a_node_at_index_0() {
-        let mut fresh = StateComparison::default();
-        fresh.note(&view([0, 0, 0]), 3);
+        let mut comparison = StateComparison::default();
+        comparison.note(&view([0, 0, 0]), 3);
         for index in [1, 20, 20] {
-            fresh.note(&view([index, 0, index]), 3);
+            comparison.note(&view([index, 0, index]), 3);
         }
-        assert_eq!(fresh.compared(3), None);
-        assert!(!fresh.caught_up(&NODES));
+        assert_eq!(comparison.compared(3), None);
+        assert!(!comparison.caught_up(&NODES));
     }
 
     /// Each row has a finding, its verdict, and the exit code of `up`.
     #[test]
     fn cluster_verdict_for_each_finding() {
         let fine = ComparisonResult { index: Some(5), caught_up: true, is_without_hashes: false };
-        let (apart, behind) =
-            (ComparisonResult { index: None, ..fine }, ComparisonResult::default());
+        let apart = ComparisonResult { index: None, ..fine };
+        let behind = ComparisonResult::default();
         let quiet = Summary::default();
         let crashed = Summary { crashes: 1, ..quiet.clone() };
         let hung = Summary { hung: 1, ..quiet.clone() };
         let diverged = Summary { diverged: 1, crashes: 1, ..quiet.clone() };
-        let (whole, late, stopped) = (Recovery::Healthy, Recovery::Late, Recovery::Unknown);
+        let whole = Recovery::Healthy;
+        let late = Recovery::Late;
+        let stopped = Recovery::Unknown;
         let table = [
             ("all is well", judge(&quiet, 0, whole, fine), 0),
             ("the nodes were never at one index", judge(&quiet, 0, whole, apart), 10),

@@ -14,6 +14,28 @@ use crate::observe::View;
 use crate::process::node_process::Exit;
 use crate::system::adapter::Change;
 
+/// The entries that all nodes must apply before the cluster is ready.
+#[derive(Default)]
+struct StartGoal {
+    /// The latest leader and its term.
+    leader: Option<(NodeId, u64)>,
+    /// The end of that leader's log when the leader was first seen. This includes the no-op entry
+    /// at the start of its term.
+    last_index: u64,
+}
+
+impl StartGoal {
+    /// Returns the index that the nodes must apply, or 0 if the view has no leader.
+    fn update(&mut self, view: &View) -> u64 {
+        let Some((leader, claim)) = view.leader() else { return 0 };
+        if self.leader != Some((leader, claim.term)) {
+            self.leader = Some((leader, claim.term));
+            self.last_index = claim.last_index;
+        }
+        self.last_index
+    }
+}
+
 impl Supervisor {
     /// Starts all nodes and waits until the cluster is ready: all nodes answer, agree on a leader,
     /// and have applied all entries that its log contained when it was first seen. `enough` may allow
@@ -48,7 +70,7 @@ impl Supervisor {
         // Node 0 stands for the leader of a system that does not report it.
         let (leader, term) = self.leader.unwrap_or((NodeId(0), 0));
         let term = self.shown_term(term);
-        self.cluster.set_ready((leader, term), problems)?;
+        self.cluster.set_ready(leader, term, problems)?;
         self.journal.restart_clock(Duration::ZERO);
         let took_us = micros(begun.elapsed());
         self.journal.record(&Event::Ready { took_us, node: leader.0, term });
@@ -68,9 +90,7 @@ impl Supervisor {
         observer.notify(Change::NodesStarted);
         let deadline =
             Instant::now() + system.file.own_timeout().unwrap_or(config.runner.ready_timeout);
-        // The leader, its term, and the end of its log when it was first seen. This includes the
-        // no-op entry at the start of its term.
-        let mut opening: Option<(NodeId, u64, u64)> = None;
+        let mut goal = StartGoal::default();
         loop {
             let view = self.poller.poll(LONG_TIME_LIMIT).await;
             self.check_identities(&view)?;
@@ -78,10 +98,7 @@ impl Supervisor {
                 self.record(&view, LONG_TIME_LIMIT).await;
             }
             let leader = view.leader().map(|(leader, claim)| (leader, claim.term));
-            let end = view.leader().map_or(0, |(leader, claim)| {
-                let known = opening.filter(|(id, term, _)| (*id, *term) == (leader, claim.term));
-                opening.insert(known.unwrap_or((leader, claim.term, claim.last_index))).2
-            });
+            let end = goal.update(&view);
             let has_caught_up = view.is_agreed() && end > 0 && view.short_of(end).is_empty();
             let has_leader = leader.is_some() || !system.file.reports_leader();
             if has_leader && observer.has_started(view.at, has_caught_up) {
@@ -122,7 +139,8 @@ impl Supervisor {
                 }
                 () = sleep(Duration::from_millis(20)) => (),
             }
-            // A node that has exited explains the errors of its client, so it was looked at first.
+            // The clients are checked after the exits, because the exit of a node explains the
+            // errors of its client.
             observer.check_clients()?;
         }
     }

@@ -83,8 +83,8 @@ impl Supervisor {
         self.sink.as_ref().is_some_and(|sink| sink.wants_messages())
     }
 
-    /// Records the result of a poll. Then asks the nodes for their traces, which so contain all steps up to this
-    /// result, and records what is new in the order of its times.
+    /// Records the result of a poll, and the new steps and messages in the order of their times.
+    /// The traces are requested after the poll, so they contain all steps that led to its result.
     pub(super) async fn record(&mut self, view: &View, time_limit: Duration) {
         let answers = self.poller.traces(view, self.shows_messages(), time_limit).await;
         let mut traces = Traces::new();
@@ -120,7 +120,10 @@ impl Supervisor {
     /// Writes buffered lines to the file. Returns the first error since the start.
     pub(crate) fn flush_states(&mut self) -> io::Result<()> {
         let Some(states) = &mut self.states else { return Ok(()) };
-        states.failed.take().map_or_else(|| states.file.flush().and(states.messages.flush()), Err)
+        if let Some(error) = states.failed.take() {
+            return Err(error);
+        }
+        states.file.flush().and(states.messages.flush())
     }
 
     /// Begins to send events and states to this sink.
