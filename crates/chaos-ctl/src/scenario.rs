@@ -74,7 +74,7 @@ struct EndedRun {
     results: Results,
     /// The absolute path of its directory.
     dir: PathBuf,
-    /// Has the output and the lock of the cluster.
+    /// Kept because it owns the output and the lock of the cluster.
     supervisor: Supervisor,
     /// The time from the end of the warm-up to the last recovery. `None` if the run ended early.
     lasted: Option<Duration>,
@@ -135,8 +135,11 @@ impl Run {
             check_dir(&self.dir.join(chaos_report::CALM_DIR), MARK, OTHER_DIR)?;
         }
         // A signal at any time of the run with faults must prevent the calm run.
-        let signals = self.against_calm.then(Signals::listen).transpose();
-        let signals = signals.context("could not listen for signals")?;
+        let signals = if self.against_calm {
+            Some(Signals::listen().context("could not listen for signals")?)
+        } else {
+            None
+        };
         let mut ended = Box::pin(self.execute(&self.scenario)).await?;
         if let Some(signals) = signals {
             Box::pin(self.compare_with_calm(&mut ended, signals)).await;
@@ -193,12 +196,13 @@ impl Run {
         let healed = engine.faults.end_all_faults().await;
         let acted = acted.and(healed);
         let since = SystemTime::now();
-        let (recovery, unable) = recover(&mut engine.faults, acted.as_ref().err()).await;
+        let (recovery, recovery_error) = recover(&mut engine.faults, acted.as_ref().err()).await;
         let debug_build =
             engine.faults.supervisor.observe().await.details().any(|(_, it)| it.debug_build);
-        let (clients, unreported) =
+        let (clients, client_error) =
             end_clients(&mut engine.faults, &mut engine.clients, recovery).await;
         engine.faults.capabilities.note_writes_outside_disks(since);
+
         let hashes = engine.faults.supervisor.compare(COMPARE_MAX).await;
         let observer = Arc::clone(&engine.faults.supervisor.poller().observer);
         let contents = observer.contents(&engine.faults.supervisor.members()).await;
@@ -211,6 +215,7 @@ impl Run {
             .context("could not write the states of the nodes");
         let ended_us = monotonic_us();
         let full_disk = check_space(dir).err();
+
         let leftovers = engine.faults.supervisor.stop("the scenario is over").await?;
         let cluster = engine.faults.supervisor.verdict(recovery, leftovers);
         engine.faults.stop_proxies().await;
@@ -218,7 +223,11 @@ impl Run {
         let not_written = not_written.map_err(Failure::from).and(self.write_executed(&engine, dir));
         let logs = read_logs(&engine.faults.supervisor);
         let not_written = not_written.err().map(|it| Failure { code: ProgramExit::Internal, ..it });
-        let halts = [acted.err(), unable, unreported, not_written].into_iter().flatten().collect();
+        let halts = [acted.err(), recovery_error, client_error, not_written]
+            .into_iter()
+            .flatten()
+            .collect();
+
         let run = RunDescription {
             scenario: self.scenario.clone(),
             seed: self.seed,
@@ -284,7 +293,8 @@ impl Run {
     }
 
     fn announce(&self, supervisor: &mut Supervisor, took: Duration) {
-        let (system, nodes) = (supervisor.cluster().system(), supervisor.members().len());
+        let system = supervisor.cluster().system();
+        let nodes = supervisor.members().len();
         let opening = Opening {
             scenario: &self.scenario,
             seed: self.seed,
@@ -299,10 +309,11 @@ impl Run {
     }
 }
 
-/// Computes the results, and tells the faults whose cost was not known during the run.
+/// Computes the results, and prints the faults whose cost was not known during the run.
 fn conclude(findings: Findings, engine: Engine, dir: &Path) -> EndedRun {
     let lasted = findings.halts.is_empty().then_some(engine.lasted);
-    let (results, mut supervisor) = (findings.conclude(dir), engine.faults.supervisor);
+    let results = findings.conclude(dir);
+    let mut supervisor = engine.faults.supervisor;
     for fault in results.faults.iter().filter(|fault| !engine.narrator.has_reported(fault)) {
         supervisor.journal().say(&fault_text::line(fault, engine.begun_us, TextWidth::of_stdout()));
     }
@@ -320,11 +331,14 @@ async fn recover(
         _ if file.own_timeout().is_none() => faults.recover().await,
         // With a wrong client or with damaged files, a cluster cannot recover, and is not to blame.
         Some(ProgramExit::Usage | ProgramExit::Internal) => Ok(Recovery::Unknown),
-        // The cluster has had its time already.
+        // The run has already waited for the whole timeout.
         Some(ProgramExit::NotRecovered) => faults.recover_within(Duration::ZERO).await,
         _ => faults.recover_within(file.timeout).await,
     };
-    recovery.map_or_else(|failure| (Recovery::Unknown, Some(failure)), |done| (done, None))
+    match recovery {
+        Ok(recovery) => (recovery, None),
+        Err(failure) => (Recovery::Unknown, Some(failure)),
+    }
 }
 
 /// Lets the clients read all keys back, and takes their reports. If this takes too long, the
@@ -339,18 +353,14 @@ async fn end_clients(
         clients.abort_store_load();
     }
     clients.finish();
+    let has_no_logs =
+        faults.capabilities.system.adapter().cannot_check(CheckId::LogsAgree).is_some();
     let reading = async {
         loop {
             match faults.drive(clients.ended()).await {
                 // Without the Raft logs, only the remaining nodes can show lost writes.
                 Ok(EndReason::GaveUp)
-                    if faults
-                        .capabilities
-                        .system
-                        .adapter()
-                        .cannot_check(CheckId::LogsAgree)
-                        .is_some()
-                        && faults.supervisor.go_on_without_crashed_nodes() => {}
+                    if has_no_logs && faults.supervisor.go_on_without_crashed_nodes() => {}
                 ended => return ended,
             }
         }
@@ -369,7 +379,8 @@ async fn end_clients(
         }
     };
     clients.kill().await;
-    (clients.results().0, Some(failure))
+    let (results, _) = clients.results();
+    (results, Some(failure))
 }
 
 /// The faults that follow from a seed, as lines of text.
@@ -379,7 +390,8 @@ pub(crate) fn plan_lines(scenario: &Scenario, seed: u64, most: usize) -> Vec<Str
         let target = draw.fault.target().map(|target| target.pick(0).to_string());
         let lasts =
             draw.fault.lasts().map(|range| format!("for {}", HumanMicros(micros(range.max()))));
-        let (kind, target) = (draw.fault.kind(), target.unwrap_or_default());
+        let kind = draw.fault.kind();
+        let target = target.unwrap_or_default();
         let text = format!("{when:<28}  {kind:<12} {target:<10} {}", lasts.unwrap_or_default());
         text.trim_end().to_owned()
     };

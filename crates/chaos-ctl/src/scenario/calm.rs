@@ -34,7 +34,8 @@ impl Run {
     }
 
     async fn run_calm(&self, chaos: &mut EndedRun, lasted: Duration) -> Result<Results, Failure> {
-        // If this program is killed during the calm run, the findings so far stay, and are no pass.
+        // Save the findings first, in case this program is killed during the calm run. Their
+        // verdict is at best inconclusive.
         let mut so_far = chaos.results.clone();
         add_calm(&mut so_far, Err(Failure::new(ProgramExit::Inconclusive, "it has not ended")));
         let not_written = |failure| Failure { code: ProgramExit::Internal, ..failure };

@@ -114,7 +114,9 @@ impl Run {
             return Err(Failure::usage(what).hint(format!("{}; {LOAD_HINT}", logs_hint(faults))));
         }
         let (results, failure) = end_clients(faults, &mut clients, Recovery::Healthy).await;
-        failure.map_or(Ok(()), Err)?;
+        if let Some(failure) = failure {
+            return Err(failure);
+        }
         let reports: Vec<_> = results.registers.iter().chain(&results.lists).collect();
         if let Some(report) = reports.iter().find(|report| report.ok == 0) {
             let error = report.messages.first().map_or("no answer came", String::as_str);
@@ -207,6 +209,8 @@ fn check_data(faults: &FaultInjector, has_synced: bool, since: SystemTime) -> Re
         None if !system.file.client.is_from_user() => say("ok", "the nodes have their files"),
         None => say("note", "the nodes write files in $DATA, but did not sync them meanwhile"),
     }
-    system.write_outside_data(since).inspect(|text| say("note", text));
+    if let Some(text) = system.write_outside_data(since) {
+        say("note", &text);
+    }
     Ok(())
 }

@@ -25,10 +25,17 @@ use crate::verdict::findings::ClientResults;
 #[derive(Debug)]
 pub(crate) struct Clients {
     /// The bench of the shared keys.
-    registers: Option<(Bench, PathBuf)>,
+    registers: Option<RunningBench>,
     /// The bench whose writes are read back.
-    lists: (Bench, PathBuf),
+    lists: RunningBench,
     store: Option<StoreLoad>,
+}
+
+#[derive(Debug)]
+struct RunningBench {
+    bench: Bench,
+    /// The path of the bench's report and log, without the extension.
+    files: PathBuf,
 }
 
 /// The options of the clients.
@@ -58,14 +65,23 @@ impl ClientSetup {
         std::fs::create_dir_all(dir).map_err(|error| {
             Failure::usage(format!("could not create {}: {error}", dir.display()))
         })?;
-        let (cluster, members) = (supervisor.cluster(), supervisor.members());
-        let (config, system) = (cluster.config(), cluster.system());
-        let store = system.adapter().store();
-        let store = store.map(|it| {
-            StoreLoad::start(it, config, &members, self.seed, run_dir, self.answers_within)
-        });
-        let (store, target) =
-            (store.transpose()?, system.file.adapter().bench_args(system, config)?);
+        let cluster = supervisor.cluster();
+        let members = supervisor.members();
+        let config = cluster.config();
+        let system = cluster.system();
+        let store = match system.adapter().store() {
+            Some(promises) => Some(StoreLoad::start(
+                promises,
+                config,
+                &members,
+                self.seed,
+                run_dir,
+                self.answers_within,
+            )?),
+            None => None,
+        };
+
+        let target = system.file.adapter().bench_args(system, config)?;
         let start = async |name: &str, concurrency: usize, args: Vec<OsString>| {
             let load = Load {
                 client: self.program.clone(),
@@ -76,7 +92,8 @@ impl ClientSetup {
                 more: [args, target.clone()].concat(),
             };
             let files = dir.join(name);
-            Ok::<_, Failure>((load.start(cluster.spawner(), None, &files).await?, files))
+            let bench = load.start(cluster.spawner(), None, &files).await?;
+            Ok::<_, Failure>(RunningBench { bench, files })
         };
         let benches = system.adapter().benches(&system.file, &self.plan, members.len());
         if system.offers(Operation::Append) {
@@ -93,7 +110,7 @@ impl ClientSetup {
         match start("lists", benches.traced_workers, args.chain(self.pace(1)).collect()).await {
             Ok(lists) => Ok(Clients { registers: Some(registers), lists, store }),
             Err(failure) => {
-                registers.0.kill().await;
+                registers.bench.kill().await;
                 Err(failure)
             }
         }
@@ -110,22 +127,26 @@ impl ClientSetup {
     }
 
     fn history(&self) -> Vec<OsString> {
-        let [history, out] = ["history.jsonl", "bench"].map(|name| self.dir.join(name).into());
+        let history = self.dir.join("history.jsonl").into();
+        let out = self.dir.join("bench").into();
         vec!["--history".into(), history, "--out".into(), out]
     }
 
-    /// The seed of the bench with this number, its half of the rate, and the rests.
+    /// The arguments for the bench with this number: its seed, its half of the rate, and `--rests`.
     fn pace(&self, bench: u64) -> Vec<OsString> {
-        let seed = ("--seed", self.seed.wrapping_add(bench));
-        let rate = self.plan.rate.map(|rate| ("--rate", (rate.0 / 2).max(1)));
-        let options = [seed].into_iter().chain(rate);
-        let args = options.flat_map(|(option, value)| [option.into(), value.to_string().into()]);
-        args.chain(self.plan.rests.then(|| "--rests".into())).collect()
+        let mut args = vec!["--seed".into(), self.seed.wrapping_add(bench).to_string().into()];
+        if let Some(rate) = self.plan.rate {
+            args.extend(["--rate".into(), (rate.0 / 2).max(1).to_string().into()]);
+        }
+        if self.plan.rests {
+            args.push("--rests".into());
+        }
+        args
     }
 }
 
 impl Clients {
-    fn each(&mut self) -> impl Iterator<Item = &mut (Bench, PathBuf)> {
+    fn each(&mut self) -> impl Iterator<Item = &mut RunningBench> {
         self.registers.iter_mut().chain([&mut self.lists])
     }
 
@@ -136,19 +157,19 @@ impl Clients {
 
     /// The log of the list client, whose pauses decide what a fault cost.
     pub(crate) fn list_log(&self) -> PathBuf {
-        self.lists.1.with_extension("log")
+        self.lists.files.with_extension("log")
     }
 
     /// Whether a bench still starts its clients, and has sent no load yet.
     pub(crate) fn are_starting(&mut self) -> bool {
-        self.each().any(|(bench, files)| {
+        self.each().any(|RunningBench { bench, files }| {
             !bench.has_ended() && !LiveGaps::open(&files.with_extension("log")).read()
         })
     }
 
     /// The pid of the list client.
     pub(crate) fn list_pid(&self) -> Option<i32> {
-        self.lists.0.pid()
+        self.lists.bench.pid()
     }
 
     /// Lets the [`StoreLoad`] begin its calls.
@@ -168,18 +189,23 @@ impl Clients {
 
     /// The error if a bench has exited. No bench exits by itself.
     pub(crate) fn failure(&mut self) -> Option<Failure> {
-        self.each().find_map(|(bench, files)| bench.has_ended().then(|| bench.failure(files))?)
+        for RunningBench { bench, files } in self.each() {
+            if bench.has_ended() {
+                return bench.failure(files);
+            }
+        }
+        None
     }
 
     /// Asks all clients to start no more operations, and to report.
     pub(crate) fn finish(&mut self) {
-        self.each().for_each(|(bench, _)| bench.finish());
+        self.each().for_each(|it| it.bench.finish());
         self.store.iter().for_each(StoreLoad::finish);
     }
 
     /// Waits until all clients have ended.
     pub(crate) async fn ended(&mut self) {
-        for (bench, _) in self.each() {
+        for RunningBench { bench, .. } in self.each() {
             if !bench.has_ended() {
                 bench.ended().await;
             }
@@ -191,7 +217,7 @@ impl Clients {
 
     /// Kills all clients. The processes write no report.
     pub(crate) async fn kill(&mut self) {
-        for (bench, _) in self.each() {
+        for RunningBench { bench, .. } in self.each() {
             bench.kill().await;
         }
         if let Some(store) = &mut self.store {
@@ -203,7 +229,7 @@ impl Clients {
     /// The reports of the clients. If a report is missing, also the reason. Writes the history of
     /// the store's load.
     pub(crate) fn results(&self) -> (ClientResults, Option<Failure>) {
-        let result = |(bench, files): &(Bench, PathBuf)| match bench.result(files) {
+        let result = |it: &RunningBench| match it.bench.result(&it.files) {
             Ok(report) => (Some(report), None),
             Err(failure) => (None, Some(failure)),
         };

@@ -8,6 +8,7 @@ use crate::observe::View;
 /// How many elections each process has started, by cause.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ElectionCounts {
+    /// For each node id and pid, the counts in the order of [`CAUSES`].
     nodes: BTreeMap<(NodeId, u64), [u64; 3]>,
 }
 

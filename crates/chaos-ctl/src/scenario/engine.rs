@@ -47,6 +47,7 @@ pub(crate) struct Engine {
     scenario: Scenario,
     plan: Plan,
     scheduled: VecDeque<Draw>,
+    /// The next random fault, and when it is due.
     next: Option<(Instant, Draw)>,
     /// The rest of the sequence that has begun. Other faults wait for it.
     sequence: Option<Sequence>,
@@ -111,7 +112,8 @@ impl Engine {
         }
         self.warm_up().await?;
         if self.faults.capabilities.system.adapter().warm_up() == WarmUp::Answers {
-            // A bench first starts its clients. Its findings and the faults should use one clock.
+            // The load begins only when the bench has started its clients. Count the times of the
+            // faults from that moment, as the bench does for its findings.
             self.begun_us = self.narrator.load_begun_us().unwrap_or(self.begun_us);
             let since = Duration::from_micros(monotonic_us().saturating_sub(self.begun_us));
             self.faults.supervisor.journal().restart_clock(since);
@@ -130,10 +132,11 @@ impl Engine {
             self.begin_what_is_due().await?;
             if self.is_done() {
                 self.settle().await?;
-                return self.completion.take().unwrap_or(Ok(())).map_err(|why| {
+                if let Some(Err(why)) = self.completion.take() {
                     let what = format!("no sequence reached its last step: {why}");
-                    Failure::new(ProgramExit::Inconclusive, what)
-                });
+                    return Err(Failure::new(ProgramExit::Inconclusive, what));
+                }
+                return Ok(());
             }
             let wake = self.next_wake();
             let ending = self.faults.drive(sleep_until(wake.into())).await?;
@@ -151,7 +154,8 @@ impl Engine {
         while Instant::now() < deadline && !self.is_warm(before).await {
             self.pass(Duration::from_millis(100)).await?;
         }
-        // The checks for enough load do not count this load, so it must not take a slow cluster's time.
+        // The store load begins only now. The checks for enough load do not count its calls, so it
+        // must not compete with the benches during the warm-up of a slow cluster.
         self.clients.begin_store_load(self.begun_us);
         self.pass(ends.saturating_duration_since(Instant::now())).await
     }
@@ -190,6 +194,7 @@ impl Engine {
         self.go_on(ending)
     }
 
+    /// Returns an error if the run cannot continue.
     fn go_on(&mut self, ending: EndReason) -> Result<(), Failure> {
         match ending {
             EndReason::Stopped(_) => Err(self.faults.supervisor.stopped_early("interrupted")),
@@ -283,7 +288,9 @@ impl Engine {
     async fn begin_what_is_due(&mut self) -> Result<(), Failure> {
         self.continue_sequence().await?;
         let now = Instant::now();
-        while let Some(draw) = self.scheduled.front().filter(|_| self.sequence.is_none()).cloned() {
+        while self.sequence.is_none()
+            && let Some(draw) = self.scheduled.front().cloned()
+        {
             let due = self.zero + draw.delay;
             if now < due || !self.attempt(&draw, due).await? {
                 break;
@@ -293,6 +300,11 @@ impl Engine {
         if self.sequence.is_some() {
             return Ok(());
         }
+        self.begin_random_if_due(now).await
+    }
+
+    /// Draws the next random fault when the scenario allows one, and begins it after its delay.
+    async fn begin_random_if_due(&mut self, now: Instant) -> Result<(), Failure> {
         let overlap = !self.scenario.guards.healthy_first;
         let over = self.scenario.duration.is_some_and(|lasts| lasts.0 <= self.zero.elapsed());
         let idle = self.faults.is_idle() && !self.faults.has_removed_nodes();
@@ -310,6 +322,7 @@ impl Engine {
                 return Err(self.not_recovered());
             }
         }
+
         let Some((due, draw)) = self.next.take_if(|(due, _)| *due <= now) else { return Ok(()) };
         if over {
             return Ok(());
@@ -317,7 +330,7 @@ impl Engine {
         if !overlap && !healthy {
             self.next = Some((now + AGAIN, draw));
         } else if !self.attempt(&draw, due).await? {
-            // The fault keeps its time, from which the limit for the guards counts.
+            // The fault keeps its due time, because `TIME_LIMIT` counts from there.
             self.next = Some((due, draw));
         }
         Ok(())
@@ -355,13 +368,20 @@ impl Engine {
 
     /// Records a fault that begins now. A further step of a sequence keeps its event.
     fn note_executed(&mut self, draw: &Draw) {
-        let (until, fault, after) = (draw.until, draw.fault.clone(), draw.after);
-        let step = Step { weight: 1, at: None, until, fault, then: Vec::new(), after, wait: None };
-        match self.executed.last_mut().filter(|_| self.sequence.is_some()) {
-            Some(first) => {
+        let step = Step {
+            weight: 1,
+            at: None,
+            until: draw.until,
+            fault: draw.fault.clone(),
+            then: Vec::new(),
+            after: draw.after,
+            wait: None,
+        };
+        match self.executed.last_mut() {
+            Some(first) if self.sequence.is_some() => {
                 first.then.push(Step { wait: Some(DurationRange::exactly(draw.delay)), ..step });
             }
-            None => self.executed.push(Step { at: Some(self.zero.elapsed()), ..step }),
+            _ => self.executed.push(Step { at: Some(self.zero.elapsed()), ..step }),
         }
     }
 
@@ -388,11 +408,13 @@ impl Engine {
         if !allowed && Instant::now() <= due + TIME_LIMIT {
             return Ok(false);
         }
+
         let takes_leader = leader.is_some_and(|(leader, _)| nodes.contains(&leader))
             && draw.fault.takes_down()
             && draw.fault.kind() != FaultKind::Partition;
         let mut record = FaultRecord::new(Some(self.begun), draw.fault.kind(), nodes.clone());
-        (record.leader_hit, record.before) = (takes_leader, leader);
+        record.leader_hit = takes_leader;
+        record.before = leader;
         record.has_terms = self.faults.supervisor.has_terms();
         if wants_snapshot && draw.until.is_none() {
             record.doubt = Some("the nodes do not report whether one needs a snapshot".to_owned());
@@ -403,6 +425,7 @@ impl Engine {
             self.skip(record, "the guards did not allow it".to_owned());
             return Ok(true);
         }
+
         note_next_fault(self.faults.records());
         self.elections = ElectionCounts::of(&view);
         let aimed = draw.fault.clone().with_target(Target::Nodes(nodes).into());

@@ -25,7 +25,8 @@ impl Opening<'_> {
     pub(super) fn text(&self, width: TextWidth) -> String {
         let Self { scenario, seed, nodes, program, took_us, leader, load } = self;
         let Scenario { name, shows, .. } = scenario;
-        let (nodes, program) = (counted(*nodes, "node"), program.display());
+        let nodes = counted(*nodes, "node");
+        let program = program.display();
         let took = HumanMicros(*took_us);
         let leader = match leader {
             None => String::new(),

@@ -25,7 +25,8 @@ use crate::process::signals::Signals;
 use crate::system::{Promise, SystemFile, quoted};
 use crate::verdict::text::finding_text;
 
-/// After this part of its time, a search tries losses that only POSIX allows.
+/// After this fraction of its time, a search uses `strict_renames`: power losses then also undo
+/// changes of directories, as POSIX allows.
 const STRICT_FROM: f64 = 0.8;
 
 /// The options of a search.
@@ -105,7 +106,8 @@ impl RunningSearch {
         }
     }
 
-    /// A wrong client or a failure of the laboratory would fail every further run, too.
+    /// Whether the search must end. A wrong client or a failure of the laboratory would fail every
+    /// further run, too.
     fn is_over(&self) -> bool {
         let has_no_time = self.table.runs() > 0 && self.search.lasts <= self.begun.elapsed();
         let must_stop =
@@ -121,6 +123,7 @@ impl RunningSearch {
     ) -> Option<Scenario> {
         let can_run =
             |it: &&Scenario| !(self.refuses_disk_filter && it.requires(Requirement::Disk));
+        // `order` is endless, so at least one scenario must be able to run.
         all.iter().find(can_run)?;
         let is_late = self.search.lasts.mul_f64(STRICT_FROM) <= self.begun.elapsed();
         let is_strict = is_late && !self.table.lacks_proof_of(Promise::Durable);
@@ -153,8 +156,8 @@ impl RunningSearch {
         let is_failed_start =
             |failure: &Failure| matches!(failure.code, ProgramExit::Usage | ProgramExit::NotReady);
         let mut ended = Box::pin(run.execute(scenario)).await;
-        if let Some(failure) =
-            ended.as_ref().err().map(|it| &it.failure).filter(|it| is_failed_start(it))
+        if let Err(StartError { failure, .. }) = &ended
+            && is_failed_start(failure)
         {
             let error = failure.error.lines().next().unwrap_or_default();
             let text = format!("{} did not start, and is repeated: {error}", scenario.name);

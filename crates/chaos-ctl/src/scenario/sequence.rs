@@ -24,7 +24,7 @@ pub(super) struct Sequence {
     applied: u64,
     /// When the event of the next step was seen.
     event: Option<Instant>,
-    /// When a fault ends without which the further steps would test nothing.
+    /// The end of an earlier fault that the further steps need. After it, they would test nothing.
     deadline: Option<Instant>,
 }
 
@@ -54,7 +54,9 @@ impl Sequence {
     /// Looks for the event of the next step.
     pub(super) async fn look(&mut self, faults: &mut FaultInjector) -> NextStep {
         let draw = self.steps[0].clone();
-        if let Some(trigger) = draw.after.filter(|_| self.event.is_none()) {
+        if self.event.is_none()
+            && let Some(trigger) = draw.after
+        {
             if trigger != Trigger::Sync && !faults.capabilities.system.file.reports_leader() {
                 return NextStep::Skipped(draw, "the client has no `status`".to_owned());
             }
@@ -88,7 +90,7 @@ impl Sequence {
                 self.applied = applied(faults);
                 false
             }
-            // Without an applied index in the status, the election must do.
+            // Without an applied index in the status, the election counts as the event.
             Trigger::FirstCommit => self.applied < applied(faults) || self.applied == 0,
             Trigger::Sync => {
                 let now = syncs(faults);

@@ -70,7 +70,8 @@ impl Run {
 
     /// Does everything before the start of the nodes.
     async fn prepare(&self, prepared_for: &Scenario) -> Result<StartedRun, Failure> {
-        let (ids, nodes) = (highest_id(prepared_for, &self.system), prepared_for.nodes);
+        let ids = highest_id(prepared_for, &self.system);
+        let nodes = prepared_for.nodes;
         let dir = std::path::absolute(&self.dir).context("there is no current directory")?;
         self.check_system_is_outside(&dir)?;
         let new_files = self.new_files(&dir);
@@ -83,7 +84,8 @@ impl Run {
         std::fs::create_dir_all(&dir).map_err(|error| {
             Failure::usage(format!("could not create {}: {error}", dir.display()))
         })?;
-        let lock = self.config.as_ref().map(|_| lock_run_dir(&dir, &config)).transpose()?.flatten();
+        let lock = if self.config.is_some() { lock_run_dir(&dir, &config)? } else { None };
+
         let mut system = System::new(self.system.clone(), &config, self.bin.as_deref())?;
         system.snapshot_entries = self.scenario.snapshot.0;
         let mut capabilities =
@@ -95,6 +97,7 @@ impl Run {
         let setup = self.cluster_setup(&capabilities);
         let mut supervisor = Supervisor::prepare(config, &setup, self.output).await?;
         supervisor.journal().need_output();
+
         // From here on, this run can begin. Before, the files of an earlier run in the directory
         // stay intact.
         new_files.into_iter().for_each(NewFiles::keep);
@@ -174,7 +177,8 @@ impl Run {
     fn write_cluster_file(&self, ids: u16) -> Result<ClusterSpec, Failure> {
         let nodes = (1..=self.scenario.nodes).map(|id| format!("{{id: {id}}}"));
         let nodes = nodes.collect::<Vec<_>>().join(", ");
-        let (entries, trailing) = (self.scenario.snapshot.0, self.scenario.snapshot.0 / 10);
+        let entries = self.scenario.snapshot.0;
+        let trailing = entries / 10;
         // The snapshot thresholds are reached within seconds. So nodes recover both from snapshots
         // and from the log, and old log is dropped during the run. All other settings have their
         // defaults. Other systems get the time of their file for a start and for a stop.
@@ -238,8 +242,8 @@ fn begin_events(supervisor: &mut Supervisor, dir: &Path) -> Result<(), Failure> 
     let same = real(supervisor.cluster().run_dir().dir()) == real(dir);
     let path = dir.join("events.jsonl");
     let journal = supervisor.journal();
-    if same { journal.clear() } else { journal.copy_to(&path) }
-        .map_err(|error| Failure::usage(format!("could not write {}: {error}", path.display())))
+    let begun = if same { journal.clear() } else { journal.copy_to(&path) };
+    begun.map_err(|error| Failure::usage(format!("could not write {}: {error}", path.display())))
 }
 
 /// Locks the directory for a run on an existing cluster, so that no other run uses it at the same

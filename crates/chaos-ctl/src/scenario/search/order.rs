@@ -106,6 +106,8 @@ fn short_form(
         }
         system.cannot_take(step).or(system.adapter().cannot_search(&step.fault, nodes))
     };
+
+    // Drop the random steps that the system cannot take, unless the scenario needs them.
     let needed = &scenario.needs.faults;
     if let Some(random) = &mut scenario.random {
         let is_needed = |step: &Step| {
@@ -128,6 +130,7 @@ fn short_form(
     if scenario.nodes < 3 && needs_peers || scenario.check_changed().is_err() {
         return Err("the system has fewer than three nodes");
     }
+
     shorten(&mut scenario);
     // A slow cluster is no violation.
     scenario.expect = Expect::default();

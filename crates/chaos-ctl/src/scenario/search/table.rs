@@ -93,10 +93,11 @@ impl Table {
         row.faults += results.faults.iter().filter(|fault| fault.took_effect()).count();
         row.operations +=
             results.registers.iter().chain(&results.lists).map(|it| it.ok).sum::<u64>();
-        let failed = results.checks.iter().filter(|check| check.verdict == CheckResult::Fail);
-        for check in failed.filter(|_| ProgramExit::Interrupted < results.exit) {
-            self.failed.insert(check.id.title());
-            self.unproven.retain(|promise| promise.check() != check.id);
+        if ProgramExit::Interrupted < results.exit {
+            for check in results.checks.iter().filter(|check| check.verdict == CheckResult::Fail) {
+                self.failed.insert(check.id.title());
+                self.unproven.retain(|promise| promise.check() != check.id);
+            }
         }
         if results.exit != ProgramExit::Done {
             return;
@@ -104,9 +105,12 @@ impl Table {
         self.unproven.retain(|promise| !has_fault_for(*promise, results));
         let is_about_run = |id| matches!(id, CheckId::FaultsTookEffect | CheckId::EnoughLoad);
         for check in results.checks.iter().filter(|check| !is_about_run(check.id)) {
-            let (title, why) = (check.id.title(), &check.evidence);
+            let title = check.id.title();
+            let why = &check.evidence;
             match check.verdict {
-                CheckResult::Pass => drop(self.passed.insert(title)),
+                CheckResult::Pass => {
+                    self.passed.insert(title);
+                }
                 CheckResult::NotExercised => {
                     self.untested.entry(title).or_insert(why.clone());
                 }
@@ -157,7 +161,9 @@ impl Table {
         for (what, why) in self.not_tested() {
             reasons.entry(why).or_default().push(what);
         }
-        lines.extend((!reasons.is_empty()).then(|| "\nnot tested".to_owned()));
+        if !reasons.is_empty() {
+            lines.push("\nnot tested".to_owned());
+        }
         lines.extend(
             reasons.iter().map(|(why, all)| width.fold(&format!("  {}: {why}", all.join(", ")), 4)),
         );
@@ -220,7 +226,8 @@ pub(super) fn progress(
         ProgramExit::Inconclusive => format!(": {}", results.why),
         _ => String::new(),
     };
-    let (scenario, verdict) = (&results.scenario, headline(results.exit));
+    let scenario = &results.scenario;
+    let verdict = headline(results.exit);
     timed(at, &format!("{verdict}  {scenario}{strict}{why}"), width)
 }
 
