@@ -1,4 +1,8 @@
 //! Judges a run from its evidence and its files: checks, their results, and the verdict.
+//!
+//! `findings.rs` holds the evidence. `checks.rs` turns the evidence into checks, and `conclude.rs`
+//! takes the most serious result as the verdict. A check with an unknown result keeps the run from
+//! passing. `recheck.rs` repeats the checks from the files of a saved run.
 
 pub(crate) mod calm;
 pub(crate) mod check_text;

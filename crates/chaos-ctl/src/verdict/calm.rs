@@ -12,7 +12,7 @@ pub(crate) fn add_calm(results: &mut Results, calm: Result<Results, Failure>) {
         Ok(calm) => (calm.exit, calm.why.clone()),
         Err(failure) => (failure.code, failure.error.clone()),
     };
-    // Any other doubt says more than a doubt about the speed.
+    // If both runs are inconclusive, the calm run's reason replaces a mere doubt about the speed.
     if results.exit < code || results.exit == code && results.is_speed_open {
         results.set_verdict(code, format!("calm run: {evidence}"));
         results.is_speed_open = false;

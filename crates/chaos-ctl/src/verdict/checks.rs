@@ -5,10 +5,10 @@ use std::path::Path;
 
 use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::load_report::{LoadReport, Verification, VerifyResult};
-use chaos_files::outage::Spread;
 use chaos_files::states::{Role, StateLine};
 use raft_console::units::HumanDuration;
 
+use super::fault_results::PauseSpreads;
 use super::findings::{Evidence, NO_FAULTS, RunDescription, WRITES_MIN};
 use super::history::CheckedHistory;
 use super::logs::Logs;
@@ -20,7 +20,7 @@ use crate::system::adapter::Leaders;
 use crate::system::benches::APPEND_TO_LISTS;
 
 /// All checks, the most important first.
-pub(super) fn all(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) -> Vec<Check> {
+pub(super) fn all(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Vec<Check> {
     let mut checks = vec![
         linearizable(evidence),
         nothing_lost(evidence),
@@ -52,11 +52,11 @@ fn linearizable(evidence: &Evidence<'_>) -> Check {
         (_, Some(Verification::Done(found))) if found.wrong_reads > 0 => {
             let reads = counted(found.wrong_reads, "final read");
             // The findings begin with the writes that are lost or wrong, which another check shows.
-            let example = found
-                .findings
-                .first()
-                .filter(|_| found.lost + found.unexpected + found.applied_twice == 0);
-            let example = example.map(|it| format!(": {it}")).unwrap_or_default();
+            let has_wrong_writes = found.lost + found.unexpected + found.applied_twice > 0;
+            let example = match found.findings.first() {
+                Some(finding) if !has_wrong_writes => format!(": {finding}"),
+                _ => String::new(),
+            };
             (CheckResult::Fail, format!("{reads} missed an acknowledged write{example}"))
         }
         (CheckedHistory::Missing(why), _) => (CheckResult::Unknown, why.clone()),
@@ -86,24 +86,22 @@ pub(super) fn lost_of(verify: Option<&Verification>) -> Check {
     let (verdict, evidence) = match verify {
         Some(Verification::Done(found)) => {
             let VerifyResult { checked, lost, applied_twice, unexpected, findings, .. } = found;
-            let bad = lost + unexpected > 0;
-            let words = if bad {
+            if lost + unexpected > 0 {
                 let first = findings.first().map_or("", String::as_str);
                 let others = [(applied_twice, "applied twice"), (unexpected, "other errors")];
                 let others = others.iter().filter(|(count, _)| **count > 0);
                 let others = others.map(|(count, what)| format!(", {count} {what}"));
                 let lost = counted(*lost, "acknowledged write");
-                format!("{lost} lost{}: {first}", others.collect::<Vec<_>>().concat())
+                let others: String = others.collect();
+                (CheckResult::Fail, format!("{lost} lost{others}: {first}"))
             } else if *checked < WRITES_MIN {
-                format!(
+                let words = format!(
                     "0 of {checked} acknowledged writes lost, but a pass needs {WRITES_MIN} writes"
-                )
+                );
+                (CheckResult::Unknown, words)
             } else {
-                format!("0 of {} acknowledged writes lost", grouped(*checked))
-            };
-            let enough =
-                if *checked < WRITES_MIN { CheckResult::Unknown } else { CheckResult::Pass };
-            (if bad { CheckResult::Fail } else { enough }, words)
+                (CheckResult::Pass, format!("0 of {} acknowledged writes lost", grouped(*checked)))
+            }
         }
         Some(Verification::Undone(error)) => {
             (CheckResult::Unknown, format!("the writes could not be read back: {error}"))
@@ -143,7 +141,8 @@ pub(super) fn twice_of(verify: Option<&Verification>, retries: u64) -> Check {
 }
 
 fn one_leader(evidence: &Evidence<'_>) -> Check {
-    let (run, id) = (&evidence.findings.run, CheckId::OneLeader);
+    let run = &evidence.findings.run;
+    let id = CheckId::OneLeader;
     if !run.has_terms {
         return not_exercised(id, "the client reports no `term`");
     }
@@ -176,7 +175,8 @@ pub(super) fn one_leader_of(dir: &Path) -> Check {
             (CheckResult::Unknown, "no node reported that it was leader".to_owned())
         }
         None => {
-            let (terms, answers) = (counted(leaders.len(), "term"), counted(answers, "answer"));
+            let terms = counted(leaders.len(), "term");
+            let answers = counted(answers, "answer");
             (CheckResult::Pass, format!("{terms} with one leader each, in {answers}"))
         }
     };
@@ -194,7 +194,8 @@ pub(super) struct SeenLeaders {
 
 impl SeenLeaders {
     pub(super) fn read(dir: &Path) -> Result<Self, String> {
-        let (path, mut seen) = (dir.join("states.jsonl"), Self::default());
+        let path = dir.join("states.jsonl");
+        let mut seen = Self::default();
         let with_path = |error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
         let file = std::fs::File::open(&path).map_err(|error| with_path(&error))?;
         for line in BufReader::new(file).lines() {
@@ -208,7 +209,9 @@ impl SeenLeaders {
             if state.role == Role::Leader {
                 let nodes = seen.leaders.entry(state.term).or_default();
                 nodes.insert(state.node);
-                seen.second_us = seen.second_us.or((nodes.len() > 1).then_some(state.mono_us));
+                if nodes.len() > 1 {
+                    seen.second_us.get_or_insert(state.mono_us);
+                }
             }
         }
         Ok(seen)
@@ -218,7 +221,8 @@ impl SeenLeaders {
 /// The failed result if a term has several leaders.
 fn two_leaders(leaders: &Leaders) -> Option<(CheckResult, String)> {
     let (term, nodes) = leaders.iter().find(|(_, nodes)| nodes.len() > 1)?;
-    let (one, other) = (nodes.first()?, nodes.last()?);
+    let one = nodes.first()?;
+    let other = nodes.last()?;
     Some((CheckResult::Fail, format!("n{one} and n{other} were both leaders in term {term}")))
 }
 
@@ -239,10 +243,12 @@ fn equal_states(evidence: &Evidence<'_>) -> Check {
     let keys =
         contents_read.first().and_then(|read| read.as_ref().ok()).map_or(0, |content| content.keys);
     let compared = findings.hashes.is_equal();
-    let read = match differ {
-        _ if unread.is_some() || contents_read.is_empty() => ContentComparison::NotAll,
-        true => ContentComparison::Differ,
-        false => ContentComparison::Alike,
+    let read = if unread.is_some() || contents_read.is_empty() {
+        ContentComparison::NotAll
+    } else if differ {
+        ContentComparison::Differ
+    } else {
+        ContentComparison::Alike
     };
     let verdict = alike(findings.cluster, compared, read);
     let contents = match unread {
@@ -256,7 +262,8 @@ fn equal_states(evidence: &Evidence<'_>) -> Check {
 
 /// The check for equal states, if only the hashes of the nodes are known.
 fn equal_hashes(evidence: &Evidence<'_>) -> Check {
-    let (findings, id) = (evidence.findings, CheckId::EqualStates);
+    let findings = evidence.findings;
+    let id = CheckId::EqualStates;
     let verdict = match findings.hashes {
         HashComparison::NotReported => {
             return not_exercised(id, "the client reports no `applied` and `hash`");
@@ -305,7 +312,8 @@ pub(super) fn logs_agree_of(logs: &Logs) -> Check {
             (CheckResult::Unknown, "the logs have no common index".to_owned())
         }
         (None, None) => {
-            let (agree, found) = (grouped(logs.agree), grouped(logs.found));
+            let agree = grouped(logs.agree);
+            let found = grouped(logs.found);
             // The log of a node that has just taken a snapshot may be empty.
             let nodes = logs.nodes.values().filter(|bounds| **bounds != (0, 0)).count();
             (
@@ -343,7 +351,7 @@ fn recovered(evidence: &Evidence<'_>) -> Check {
     let halted = |code| evidence.findings.halts.iter().any(|halt| halt.code == code);
     let late =
         evidence.findings.cluster == ProgramExit::NotRecovered || halted(ProgramExit::NotRecovered);
-    let times: Vec<u64> = evidence.faults.iter().filter_map(|line| line.whole_us).collect();
+    let times: Vec<u64> = evidence.faults.iter().filter_map(|fault| fault.whole_us).collect();
     let run = &evidence.findings.run;
     let bound =
         run.scenario.expect.recovered_within.filter(|_| run.system.file.own_timeout().is_none());

@@ -9,6 +9,7 @@ use chaos_files::outage::{Pauses, Spread};
 use chaos_files::results::{Results, SCHEMA};
 use serde_json::Value;
 
+use super::fault_results::PauseSpreads;
 use super::findings::{Evidence, Findings, RunDescription};
 use super::history::{self, CheckedHistory};
 use super::store::StoreVerdict;
@@ -27,21 +28,24 @@ impl Findings {
         {
             entries.look_up(history, logs);
         }
+
         let write_pauses = self.clients.lists.as_ref().map(Pauses::of);
-        let lines = fault_results::of(&self.records, write_pauses.as_ref());
+        let faults = fault_results::of(&self.records, write_pauses.as_ref());
         let effective: Vec<&FaultResult> =
-            lines.iter().filter(|line| line.has_evidence()).collect();
-        let on_leader = || effective.iter().copied().filter(|line| line.leader_hit);
+            faults.iter().filter(|fault| fault.has_evidence()).collect();
+        let on_leader = || effective.iter().copied().filter(|fault| fault.leader_hit);
         let gaps = fault_results::outages(effective.iter().copied());
         let leader_gaps = fault_results::outages(on_leader());
-        let later_gaps = Spread::of(effective.iter().filter_map(|line| line.later_gap_us));
-        let evidence = Evidence { findings: &self, judged: &judged, faults: &lines, dir };
-        let pauses = [
-            fault_results::pauses(effective.iter().copied()),
-            fault_results::pauses(on_leader()),
-            Spread::of(effective.iter().filter_map(|line| line.later_pause_us)),
-        ];
-        let (mut checks, busy) = (checks::all(&evidence, pauses), self.busy());
+        let later_gaps = Spread::of(effective.iter().filter_map(|fault| fault.later_gap_us));
+        let evidence = Evidence { findings: &self, judged: &judged, faults: &faults, dir };
+        let pauses = PauseSpreads {
+            during_faults: fault_results::pauses(effective.iter().copied()),
+            during_leader_faults: fault_results::pauses(on_leader()),
+            in_between: Spread::of(effective.iter().filter_map(|fault| fault.later_pause_us)),
+        };
+
+        let mut checks = checks::all(&evidence, pauses);
+        let busy = self.busy();
         let store = StoreVerdict::of_run(self.clients.store.as_ref(), dir);
         checks.extend(store.checks);
         let writes_lost = match of_lists {
@@ -51,12 +55,16 @@ impl Findings {
         coverage::require_checks(&self.run.scenario.needs.checks, &mut checks);
         let hint = self.apply_system(&mut checks);
         self.excuse_exits(&mut checks);
-        self.halts.extend(coverage::stalled_majority(&self.records).filter(|_| busy.is_none()));
+        if busy.is_none() {
+            self.halts.extend(coverage::stalled_majority(&self.records));
+        }
+
         let is_speed_open = self.is_speed_open(&checks);
         let found = self.decide(&mut checks);
         let (exit, why) =
-            found.unwrap_or_else(|| (ProgramExit::Done, self.passed(&lines, &checks)));
+            found.unwrap_or_else(|| (ProgramExit::Done, self.passed(&faults, &checks)));
         let (code, why) = interfered(exit, why, self.summary.orders);
+
         let coverage = coverage::of(&self);
         let logs =
             self.until.zip(self.logs.as_ref().ok()).map(|(until, (logs, _))| logs.summary(until));
@@ -64,7 +72,7 @@ impl Findings {
         let mut results = Results {
             hint,
             checks,
-            faults: lines,
+            faults,
             orders_by_hand: self.summary.orders,
             gaps,
             leader_gaps,
@@ -130,35 +138,43 @@ impl Findings {
         (found.judged, Some(ListChecks { checks: found.checks, writes_lost: found.writes_lost }))
     }
 
-    /// Adjusts the checks to the promises of the system. If its client is wrong, no check accuses the
-    /// nodes, and this returns the advice for the client.
+    /// Adjusts the checks to the promises of the system. If the user's client is wrong, the failed
+    /// safety checks become unknown, and the result is the hint for that client.
     fn apply_system(&self, checks: &mut [Check]) -> Option<String> {
         let system = &self.run.system;
         promises::apply_promises(system, checks);
-        let mut wrong = self.halts.iter().filter(|halt| halt.code == ProgramExit::Usage);
-        let wrong = wrong.next().filter(|_| system.file.client.is_from_user())?;
+        if !system.file.client.is_from_user() {
+            return None;
+        }
+        let wrong = self.halts.iter().find(|halt| halt.code == ProgramExit::Usage)?;
         promises::distrust_client(checks);
         wrong.hint.clone()
     }
 
-    /// If a full disk or the filter may have made the nodes fail, these failures accuse nobody.
+    /// If a full disk or the launcher's filter of system calls may have made the nodes fail,
+    /// reports that cause instead. The checks for crashes and recovery then become unknown.
     fn excuse_exits(&mut self, checks: &mut [Check]) {
-        let follows = |code| matches!(code, ProgramExit::Crashed | ProgramExit::NotRecovered);
-        let has_failed = follows(self.cluster) || checks.iter().any(|check| follows(check.exit()));
-        let exits = checks.iter().find(|check| check.id == CheckId::NoCrash);
-        let cause = match self.full_disk.take() {
-            Some(full_disk) if has_failed => full_disk,
-            _ if let Some(exits) = exits.filter(|_| self.summary.blames_filter()) => {
-                Failure::new(ProgramExit::Inconclusive, &exits.evidence)
-            }
-            _ => return,
+        let is_node_failure =
+            |code| matches!(code, ProgramExit::Crashed | ProgramExit::NotRecovered);
+        let has_failed = is_node_failure(self.cluster)
+            || checks.iter().any(|check| is_node_failure(check.exit()));
+        let cause = if let Some(full_disk) = self.full_disk.take()
+            && has_failed
+        {
+            full_disk
+        } else if self.summary.blames_filter()
+            && let Some(exits) = checks.iter().find(|check| check.id == CheckId::NoCrash)
+        {
+            Failure::new(ProgramExit::Inconclusive, &exits.evidence)
+        } else {
+            return;
         };
-        self.halts.retain(|halt| !follows(halt.code));
+        self.halts.retain(|halt| !is_node_failure(halt.code));
         self.halts.insert(0, cause);
-        if follows(self.cluster) {
+        if is_node_failure(self.cluster) {
             self.cluster = ProgramExit::Inconclusive;
         }
-        for check in checks.iter_mut().filter(|check| follows(check.exit())) {
+        for check in checks.iter_mut().filter(|check| is_node_failure(check.exit())) {
             check.verdict = CheckResult::Unknown;
         }
     }
@@ -242,7 +258,7 @@ struct ListChecks {
 }
 
 impl ListChecks {
-    /// Takes the places of the checks for keys, and returns the number of lost writes. States that
+    /// Replaces the checks with the same ids, and returns the number of lost writes. States that
     /// differ by their hashes stay a failure.
     fn replace(self, checks: &mut [Check]) -> Option<u64> {
         for new in self.checks {
@@ -291,7 +307,8 @@ fn verdict(
     };
     let mut checks: Vec<&Check> = checks.iter().collect();
     checks.sort_by_key(|it| if it.has_failed() { suspects::rank(it.id) } else { u8::MAX });
-    // The last words of a node explain more than its repeated exits.
+    // The check for crashes comes first, because it quotes the node's log. The error that ended the
+    // run says only that the node exited.
     let (crashes, others): (Vec<_>, Vec<_>) = checks
         .into_iter()
         .map(|it| (it.exit(), described(it)))

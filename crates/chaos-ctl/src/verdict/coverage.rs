@@ -13,7 +13,7 @@ use crate::exit::{Failure, ProgramExit};
 use crate::faults::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord, TIMED};
 use crate::plan::Fault;
 
-/// A majority that acknowledges fewer writes during a fault is not only slow.
+/// A majority that acknowledges fewer writes during a fault counts as stalled, and not as slow.
 const STALLED_BELOW: u64 = 10;
 
 /// The kinds of faults that the run exercised, and those that it did not.
@@ -80,7 +80,7 @@ pub(super) fn require_checks(needed: &[CheckId], checks: &mut Vec<Check>) {
     }
 }
 
-/// The check that the kinds of faults took effect which the scenario needs.
+/// Checks that each kind of fault that the scenario needs took effect.
 pub(super) fn faults_took_effect(evidence: &Evidence<'_>) -> Check {
     let id = CheckId::FaultsTookEffect;
     let how = "each fault needs evidence, such as the signal in the exit status, bytes that a \
@@ -101,11 +101,12 @@ fn judge(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, String)
             0 => String::new(),
             _ => format!(" ({count} {word})"),
         };
-        let (skipped, open) =
-            (aside(counts.skipped, "skipped"), aside(counts.indeterminate, "without evidence"));
+        let skipped = aside(counts.skipped, "skipped");
+        let open = aside(counts.indeterminate, "without evidence");
         format!("{} {kind}{skipped}{open}", counts.installed)
     });
     let words = words.collect::<Vec<_>>().join(", ");
+
     let never_attempted =
         |kind| kinds.get(kind).is_some_and(|it| it.installed + it.indeterminate == 0);
     let is_needed =
@@ -113,12 +114,14 @@ fn judge(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, String)
     let blocked = records.iter().find(|record| is_needed(record) && never_attempted(&record.kind));
     // Skipped faults do not count, neither as effective nor as uncertain.
     let in_doubt = kinds.iter().find(|(_, counts)| counts.installed < counts.indeterminate);
-    // A fault that was in force and still proves nothing is a finding, so a tie is not enough.
+    // A fault with a doubt was in force and still proves nothing. Its kind passes only if more
+    // faults took effect than stayed uncertain.
     let unproven = records.iter().filter_map(|record| Some((record.kind, record.doubt.as_ref()?)));
     let mut unproven =
         unproven.filter(|(kind, _)| kinds[kind].installed <= kinds[kind].indeterminate);
     let dropped: u64 = records.iter().filter_map(|record| record.evidence.get(BYTES_DROPPED)).sum();
     let lost_power = kinds.get(&FaultKind::PowerLoss).is_some_and(|counts| counts.installed > 0);
+
     let doubt = if let Some((kind, why)) = unproven.next() {
         format!("too many faults of kind {kind} prove nothing: {why}")
     } else if kinds.values().all(|counts| counts.installed == 0) {

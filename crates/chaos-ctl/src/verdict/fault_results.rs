@@ -28,6 +28,16 @@ pub(super) fn of(records: &[FaultRecord], pauses: Option<&Pauses>) -> Vec<FaultR
     results
 }
 
+/// The distributions of the longest times without an acknowledged write.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct PauseSpreads {
+    pub(super) during_faults: Option<Spread>,
+    /// Only for the faults that took down the leader.
+    pub(super) during_leader_faults: Option<Spread>,
+    /// From the end of each fault to the next fault.
+    pub(super) in_between: Option<Spread>,
+}
+
 /// The distribution of the outages of these faults.
 pub(super) fn outages<'a>(results: impl Iterator<Item = &'a FaultResult>) -> Option<Spread> {
     let different: BTreeSet<Window> = results.filter_map(|result| result.outage).collect();
@@ -39,12 +49,13 @@ pub(super) fn pauses<'a>(results: impl Iterator<Item = &'a FaultResult>) -> Opti
     let mut counted = BTreeSet::new();
     Spread::of(results.filter_map(|result| {
         let is_new = result.pause.is_none_or(|pause| counted.insert(pause));
-        result.pause_us.filter(|_| is_new)
+        if is_new { result.pause_us } else { None }
     }))
 }
 
 fn add_cost(result: &mut FaultResult, cost: &FaultCost) {
-    (result.outage, result.pause) = (cost.outage, cost.pause);
+    result.outage = cost.outage;
+    result.pause = cost.pause;
     result.first_gap_us = cost.first.map(Window::length_us);
     result.gap_us = cost.outage.map(Window::length_us);
     result.pause_us = Some(cost.pause.map_or(SHORT_PAUSE_US, Window::length_us));
@@ -175,7 +186,8 @@ mod tests {
             [fault(1, 1000, 4000, false), fault(2, 1500, 4000, true), fault(3, 5000, 6000, true)];
         let results = of(&records, Some(&load(&[(1100, 1945), (5000, 5040), (6100, 6200)])));
         let gaps: Vec<_> = results.iter().map(|it| (it.gap_us, it.same_outage_as)).collect();
-        let (long, short) = (Some(845 * MS), Some(40 * MS));
+        let long = Some(845 * MS);
+        let short = Some(40 * MS);
         assert_eq!(gaps, [(long, None), (long, Some(1)), (short, None)]);
         assert_eq!(results[2].later_gap_us, Some(100 * MS));
         let spread = outages(results.iter()).unwrap();

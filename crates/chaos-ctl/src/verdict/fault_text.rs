@@ -46,8 +46,10 @@ pub(super) fn sentence(fault: &FaultResult) -> String {
 /// says when it began.
 fn outage_text(fault: &FaultResult) -> String {
     let first = WriteEffect::of(fault.first_gap_us);
-    let late = fault.outage.filter(|_| fault.gap_us != fault.first_gap_us);
-    let Some(late) = late else { return WriteEffect::of(fault.gap_us).to_string() };
+    let late = match fault.outage {
+        Some(outage) if fault.gap_us != fault.first_gap_us => outage,
+        _ => return WriteEffect::of(fault.gap_us).to_string(),
+    };
     let after = HumanMicros(late.from_us.saturating_sub(fault.at_mono_us));
     match fault.first_gap_us {
         None => format!("{after} later, {}", WriteEffect::Stopped(late.length_us())),

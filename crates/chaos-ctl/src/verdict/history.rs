@@ -64,11 +64,13 @@ pub(super) fn judge(
 
 /// Moves the history of the load into the directory of the run, and returns its new path.
 pub(super) fn keep(dir: &Path, missing: Option<&str>) -> Result<PathBuf, String> {
-    let (written, kept) = (dir.join("load/history.jsonl"), dir.join("history.jsonl"));
-    fs::rename(&written, &kept).map(|()| kept).map_err(|error| {
+    let written = dir.join("load/history.jsonl");
+    let kept = dir.join("history.jsonl");
+    if let Err(error) = fs::rename(&written, &kept) {
         let why = missing.map(|why| format!("{why}; ")).unwrap_or_default();
-        format!("{why}there is no {}: {error}", written.display())
-    })
+        return Err(format!("{why}there is no {}: {error}", written.display()));
+    }
+    Ok(kept)
 }
 
 /// Checks a history. If there is a proof and `proof` has a path, the proof is written there.
@@ -96,7 +98,8 @@ fn judge_history(
     };
     let judged = judge(&history);
     let mut result = result_of(&history, &judged);
-    match is_script.then(|| SecondCheck::of(&history, &judged, judge)).flatten() {
+    let second = if is_script { SecondCheck::of(&history, &judged, judge) } else { None };
+    match second {
         None => (),
         Some(SecondCheck { judged, doubt: None }) => {
             result.words = words(&judged);
@@ -106,7 +109,8 @@ fn judge_history(
         Some(SecondCheck { doubt: Some((finding, hint)), .. }) => {
             result.verdict = HistoryVerdict::Undecided;
             result.violation = None;
-            (result.words, result.client_hint) = (finding.to_owned(), Some(hint));
+            finding.clone_into(&mut result.words);
+            result.client_hint = Some(hint);
         }
     }
     // A proof for a part of the history is not written, because it proves nothing about the rest.
@@ -190,8 +194,8 @@ pub(crate) struct RecheckedHistory {
     pub(crate) checks: Vec<Check>,
 }
 
-/// Checks the history in a file, whose answers `fail` count as true. If there is a proof and `proof`
-/// has a path, the proof is written there.
+/// Checks the history in a file, and trusts the client's answers `fail`. If there is a proof and
+/// `proof` has a path, the proof is written there.
 pub(crate) fn recheck_history(path: &Path, proof: Option<&Path>) -> RecheckedHistory {
     if ListHistory::is_in(path) {
         return lists::recheck_file(path, proof);
@@ -333,7 +337,8 @@ mod tests {
             let kept = text.lines().enumerate().filter(|(number, _)| *number != place);
             *bytes = kept.flat_map(|(_, line)| [line.as_bytes(), b"\n"].concat()).collect();
         };
-        let (history, proof) = ("history.jsonl", "certificate.json");
+        let history = "history.jsonl";
+        let proof = "certificate.json";
         assert_eq!(changed(history, |_| ()), [Some(Done), None, Some(Done)]);
         for change in [&half as &dyn Fn(&mut Vec<u8>), &Vec::clear] {
             assert_eq!(changed(proof, change), [Some(Done), None, Some(Damaged)]);

@@ -46,7 +46,7 @@ pub(super) fn judge(dir: &Path, missing: Option<String>) -> ListVerdict {
     }
 }
 
-/// Checks the history in a file, whose answers `fail` count as true.
+/// Checks the history in a file, and trusts the client's answers `fail`.
 pub(super) fn recheck_file(path: &Path, proof: Option<&Path>) -> RecheckedHistory {
     let verdict = ListVerdict::of_file(path, proof, None);
     let Some(wrong) = verdict.judged.wrong_client() else { return verdict.rechecked() };
@@ -74,7 +74,11 @@ pub(super) fn recheck_run(dir: &Path, recorded: &HistoryResult) -> RecheckedHist
         CheckedHistory::Checked(..) => {
             let proof = verdict.certificate.as_ref().map(|order| {
                 history::check_proof(&dir.join("certificate.json"), |saved| {
-                    (saved == order).then_some(()).ok_or("the lists have another order".to_owned())
+                    if saved == order {
+                        Ok(())
+                    } else {
+                        Err("the lists have another order".to_owned())
+                    }
                 })
             });
             return RecheckedHistory { proof, ..verdict.rechecked() };
@@ -98,23 +102,23 @@ impl ListVerdict {
         };
         let mut found = history.check();
         if missing.is_some() {
-            // The line of the append may be missing.
+            // A value without an append is no anomaly here: the line of its append may be missing.
             found.invented = Anomaly::default();
         }
-        let gap = missing.clone().or_else(|| gap(&history, &found));
-        let certificate = found.certificate.take().filter(|_| gap.is_none());
+        let doubt = missing.clone().or_else(|| doubt(&history, &found));
+        let certificate = found.certificate.take().filter(|_| doubt.is_none());
         let unsaved = history::save_proof(certificate.as_ref(), proof);
         let result = HistoryResult {
             incomplete: missing.or(unsaved),
-            ..history_result(&history, &found, gap.as_deref())
+            ..history_result(&history, &found, doubt.as_deref())
         };
-        let checks = checks(&result, &found, gap.as_deref());
+        let checks = checks(&result, &found, doubt.as_deref());
         let is_counted = checks[1].verdict != CheckResult::Unknown;
         let writes_lost = is_counted.then_some(found.lost.values.len() as u64);
         let puts = history.as_puts();
         let count = |outcome| puts.operations().iter().filter(|it| it.outcome == outcome).count();
-        let (failed, unknown_writes) =
-            (count(Outcome::Fail) as u64, count(Outcome::Unknown) as u64);
+        let failed = count(Outcome::Fail) as u64;
+        let unknown_writes = count(Outcome::Unknown) as u64;
         let result = Box::new(HistoryResult { failed, unknown_writes, ..result });
         Self { judged: CheckedHistory::Checked(result, puts), checks, writes_lost, certificate }
     }
@@ -135,7 +139,7 @@ fn load(path: &Path, is_partial: bool) -> Result<ListHistory, String> {
 }
 
 /// Why the lists cannot show that all is well. `None` if they can.
-fn gap(history: &ListHistory, found: &ListFindings) -> Option<String> {
+fn doubt(history: &ListHistory, found: &ListFindings) -> Option<String> {
     if let Some(op) = found.unread.first() {
         let operation = &history.operations()[op.0];
         let node = operation.node.map_or_else(|| "a node".to_owned(), |id| format!("n{id}"));
@@ -165,14 +169,18 @@ fn gap(history: &ListHistory, found: &ListFindings) -> Option<String> {
     Some(why)
 }
 
-fn history_result(history: &ListHistory, found: &ListFindings, gap: Option<&str>) -> HistoryResult {
+fn history_result(
+    history: &ListHistory,
+    found: &ListFindings,
+    doubt: Option<&str>,
+) -> HistoryResult {
     let operations = history.operations();
     let is_safe = found.violation().is_none() && found.unequal.values.is_empty();
-    let suspect = found.failed.first().filter(|_| is_safe);
-    let (verdict, words) = match (found.violation(), suspect, gap) {
+    let suspect = if is_safe { found.failed.first() } else { None };
+    let (verdict, words) = match (found.violation(), suspect, doubt) {
         (Some(violation), ..) => (HistoryVerdict::Violation, violation.to_owned()),
         (None, Some(_), _) => (HistoryVerdict::Undecided, FAIL_TOOK_EFFECT.to_owned()),
-        (None, None, Some(gap)) => (HistoryVerdict::Undecided, gap.to_owned()),
+        (None, None, Some(doubt)) => (HistoryVerdict::Undecided, doubt.to_owned()),
         (None, None, None) => {
             let appends = counted(found.acknowledged, "acknowledged append");
             let words = format!("{appends}, proven by the order of the lists");
@@ -197,10 +205,10 @@ fn history_result(history: &ListHistory, found: &ListFindings, gap: Option<&str>
     }
 }
 
-fn checks(result: &HistoryResult, found: &ListFindings, gap: Option<&str>) -> Vec<Check> {
-    let judged = |anomaly: &Anomaly, failure: String, success: String| match gap {
+fn checks(result: &HistoryResult, found: &ListFindings, doubt: Option<&str>) -> Vec<Check> {
+    let judged = |anomaly: &Anomaly, failure: String, success: String| match doubt {
         _ if !anomaly.values.is_empty() => (CheckResult::Fail, failure),
-        Some(gap) => (CheckResult::Unknown, gap.to_owned()),
+        Some(doubt) => (CheckResult::Unknown, doubt.to_owned()),
         None => (CheckResult::Pass, success),
     };
     let ListFindings { lost, twice, unequal, lengths, .. } = found;

@@ -3,10 +3,11 @@
 
 use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::load_report::LoadReport;
-use chaos_files::outage::{Spread, Window};
+use chaos_files::outage::Window;
 use lin_check::{Operation, Outcome as Ending};
 
 use super::checks::not_exercised;
+use super::fault_results::PauseSpreads;
 use super::findings::{Evidence, NO_FAULTS};
 use super::history::CheckedHistory;
 use crate::events::{HumanMicros, counted, micros};
@@ -22,11 +23,9 @@ pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
     let findings = evidence.findings;
     let open = |evidence: String| Check::new(id, CheckResult::Unknown, how, evidence);
     let system = &findings.run.system;
-    let registers = findings.clients.recorder(system);
-    let (CheckedHistory::Checked(_, history), Some(registers)) = (evidence.judged, registers)
-    else {
-        return open("the clients did not finish".to_owned());
-    };
+    let unfinished = || open("the clients did not finish".to_owned());
+    let CheckedHistory::Checked(_, history) = evidence.judged else { return unfinished() };
+    let Some(registers) = findings.clients.recorder(system) else { return unfinished() };
     let clock = |at_us: u64| at_us.saturating_sub(registers.started_mono_us) * 1000;
     let (first_ns, last_ns) = match (evidence.faults.first(), evidence.faults.last()) {
         (Some(first), Some(last)) => (clock(first.at_mono_us), clock(last.at_mono_us)),
@@ -87,17 +86,17 @@ impl Answered {
 
 /// The check for the times without answers that the scenario expects. It does not apply to debug
 /// builds.
-pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) -> Option<Check> {
-    let (findings, expect) = (evidence.findings, evidence.findings.run.scenario.expect);
+pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Option<Check> {
+    let findings = evidence.findings;
+    let expect = evidence.findings.run.scenario.expect;
     if expect.median_gap.is_none() && expect.longest_gap.is_none() {
         return None;
     }
     let id = CheckId::ShortOutages;
     let how = "the longest times without an acknowledged write, during each fault and between \
                faults, and without an answered read since the first fault";
-    let [during, leader, later] = pauses;
     if let Some(why) = findings.run.system.adapter().cannot_check(id) {
-        let words = during.map_or_else(String::new, |gaps| {
+        let words = pauses.during_faults.map_or_else(String::new, |gaps| {
             format!(
                 "; median {}, longest {}",
                 HumanMicros(gaps.median_us),
@@ -106,18 +105,23 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) 
         });
         return Some(not_exercised(id, &format!("{why}{words}")));
     }
-    let (registers, lists) = (&findings.clients.registers, &findings.clients.lists);
+
     let unmeasured = || {
         let evidence = "there are no measurements".to_owned();
         Some(Check::new(id, CheckResult::Unknown, how, evidence))
     };
-    let (Some(registers), Some(lists)) = (registers, lists) else { return unmeasured() };
-    let (from_us, median, longest) = match (during, evidence.faults.first()) {
-        (Some(all), Some(first)) => (
-            first.at_mono_us,
-            Some(leader.map_or(all.median_us, |leader| leader.median_us.max(all.median_us))),
-            later.map_or(all.max_us, |later| later.max_us.max(all.max_us)),
-        ),
+    let Some(registers) = &findings.clients.registers else { return unmeasured() };
+    let Some(lists) = &findings.clients.lists else { return unmeasured() };
+    let (from_us, median, longest) = match (pauses.during_faults, evidence.faults.first()) {
+        (Some(all), Some(first)) => {
+            let leader_median = pauses.during_leader_faults.map_or(0, |it| it.median_us);
+            let longest_between = pauses.in_between.map_or(0, |it| it.max_us);
+            (
+                first.at_mono_us,
+                Some(all.median_us.max(leader_median)),
+                all.max_us.max(longest_between),
+            )
+        }
         _ if evidence.is_calm() => (0, None, lists.longest_gap_us),
         _ => return unmeasured(),
     };
@@ -125,7 +129,8 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: [Option<Spread>; 3]) 
         longest_since(from_us, load.stalls.iter().map(|it| load.window(it.at, it.length)))
     };
     let reads = registers.read_gaps.iter().map(|it| registers.window(it.at, it.length));
-    let (reads, stalled) = (longest_since(from_us, reads), stalls(registers).max(stalls(lists)));
+    let reads = longest_since(from_us, reads);
+    let stalled = stalls(registers).max(stalls(lists));
     let seen = Seen { median, longest, reads, stalled };
     let (verdict, evidence) = seen.verdict(&expect, findings.run.debug_build);
     Some(Check::new(id, verdict, how, evidence))

@@ -63,8 +63,10 @@ fn try_again(summary: &LogSummary, dir: &Path) -> Result<Logs, String> {
     let (mut logs, entries) = read(&program, &dirs, summary.until);
     entries.look_up(&history, &mut logs);
     if (logs.agree < summary.agree || logs.found < summary.found) && logs.unread.is_none() {
-        let [agree, found, before, found_before] =
-            [logs.agree, logs.found, summary.agree, summary.found].map(grouped);
+        let agree = grouped(logs.agree);
+        let found = grouped(logs.found);
+        let before = grouped(summary.agree);
+        let found_before = grouped(summary.found);
         logs.unread = Some(format!(
             "{agree} equal entries with {found} writes; the run found {before} and \
                  {found_before}"
@@ -95,7 +97,8 @@ struct LoggedEntry {
 
 /// Reads the logs of stopped nodes, up to an index that all nodes had applied.
 pub(crate) fn read(program: &Path, dirs: &[(NodeId, PathBuf)], until: u64) -> (Logs, LogEntries) {
-    let (mut logs, mut entries) = (Logs::default(), BTreeMap::new());
+    let mut logs = Logs::default();
+    let mut entries = BTreeMap::new();
     for (id, dir) in dirs {
         if let Err(error) = read_one(program, *id, dir, until, &mut logs, &mut entries) {
             logs.unread.get_or_insert(format!("{id}: {error}"));
@@ -149,9 +152,12 @@ fn read_one(
 
 fn note(id: NodeId, entry: LogEntry, logs: &mut Logs, entries: &mut BTreeMap<u64, LoggedEntry>) {
     let LogEntry { index, term, hash, key } = entry;
-    let logged = entries.entry(index).or_insert_with(|| {
-        let (by, copies) = (id, 0);
-        LoggedEntry { term, hash: hash.clone(), key, by, copies }
+    let logged = entries.entry(index).or_insert_with(|| LoggedEntry {
+        term,
+        hash: hash.clone(),
+        key,
+        by: id,
+        copies: 0,
     });
     logged.copies += 1;
     if (logged.term, &logged.hash) != (term, &hash) {
@@ -164,9 +170,8 @@ fn note(id: NodeId, entry: LogEntry, logs: &mut Logs, entries: &mut BTreeMap<u64
 impl LogEntries {
     /// Searches for every acknowledged write of a history at the index that its answer named.
     pub(crate) fn look_up(&self, history: &History, logs: &mut Logs) {
-        let (Some(first), Some(last)) = (self.0.keys().next(), self.0.keys().next_back()) else {
-            return;
-        };
+        let Some(first) = self.0.keys().next() else { return };
+        let Some(last) = self.0.keys().next_back() else { return };
         for operation in history.operations() {
             let wrote = match (&operation.input, &operation.outcome) {
                 (Input::Put { .. } | Input::Delete, Outcome::Ok(_)) => true,

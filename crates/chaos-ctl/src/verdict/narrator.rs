@@ -58,10 +58,11 @@ impl Narrator {
         if from == self.reported {
             return Vec::new();
         }
-        // The time before the first fault shows which gaps are usual.
+
+        // Drop the gaps of old faults. Keep those before the first fault, which show what is usual.
         let oldest = from.saturating_sub(EARLIER_MAX);
-        let [first_us, oldest_us] =
-            [0, oldest].map(|number| record(number).map_or(0, |it| it.at_us));
+        let first_us = record(0).map_or(0, |it| it.at_us);
+        let oldest_us = record(oldest).map_or(0, |it| it.at_us);
         let load = &mut self.gaps.load;
         let started_us = load.started_mono_us;
         load.gaps.retain(|gap| {
@@ -79,7 +80,7 @@ impl Narrator {
     }
 }
 
-/// When a fault that has ended was over. `None` while the cluster recovers from it.
+/// When the effects of an ended fault were over. `None` while the cluster recovers from it.
 fn over_at(record: &FaultRecord) -> Option<u64> {
     match record.recovery {
         RecoveryTime::At(us) => Some(us),
@@ -143,7 +144,8 @@ mod tests {
         assert_eq!(reported(end, &ended), "n1 killed; writes stopped for 800 ms; n2 leads");
         assert_eq!(reported(&line(1950, &[]), &ended), "");
         for number in 1..30 {
-            let (at, length) = (u64::from(number + 1) * 1000, u64::from(number) + 10);
+            let at = u64::from(number + 1) * 1000;
+            let length = u64::from(number) + 10;
             ended.push(FaultRecord { recovery: RecoveryTime::NotYet, ..kill(number) });
             assert_eq!(reported(&line(at + 700, &[(at, length)]), &ended), "", "not healthy yet");
             *ended.last_mut().unwrap() = kill(number);

@@ -69,12 +69,18 @@ fn summary(dir: &Path) -> Result<Summary, String> {
     let path = dir.join("events.jsonl");
     let with_path = |error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
     let file = File::open(&path).map_err(|error| with_path(&error))?;
-    let (mut begun, mut ended, mut summary) = (false, false, Summary::default());
+    let mut begun = false;
+    let mut ended = false;
+    let mut summary = Summary::default();
     for line in BufReader::new(file).lines() {
         let line = line.map_err(|error| with_path(&error))?;
         let line: EventLine = serde_json::from_str(&line).map_err(|error| with_path(&error))?;
         match line.event {
-            Event::Begin { .. } => (begun, ended, summary) = (true, false, Summary::default()),
+            Event::Begin { .. } => {
+                begun = true;
+                ended = false;
+                summary = Summary::default();
+            }
             Event::Stopped { .. } => ended = true,
             event => summary.note(&event),
         }

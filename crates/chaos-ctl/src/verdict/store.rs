@@ -207,8 +207,12 @@ mod tests {
     #[test]
     fn violation_fails_its_check_even_if_the_load_did_not_finish() {
         use CheckResult::{Fail, Unknown};
-        let (text, calls) = Default::default();
-        let violation = StoreViolation { rule: Rule::MissedEvent, text, calls, at_ns: 0 };
+        let violation = StoreViolation {
+            rule: Rule::MissedEvent,
+            text: String::new(),
+            calls: Vec::new(),
+            at_ns: 0,
+        };
         assert_eq!(results(ENOUGH, &[violation], false), [Unknown, Fail, Unknown, Unknown]);
     }
 

@@ -89,7 +89,8 @@ pub(crate) fn finding_text(results: &Results, dir: &Path, width: TextWidth) -> S
         _ => store_violations(results.store.as_ref(), width),
     };
     let others: Vec<&str> = failed.iter().skip(1).map(|check| check.evidence.as_str()).collect();
-    let (report, command) = (dir.join(chaos_report::FILE_NAME), &results.command);
+    let command = &results.command;
+    let report = dir.join(chaos_report::FILE_NAME);
     let report = report.exists().then(|| format!("report     {}\n", report.display()));
     let busy =
         results.busy.map(|busy| format!("\n{}", width.fold(&format!("note       {busy}"), 11)));
@@ -142,9 +143,11 @@ fn suspects(results: &Results, width: TextWidth) -> String {
 
 /// The files that `strict_names` has removed or brought back in a failed run.
 fn undone_names(results: &Results, width: TextWidth) -> String {
+    if results.exit < ProgramExit::NotRecovered {
+        return String::new();
+    }
     let all = results.faults.iter().flat_map(|fault| &fault.undone_names);
-    let names: Vec<&String> =
-        all.filter(|_| results.exit >= ProgramExit::NotRecovered).take(NAMES_MAX).collect();
+    let names: Vec<&String> = all.take(NAMES_MAX).collect();
     let heading = "the power losses undid changes of these names, because their directories were not synced. POSIX allows \
                    this, but ext4 often keeps them";
     list_block(&width.fold(heading, 0), &names, width)
@@ -176,7 +179,10 @@ fn lost_writes(results: &Results, width: TextWidth) -> String {
 
 /// The figures of the calm run and of this run. Empty if there was no calm run.
 fn calm_table(results: &Results, width: TextWidth) -> String {
-    let Some(json) = results.calm.as_ref().map(|_| results.json()) else { return String::new() };
+    if results.calm.is_none() {
+        return String::new();
+    }
+    let json = results.json();
     let mut lines = figure_lines(CALM_NAMES, &calm_figures(&json));
     lines.extend(calm_note(&json).map(|note| width.fold(note, 0)));
     lines.join("\n")
@@ -304,7 +310,8 @@ fn files(results: &Results, dir: &Path, width: TextWidth) -> String {
     let loads = results.registers.iter().chain(&results.lists);
     let exits: u64 = loads.filter_map(|load| load.client_exits).sum();
     if exits > 0 {
-        let (exits, log) = (counted(exits, "time"), dir.join("logs/client.log"));
+        let exits = counted(exits, "time");
+        let log = dir.join("logs/client.log");
         let note =
             format!("a client exited {exits}, each with an unknown outcome: see {}", log.display());
         lines.push(width.fold(&format!("note       {note}"), 11));

@@ -30,7 +30,9 @@ impl SecondCheck {
         judge: impl Fn(&History) -> Judgement,
     ) -> Option<Self> {
         let Verdict::Violation(violation) = &first.verdict else { return None };
-        history.operations().iter().find(|operation| is_failed_write(operation))?;
+        if !history.operations().iter().any(is_failed_write) {
+            return None;
+        }
         let mut relaxed = History::new();
         for mut operation in history.operations().iter().cloned() {
             if is_failed_write(&operation) {
