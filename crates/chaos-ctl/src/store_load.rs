@@ -124,7 +124,10 @@ impl StoreLoad {
 
     /// The requests of the [`patient`] clients. `None` without them, or if the cluster lacks the API.
     pub(crate) fn requests(&self) -> Option<RequestLog> {
-        self.patient.as_ref().filter(|_| self.is_offered).map(|patient| patient.log())
+        if !self.is_offered {
+            return None;
+        }
+        self.patient.as_ref().map(|patient| patient.log())
     }
 
     /// Writes the history. The load must have ended.
@@ -169,6 +172,7 @@ async fn run(state: &LoadState) -> bool {
         let keys = Keys::Prefix(state.key(prefix));
         clients::watch(caller(number), keys, revision + 1, prev_kv, has_progress)
     });
+    // Each member gets a reader and a watcher, with the client numbers from 10 on.
     let members = || (0..state.member_count()).zip((10..).step_by(2));
     let writing = async {
         tokio::join!(
@@ -185,7 +189,8 @@ async fn run(state: &LoadState) -> bool {
         );
         await_expiries(&mut main).await
     };
-    let (mut watching, mut writing) = (Box::pin(join_all(watched)), Box::pin(writing));
+    let mut watching = Box::pin(join_all(watched));
+    let mut writing = Box::pin(writing);
     let (from_ns, to_ns) = tokio::select! {
         stable = &mut writing => stable,
         _ = &mut watching => unreachable!("the watchers end after the writers"),
@@ -209,6 +214,7 @@ async fn run(state: &LoadState) -> bool {
 /// which all reads succeeded in one term.
 async fn await_expiries(main: &mut Caller<'_>) -> (u64, u64) {
     let all = Txn::of(vec![Step::Range { keys: Keys::Prefix(main.state.key("")), revision: 0 }]);
+    // The term, and since when all reads have succeeded in it.
     let mut stable = None;
     loop {
         let called_ns = main.state.now_ns();

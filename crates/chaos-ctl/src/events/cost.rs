@@ -1,5 +1,5 @@
-//! Knows what the latest faults cost. The answers to commands, the event log and the live page all take
-//! their figures from here.
+//! Tracks how long the latest faults stopped the writes. The answers to commands, the event log and
+//! the live page all take their figures from here.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -101,7 +101,9 @@ impl CostTracker {
     /// Whether a bench would measure a fault at this time.
     pub(crate) fn has_bench(&self, now_us: u64) -> bool {
         let costs = self.0.lock();
-        costs.best_source(now_us).is_some_and(|id| costs.sources[&id].0 != SourceKind::CommitIndex)
+        let Some(id) = costs.best_source(now_us) else { return false };
+        let (kind, _) = &costs.sources[&id];
+        *kind != SourceKind::CommitIndex
     }
 
     /// Takes an event into account.
@@ -167,12 +169,12 @@ impl Costs {
             return;
         }
         let source = self.best_source(at_us);
-        let goes_on = |fault: &&mut TrackedFault| match fault.effect {
+        let includes_new_fault = |fault: &&mut TrackedFault| match fault.effect {
             WriteEffect::StillStopped(_) if source.is_some() => true,
             WriteEffect::Pending => at_us < fault.span.at_us + EFFECT_MAX_US,
             _ => at_us < fault.span.at_us + TOGETHER_US,
         };
-        if let Some(fault) = self.faults.back_mut().filter(goes_on) {
+        if let Some(fault) = self.faults.back_mut().filter(includes_new_fault) {
             fault.span.hit_leader |= hit_leader;
             fault.last_us = at_us;
             return;

@@ -200,7 +200,8 @@ impl Journal {
         self.summary.note(event);
         let wall = humantime::format_rfc3339_micros(SystemTime::now()).to_string();
         let at = self.zero.elapsed();
-        let (mono_ns, at_us) = (monotonic_ns(), micros(at));
+        let mono_ns = monotonic_ns();
+        let at_us = micros(at);
         self.costs.note(mono_ns / 1000, event);
         let record = EventLine { mono_ns, at_us, wall, src: "chaos".to_owned(), event };
         let mut line = serde_json::to_string(&record).expect("plain data becomes JSON");

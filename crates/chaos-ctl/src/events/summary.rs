@@ -22,7 +22,7 @@ pub(crate) struct Summary {
     pub(crate) elections_us: Vec<u64>,
     /// The number of unexpected exits.
     pub(crate) crashes: u64,
-    /// The number of those exits that the filter may have caused.
+    /// The number of those exits that the launcher's filter of system calls may have caused.
     pub(crate) interrupted: u64,
     /// The number of nodes that did not exit after SIGTERM.
     pub(crate) hung: u64,
@@ -100,7 +100,9 @@ impl Summary {
     fn election_times(&self) -> Option<(u64, u64)> {
         let mut sorted = self.elections_us.clone();
         sorted.sort_unstable();
-        Some((*sorted.get(sorted.len().checked_sub(1)? / 2)?, *sorted.last()?))
+        let longest = *sorted.last()?;
+        let median = sorted[(sorted.len() - 1) / 2];
+        Some((median, longest))
     }
 }
 
@@ -121,7 +123,8 @@ impl fmt::Display for Summary {
             write!(f, ", {}", counted(self.failovers, "failover"))?;
         }
         if let Some((median, longest)) = self.election_times() {
-            let (median, longest) = (HumanMicros(median), HumanMicros(longest));
+            let median = HumanMicros(median);
+            let longest = HumanMicros(longest);
             write!(f, "; new leader seen after {median} (median), {longest} at most")?;
         }
         write!(f, "\n{}", counted(self.crashes, "unexpected exit"))?;
@@ -159,10 +162,20 @@ mod tests {
         let mut summary = Summary::default();
         assert_eq!(summary.to_string(), "0 kills\n0 unexpected exits");
         for after in [900_000, 60_000, 80_000] {
-            let (pid, signal, running, nodes) = (1, "SIGKILL".to_owned(), 2, 3);
-            summary.note(&Event::Kill { node: 1, role: Role::Leader, pid, signal, running, nodes });
-            let (after_us, cause) = (Some(after), Some(LeaderLoss::Kill));
-            summary.note(&Event::Leader { node: 2, term: 2, after_us, cause });
+            summary.note(&Event::Kill {
+                node: 1,
+                role: Role::Leader,
+                pid: 1,
+                signal: "SIGKILL".to_owned(),
+                running: 2,
+                nodes: 3,
+            });
+            summary.note(&Event::Leader {
+                node: 2,
+                term: 2,
+                after_us: Some(after),
+                cause: Some(LeaderLoss::Kill),
+            });
         }
         let text = "3 kills (3 leader), 3 failovers; new leader seen after 80 ms (median), 900 ms at \
                     most\n0 unexpected exits";

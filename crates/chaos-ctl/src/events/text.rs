@@ -22,7 +22,8 @@ pub(super) fn text_line(at: Duration, event: &Event, width: TextWidth) -> Option
         return None;
     }
     let (kind, color, what, aside) = describe(event)?;
-    let (style, time) = (Style::new().bold().fg_color(Some(color.into())), at.as_secs_f64());
+    let style = Style::new().bold().fg_color(Some(color.into()));
+    let time = at.as_secs_f64();
     let claim = format!("+{time:>7.2} s  {style}{kind:<8}{style:#} {what}");
     let mut line = width.pair(&claim, &aside, REMARK, INDENT);
     if let Event::Crash { tail, .. } = event {
@@ -48,6 +49,7 @@ fn repeats_its_nodes(event: &Event) -> bool {
         && matches!(fault, FaultKind::Kill | FaultKind::Pause | FaultKind::Restart)
 }
 
+/// The kind of an event, the color of the kind, the description, and the remark.
 fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> {
     use AnsiColor::{Cyan, Green, Magenta, Red, White};
     let none = String::new;
@@ -101,10 +103,10 @@ fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> 
         }
         Event::Crash { node, pid, cause, uptime_us, restart_us, .. } => {
             let what = format!("n{node}, pid {pid}, exited by itself: {cause}");
-            let again = restart_us.map_or_else(
-                || "not started again".to_owned(),
-                |wait| format!("starts again in {}", HumanMicros(wait)),
-            );
+            let again = match restart_us {
+                Some(wait) => format!("starts again in {}", HumanMicros(*wait)),
+                None => "not started again".to_owned(),
+            };
             ("CRASH", Red, what, format!("after {}, {again}", HumanMicros(*uptime_us)))
         }
         Event::Diverged { node, other, index, .. } => {
@@ -171,7 +173,8 @@ mod tests {
 
     /// Events of a run, in an order that no run has.
     fn events() -> Vec<Event> {
-        let (leader, pid, signal) = (Role::Leader, 4219, "SIGKILL".to_owned());
+        let pid = 4219;
+        let signal = "SIGKILL".to_owned();
         let tail = vec![
             "thread 'main' panicked: the log and the snapshot differ at index 8 120, \
                          which both contain"
@@ -179,7 +182,7 @@ mod tests {
         ];
         vec![
             Event::Order { what: "kill n1 --restart-after 3s".to_owned() },
-            Event::Kill { node: 1, role: leader, pid, signal, running: 2, nodes: 3 },
+            Event::Kill { node: 1, role: Role::Leader, pid, signal, running: 2, nodes: 3 },
             Event::Leader {
                 node: 2,
                 term: 7,

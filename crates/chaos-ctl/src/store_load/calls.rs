@@ -147,7 +147,7 @@ impl LoadState {
         format!("chaos-{:x}/{name}", self.run)
     }
 
-    /// The full name of a key of this run that the history does not concern.
+    /// The full name of a key of this run that is not part of the history.
     pub(super) fn unwatched_key(&self, name: &str) -> String {
         format!("chaos-{:x}-unwatched/{name}", self.run)
     }
@@ -162,7 +162,7 @@ impl LoadState {
         self.recording.lock().members.len()
     }
 
-    /// The member at this position, counted round the members.
+    /// The member at this position, modulo the number of members.
     pub(super) fn member(&self, position: usize) -> Member {
         let members = &mut self.recording.lock().members;
         let position = position % members.len();
@@ -215,7 +215,8 @@ impl LoadState {
     /// Replaces the action of a call that has just returned.
     fn complete(&self, call: usize, action: Action) {
         let record = &mut self.recording.lock().records[call];
-        (record.returned_ns, record.action) = (self.now_ns(), action);
+        record.returned_ns = self.now_ns();
+        record.action = action;
     }
 
     fn add_response(&self, call: usize, notice: Notice) {
@@ -238,9 +239,9 @@ pub(super) struct Caller<'a> {
     home: Option<Member>,
     /// The term in the last answer to a transaction.
     pub(super) term: u64,
-    /// That term before the last grant of a lease.
+    /// The value of `term` before the last grant of a lease.
     grant_term: u64,
-    /// The time that an answered transaction has taken, until the next pause.
+    /// How long the last answered transaction took. The next pause resets the value.
     latency: Duration,
 }
 
@@ -296,8 +297,13 @@ impl<'a> Caller<'a> {
     /// Records an action that began at `called_ns` and ends now. Returns its place in the history.
     fn record(&self, node: NodeId, called_ns: u64, action: Action) -> usize {
         let records = &mut self.state.recording.lock().records;
-        let (client, node) = (self.number, node.0);
-        records.push(Record { client, node, called_ns, returned_ns: self.state.now_ns(), action });
+        records.push(Record {
+            client: self.number,
+            node: node.0,
+            called_ns,
+            returned_ns: self.state.now_ns(),
+            action,
+        });
         records.len() - 1
     }
 
@@ -331,11 +337,12 @@ impl<'a> Caller<'a> {
         let (call, channel) = self.begin(Action::Txn { txn: txn.clone(), reply: Reply::Unknown });
         let term = &mut self.term;
         let reply = outcome(async {
-            let result;
-            (result, *term) = wire::transact(channel, &txn).await?;
+            let (result, answer_term) = wire::transact(channel, &txn).await?;
+            *term = answer_term;
             Ok(result)
         });
-        let (began, reply) = (Instant::now(), reply.await);
+        let began = Instant::now();
+        let reply = reply.await;
         self.state.complete(call, Action::Txn { txn, reply: reply.clone() });
         let Reply::Done(result) = reply else { return None };
         self.latency = began.elapsed();
@@ -349,7 +356,8 @@ impl<'a> Caller<'a> {
 
     /// A serializable read. Returns whether it was answered.
     pub(super) async fn read_locally(&mut self, keys: Keys) -> bool {
-        let ((node, channel), called_ns) = (self.member(), self.state.now_ns());
+        let (node, channel) = self.member();
+        let called_ns = self.state.now_ns();
         let Reply::Done((revision, found)) = outcome(wire::read_locally(channel, &keys)).await
         else {
             return false;
@@ -372,7 +380,8 @@ impl<'a> Caller<'a> {
     /// The pid of the member, and the bytes of snapshots that this process has received. `None` if the
     /// member does not tell them.
     pub(super) async fn snapshots_received(&mut self) -> Option<(u64, u64)> {
-        let mut client = ManagementRpcClient::new(self.member().1);
+        let (_, channel) = self.member();
+        let mut client = ManagementRpcClient::new(channel);
         let Reply::Done(status) = outcome(client.status(pb::StatusRequest::default())).await else {
             return None;
         };
@@ -417,7 +426,8 @@ impl<'a> Caller<'a> {
             // A leader of etcd that was replaced does not know the leases of its successor. Its
             // answer does not show that the lease has ended.
             Reply::Done(None) if self.state.promises == StorePromises::Documented => Reply::Failed,
-            // It can also revoke a lease by its own timer, although its successor has renewed it.
+            // Such a leader can also revoke a lease by its own timer, although its successor has
+            // renewed the lease.
             Reply::Done(_) if self.may_have_former_leader().await => Reply::Unknown,
             reply => reply,
         };
@@ -435,7 +445,8 @@ impl<'a> Caller<'a> {
 
     /// Asks for the time that a lease has left. Returns false if the client needs another answer.
     pub(super) async fn ask_for_time(&mut self, lease: i64) -> bool {
-        // The rule is a promise of `raft-server`. etcd's documentation does not make it.
+        // Only `raft-server` promises that a lease lasts for the reported time. etcd's
+        // documentation does not.
         if self.state.promises == StorePromises::Documented {
             return true;
         }
@@ -486,13 +497,15 @@ impl<'a> Caller<'a> {
         let action = |reply| Action::Lock { name: name.to_owned(), lease, reply };
         let service = if self.pick(0..2) == 0 { LockService::Lock } else { LockService::Election };
         let deadline = Duration::from_millis(self.pick(1..50));
-        // A call of etcd that fails deletes the key, even if a repeated call holds the lock with it.
+        // Against etcd, the load repeats no call: when a call fails, etcd deletes the key, even if
+        // a repeated call holds the lock with that key.
         let repeats = self.state.promises == StorePromises::Strict && self.pick(0..4) > 0;
         // A cancellation can reach its member late. Then both calls wait until one has succeeded.
         let first_lasts = if repeats && self.pick(0..2) == 0 { deadline } else { ANSWER_MAX };
         let first = self.random.next_u32() as usize / 2;
         let others = self.state.member_count().max(2) - 1;
         let second = first + 1 + self.random.next_u32() as usize % others;
+
         let this = &*self;
         let ask = |position, delay, lasts| async move {
             sleep(delay).await;
@@ -502,10 +515,12 @@ impl<'a> Caller<'a> {
             let is_held = matches!(answer, Ok(Ok(())));
             this.state
                 .complete(call, action(if is_held { Reply::Done(0) } else { Reply::Unknown }));
-            is_held.then_some(call).ok_or(())
+            if is_held { Ok(call) } else { Err(()) }
         };
         let mut calls = vec![Box::pin(ask(first, Duration::ZERO, first_lasts))];
-        calls.extend(repeats.then(|| Box::pin(ask(second, deadline, ANSWER_MAX))));
+        if repeats {
+            calls.push(Box::pin(ask(second, deadline, ANSWER_MAX)));
+        }
         select_ok(calls).await.ok().map(|(call, _cancelled)| call)
     }
 
@@ -518,7 +533,8 @@ impl<'a> Caller<'a> {
         let Some(own) = result.found.iter().flatten().find(|kv| kv.key == key) else {
             return false;
         };
-        let (name, reply) = (name.to_owned(), Reply::Done(own.create_revision));
+        let name = name.to_owned();
+        let reply = Reply::Done(own.create_revision);
         self.state.recording.lock().records[call].action = Action::Lock { name, lease, reply };
         true
     }
@@ -550,6 +566,7 @@ impl<'a> Caller<'a> {
         });
         let requests = stream::iter([create]).chain(progress).chain(stream::pending());
         let requests = requests.map(|it| etcd::WatchRequest { request_union: Some(it) });
+
         let (call, channel) = self.begin(Action::Watch(watch));
         let state = self.state;
         let on_error = |status: &Status| {
@@ -559,11 +576,15 @@ impl<'a> Caller<'a> {
         };
         let opened = WatchClient::new(channel).watch(requests).await;
         let mut responses = opened.inspect_err(on_error)?.into_inner();
-        // etcd's progress can overtake the confirmation of a watch, and then does not concern it.
+        // etcd can send a progress notification before it confirms the watch. Such a notification
+        // does not apply to the watch.
         let mut counts = state.promises == StorePromises::Strict;
         while let Some(response) = responses.message().await.inspect_err(on_error)? {
             counts |= response.created;
-            let Some(notice) = wire::notice(&response).filter(|_| counts) else { continue };
+            if !counts {
+                continue;
+            }
+            let Some(notice) = wire::notice(&response) else { continue };
             let goes_on = on_notice(&notice) && !response.canceled;
             self.state.add_response(call, notice);
             if !goes_on {

@@ -16,23 +16,25 @@ const KEYS: u64 = 4;
 /// lease to show.
 const LONG_TTL: i64 = 4;
 
-/// Writes, compares, deletes and reads several keys at once. `revision` is one that exists.
+/// Writes, compares, deletes and reads several keys at once. `revision` must exist.
 pub(super) async fn transact(mut caller: Caller<'_>, mut revision: i64) {
     let state = caller.state;
     let all = || Keys::Prefix(state.key("data/"));
     let read = |revision| Step::Range { keys: all(), revision };
     // The first key, with the mod revision that this client saw last.
-    let mut guard = (state.key("data/0"), 0);
+    let guard_key = state.key("data/0");
+    let mut guard_revision = 0;
     let mut answered = 0;
     while !state.is_finishing() || answered < OPERATIONS_MIN {
         let first = caller.pick(0..KEYS);
         let second = (first + caller.pick(1..KEYS)) % KEYS;
         let [first, second] = [first, second].map(|number| state.key(&format!("data/{number}")));
-        let (put, other) = (caller.put(first.clone(), 0), caller.put(second.clone(), 0));
+        let put = caller.put(first.clone(), 0);
+        let other = caller.put(second.clone(), 0);
         let txn = match caller.pick(0..12) {
             0..3 => Txn::of(vec![put, other]),
             3..6 => Txn {
-                compare: vec![guard.clone()],
+                compare: vec![(guard_key.clone(), guard_revision)],
                 success: vec![put, other, read(0)],
                 failure: vec![read(0), caller.put(first, 0)],
             },
@@ -43,9 +45,12 @@ pub(super) async fn transact(mut caller: Caller<'_>, mut revision: i64) {
             _ => Txn::of(vec![read(0)]),
         };
         if let Some(result) = caller.txn(txn).await {
-            let seen = result.found.iter().flatten().rfind(|kv| kv.key == guard.0);
-            guard.1 = seen.map_or(guard.1, |kv| kv.mod_revision);
-            (revision, answered) = (result.revision, answered + 1);
+            let seen = result.found.iter().flatten().rfind(|kv| kv.key == guard_key);
+            if let Some(kv) = seen {
+                guard_revision = kv.mod_revision;
+            }
+            revision = result.revision;
+            answered += 1;
         }
         caller.pause(if state.is_finishing() { 5..10 } else { 40..120 }).await;
     }
@@ -60,16 +65,20 @@ pub(super) async fn watch(
     asks_for_progress: bool,
 ) {
     let state = caller.state;
-    let (mut continues, mut has_resumed) = (false, false);
+    let mut continues = false;
+    let mut has_resumed = false;
     loop {
-        let (start_revision, resumes) = (next, continues);
+        let start_revision = next;
+        let resumes = continues;
         let watch = Watch { keys: keys.clone(), start_revision, prev_kv, responses: Vec::new() };
         let lasts = Duration::from_millis(caller.pick(200..800));
         let on_notice = |notice: &Notice| {
             if let Notice::Compacted(oldest) = *notice {
-                (next, continues) = (next.max(oldest + 1), false);
+                next = next.max(oldest + 1);
+                continues = false;
             } else if let Some(revision) = notice.revision().filter(|&it| it >= next) {
-                (next, continues) = (revision + 1, true);
+                next = revision + 1;
+                continues = true;
                 has_resumed |= resumes;
             }
             !state.is_past_the_end(next)
@@ -157,7 +166,8 @@ async fn abandon(caller: &mut Caller<'_>, lease: i64, ttl: Duration) {
     let deadline = Instant::now() + ttl;
     while Instant::now() < deadline {
         if caller.state.is_finishing() {
-            return caller.revoke(lease).await;
+            caller.revoke(lease).await;
+            return;
         }
         caller.ask_for_time(lease).await;
         caller.pause(100..300).await;

@@ -35,7 +35,8 @@ pub(super) fn is_refusal(status: &Status) -> bool {
 /// Runs a transaction, and returns its result with the term of the node. A single step uses its
 /// own method of the API.
 pub(super) async fn transact(channel: Channel, txn: &Txn) -> Result<(TxnResult, u64), Status> {
-    let (mut client, request) = (KvClient::new(channel), messages::request(txn));
+    let mut client = KvClient::new(channel);
+    let request = messages::request(txn);
     let single = match (&request.compare[..], &request.success[..]) {
         ([], [step]) => step.request.clone(),
         _ => None,
@@ -99,8 +100,11 @@ pub(super) fn notice(response: &etcd::WatchResponse) -> Option<Notice> {
         return Some(Notice::Compacted(response.compact_revision));
     }
     if response.events.is_empty() {
+        if response.canceled {
+            return None;
+        }
         let notice = if response.created { Notice::Created } else { Notice::Progress };
-        return response.header.filter(|_| !response.canceled).map(|it| notice(it.revision));
+        return response.header.map(|it| notice(it.revision));
     }
     Some(Notice::Events(response.events.iter().map(messages::event).collect()))
 }
