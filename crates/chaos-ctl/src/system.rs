@@ -121,8 +121,11 @@ impl System {
 
     /// The server program that launchers run, or else the system file. `None` without launchers.
     pub(crate) fn program(&self) -> Option<PathBuf> {
+        if self.places.is_empty() {
+            return None;
+        }
         let program = self.file.settings.get(PROGRAM).map(PathBuf::from);
-        program.or_else(|| self.file.path.clone()).filter(|_| !self.places.is_empty())
+        program.or_else(|| self.file.path.clone())
     }
 
     /// The address of each node for the port at this position of the file.
@@ -192,7 +195,10 @@ impl System {
 /// The configuration of a node. A node that is not in the cluster file has the addresses and the
 /// data directory that the file would give it.
 pub(crate) fn node_of(config: &ClusterSpec, id: NodeId) -> Result<NodeConfig, ConfigError> {
-    config.node(id).cloned().map_or_else(|| config.newcomer(id, None), Ok)
+    match config.node(id) {
+        Some(node) => Ok(node.clone()),
+        None => config.newcomer(id, None),
+    }
 }
 
 /// The log files of a node, whether they exist or not. A long log is renamed when the node starts.

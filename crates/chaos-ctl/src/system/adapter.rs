@@ -58,7 +58,8 @@ pub(crate) trait Adapter: Sync {
         system.launcher_command(start.node.id.0, start.launcher)
     }
 
-    /// The signal that ends the nodes after a run. How long another system takes to shut down is its own choice.
+    /// The signal that ends the nodes after a run. Other systems are killed, because the run does
+    /// not judge how long their shutdown takes.
     fn stop_signal(&self) -> Signal {
         Signal::SIGKILL
     }
@@ -288,7 +289,7 @@ pub(crate) trait Observer: Debug + Send + Sync {
         Ok(())
     }
 
-    /// Tells an observer that asks by itself what has changed.
+    /// Reports a change to an observer that polls the nodes in the background.
     fn notify(&self, _change: Change) {}
 
     /// Tries the client while no node runs.
@@ -325,7 +326,7 @@ pub(crate) trait Observer: Debug + Send + Sync {
     }
 }
 
-/// What an observer must know if it asks the nodes by itself.
+/// What an observer must know if it polls the nodes in the background.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Change {
     NodesStarted,
@@ -335,9 +336,9 @@ pub(crate) enum Change {
     FaultEnded,
     /// Whether a fault waits for the next election, and must follow it closely.
     AwaitsElection(bool),
-    /// The load has rests from now on.
+    /// From now on, the load stops its writes from time to time.
     LoadRests,
-    /// The states of the nodes must come to rest.
+    /// The load has ended. The observer must stop writing, so that the nodes can be compared.
     LoadEnded,
     Stopping,
 }

@@ -17,7 +17,7 @@ pub(crate) struct Benches {
     pub(crate) text: String,
 }
 
-/// Writes that leave a trace, whatever is written later.
+/// Writes whose loss shows when they are read back at the end, whatever is written later.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct TracedWrites {
     /// The arguments of the bench.

@@ -117,7 +117,8 @@ fn leaders(config: &ClusterSpec) -> Result<Leaders, String> {
     let mut leaders = Leaders::new();
     for node in &config.nodes {
         let [renamed, log] = logs_of(config, node.id);
-        for log in renamed.is_file().then_some(renamed).into_iter().chain([log]) {
+        let logs = if renamed.is_file() { vec![renamed, log] } else { vec![log] };
+        for log in logs {
             let failed = |error: std::io::Error| format!("{}: {error}", log.display());
             let file = std::fs::File::open(&log).map_err(failed)?;
             for line in BufReader::new(file).split(b'\n') {

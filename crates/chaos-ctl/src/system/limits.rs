@@ -36,7 +36,7 @@ impl SystemFile {
         self.load.value.map_or(wanted, |most| most.0.min(wanted))
     }
 
-    /// Why a step or its sequence cannot have its meaning for this system. `None` if it can.
+    /// Why this system cannot run a step or its sequence as planned. `None` if it can.
     pub(crate) fn cannot_take(&self, step: &Step) -> Option<&'static str> {
         step.sequence().find_map(|step| match (step.until, step.after) {
             (Some(Condition::SnapshotNeeded), _)
@@ -75,16 +75,15 @@ impl System {
         let mut targets = scenario.faults().filter_map(Fault::target);
         let has_roles =
             targets.any(|it| it.may_be(&Target::Leader) || it.may_be(&Target::Follower));
-        let parts = [
-            (
-                self.adapter().cannot_check(CheckId::NoWriteTwice).is_some(),
-                "retries of writes: clients do not repeat a write whose outcome is unknown",
-            ),
-            (
-                !self.file.reports_leader() && has_roles && scenario.nodes > 1,
-                "faults of the leader: the client has no `status`, so the nodes took turns as the target",
-            ),
-        ];
-        parts.into_iter().filter(|(is_so, _)| *is_so).map(|(_, text)| text.to_owned()).collect()
+        let mut parts = Vec::new();
+        if self.adapter().cannot_check(CheckId::NoWriteTwice).is_some() {
+            parts.push("retries of writes: clients do not repeat a write whose outcome is unknown");
+        }
+        if !self.file.reports_leader() && has_roles && scenario.nodes > 1 {
+            parts.push(
+        "faults of the leader: the client has no `status`, so the nodes took turns as the target",
+        );
+        }
+        parts.into_iter().map(str::to_owned).collect()
     }
 }

@@ -27,8 +27,11 @@ fn port_distance(file: &SystemFile) -> u16 {
 /// Replaces the setting [`PROGRAM`], if the file has it, with the path of the program.
 pub(super) fn find_program(file: &mut SystemFile, bin: Option<&Path>) -> Result<(), Failure> {
     let Some(setting) = file.settings.get_mut(PROGRAM) else {
+        if bin.is_none() {
+            return Ok(());
+        }
         let what = format!("--bin needs a setting {PROGRAM}, and {} has none", file.name);
-        return bin.map_or(Ok(()), |_| Err(Failure::usage(what)));
+        return Err(Failure::usage(what));
     };
     let name = bin.unwrap_or(Path::new(setting));
     let found = if bin.is_none() && name.components().count() == 1 {

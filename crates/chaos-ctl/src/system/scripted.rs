@@ -27,7 +27,8 @@ use crate::NodeId;
 use crate::exit::Failure;
 use crate::plan::{Fault, LoadPlan, Scenario, default_snapshot};
 
-/// The load of a client script is low, so only such thresholds let faults meet snapshots.
+/// The snapshot thresholds that a search tries. The load of a client script is low, so with higher
+/// thresholds no fault would coincide with a snapshot.
 const SNAPSHOT_ENTRIES: [u64; 3] = [20, 50, 200];
 
 /// The maximum number of shared keys. With more, a read would seldom meet a recent write.
@@ -37,10 +38,10 @@ pub(super) struct Scripted;
 
 impl Adapter for Scripted {
     fn cannot(&self, fault: &Fault) -> Option<&'static str> {
-        let limits_files = matches!(fault, Fault::FileDescriptors(_));
-        let why =
-            limits_files.then_some("chaos-ctl does not know which process of a node to limit");
-        why.or_else(|| needs_raft_server(fault))
+        if matches!(fault, Fault::FileDescriptors(_)) {
+            return Some("chaos-ctl does not know which process of a node to limit");
+        }
+        needs_raft_server(fault)
     }
 
     fn cannot_search(&self, fault: &Fault, nodes: u16) -> Option<&'static str> {

@@ -29,7 +29,7 @@ impl System {
                 Failure::usage(format!("could not write to {}: {error}", place.dir.display()))
             };
             fs::create_dir_all(&place.data).map_err(failed)?;
-            // It comes first, because an older file may have a setting with this name.
+            // This variable comes first, so that a setting with the same name overrides it.
             let mut variables =
                 vec![("SNAPSHOT_ENTRIES".to_owned(), self.snapshot_entries.to_string())];
             variables.extend(self.file.variables(id, &self.places));
@@ -94,7 +94,9 @@ impl System {
 
     /// Advice for a node whose `start` script has ended too early.
     pub(crate) fn start_hint(&self, id: u64, is_success: bool) -> Option<String> {
-        let place = self.places.get(&id).filter(|_| self.file.path.is_some())?;
+        // A built-in system has no script that the user could repair.
+        self.file.path.as_ref()?;
+        let place = self.places.get(&id)?;
         if is_success {
             return Some(
                 "`start` must run as long as the node: run it in the foreground".to_owned(),
@@ -117,7 +119,8 @@ impl System {
             let args = Launcher::default().args(&[SHELL.into(), place.dir.join(CLIENT).into()]);
             let words = [own_program()?.into_os_string()].into_iter().chain(args);
             let words: Vec<String> = words.map(|word| quoted(&word.to_string_lossy())).collect();
-            // The shell stays. When it is killed, the launcher ends all processes of the client.
+            // `exit` keeps the shell as the launcher's parent. When the shell is killed, the
+            // launcher ends all processes of the client.
             Ok((*id, format!("{}; exit", words.join(" "))))
         });
         commands.collect()
@@ -137,7 +140,8 @@ pub(crate) fn own_program() -> Result<PathBuf, Failure> {
 fn script(variables: &[(String, String)], dir: &Path, body: &str) -> String {
     let exports =
         variables.iter().map(|(name, value)| format!("export {name}={}\n", quoted(value)));
-    let (exports, dir) = (exports.collect::<Vec<_>>().concat(), quoted(&dir.to_string_lossy()));
+    let exports = exports.collect::<Vec<_>>().concat();
+    let dir = quoted(&dir.to_string_lossy());
     format!("set -eu\n{exports}cd {dir}\n\n{}\n", body.trim_end())
 }
 

@@ -36,8 +36,8 @@ fn change(name: &str, value: &str) -> [(String, String); 1] {
 /// Checks the line, and a part of the error or its hint.
 fn assert_refused(text: &str, line: usize, part: &str) {
     let error = parse(text).map(drop).expect_err(text);
-    let said = format!("{}; {}", error.reason(), error.hint().unwrap_or_default());
-    assert!(said.contains(part), "{text}\n{said}");
+    let message = format!("{}; {}", error.reason(), error.hint().unwrap_or_default());
+    assert!(message.contains(part), "{text}\n{message}");
     assert!(error.to_string().starts_with(&format!("mine.yaml:{line}:")), "{text}\n{error}");
 }
 

@@ -79,7 +79,8 @@ pub(crate) fn expand<'t, 'v>(
     text: &'t str,
     value_of: impl Fn(&str) -> Option<&'v str>,
 ) -> Result<String, &'t str> {
-    let (mut expanded, mut rest) = (String::new(), text);
+    let mut expanded = String::new();
+    let mut rest = text;
     while let Some(dollar) = rest.find('$') {
         expanded.push_str(&rest[..dollar]);
         rest = &rest[dollar..];

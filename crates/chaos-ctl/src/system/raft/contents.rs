@@ -33,9 +33,9 @@ const ANSWER_MAX: Duration = Duration::from_secs(10);
 
 /// How often the members are read until they are equal. The last committed entries may not have
 /// reached all of them yet.
-const LOOKS: usize = 4;
+const ATTEMPTS_MAX: usize = 4;
 /// The time between two attempts.
-const LATER: Duration = Duration::from_millis(300);
+const RETRY_DELAY: Duration = Duration::from_millis(300);
 
 const TEMPLATES_HINT: &str = "\
 add `--system FILE`, with a file that names your command and query (see docs/reference/systems.md):
@@ -49,11 +49,11 @@ add `--system FILE`, with a file that names your command and query (see docs/ref
 /// could not be read counts as different.
 pub(crate) async fn read(config: &ClusterSpec, members: &[NodeId]) -> Contents {
     let mut contents = read_once(config, members).await;
-    for _ in 1..LOOKS {
+    for _ in 1..ATTEMPTS_MAX {
         if are_equal(&contents) {
             break;
         }
-        tokio::time::sleep(LATER).await;
+        tokio::time::sleep(RETRY_DELAY).await;
         contents = read_once(config, members).await;
     }
     contents
@@ -109,7 +109,9 @@ async fn read_one(
     certificate: Option<&ClientCertificate>,
 ) -> Result<Content, String> {
     let mut client = connect(address, certificate)?;
-    let (mut keys, mut hasher, mut start) = (0, DefaultHasher::new(), Vec::new());
+    let mut keys = 0;
+    let mut hasher = DefaultHasher::new();
+    let mut start = Vec::new();
     loop {
         let request = RangeRequest {
             start: start.into(),

@@ -87,21 +87,30 @@ impl ProbeState {
             Answer::Ok(Reply::Status(status)) => status,
             Answer::Ok(_) => return,
             Answer::Fail(error) | Answer::Unknown(error) => {
-                (node.status, node.status_error) = (None, Some(error));
+                node.status = None;
+                node.status_error = Some(error);
                 return;
             }
         };
         self.first_status.get_or_insert_with(|| status.clone());
-        // A new claim outranks that of a leader which is cut off. If the old claim outlasts the new
-        // one, it is the latest again.
+        // A new claim to lead gets the highest number, so it outranks the claim of a leader that is
+        // cut off. If the old leader later is the only claimant, its claim gets a new number.
         let others_claim = self.claimants(asked).any(|other| other != id);
-        let (claim, latest) = (self.nodes[&id].claim, self.claims);
+        let claim = self.nodes[&id].claim;
+        let latest = self.claims;
         let is_new = status.leader && (claim == 0 || claim < latest && !others_claim);
-        self.claims += u64::from(is_new);
-        let claim = if is_new { self.claims } else { claim };
+        let claim = if is_new {
+            self.claims += 1;
+            self.claims
+        } else if status.leader {
+            claim
+        } else {
+            0
+        };
         let node = self.node(id);
-        node.claim = if status.leader { claim } else { 0 };
-        (node.status, node.status_error) = (Some((asked, status)), None);
+        node.claim = claim;
+        node.status = Some((asked, status));
+        node.status_error = None;
     }
 
     /// Takes in the answer to a write that was sent at this time.
@@ -111,9 +120,13 @@ impl ProbeState {
         let is_follower = node.status(asked).is_some_and(|status| !status.leader);
         match answer {
             _ if asked < node.writes_since => (),
-            Answer::Unknown(error) if !is_follower => (node.refused, node.error) = (None, error),
+            Answer::Unknown(error) if !is_follower => {
+                node.refused = None;
+                node.error = error;
+            }
             Answer::Ok(_) => {
-                (node.acknowledged, node.refused) = (Some(asked), None);
+                node.acknowledged = Some(asked);
+                node.refused = None;
                 node.writes += 1;
                 self.first_write.get_or_insert(asked);
             }
@@ -127,7 +140,9 @@ impl ProbeState {
     /// Forgets the answers of a node that has exited or is suspended.
     pub(super) fn forget(&mut self, id: NodeId, now: Instant) {
         let node = self.node(id);
-        (node.status, node.status_since, node.claim) = (None, now, 0);
+        node.status = None;
+        node.status_since = now;
+        node.claim = 0;
         node.forget_writes(now);
     }
 
@@ -236,7 +251,9 @@ impl NodeAnswers {
     }
 
     fn forget_writes(&mut self, now: Instant) {
-        (self.acknowledged, self.refused, self.writes_since) = (None, None, now);
+        self.acknowledged = None;
+        self.refused = None;
+        self.writes_since = now;
     }
 }
 
@@ -310,7 +327,8 @@ mod tests {
 
     #[test]
     fn cluster_is_ready_if_all_nodes_accept_writes_or_all_but_one_refuse_them() {
-        let (refusal, doubt) = (Answer::Fail(String::new()), Answer::Unknown(String::new()));
+        let refusal = Answer::Fail(String::new());
+        let doubt = Answer::Unknown(String::new());
         let table = [
             ([DONE, DONE, DONE], Some(0)),
             ([DONE, refusal.clone(), refusal.clone()], Some(50)),

@@ -109,7 +109,8 @@ pub(super) fn clients(
     system: &System,
     config: &ClusterSpec,
 ) -> Result<BTreeMap<NodeId, Client>, Failure> {
-    let (commands, log) = (system.client_commands()?.into_iter(), client_log(config));
+    let commands = system.client_commands()?.into_iter();
+    let log = client_log(config);
     Ok(commands.map(|(id, command)| (NodeId(id), Client::new(&command, Some(&log)))).collect())
 }
 
@@ -140,8 +141,10 @@ impl NodeProbe {
 
     async fn probe_forever(&mut self) -> Result<(), ClientError> {
         for number in 1_u64.. {
-            let (begun, phase) = (Instant::now(), *self.shared.phase.borrow());
-            let (value, mut interval) = (format!("probe-{}-{number}", self.id), INTERVAL);
+            let begun = Instant::now();
+            let phase = *self.shared.phase.borrow();
+            let value = format!("probe-{}-{number}", self.id);
+            let mut interval = INTERVAL;
             if self.operation == Operation::Status && phase != ProbePhase::Waiting {
                 let answer = self.client.ask(&Request::Status).await?;
                 self.shared.state.lock().note_status(self.id, begun, answer);

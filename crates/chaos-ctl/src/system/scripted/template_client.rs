@@ -54,13 +54,11 @@ pub(crate) fn run_if_client() -> Option<ExitCode> {
     }
     let templates = Templates { append, list };
     let served = TemplateClient { node, templates, channels: BTreeMap::new() }.serve();
-    Some(served.map_or_else(
-        |error| {
-            crate::output::complain(&format!("error: {error}\n"));
-            ExitCode::FAILURE
-        },
-        |()| ExitCode::SUCCESS,
-    ))
+    if let Err(error) = served {
+        crate::output::complain(&format!("error: {error}\n"));
+        return Some(ExitCode::FAILURE);
+    }
+    Some(ExitCode::SUCCESS)
 }
 
 struct TemplateClient {
@@ -155,8 +153,8 @@ impl TemplateClient {
         let request =
             pb::QueryRequest { data: query.clone().into(), consistency: consistency.into() };
         let answer = call(QUERY_MAX, self.connect(None)?.query(request)).await?;
-        let (header, text) =
-            (answer.header.unwrap_or_default(), String::from_utf8_lossy(&answer.result));
+        let header = answer.header.unwrap_or_default();
+        let text = String::from_utf8_lossy(&answer.result);
         match (header.refusal(), content(&text)) {
             (_, Payload::Values(values)) if header.success => Ok(values),
             _ if header.success => Err(misfit(format!(

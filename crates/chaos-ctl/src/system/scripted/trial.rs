@@ -77,7 +77,7 @@ async fn try_once(
     client: &mut Client,
     name: &str,
 ) -> Result<Option<WrongAnswer>, Failure> {
-    // A sorted list would have another order.
+    // The values are not in alphabetical order, so a client that sorts its list is noticed.
     let [first, second] = ["z", "a"].map(|suffix| format!("{name}-{suffix}"));
     let get = || Request::Get { key: name.to_owned() };
     let put = |value: &String| Request::Put { key: name.to_owned(), value: value.clone() };
@@ -87,6 +87,8 @@ async fn try_once(
         expected: expected.clone(),
         value: first.clone(),
     };
+
+    // Each step is a request with its expected reply.
     let mut steps = Vec::new();
     if system.offers(Operation::Append) {
         let values = vec![first.clone(), second.clone()];
@@ -113,6 +115,7 @@ async fn try_once(
         );
         steps.extend([(put(&as_in_load), Reply::Done), holds(&as_in_load)]);
     }
+
     for (place, (request, expected)) in steps.iter().enumerate() {
         let mut answer = ask(client, request, name).await?;
         // A read may lag behind the write before it.

@@ -75,7 +75,9 @@ impl Document {
         if *version != 1 {
             return error("version", format!("unknown version {version}: this program reads 1"));
         }
-        check_name(name).or_else(|rule| error("name", format!("invalid name `{name}`: {rule}")))?;
+        if let Err(rule) = check_name(name) {
+            return error("name", format!("invalid name `{name}`: {rule}"));
+        }
         if self.nodes.is_some_and(|nodes| !(1..=NODES_MAX).contains(&nodes)) {
             return error("nodes", format!("a system has 1 to {NODES_MAX} nodes"));
         }

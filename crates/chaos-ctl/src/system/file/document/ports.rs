@@ -18,8 +18,8 @@ pub(crate) struct Ports {
 }
 
 impl Ports {
-    /// The numbers of the ports of node `id`. `free` has a number for each port, which counts if it has no formula. The
-    /// error has the name of a port, and its problem.
+    /// The numbers of the ports of node `id`. `free` has a number for each port, which is used if
+    /// the port has no formula. The error has the name of a port, and its problem.
     pub(crate) fn numbers(&self, id: u64, free: &[u16]) -> Result<Vec<u16>, (&str, String)> {
         let mut known = BTreeMap::from([("ID", id.cast_signed())]);
         let mut numbers = Vec::new();
