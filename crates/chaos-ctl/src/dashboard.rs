@@ -40,7 +40,7 @@ const CONNECTIONS_MAX: usize = 32;
 /// The maximum number of pages that receive events.
 const READERS_MAX: usize = 8;
 /// How long the pages may take to receive the last events.
-const FAREWELL_MAX: Duration = Duration::from_millis(500);
+const LAST_EVENTS_MAX: Duration = Duration::from_millis(500);
 
 /// The address on which the page listens. A port alone is on loopback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,8 +58,12 @@ impl FromStr for PageAddress {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let on_loopback = |port: u16| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         let port = text.strip_prefix("localhost:").unwrap_or(text);
-        let address = port.parse().map(on_loopback).or_else(|_no_port| text.parse());
-        address.map(Self).or(Err("write a port such as 8080, or an address such as 0.0.0.0:8080"))
+        if let Ok(port) = port.parse() {
+            return Ok(Self(on_loopback(port)));
+        }
+        text.parse()
+            .map(Self)
+            .or(Err("write a port such as 8080, or an address such as 0.0.0.0:8080"))
     }
 }
 
@@ -138,7 +142,7 @@ impl Dashboard {
     pub(crate) async fn end(mut self) {
         self.feed.close();
         drop(self.over);
-        match timeout(FAREWELL_MAX, self.serving.join_next()).await {
+        match timeout(LAST_EVENTS_MAX, self.serving.join_next()).await {
             Ok(Some(Err(error))) => tracing::warn!(%error, "the dashboard had ended before"),
             Ok(_) => (),
             Err(_elapsed) => tracing::debug!("a page did not read the last words"),

@@ -110,19 +110,26 @@ impl ClusterPicture {
         };
         self.nodes = states.iter().map(report).collect();
         self.now_us = now_us;
+        self.update_leader(now_us);
+    }
+
+    /// A claim to lead counts if enough voters are up. Without such a claim, the previous leader
+    /// stays for a moment if it only fails to answer.
+    fn update_leader(&mut self, now_us: u64) {
         let claims = self.nodes.iter().filter(|(_, it)| it.role == Role::Leader && self.counts(it));
         // Without terms, the latest claim counts.
         let claim =
             claims.max_by_key(|(_, it)| (it.term, it.role_us)).map(|(id, it)| (*id, it.term));
         let voters = self.voters();
-        let (up, needed) = (voters.up, if self.foreign.is_some() { 1 } else { voters.needed() });
+        let up = voters.up;
+        let needed = if self.foreign.is_some() { 1 } else { voters.needed() };
         let silence_us = now_us.saturating_sub(self.led_us);
         let is_silent = |(id, _): &(u64, u64)| {
             self.nodes.get(id).is_some_and(|it| it.state == NodeState::Silent)
                 && needed <= up + 1
                 && silence_us < SILENCE_MAX_US
         };
-        let confirmed = claim.filter(|_| needed <= up);
+        let confirmed = if needed <= up { claim } else { None };
         let leader = confirmed.or(self.leader.filter(is_silent));
         if confirmed.is_some() || self.led_us == 0 {
             self.led_us = now_us;
@@ -228,12 +235,18 @@ impl ClusterPicture {
         }
         if self.leader.is_some() {
             acts.extend(["kill leader", "pause leader"]);
-            acts.extend(self.has_proxies.then_some("partition leader"));
+            if self.has_proxies {
+                acts.insert("partition leader");
+            }
         }
-        acts.extend((self.has_proxies && self.nodes.len() > 2).then_some("partition minority"));
+        if self.has_proxies && self.nodes.len() > 2 {
+            acts.insert("partition minority");
+        }
         let is_broken =
             self.nodes.values().any(|it| matches!(it.state, NodeState::Down | NodeState::Paused));
-        acts.extend((is_broken || !self.faults.is_empty()).then_some("heal all"));
+        if is_broken || !self.faults.is_empty() {
+            acts.insert("heal all");
+        }
         acts
     }
 }
@@ -319,7 +332,9 @@ mod tests {
     #[test]
     fn foreign_system_is_shown_without_terms_and_majorities() {
         let foreign = || ClusterPicture { foreign: Some("redis".to_owned()), ..Default::default() };
-        let (leader, down, mut picture) = (("up", "leader", 0), ("down", "", 0), foreign());
+        let leader = ("up", "leader", 0);
+        let down = ("down", "", 0);
+        let mut picture = foreign();
         assert_eq!(seen(&mut picture, 1000, &[down, down, leader]), "n3 leads; 1 of 3 nodes up");
         assert_eq!(seen(&mut picture, 1100, &[leader, down, leader]), "n1 leads; 2 of 3 nodes up");
         assert_eq!(seen(&mut picture, 3100, &[down; 3]), "no leader for 2.0 s: 0 of 3 nodes up");
@@ -357,7 +372,8 @@ mod tests {
             what: String::new(),
             title,
         });
-        let (leader, down) = (("up", "leader", 4), ("down", "", 0));
+        let leader = ("up", "leader", 4);
+        let down = ("down", "", 0);
         for (nodes, tone, text, row) in [
             ([THIRD, leader, THIRD], Tone::Degraded, "n2 leads (term 4)", "follower"),
             ([THIRD, down, THIRD], Tone::Bad, "no leader for 0 ms: 2 of 3 nodes up", "follower"),

@@ -97,21 +97,27 @@ impl Cause {
 }
 
 impl FaultHeadline {
-    /// Takes an event into account that `costs` has seen. `leader` is the leader before it.
+    /// Takes an event into account. `costs` must have seen the event already. `leader` is the
+    /// leader before the event.
     pub(super) fn note(&mut self, now_us: u64, event: &Event, leader: Option<LeaderTerm>) {
         let (kind, node) = match *event {
             Event::Kill { node, .. } => (NodeFault::Killed, node),
             Event::Terminate { node, .. } => (NodeFault::Stopped, node),
             Event::Pause { node, .. } => (NodeFault::Paused, node),
             Event::Crash { node, .. } => (NodeFault::Crashed, node),
-            _ => return self.note_other(now_us, event, leader),
+            _ => {
+                self.note_other(now_us, event, leader);
+                return;
+            }
         };
         let Some(fault) = self.current(leader) else { return };
         if !matches!(fault.causes.last(), Some(Cause::Nodes { kind: last, .. }) if *last == kind) {
             fault.causes.push(Cause::Nodes { kind, nodes: Vec::new(), paused: BTreeSet::new() });
         }
         if let Some(Cause::Nodes { nodes, paused, .. }) = fault.causes.last_mut() {
-            nodes.extend(Some(node).filter(|it| !nodes.contains(it)));
+            if !nodes.contains(&node) {
+                nodes.push(node);
+            }
             paused.insert(node);
         }
         fault.new_leader = fault.new_leader.filter(|(leader, _)| *leader != node);
@@ -146,7 +152,10 @@ impl FaultHeadline {
 
     /// The latest fault of `costs`. `None` once the cluster stops, because its end is no fault.
     fn current(&mut self, old_leader: Option<LeaderTerm>) -> Option<&mut LatestFault> {
-        let span = self.costs.latest().filter(|_| !self.is_stopping)?.span;
+        if self.is_stopping {
+            return None;
+        }
+        let span = self.costs.latest()?.span;
         self.latest.take_if(|fault| fault.at_us != span.at_us);
         let new = || LatestFault {
             at_us: span.at_us,
@@ -201,12 +210,13 @@ impl LatestFault {
             (None, Some((node, _))) if effect.is_final() && !self.hit_leader => {
                 Some(format!("n{node} still leads"))
             }
-            // Where writes succeed, there is a leader. Its name follows.
+            // If writes succeed, there is a leader, even if the page does not know its name yet.
             (None, None) if !has_writes && !hides_leader => Some("no leader yet".to_owned()),
             (None, _) => None,
         };
         let cost = (effect != WriteEffect::Pending).then(|| effect.to_string());
-        let is_over = self.causes.iter().filter_map(Cause::is_over).min() == Some(true);
+        let mut lasting = self.causes.iter().filter_map(Cause::is_over).peekable();
+        let is_over = lasting.peek().is_some() && lasting.all(|is_over| is_over);
         let parts = [Some(what), cost, leads, is_over.then(|| "the fault is over".to_owned())];
         parts.into_iter().flatten().collect::<Vec<_>>().join("; ")
     }

@@ -12,7 +12,7 @@ use crate::exit::Failure;
 
 /// How long a lesson waits for an effect. Split votes may need several election timeouts.
 const EFFECT_MAX: Duration = Duration::from_mins(3);
-const LOOK_AGAIN: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The time in which the reader can look at an effect.
 const READING: Duration = Duration::from_secs(5);
@@ -63,7 +63,7 @@ async fn cut_off_leader(
     feed.ask(&partition("leader", None)).await?;
     let (_, write) = writes.start(feed).await?;
     let is_superseded = |slow: &SlowMotion| slow.fate_of(write) == EntryFate::Superseded;
-    until_effect(feed, "the others elected no leader", is_superseded).await?;
+    wait_for_effect(feed, "the others elected no leader", is_superseded).await?;
 
     caption.show("2 of 3: The majority goes on without the old leader. Compare the last entries of the logs.");
     sleep(READING).await;
@@ -71,7 +71,7 @@ async fn cut_off_leader(
     caption.show("3 of 3: The links work again. Watch the log of the old leader.");
     feed.ask(&ControlCommand::Heal { what: Scope::Links }).await?;
     let is_settled = |slow: &SlowMotion| slow.fate_of(write) != EntryFate::Superseded;
-    until(feed, "the old leader did not catch up", is_settled).await?;
+    wait_until(feed, "the old leader did not catch up", is_settled).await?;
 
     caption.show(
         "The lesson: a write without a majority can be replaced, so no leader acknowledges it.",
@@ -91,14 +91,14 @@ async fn refuse_vote(
     feed.change_slow_motion(|slow| slow.has_refusal = false);
     feed.ask(&partition("follower", Some(Direction::In))).await?;
     writes.start(feed).await?;
-    until_effect(feed, "no node asked for a vote", |slow| slow.has_refusal).await?;
+    wait_for_effect(feed, "no node asked for a vote", |slow| slow.has_refusal).await?;
 
     caption.show("2 of 3: The follower asks for votes, but its log is older. Compare the last entries of the logs.");
     sleep(READING).await;
 
     caption.show("3 of 3: The links work again. Watch the log of the follower.");
     feed.ask(&ControlCommand::Heal { what: Scope::Links }).await?;
-    until(feed, "the follower did not catch up", SlowMotion::have_equal_logs).await?;
+    wait_until(feed, "the follower did not catch up", SlowMotion::have_equal_logs).await?;
 
     caption.show("The lesson: only a node with all committed entries can win an election.");
     sleep(READING).await;
@@ -110,25 +110,25 @@ fn partition(cut: &str, one_way: Option<Direction>) -> ControlCommand {
 }
 
 /// Waits for the effect of the lesson's fault. A command may end this fault first.
-async fn until_effect(
+async fn wait_for_effect(
     feed: &Feed,
     missing: &str,
     holds: impl Fn(&SlowMotion) -> bool,
 ) -> Result<(), Failure> {
-    until(feed, missing, |slow| holds(slow) || slow.cuts.is_empty()).await?;
+    wait_until(feed, missing, |slow| holds(slow) || slow.cuts.is_empty()).await?;
     let is_healed = feed.change_slow_motion(|slow| slow.cuts.is_empty()) == Some(true);
     if is_healed { Err(Failure::usage("a command has ended its fault")) } else { Ok(()) }
 }
 
-/// Waits until the condition holds. `missing` describes its absence.
-async fn until(
+/// Waits until the condition holds. `missing` is the error after a timeout.
+async fn wait_until(
     feed: &Feed,
     missing: &str,
     holds: impl Fn(&SlowMotion) -> bool,
 ) -> Result<(), Failure> {
     let waiting = async {
         while feed.change_slow_motion(|slow| holds(slow)) != Some(true) {
-            sleep(LOOK_AGAIN).await;
+            sleep(POLL_INTERVAL).await;
         }
     };
     timeout(EFFECT_MAX, waiting).await.map_err(|_elapsed| Failure::usage(missing))

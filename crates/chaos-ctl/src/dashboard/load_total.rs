@@ -70,8 +70,14 @@ mod tests {
     use super::*;
 
     fn progress(end_ms: u64, writes: u64, p99_us: Option<u64>) -> BenchProgress {
-        let (mono_us, length_us) = (end_ms * 1000, 100_000);
-        BenchProgress { mono_us, length_us, writes, reads: 1, p99_us, ..BenchProgress::default() }
+        BenchProgress {
+            mono_us: end_ms * 1000,
+            length_us: 100_000,
+            writes,
+            reads: 1,
+            p99_us,
+            ..BenchProgress::default()
+        }
     }
 
     #[test]

@@ -85,7 +85,8 @@ impl StallTimeout {
 pub(super) async fn serve(stream: TcpStream, page: Arc<PageService>) {
     let stall = Arc::new(StallTimeout::default());
     let service = service_fn(|request| {
-        let (page, stall) = (Arc::clone(&page), Arc::clone(&stall));
+        let page = Arc::clone(&page);
+        let stall = Arc::clone(&stall);
         async move { Ok::<_, Infallible>(page.answer(request, stall).await) }
     });
     let mut server = http1::Builder::new();
@@ -226,7 +227,7 @@ impl PageService {
         let request: FaultRequest =
             serde_json::from_slice(&body).map_err(|error| bad(error.to_string()))?;
         let command = request.command(&self.feed.nodes()).map_err(bad)?;
-        // The user takes over.
+        // A command of the user ends the lesson that plays.
         self.lesson.lock().abort_all();
         answer(self.feed.ask(&command).await.map(|lines| lines.join("\n")))
     }

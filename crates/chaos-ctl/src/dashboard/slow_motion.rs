@@ -15,7 +15,8 @@ use crate::events::{Event, Traces};
 /// The number of writes that the page lists.
 const WRITES_MAX: usize = 5;
 
-/// The reports of a timer differ by this time, in microseconds, although nothing has restarted it.
+/// Two reports of the same timer can differ by this many microseconds. A larger difference means
+/// that the timer was restarted.
 const TIMER_JITTER_US: u64 = 150_000;
 
 const STARTING: &str =
@@ -26,8 +27,7 @@ pub(super) const NEEDS_SLOW_MOTION: &str = "this needs `up --slow`";
 /// The nodes and the writes.
 #[derive(Debug, Default)]
 pub(super) struct SlowMotion {
-    /// The state of each node, and the last trace that it has reported.
-    nodes: BTreeMap<u64, (StateLine, GetTraceResponse)>,
+    nodes: BTreeMap<u64, TracedNode>,
     /// When the election timer of each node runs out, on the monotonic clock.
     timeouts: BTreeMap<u64, u64>,
     writes: VecDeque<PageWrite>,
@@ -38,6 +38,13 @@ pub(super) struct SlowMotion {
     pub(super) lesson: Option<&'static str>,
     /// Whether a node has refused its vote since the lesson began.
     pub(super) has_refusal: bool,
+}
+
+/// The state of a node, and the last trace that it has reported.
+#[derive(Debug, Default)]
+struct TracedNode {
+    state: StateLine,
+    trace: GetTraceResponse,
 }
 
 /// How a write has ended for its client.
@@ -82,8 +89,8 @@ impl SlowMotion {
         let is_news = match event {
             // The attempts of a node that is cut off, or has just come back, would hide what the others do.
             Event::Step { step } => {
-                let is_cut_off = self.nodes.get(&step.node).is_some_and(|it| it.0.is_cut_off);
-                let has_leader = self.claimant().is_some_and(|it| !it.0.is_cut_off);
+                let is_cut_off = self.nodes.get(&step.node).is_some_and(|it| it.state.is_cut_off);
+                let has_leader = self.claimant().is_some_and(|it| !it.state.is_cut_off);
                 self.has_refusal |= step.refusal.is_some();
                 match step.kind {
                     StepKind::QuorumLost
@@ -99,11 +106,11 @@ impl SlowMotion {
                 matches!(other, Event::Pause { .. } | Event::Start { .. } | Event::Resume { .. })
             }
         };
-        if let Some(words) = words.filter(|_| is_news) {
+        if is_news && let Some(words) = words {
             self.news = format!("{words}.");
             // The other sentences begin with the name of a node.
-            if let (Event::Over { outcome: FaultOutcome::Installed, .. }, Some(first)) =
-                (event, self.news.get_mut(..1))
+            if matches!(event, Event::Over { outcome: FaultOutcome::Installed, .. })
+                && let Some(first) = self.news.get_mut(..1)
             {
                 first.make_ascii_uppercase();
             }
@@ -113,8 +120,9 @@ impl SlowMotion {
     /// Takes the states and the traces of the nodes into account.
     pub(super) fn see(&mut self, now_us: u64, states: &[StateLine], traces: &Traces) {
         for state in states {
-            let (before, trace) = self.nodes.entry(state.node).or_default();
-            let (node, leads) = (state.node, state.role == Role::Leader);
+            let TracedNode { state: before, trace } = self.nodes.entry(state.node).or_default();
+            let node = state.node;
+            let leads = state.role == Role::Leader;
             if leads && state.is_cut_off && !before.is_cut_off {
                 self.news = format!("n{node} is cut off, but still believes that it leads.");
             } else if before.role == Role::Leader
@@ -147,15 +155,15 @@ impl SlowMotion {
 
     /// Whether a cluster of three or more nodes has a leader, equal logs, and neither a fault nor a lesson.
     pub(super) fn allows_lesson(&self) -> bool {
-        let are_up = self.nodes.values().all(|(state, _)| state.state == NodeState::Up);
+        let are_up = self.nodes.values().all(|it| it.state.state == NodeState::Up);
         let is_calm = are_up && self.cuts.is_empty() && self.lesson.is_none();
         is_calm && self.nodes.len() >= 3 && self.claimant().is_some() && self.have_equal_logs()
     }
 
     /// Whether all nodes have the same entries, and know that they are committed.
     pub(super) fn have_equal_logs(&self) -> bool {
-        let last = self.nodes.values().map(|(state, _)| state.last).max();
-        self.nodes.values().all(|(state, _)| state.commit > 0 && Some(state.commit) == last)
+        let last = self.nodes.values().map(|it| it.state.last).max();
+        self.nodes.values().all(|it| it.state.commit > 0 && Some(it.state.commit) == last)
     }
 
     /// What has become of the write with this number.
@@ -164,13 +172,16 @@ impl SlowMotion {
     }
 
     /// The node that claims to lead the latest term. A client does not know whether it is cut off.
-    fn claimant(&self) -> Option<&(StateLine, GetTraceResponse)> {
-        self.nodes.values().filter(|it| it.0.role == Role::Leader).max_by_key(|it| it.0.term)
+    fn claimant(&self) -> Option<&TracedNode> {
+        self.nodes
+            .values()
+            .filter(|it| it.state.role == Role::Leader)
+            .max_by_key(|it| it.state.term)
     }
 
     /// Lists a new write, and returns its node and its number.
     pub(super) fn begin_write(&mut self) -> Result<(NodeId, u64), &'static str> {
-        let (state, trace) = self.claimant().ok_or("no node leads")?;
+        let TracedNode { state, trace } = self.claimant().ok_or("no node leads")?;
         let write = PageWrite {
             number: self.writes.back().map_or(1, |last| last.number + 1),
             node: state.node,
@@ -195,10 +206,12 @@ impl SlowMotion {
         }
     }
 
+    /// Finds the entry of each write in the logs, and updates its sentence.
     fn follow_writes(&mut self) {
+        // The term and the index of the last entry that belongs to an earlier write.
         let mut taken = (0, 0);
         for write in &mut self.writes {
-            let (own, trace) = &self.nodes[&write.node];
+            let TracedNode { state: own, trace } = &self.nodes[&write.node];
             // A node appends its writes in their order.
             let is_next = |it: &&TraceEntry| {
                 it.is_command
@@ -211,7 +224,9 @@ impl SlowMotion {
                 Some(WriteAnswer::Refused(_)) => None,
                 _ => write.index.or(trace.entries.iter().find(is_next).map(|it| it.index)),
             };
-            taken = write.index.map_or(taken, |index| (write.term, index));
+            if let Some(index) = write.index {
+                taken = (write.term, index);
+            }
             write.was_cut_off |= own.is_cut_off && write.fate == EntryFate::Open;
             write.compare(&self.nodes);
             let text = write.sentence(own, self.nodes.len());
@@ -224,7 +239,7 @@ impl SlowMotion {
 
     fn headline(&self) -> String {
         let all = self.nodes.len();
-        let able = self.nodes.values().filter(|(state, _)| !is_apart(state)).count();
+        let able = self.nodes.values().filter(|it| !is_apart(&it.state)).count();
         let needed = all / 2 + 1;
         if able < needed.min(all) {
             format!(
@@ -239,7 +254,7 @@ impl SlowMotion {
 
     /// Everything that the page draws.
     pub(super) fn json(&self) -> Value {
-        let nodes = self.nodes.values().map(|(state, trace)| {
+        let nodes = self.nodes.values().map(|TracedNode { state, trace }| {
             let entries = trace.entries.iter().map(|entry| {
                 let is_its =
                     |it: &&PageWrite| (it.index, it.term) == (Some(entry.index), entry.term);
@@ -300,10 +315,10 @@ impl PageWrite {
     }
 
     /// Compares the entry with what the nodes have at its index.
-    fn compare(&mut self, nodes: &BTreeMap<u64, (StateLine, GetTraceResponse)>) {
+    fn compare(&mut self, nodes: &BTreeMap<u64, TracedNode>) {
         let mut copies = 0;
         let mut is_overwritten = false;
-        for (id, (_, trace)) in nodes {
+        for (id, TracedNode { trace, .. }) in nodes {
             let Some(entry) = trace.entries.iter().find(|it| Some(it.index) == self.index) else {
                 continue;
             };
@@ -324,7 +339,10 @@ impl PageWrite {
     }
 
     fn sentence(&self, own: &StateLine, all: usize) -> String {
-        let (name, node, copies, needed) = (self.name(), self.node, self.copies, all / 2 + 1);
+        let name = self.name();
+        let node = self.node;
+        let copies = self.copies;
+        let needed = all / 2 + 1;
         let leads = own.role == Role::Leader && own.term == self.term && !own.is_cut_off;
         let cause =
             if self.was_cut_off { format!("n{node} was cut off, so ") } else { String::new() };
@@ -389,7 +407,9 @@ mod tests {
 
     #[test]
     fn the_entry_of_a_leader_that_is_cut_off_is_replaced() {
-        let (mut page, old, new) = (SlowMotion::default(), (&[1][..], 1), (&[1, 2][..], 2));
+        let mut page = SlowMotion::default();
+        let old = (&[1][..], 1);
+        let new = (&[1, 2][..], 2);
         assert_eq!(page.begin_write(), Err("no node leads"));
         see(&mut page, false, [old; 3]);
         assert!(see(&mut page, true, [old; 3]).ends_with("still believes that it leads."));
@@ -408,7 +428,9 @@ mod tests {
 
     #[test]
     fn a_leader_that_is_cut_off_promises_no_commit() {
-        let (mut page, old, new) = (SlowMotion::default(), (&[1][..], 1), (&[1, 1][..], 1));
+        let mut page = SlowMotion::default();
+        let old = (&[1][..], 1);
+        let new = (&[1, 1][..], 1);
         see(&mut page, false, [old; 3]);
         page.begin_write().unwrap();
         assert!(see(&mut page, false, [new; 3]).contains("waits for the replies"));
@@ -417,7 +439,8 @@ mod tests {
 
     #[test]
     fn each_of_two_quick_writes_has_its_own_entry() {
-        let (mut page, old) = (SlowMotion::default(), (&[1][..], 1));
+        let mut page = SlowMotion::default();
+        let old = (&[1][..], 1);
         see(&mut page, false, [old; 3]);
         assert!(page.begin_write().is_ok() && page.begin_write().is_ok());
         see(&mut page, false, [(&[1, 1, 1], 1), (&[1, 1], 1), old]);

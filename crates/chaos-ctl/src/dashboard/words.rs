@@ -54,7 +54,8 @@ pub(super) fn event(event: &Event) -> Option<String> {
             format!("n{node} is back after {}", HumanMicros(*took_us))
         }
         Event::Healthy { node, entries, took_us, .. } => {
-            let (entries, took) = (counted(*entries, "entry"), HumanMicros(*took_us));
+            let entries = counted(*entries, "entry");
+            let took = HumanMicros(*took_us);
             format!("n{node} has caught up: {entries} in {took}")
         }
         // The kill is an event of its own.
