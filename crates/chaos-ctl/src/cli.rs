@@ -102,7 +102,7 @@ pub fn main() -> ExitCode {
     }
     let cli: Cli = command_line::parse(&HEADINGS);
     let ended = run(cli.command).and_then(|code| match output::unwritten() {
-        // Another exit code than success says more than the missing output.
+        // If the command has failed too, its exit code counts.
         Some(failure) if code != ProgramExit::Done => Err(Failure { code, ..failure }),
         Some(failure) => Err(failure),
         None => Ok(code),
@@ -119,12 +119,12 @@ pub fn main() -> ExitCode {
 fn run(command: Command) -> Result<ProgramExit, Failure> {
     // A single thread is enough, and leaves the cores to the servers. Proxies on links and the
     // dashboard need a second thread.
-    let another = match &command {
+    let needs_second_thread = match &command {
         Command::Run(_) | Command::Search(_) | Command::Replay(_) | Command::CheckSystem(_) => true,
         Command::Up(up) => up.needs_thread(),
         _ => false,
     };
-    let runtime = if another {
+    let runtime = if needs_second_thread {
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()
     } else {
         tokio::runtime::Builder::new_current_thread().enable_all().build()

@@ -124,12 +124,15 @@ impl Output {
     pub(crate) fn live() -> Self {
         let state = Arc::default();
         let sink = Stream::new(AutoStream::auto(io::stdout()), &state);
-        let outlet = QueuedWriter::start(sink, |dropped| {
+        let queue = QueuedWriter::start(sink, |dropped| {
             note_unwritten("no program read it in time");
             let what = "some output was dropped here, because it was not read in time";
             drop(writeln!(io::stderr(), "{dropped} {what}"));
         });
-        outlet.map_or_else(|_| Self::stdout(), |outlet| Self { to: To::Live(outlet), state })
+        match queue {
+            Ok(queue) => Self { to: To::Live(queue), state },
+            Err(_no_thread) => Self::stdout(),
+        }
     }
 
     /// Writes a line.
@@ -138,7 +141,7 @@ impl Output {
         match &mut self.to {
             // The stream itself records errors.
             To::Direct(stream) => drop(stream.write_all(line.as_bytes())),
-            To::Live(outlet) => outlet.push(line.as_bytes()),
+            To::Live(queue) => queue.push(line.as_bytes()),
         }
     }
 
@@ -160,8 +163,8 @@ impl Output {
 
 impl Drop for Output {
     fn drop(&mut self) {
-        if let To::Live(outlet) = &self.to
-            && !outlet.flush(LAST_LINES_MAX)
+        if let To::Live(queue) = &self.to
+            && !queue.flush(LAST_LINES_MAX)
         {
             note_unwritten("no program read the last lines");
         }
@@ -188,7 +191,8 @@ impl<W: Write> Write for Stream<W> {
                     ErrorKind::StorageFull | ErrorKind::QuotaExceeded | ErrorKind::FileTooLarge
                 ) =>
             {
-                // The reason comes first, because a run that sees the state asks for it.
+                // Store the reason before the flag, because a run that sees the flag reads the
+                // reason.
                 note_unwritten(&error.to_string());
                 self.state.full.store(true, Ordering::Release);
                 // The writer goes on with the next line.

@@ -60,14 +60,17 @@ impl ActiveFaults {
 /// that cannot be read are ignored.
 fn last_run(events: &Path) -> (Vec<String>, Option<u64>) {
     let mut faults: BTreeMap<u32, String> = BTreeMap::new();
-    let (mut leader, mut lost_us) = (None, None);
+    let mut leader = None;
+    let mut lost_us = None;
     let read = lines::each(events, |line: EventLine| match line.event {
         Event::Begin { .. } => {
             faults.clear();
-            (leader, lost_us) = (None, None);
+            leader = None;
+            lost_us = None;
         }
         Event::Ready { node, .. } | Event::Leader { node, .. } => {
-            (leader, lost_us) = (Some(node), None);
+            leader = Some(node);
+            lost_us = None;
         }
         Event::Kill { node, .. }
         | Event::Terminate { node, .. }
@@ -83,7 +86,9 @@ fn last_run(events: &Path) -> (Vec<String>, Option<u64>) {
         Event::Fault { number, fault, what, .. } => {
             faults.insert(number, format!("{fault} {number}: {what}"));
         }
-        Event::Over { number, .. } => drop(faults.remove(&number)),
+        Event::Over { number, .. } => {
+            faults.remove(&number);
+        }
         _ => (),
     });
     read.map(|_| (faults.into_values().collect(), lost_us)).unwrap_or_default()
@@ -108,7 +113,8 @@ mod tests {
             std::fs::write(&file, text).unwrap();
             last_run(&file).0
         };
-        let (one, two) = (fault(1), fault(2));
+        let one = fault(1);
+        let two = fault(2);
         assert_eq!(seen(&format!("{begin}{one}{two}{over}")), ["link 2: 1>2 cut"]);
         assert_eq!(seen(&format!("{begin}{one}{two}{begin}")), [""; 0]);
         assert_eq!(seen(&format!("{begin}{one}{{\"kind\":\"kill\"")), ["link 1: 1>2 cut"]);
@@ -127,7 +133,8 @@ mod tests {
             std::fs::write(&file, lines.collect::<String>()).unwrap();
             last_run(&file).1
         };
-        let (ready, kill) = (("ready", 1, 1), ("kill", 1, 3));
+        let ready = ("ready", 1, 1);
+        let kill = ("kill", 1, 3);
         assert_eq!(lost(&[ready, ("kill", 2, 2)]), None, "a follower");
         assert_eq!(lost(&[ready, kill, ("crash", 1, 4)]), Some(3_000_000));
         assert_eq!(lost(&[ready, kill, ("leader", 2, 4)]), None);

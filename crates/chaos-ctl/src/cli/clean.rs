@@ -42,7 +42,7 @@ enum DirState {
     /// A process uses the directory. The text describes it.
     Live(String),
     /// There is no sign that a program of this project created the directory.
-    Strange,
+    Foreign,
 }
 
 #[derive(Debug)]
@@ -67,7 +67,7 @@ impl CleanArgs {
             self.names = vec![name];
             run_dir.parent().unwrap_or(&run_dir).clone_into(&mut self.dir);
         }
-        let mut found = self.poll()?;
+        let mut found = self.find_runs()?;
         if let Some(unknown) =
             self.names.iter().find(|name| found.iter().all(|it| it.name != **name))
         {
@@ -80,12 +80,14 @@ impl CleanArgs {
             output.line(&format!("nothing in {}", self.dir.display()));
             return Ok(ProgramExit::Done);
         }
-        let (mut total, width) = (0, TextWidth::of_stdout());
+
+        let mut total = 0;
+        let width = TextWidth::of_stdout();
         for it in &found {
             let what = match &it.dir_state {
                 DirState::Dead => kind(&it.path).to_owned(),
                 DirState::Live(who) => format!("kept: {who}"),
-                DirState::Strange => "kept: not created by this project".to_owned(),
+                DirState::Foreign => "kept: not created by this project".to_owned(),
             };
             let size = binary_size(it.bytes);
             let files = counted(it.files, "file");
@@ -93,6 +95,7 @@ impl CleanArgs {
             output.line(&width.fold(&line, 26));
             total += if it.dir_state == DirState::Dead { it.bytes } else { 0 };
         }
+
         let dead: Vec<&FoundRun> =
             found.iter().filter(|it| it.dir_state == DirState::Dead).collect();
         if !self.yes {
@@ -107,7 +110,7 @@ impl CleanArgs {
         Ok(ProgramExit::Done)
     }
 
-    fn poll(&self) -> Result<Vec<FoundRun>, Failure> {
+    fn find_runs(&self) -> Result<Vec<FoundRun>, Failure> {
         let entries = match fs::read_dir(&self.dir) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
             entries => entries.map_err(|error| {
@@ -117,7 +120,8 @@ impl CleanArgs {
         // A symbolic link is not followed, so its target is not removed.
         let dirs = entries.flatten().filter(|it| it.file_type().is_ok_and(|kind| kind.is_dir()));
         let found = dirs.map(|entry| {
-            let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
+            let path = entry.path();
+            let name = entry.file_name().to_string_lossy().into_owned();
             let (bytes, files) = size(&path);
             FoundRun { name, dir_state: dir_state(&path), path, bytes, files }
         });
@@ -148,7 +152,7 @@ fn dir_state(dir: &Path) -> DirState {
     }
     let node = |file: &PathBuf| file.file_name().is_some_and(|name| name == "LOCK");
     let marked = MARKS.iter().any(|mark| dir.join(mark).exists()) || locks.iter().any(node);
-    if marked { DirState::Dead } else { DirState::Strange }
+    if marked { DirState::Dead } else { DirState::Foreign }
 }
 
 /// The lock file of the supervisor, and the lock files of nodes that were started without a supervisor.
@@ -181,7 +185,8 @@ fn remove(dir: &Path) -> Result<(), Failure> {
 
 /// The total size and the number of files in a directory. Symbolic links are not followed.
 fn size(dir: &Path) -> (u64, u64) {
-    let (mut bytes, mut files) = (0, 0);
+    let mut bytes = 0;
+    let mut files = 0;
     let mut left = vec![dir.to_owned()];
     while let Some(dir) = left.pop() {
         for entry in fs::read_dir(dir).into_iter().flatten().flatten() {
@@ -189,7 +194,8 @@ fn size(dir: &Path) -> (u64, u64) {
             if found.is_dir() {
                 left.push(entry.path());
             } else {
-                (bytes, files) = (bytes + found.len(), files + 1);
+                bytes += found.len();
+                files += 1;
             }
         }
     }

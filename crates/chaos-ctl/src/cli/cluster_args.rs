@@ -121,7 +121,10 @@ pub(super) const SLOW_NAME: &str = "slow-motion";
 /// The cluster that `up` has created here under this name, whether it runs or not.
 fn created(name: &str) -> Result<Option<ClusterSpec>, Failure> {
     let file = Path::new(".raft").join(name).join("cluster.yaml");
-    Ok(discovery::is_made(&file).then(|| ClusterSpec::load(&file)).transpose()?)
+    if !discovery::is_made(&file) {
+        return Ok(None);
+    }
+    Ok(Some(ClusterSpec::load(&file)?))
 }
 
 /// Creates a cluster for a user who has no cluster file, in `.raft/NAME`. If it exists already, it is
@@ -150,7 +153,7 @@ pub(super) fn create_cluster(
         }
     }
     let nodes = nodes.unwrap_or(3);
-    let base = is_usual.then(|| ports::usual_base(nodes)).flatten();
+    let base = if is_usual { ports::usual_base(nodes) } else { None };
     let base = base.map_or_else(|| "BASE_PORT".to_owned(), |base| base.to_string());
     let listed = (1..=nodes).map(|id| format!("{{id: {id}}}")).collect::<Vec<_>>().join(", ");
     let yaml = format!(

@@ -12,10 +12,11 @@ use crate::plan::{Percent, Target};
 use crate::process::run_dir::RunDir;
 
 /// Sends a command to the supervisor of the cluster, and prints the answer.
-async fn send(which: ClusterArgs, order: ControlCommand) -> Result<ProgramExit, Failure> {
+async fn send(which: ClusterArgs, command: ControlCommand) -> Result<ProgramExit, Failure> {
     let config = which.load()?;
-    let answer = ask(&RunDir::of(&config), &config.name, &order).await?;
-    let (mut output, width) = (Output::stdout(), TextWidth::of_stdout());
+    let answer = ask(&RunDir::of(&config), &config.name, &command).await?;
+    let mut output = Output::stdout();
+    let width = TextWidth::of_stdout();
     for line in answer.lines()? {
         output.line(&width.fold(&with_own_name(&line), 2));
     }

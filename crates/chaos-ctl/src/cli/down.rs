@@ -31,13 +31,17 @@ impl DownArgs {
         let run_dir = RunDir::of(&config);
         let mut output = Output::stdout();
         let Some(state) = run_dir.state() else {
-            let strangers = strangers(&config).await?;
+            let unsupervised = unsupervised(&config).await?;
             output.line(
-                strangers
+                unsupervised
                     .as_deref()
                     .unwrap_or(&format!("nothing runs for cluster {}", config.name)),
             );
-            return Ok(if strangers.is_some() { ProgramExit::Degraded } else { ProgramExit::Done });
+            return Ok(if unsupervised.is_some() {
+                ProgramExit::Degraded
+            } else {
+                ProgramExit::Done
+            });
         };
         let begun = Instant::now();
         // The supervisor ends its nodes itself, and does it cleanly.
@@ -54,17 +58,17 @@ impl DownArgs {
             }
         }
         let nodes = state.nodes.into_iter().chain(last.nodes);
-        let births: Vec<ProcessIdentity> = nodes.map(|node| node.process).collect();
-        let left = end_groups(&births).await.len();
+        let processes: Vec<ProcessIdentity> = nodes.map(|node| node.process).collect();
+        let left = end_groups(&processes).await.len();
         run_dir.clear_state().map_err(anyhow::Error::from)?;
         let took = HumanMicros(micros(begun.elapsed()));
         let rest = left_over(left);
         output.line(&format!("stopped cluster {} in {took}; {rest}", config.name));
-        let strangers = strangers(&config).await?;
-        if let Some(strangers) = &strangers {
-            output.line(strangers);
+        let unsupervised = unsupervised(&config).await?;
+        if let Some(unsupervised) = &unsupervised {
+            output.line(unsupervised);
         }
-        Ok(match (left, strangers) {
+        Ok(match (left, unsupervised) {
             (0, None) => ProgramExit::Done,
             (0, Some(_)) => ProgramExit::Degraded,
             _ => ProgramExit::Internal,
@@ -74,7 +78,7 @@ impl DownArgs {
 
 /// Describes running nodes of this cluster that chaos-ctl did not start. The command reports them,
 /// but does not end them.
-async fn strangers(config: &ClusterSpec) -> Result<Option<String>, Failure> {
+async fn unsupervised(config: &ClusterSpec) -> Result<Option<String>, Failure> {
     let view = StatusPoller::new(config, &System::default())?.poll(Duration::from_secs(1)).await;
     let of_this = view.details().filter(|(id, status)| {
         status.node_id == id.0 && (status.cluster.is_empty() || status.cluster == config.name)
@@ -85,7 +89,8 @@ async fn strangers(config: &ClusterSpec) -> Result<Option<String>, Failure> {
         1 => ("1 node".to_owned(), "runs"),
         count => (format!("{count} nodes"), "run"),
     };
-    let (name, pids) = (&config.name, pids.join(", "));
+    let name = &config.name;
+    let pids = pids.join(", ");
     Ok(Some(format!(
         "{nodes} of cluster {name} {verb} (process ids: {pids}), not started by chaos-ctl: \
          stop them yourself"

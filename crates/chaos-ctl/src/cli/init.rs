@@ -114,7 +114,8 @@ fn write_system(name: &str) -> Result<String, Failure> {
             return Err(unwritable(&path, &error));
         }
     }
-    let (files, program) = (created.join(", "), own_name());
+    let files = created.join(", ");
+    let program = own_name();
     Ok(format!(
         "wrote {files}
 

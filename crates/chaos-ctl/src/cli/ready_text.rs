@@ -21,7 +21,7 @@ pub(super) struct ReadyText<'a> {
     pub(super) config: &'a ClusterSpec,
     /// The leader and its term.
     pub(super) leader: Option<(u64, u64)>,
-    /// The time of the start.
+    /// How long the start took.
     pub(super) took: Duration,
     /// More about the cluster, such as its program.
     pub(super) more: String,
@@ -34,7 +34,8 @@ pub(super) struct ReadyText<'a> {
 
 impl ReadyText<'_> {
     pub(super) fn text(&self, width: TextWidth) -> String {
-        let (name, nodes) = (&self.config.name, counted(self.config.nodes.len(), "node"));
+        let name = &self.config.name;
+        let nodes = counted(self.config.nodes.len(), "node");
         let took = HumanMicros(micros(self.took));
         let about = format!("cluster {name}, {nodes}, ready in {took}, {}\n", self.more);
         let mut lines: Vec<String> =
@@ -49,8 +50,14 @@ impl ReadyText<'_> {
         let header = ["node", "pid", "peer", "client", "http", "data"];
         let rows = self.config.nodes.iter().map(|node| {
             let pid = self.pids.get(&node.id).map_or_else(|| "-".to_owned(), ToString::to_string);
-            let [peer, client, http] = [&node.peer, &node.client, &node.http].map(Clone::clone);
-            [node.id.to_string(), pid, peer, client, http, near(&node.data_dir)]
+            [
+                node.id.to_string(),
+                pid,
+                node.peer.clone(),
+                node.client.clone(),
+                node.http.clone(),
+                near(&node.data_dir),
+            ]
         });
         table_within(header, rows, width, &OPTIONAL)
     }

@@ -110,7 +110,7 @@ impl RunOutputArgs {
         }
     }
 
-    /// The comparison with a calm run needs the room of the passed checks.
+    /// With a calm run, the passed checks are left out to make room for the comparison.
     fn detail(&self, against_calm: bool) -> ResultDetail {
         match (self.details, against_calm && !self.verbose) {
             (true, _) => ResultDetail::Full,
@@ -201,10 +201,12 @@ impl ScenarioArgs {
         let name = self.scenario.as_deref().unwrap_or_default();
         let mut scenario = find(name)?;
         if let Some(rounds) = self.rounds {
-            (scenario.rounds, scenario.duration) = (Some(rounds), None);
+            scenario.rounds = Some(rounds);
+            scenario.duration = None;
         }
         if let Some(duration) = self.duration {
-            (scenario.duration, scenario.rounds) = (Some(duration), None);
+            scenario.duration = Some(duration);
+            scenario.rounds = None;
         }
         if let Some(nodes) = self.nodes {
             scenario.nodes = nodes;
@@ -296,7 +298,9 @@ impl RunArgs {
     /// Reads the system file, and checks that the other options suit it.
     fn system(&self) -> Result<SystemFile, Failure> {
         let system = SystemFile::load(&self.system, &self.set)?;
-        if let Some(why) = system.adapter().cannot_use_tls().filter(|_| self.tls) {
+        if self.tls
+            && let Some(why) = system.adapter().cannot_use_tls()
+        {
             return Err(Failure::usage(why));
         }
         if let Some((name, _)) =
@@ -340,7 +344,9 @@ impl RunArgs {
             let what = format!("--against-calm needs faults, and {} has none", scenario.name);
             return Err(Failure::usage(what));
         }
-        let (options, output) = (self.options(seed), self.shown.format());
+
+        let options = self.options(seed);
+        let output = self.shown.format();
         let dir = match self.dir {
             Some(dir) => dir,
             None => usual_dir(&scenario.name, &system, output)?,

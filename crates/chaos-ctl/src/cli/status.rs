@@ -219,7 +219,8 @@ mod tests {
                 };
                 NodeStatus { addr: String::new(), status: Ok(status), round_trip: Duration::ZERO }
             });
-            let (ids, nodes) = ([1, 2].map(NodeId), nodes.collect::<Vec<_>>());
+            let ids = [1, 2].map(NodeId);
+            let nodes = nodes.collect::<Vec<_>>();
             let report = report(&config, &ids, &nodes, &nodes, ActiveFaults::default(), None);
             (report.healthy, report.problems)
         };

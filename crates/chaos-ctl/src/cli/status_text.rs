@@ -48,8 +48,15 @@ pub(super) fn leads(leader: u64, term: Option<u64>) -> String {
 
 fn cells(row: &NodeRow) -> [String; 7] {
     let shown = |number: Option<u64>| number.map_or_else(|| "-".to_owned(), |it| it.to_string());
-    let [pid, term, commit, applied] = [row.pid, row.term, row.commit, row.applied].map(shown);
-    [format!("n{}", row.node), pid, row.role.clone(), term, commit, applied, row.client.clone()]
+    [
+        format!("n{}", row.node),
+        shown(row.pid),
+        row.role.clone(),
+        shown(row.term),
+        shown(row.commit),
+        shown(row.applied),
+        row.client.clone(),
+    ]
 }
 
 #[cfg(test)]

@@ -87,7 +87,10 @@ impl SearchArgs {
     pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
         let system = SystemFile::load(&self.system, &self.set)?;
         let format = if self.json { Format::Json } else { Format::Brief };
-        let dir = self.dir.map_or_else(|| usual_dir("search", &system, format), Ok)?;
+        let dir = match self.dir {
+            Some(dir) => dir,
+            None => usual_dir("search", &system, format)?,
+        };
         let search = Search {
             options: options_text(&self.system, &self.set, self.bin.as_deref()),
             skipped: self.skip,
@@ -113,9 +116,12 @@ fn scenario_or_fault(name: &str) -> Result<String, String> {
 
 /// The options of `chaos-ctl run` for a system with these settings.
 pub(super) fn options(system: &str, set: &[(String, String)]) -> Vec<(&'static str, String)> {
-    let set = set.iter().map(|(name, value)| ("--set", format!("{name}={value}")));
-    let is_default = system == SystemFile::default().name;
-    (!is_default).then(|| ("--system", system.to_owned())).into_iter().chain(set).collect()
+    let mut options = Vec::new();
+    if system != SystemFile::default().name {
+        options.push(("--system", system.to_owned()));
+    }
+    options.extend(set.iter().map(|(name, value)| ("--set", format!("{name}={value}"))));
+    options
 }
 
 /// These options and `--bin` for a command line, each after a space.

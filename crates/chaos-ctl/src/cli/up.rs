@@ -205,16 +205,10 @@ impl UpArgs {
             return self.detach(&config).await;
         }
         let random = self.random_faults(&config)?;
-        let (warnings, data) = (config.warnings(), self.data(&config));
-        let mut capabilities = Capabilities::default();
-        if self.lab || self.slow {
-            let run_dir = RunDir::of(&config);
-            // If another process runs this cluster, this fails before the simulated disks of that
-            // cluster are replaced.
-            drop(run_dir.lock()?);
-            let seed = rand::random();
-            capabilities = Capabilities::for_commands(&config, seed, run_dir.dir()).await?;
-        }
+        let warnings = config.warnings();
+        let data = self.data(&config);
+        let capabilities = self.capabilities(&config).await?;
+
         let other_ports = if self.creates_cluster()? {
             "create another cluster with --name: it gets free ports"
         } else {
@@ -243,6 +237,7 @@ impl UpArgs {
             faults.delay_links(SLOW_DELAY).await?;
         }
         faults.accept_commands();
+
         let supervisor = &mut faults.supervisor;
         for warning in warnings {
             let warning = format!("warning  {warning}");
@@ -262,6 +257,7 @@ impl UpArgs {
         let took = supervisor.start(seed, enough).await?;
         let banner = self.banner(supervisor, random.as_ref(), data, took, TextWidth::of_stdout());
         supervisor.journal().say(&banner);
+
         let lasts = self.duration.map(|duration| duration.0);
         if let Some(random) = random {
             supervisor.fault_timer = FaultTimer::new(random, lasts);
@@ -272,6 +268,19 @@ impl UpArgs {
             dashboard.end().await;
         }
         code
+    }
+
+    /// Prepares proxies and simulated disks, if `--lab` or `--slow` needs them.
+    async fn capabilities(&self, config: &ClusterSpec) -> Result<Capabilities, Failure> {
+        if !self.lab && !self.slow {
+            return Ok(Capabilities::default());
+        }
+        let run_dir = RunDir::of(config);
+        // If another process runs this cluster, this fails before the simulated disks of that
+        // cluster are replaced.
+        drop(run_dir.lock()?);
+        let seed = rand::random();
+        Capabilities::for_commands(config, seed, run_dir.dir()).await
     }
 
     /// The random faults. Chooses a seed if the user gave none.
@@ -291,7 +300,8 @@ impl UpArgs {
             Role::Follower => Target::Follower,
         };
         let fault = |kind: &RandomFault| {
-            let (target, lasts) = (target.clone().into(), self.downtime);
+            let target = target.clone().into();
+            let lasts = self.downtime;
             match kind {
                 RandomFault::Kill => Fault::Kill(Kill { target, downtime: lasts }),
                 RandomFault::Pause => Fault::Pause(Pause { target, lasts }),
@@ -313,10 +323,12 @@ impl UpArgs {
     /// Describes the existing data of the nodes. It must be called before the nodes start.
     fn data(&self, config: &ClusterSpec) -> &'static str {
         let has_some = |dir: &Path| dir.read_dir().is_ok_and(|mut files| files.next().is_some());
-        match config.nodes.iter().any(|node| has_some(&node.data_dir)) {
-            _ if self.fresh => "empty data directories",
-            true => "data of earlier runs",
-            false => "no data yet",
+        if self.fresh {
+            "empty data directories"
+        } else if config.nodes.iter().any(|node| has_some(&node.data_dir)) {
+            "data of earlier runs"
+        } else {
+            "no data yet"
         }
     }
 
@@ -330,7 +342,8 @@ impl UpArgs {
         took: Duration,
         width: TextWidth,
     ) -> String {
-        let (cluster, config) = (supervisor.cluster(), supervisor.cluster().config());
+        let cluster = supervisor.cluster();
+        let config = cluster.config();
         let pid = |id| Some((id, cluster.pid(id)?));
         let is_usual = own_dir().is_some_and(|dir| cluster.program() == dir.join("raft-server"));
         let more =
@@ -350,7 +363,9 @@ impl UpArgs {
         format!("{}\n{}", ready.text(width), more.collect::<String>())
     }
 
-    /// Another program may have its own state machine, which refuses a bench. In slow motion, a bench times out.
+    /// The command of `raft-client` that the banner suggests, and its arguments. Another server
+    /// program may have its own state machine, which refuses a bench. In slow motion, a bench times
+    /// out.
     fn trial(&self) -> [&'static str; 2] {
         let is_other = self.bin.as_ref().is_some_and(|program| !program.ends_with("raft-server"));
         if is_other || self.slow { ["status", ""] } else { ["bench", " -c 10 -z 30s --verify"] }
@@ -375,7 +390,9 @@ impl UpArgs {
             (false, true) => "SIGSTOP",
             _ => "SIGKILL",
         };
-        let (interval, downtime, at_once) = (random.interval, self.downtime, down_max(nodes));
+        let interval = random.interval;
+        let downtime = self.downtime;
+        let at_once = down_max(nodes);
         let most = random.most.map(|most| format!(", {most} times")).unwrap_or_default();
         format!(
             "chaos   {signal} {victim} every {interval}, down {downtime}, at most {at_once} at once{most}. \
@@ -467,7 +484,8 @@ async fn finish(faults: &mut FaultInjector, ending: EndReason) -> Result<Program
     let leftovers = supervisor.stop(reason).await?;
     faults.stop_proxies().await;
     let supervisor = &mut faults.supervisor;
-    let (lasted, events) = (HumanMicros(micros(lasted)), supervisor.cluster().run_dir().events());
+    let lasted = HumanMicros(micros(lasted));
+    let events = supervisor.cluster().run_dir().events();
     let journal = supervisor.journal();
     let counts = journal.summary().to_string().replace('\n', "; ");
     let summary = format!("summary   {lasted}; {counts}; {hashes}");
@@ -504,7 +522,7 @@ fn died_in_background(log: &Path, status: ExitStatus) -> Failure {
         Some(130) => ProgramExit::Interrupted,
         _ => ProgramExit::Internal,
     };
-    // An attempt to write finds out more than a look at the free space: quotas and limits, too.
+    // Try a write, because the free space alone does not show quotas and limits.
     let log_end = OpenOptions::new().append(true).open(log);
     if let Err(error) = log_end.and_then(|mut file| file.write_all(b"\n")) {
         let log = log.display();

@@ -91,7 +91,8 @@ impl CheckedPart {
 
 impl VerifyArgs {
     pub(super) fn run(&self) -> Result<ProgramExit, Failure> {
-        let (mut output, width) = (Output::stdout(), TextWidth::of_stdout());
+        let mut output = Output::stdout();
+        let width = TextWidth::of_stdout();
         let is_store = self.run.is_file() && is_store_history(&self.run);
         self.check_certificate_path(self.run.is_file() && !is_store)?;
         if is_store {
@@ -109,7 +110,7 @@ impl VerifyArgs {
         }
         let results = read(&self.run)?;
         output.line(&opening(&results, width));
-        let (mut parts, judged, store) = check(&results, &self.run);
+        let RecheckedRun { mut parts, judged, store } = check(&results, &self.run);
         // If the calm run did not pass, its recorded result stays.
         for part in parts
             .iter_mut()
@@ -152,7 +153,7 @@ fn check_calm(dir: &Path, recorded: Option<&Results>) -> CheckedPart {
             let foreign = (recorded.map(Results::json) != Some(calm.json())).then(|| {
                 (ProgramExit::Damaged, format!("{} belongs to another run", dir.display()))
             });
-            let findings = gravest(&calm, &check(&calm, dir).0).into_iter().chain(foreign);
+            let findings = gravest(&calm, &check(&calm, dir).parts).into_iter().chain(foreign);
             ProgramExit::gravest(findings).unwrap_or((ProgramExit::Done, calm.why))
         }
         Err(failure) => (ProgramExit::Damaged, failure.error),
@@ -190,11 +191,15 @@ fn read(run: &Path) -> Result<Results, Failure> {
     Ok(results)
 }
 
+/// The results of repeating the checks of a run.
+struct RecheckedRun {
+    parts: Vec<CheckedPart>,
+    judged: RecheckedHistory,
+    store: Option<StoreResult>,
+}
+
 /// Repeats the checks of the run in this directory.
-fn check(
-    results: &Results,
-    run: &Path,
-) -> (Vec<CheckedPart>, RecheckedHistory, Option<StoreResult>) {
+fn check(results: &Results, run: &Path) -> RecheckedRun {
     let mut parts = Vec::new();
     if let Some(missing) = missing_lines(run, &results.lines) {
         parts.push(CheckedPart::new(ProgramExit::Damaged, "the files are complete", missing));
@@ -203,10 +208,11 @@ fn check(
         Some(recorded) => recheck_run_history(run, recorded),
         None => recheck_history(&run.join("history.jsonl"), None),
     };
-    // The final reads that contradict a write are in no history.
-    let is_beyond = |it: &Check| it.has_failed() && judged.history != ProgramExit::Unsafe;
+    // The run's result stays if the history cannot show the violation: the final reads that missed
+    // a write are not in the history.
+    let is_outside_history = |it: &Check| it.has_failed() && judged.history != ProgramExit::Unsafe;
     let mut linearizable = results.checks.iter().filter(|it| it.id == CheckId::Linearizable);
-    let kept = linearizable.find(|check| is_excused(check, results) || is_beyond(check));
+    let kept = linearizable.find(|check| is_excused(check, results) || is_outside_history(check));
     parts.extend(history(&judged).into_iter().map(|part| match kept {
         Some(then) if part.id == Some(then.id) => CheckedPart::recorded(then, results.exit),
         _ => part,
@@ -215,12 +221,13 @@ fn check(
         let why = "the run did not check its history";
         parts.push(CheckedPart::new(ProgramExit::Inconclusive, "the history is intact", why));
     }
-    let (store_checks, store) =
-        recheck_store(results, run).map(|it| (it.checks, it.result)).unzip();
-    let mut again = store_checks.unwrap_or_default();
+    let (mut again, store) = match recheck_store(results, run) {
+        Some(verdict) => (verdict.checks, verdict.result),
+        None => (Vec::new(), None),
+    };
     again.extend(recheck(run, results, &judged.checks));
     parts.extend(other_checks(results, &again));
-    (parts, judged, store.flatten())
+    RecheckedRun { parts, judged, store }
 }
 
 /// Whether a violation of linearizability does not count in this run: the system does not promise it,
@@ -253,7 +260,8 @@ fn gravest(results: &Results, parts: &[CheckedPart]) -> Option<(ProgramExit, Str
         (it.code, format!("{subject}: {}", it.words))
     };
     // Among equal findings, a new one comes first. The run has summed up those that it recorded.
-    let (now, then) = (now.into_iter().map(words), then.into_iter().map(words));
+    let now = now.into_iter().map(words);
+    let then = then.into_iter().map(words);
     ProgramExit::gravest(now.chain([before]).chain(then))
 }
 
@@ -341,10 +349,12 @@ mod tests {
     #[test]
     fn proof_of_a_file_is_written_only_where_the_user_asks() {
         let dir = tempfile::tempdir().unwrap();
-        let (history, proof) = (dir.path().join("history.jsonl"), dir.path().join("proof.json"));
+        let history = dir.path().join("history.jsonl");
+        let proof = dir.path().join("proof.json");
         std::fs::write(&history, PUT).unwrap();
         let verify = |run: &Path, certificate: Option<&Path>| {
-            let (run, certificate) = (run.to_owned(), certificate.map(Path::to_owned));
+            let run = run.to_owned();
+            let certificate = certificate.map(Path::to_owned);
             VerifyArgs { run, details: false, certificate }.run().unwrap_or_else(|it| it.code)
         };
         assert_eq!(verify(&history, None), ProgramExit::Done);
@@ -370,7 +380,7 @@ mod tests {
                 exit,
                 ..Results::default()
             };
-            gravest(&results, &check(&results, dir.path()).0).unwrap_or_default().0
+            gravest(&results, &check(&results, dir.path()).parts).unwrap_or_default().0
         };
         assert_eq!(verified(CheckResult::NotPromised, ProgramExit::Done), ProgramExit::Done);
         assert_eq!(verified(CheckResult::Unknown, ProgramExit::Usage), ProgramExit::Usage);

@@ -25,7 +25,7 @@ use crate::process::run_dir::RunDir;
 /// The maximum length of a command.
 const LINE_BYTES_MAX: u64 = 64 << 10;
 /// How long a client may take to send a command, and to read the answer.
-const SPEAK_MAX: Duration = Duration::from_secs(10);
+const CLIENT_IO_MAX: Duration = Duration::from_secs(10);
 /// The maximum number of connections. More connections have to wait.
 const CONNECTIONS_MAX: usize = 16;
 /// How long a client waits for the answer. The command may have to wait until nodes have exited or
@@ -97,7 +97,7 @@ impl CommandSocket {
         self.reading.push(Box::pin(async move {
             let mut line = String::new();
             let mut limited = (&mut connection).take(LINE_BYTES_MAX);
-            let read = timeout(SPEAK_MAX, limited.read_line(&mut line)).await;
+            let read = timeout(CLIENT_IO_MAX, limited.read_line(&mut line)).await;
             let whole = matches!(read, Ok(Ok(1..))) && line.ends_with('\n');
             whole.then_some((line, connection))
         }));
@@ -110,7 +110,7 @@ impl CommandSocket {
         let mut connection = asked.connection;
         let sent = connection.get_mut().write_all(line.as_bytes());
         // A client that does not read its answer is disconnected.
-        if let Ok(Ok(())) = timeout(SPEAK_MAX, sent).await {
+        if let Ok(Ok(())) = timeout(CLIENT_IO_MAX, sent).await {
             self.read_from(connection);
         }
     }
@@ -164,7 +164,8 @@ fn at_short_path<T>(path: &Path, act: impl FnOnce(&Path) -> io::Result<T>) -> io
     if path.as_os_str().len() <= PATH_BYTES_MAX {
         return act(path);
     }
-    let (Some(dir), Some(name)) = (path.parent(), path.file_name()) else { return act(path) };
+    let Some(dir) = path.parent() else { return act(path) };
+    let Some(name) = path.file_name() else { return act(path) };
     let dir = File::open(dir)?;
     act(&Path::new("/proc/self/fd").join(dir.as_raw_fd().to_string()).join(name))
 }
@@ -175,16 +176,16 @@ fn at_short_path<T>(path: &Path, act: impl FnOnce(&Path) -> io::Result<T>) -> io
 pub(crate) async fn ask(
     run_dir: &RunDir,
     cluster: &str,
-    order: &ControlCommand,
+    command: &ControlCommand,
 ) -> Result<Answer, Failure> {
     let connected = at_short_path(&run_dir.socket(), |path| Probe::connect(path));
-    let stream = connected.map_err(|_nobody| nobody(run_dir, cluster))?;
+    let stream = connected.map_err(|_nobody| not_listening(run_dir, cluster))?;
     let stream = stream.set_nonblocking(true).and_then(|()| UnixStream::from_std(stream));
     let stream = stream.map_err(anyhow::Error::from)?;
     let supervisor = stream.peer_cred().ok().and_then(|supervisor| supervisor.pid());
-    let mut line = serde_json::to_string(order).map_err(anyhow::Error::from)?;
+    let mut line = serde_json::to_string(command).map_err(anyhow::Error::from)?;
     line.push('\n');
-    let stream = async {
+    let exchange = async {
         let mut connection = BufReader::new(stream);
         connection.get_mut().write_all(line.as_bytes()).await?;
         let mut answer = String::new();
@@ -192,8 +193,8 @@ pub(crate) async fn ask(
     };
     let gone = |what: &str| Failure::new(ProgramExit::NotReady, format!("the supervisor {what}"));
     let answered = tokio::select! { biased;
-        answered = timeout(ANSWER_MAX, stream) => answered,
-        pid = stands_still(supervisor) => {
+        answered = timeout(ANSWER_MAX, exchange) => answered,
+        pid = wait_until_stopped(supervisor) => {
             let what = format!("process {pid}, which runs cluster {cluster}, is stopped (SIGSTOP)");
             let hint = format!("continue it with `kill -CONT {pid}`, and repeat the command");
             return Err(Failure::new(ProgramExit::NotReady, what).hint(hint));
@@ -210,19 +211,19 @@ pub(crate) async fn ask(
 }
 
 /// Waits until a process has been stopped for some time, by a signal or a debugger. Returns its pid.
-async fn stands_still(pid: Option<i32>) -> i32 {
+async fn wait_until_stopped(pid: Option<i32>) -> i32 {
     let Some(pid) = pid else { return std::future::pending().await };
-    let mut moved = Instant::now();
-    while moved.elapsed() < STOPPED_MAX {
+    let mut last_running = Instant::now();
+    while last_running.elapsed() < STOPPED_MAX {
         sleep(Duration::from_millis(100)).await;
         if !Stat::of(pid).is_some_and(|stat| matches!(stat.state, 'T' | 't')) {
-            moved = Instant::now();
+            last_running = Instant::now();
         }
     }
     pid
 }
 
-fn nobody(run_dir: &RunDir, cluster: &str) -> Failure {
+fn not_listening(run_dir: &RunDir, cluster: &str) -> Failure {
     let supervisor = run_dir
         .state()
         .map(|state| state.supervisor)
@@ -256,18 +257,18 @@ mod tests {
     /// Sends a command and an answer through a socket in this directory.
     async fn exchange(dir: &Path) {
         let run_dir = RunDir::at(dir);
-        let mut orders = CommandSocket::listen(&run_dir).unwrap();
+        let mut socket = CommandSocket::listen(&run_dir).unwrap();
         let mode = fs::metadata(run_dir.socket()).unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o600);
         let done = Answer::Done { lines: vec!["healed".to_owned()] };
         let serve = async {
-            let asked = orders.next().await;
+            let asked = socket.next().await;
             assert_eq!(asked.command, Ok(HEAL));
-            orders.answer(asked, &done).await;
+            socket.answer(asked, &done).await;
         };
         let (answer, ()) = tokio::join!(ask(&run_dir, "test", &HEAL), serve);
         assert_eq!(answer.unwrap(), done);
-        drop(orders);
+        drop(socket);
         assert!(!run_dir.socket().exists());
     }
 
@@ -286,14 +287,14 @@ mod tests {
         let run_dir = RunDir::at(dir.path());
         let heal = format!("{}\n", serde_json::to_string(&HEAL).unwrap());
         in_runtime(async {
-            let mut orders = CommandSocket::listen(&run_dir).unwrap();
+            let mut socket = CommandSocket::listen(&run_dir).unwrap();
             for (hangs_up, given_up) in [(true, true), (false, false)] {
                 let mut client = UnixStream::connect(run_dir.socket()).await.unwrap();
                 client.write_all(heal.as_bytes()).await.unwrap();
                 // The client sends nothing more, and can still read the answer.
                 client.shutdown().await.unwrap();
                 let client = (!hangs_up).then_some(client);
-                let asked = orders.next().await;
+                let asked = socket.next().await;
                 assert_eq!(asked.command, Ok(HEAL));
                 assert_eq!(asked.is_given_up(), given_up);
                 drop(client);
@@ -330,21 +331,21 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let run_dir = RunDir::at(dir.path());
         in_runtime(async {
-            let mut orders = CommandSocket::listen(&run_dir).unwrap();
+            let mut socket = CommandSocket::listen(&run_dir).unwrap();
             let stream = UnixStream::connect(run_dir.socket()).await.unwrap();
             let mut connection = BufReader::new(stream);
             connection.get_mut().write_all(b"{\"order\":\"dance\"}\n").await.unwrap();
-            let asked = orders.next().await;
+            let asked = socket.next().await;
             let wrong = asked.command.clone().unwrap_err();
             assert!(wrong.starts_with("invalid command"), "{wrong}");
             let refused = Answer::Refused { why: wrong, hint: None };
-            orders.answer(asked, &refused).await;
+            socket.answer(asked, &refused).await;
             let mut line = String::new();
             connection.read_line(&mut line).await.unwrap();
             assert_eq!(serde_json::from_str::<Answer>(&line).unwrap(), refused);
             let heal = serde_json::to_string(&HEAL).unwrap();
             connection.get_mut().write_all(format!("{heal}\n").as_bytes()).await.unwrap();
-            assert_eq!(orders.next().await.command, Ok(HEAL));
+            assert_eq!(socket.next().await.command, Ok(HEAL));
         });
     }
 }
