@@ -11,6 +11,7 @@ mod fault_timer;
 mod final_hashes;
 mod members;
 mod nodes;
+mod polls;
 mod shutdown;
 mod start;
 mod states;

@@ -1,0 +1,156 @@
+//! Polls the nodes, and notices new leaders, nodes that have caught up, and states that differ.
+
+use std::time::{Duration, Instant};
+
+use chaos_files::events::LeaderLoss;
+
+use super::{Election, MemberStatus, Phase, Supervisor, TIME_LIMIT};
+use crate::NodeId;
+use crate::events::{Event, micros, monotonic_us};
+use crate::observe::View;
+use crate::system::adapter::Hashes;
+
+/// If a node needs longer than this to catch up, the supervisor reports it.
+const RETURN_MAX: Duration = Duration::from_secs(10);
+
+impl Supervisor {
+    /// Asks the running nodes for their status, and updates the state of the supervisor.
+    pub(crate) async fn observe(&mut self) -> View {
+        self.observe_within(TIME_LIMIT).await
+    }
+
+    /// Like [`Self::observe`], with another time limit for the answers.
+    pub(crate) async fn observe_within(&mut self, time_limit: Duration) -> View {
+        let running = |id| {
+            self.nodes[&id].membership != MemberStatus::Former
+                && self.cluster.process(id).is_running()
+        };
+        let view = self.poller.poll_nodes(running, time_limit).await;
+        self.polled = view.at;
+        for (id, status) in view.answers() {
+            let node = self.nodes.get_mut(&id).expect("only our nodes are asked");
+            node.applied = status.applied_index;
+        }
+        self.compare_hashes(&view);
+        self.catch_up.note(&view);
+        if self.is_observed() {
+            self.record(&view, time_limit).await;
+        }
+        self.note_leader(&view);
+        self.note_caught_up(&view);
+        view
+    }
+
+    pub(super) fn compare_hashes(&mut self, view: &View) {
+        let reports = matches!(
+            self.poller.observer.hashes(),
+            Hashes::Always | Hashes::AtRest { is_in_status: true, .. }
+        );
+        if !reports {
+            return;
+        }
+        for (id, status) in view.answers() {
+            let found = self.hashes.record_hash(id.0, status.applied_index, status.state_hash);
+            let Some(found) = found else { continue };
+            self.note_divergence(found.index, found.one, found.other);
+        }
+    }
+
+    /// Records the first divergence, with the id and the hash of each node. States that have differed
+    /// once usually differ at every later index.
+    pub(super) fn note_divergence(&mut self, index: u64, one: (u64, u64), other: (u64, u64)) {
+        if self.journal.summary().diverged == 0 {
+            let (node, hash) = one;
+            let (other, other_hash) = other;
+            self.journal.record(&Event::Diverged {
+                node,
+                other,
+                index,
+                hash: format!("{hash:016x}"),
+                other_hash: format!("{other_hash:016x}"),
+            });
+        }
+    }
+
+    /// Notices a new leader. Followers may still name a leader that was killed. So only a node that
+    /// calls itself leader counts.
+    fn note_leader(&mut self, view: &View) {
+        let leaderless = self.leaderless.take();
+        let Some((leader, claim)) = view.leader() else {
+            if self.leader.is_some() {
+                self.leaderless = Some(leaderless.unwrap_or(view.at));
+            }
+            return;
+        };
+        let seen = (leader, claim.term);
+        // A leader that was suspended and resumed may still be the leader.
+        let back = |election: &Election| {
+            election.cause == LeaderLoss::Pause && election.term == claim.term
+        };
+        if self.election.as_ref().is_some_and(back) {
+            self.election = None;
+        }
+        let known = self.leader.map_or(0, |(_, term)| term);
+        let observer = &self.poller.observer;
+        if self.leader == Some(seen) && self.election.is_none()
+            || !observer.can_be_current(claim.term, known)
+        {
+            return;
+        }
+
+        // Find out how and when the previous leader was lost.
+        let election = self
+            .election
+            .take_if(|election| observer.can_be_current(claim.term, election.term + 1));
+        let cut_off = self.leader.and_then(|(former, _)| self.nodes.get(&former)?.cut_off);
+        let (cause, since) = match (election, cut_off) {
+            (Some(election), _) => (Some(election.cause), Some(election.since)),
+            (None, Some(since)) => (Some(LeaderLoss::Partition), Some(since)),
+            (None, None) => (None, leaderless),
+        };
+        let elected_at = self.time_of_election(leader, claim.term).unwrap_or(view.at);
+        let after_us = since.map(|since| micros(elected_at.duration_since(since)));
+        if self.leader != Some(seen) {
+            self.leader = Some(seen);
+            let term = self.shown_term(claim.term);
+            self.journal.record(&Event::Leader { node: leader.0, term, after_us, cause });
+        }
+    }
+
+    /// When a node became the leader of this term, if its trace tells.
+    fn time_of_election(&self, leader: NodeId, term: u64) -> Option<Instant> {
+        let step = self.nodes.get(&leader)?.steps.elected.filter(|step| step.term == term)?;
+        let ago = Duration::from_micros(monotonic_us().saturating_sub(step.mono_us));
+        Instant::now().checked_sub(ago)
+    }
+
+    /// Notices nodes that have caught up.
+    fn note_caught_up(&mut self, view: &View) {
+        let commit = view.leader().map(|(_, claim)| claim.commit_index);
+        for id in self.known() {
+            let node = self.nodes.get_mut(&id).expect("ids come from the configuration");
+            let expected = node.membership == MemberStatus::Member;
+            let Phase::Joining { since, goal, missed_from, complained } = &mut node.phase else {
+                continue;
+            };
+            *goal = goal.or(commit);
+            let applied = view.of(id).map(|status| status.applied_index);
+            let has_applied = goal.zip(applied).is_some_and(|(goal, applied)| goal <= applied);
+            if self.poller.observer.serves(id, view.at, has_applied) {
+                let goal = goal.unwrap_or(0);
+                let took_us = micros(since.elapsed());
+                let entries = goal.saturating_sub(*missed_from);
+                node.phase = Phase::Up;
+                if self.is_healthy() {
+                    self.fault_timer.start();
+                }
+                let next_us = self.fault_timer.left_us();
+                self.journal.record(&Event::Healthy { node: id.0, entries, took_us, next_us });
+            } else if expected && !*complained && since.elapsed() > RETURN_MAX {
+                *complained = true;
+                let text = format!("{id} has not caught up after {RETURN_MAX:?}");
+                self.journal.record(&Event::note(text));
+            }
+        }
+    }
+}
