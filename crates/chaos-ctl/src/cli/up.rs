@@ -1,31 +1,26 @@
 //! `chaos-ctl up` runs a cluster in the foreground or in the background, with or without random
 //! faults.
 
-use std::fs::OpenOptions;
-use std::io::Write as _;
-use std::os::unix::process::CommandExt as _;
-use std::path::{Path, PathBuf};
-use std::process::{Command, ExitStatus, Stdio};
-use std::time::{Duration, Instant};
+mod detach;
 
-use anyhow::Context as _;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
 use clap::{Args, ValueEnum};
 use raft_api::cluster::ClusterSpec;
 use raft_console::units::{DurationRange, HumanDuration};
 
 use super::cluster_args::{ClusterArgs, SLOW_NAME, cluster_name, create_cluster};
 use super::ready_text::{ReadyText, near};
-use crate::NodeId;
 use crate::dashboard::{Dashboard, PageAddress, RunKind};
 use crate::events::{Format, HumanMicros, micros};
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
 use crate::faults::capabilities::Capabilities;
-use crate::output::{Output, TextWidth, own_name};
+use crate::output::{TextWidth, own_name};
 use crate::plan::{Fault, Kill, Pause, RandomFaults, Target, down_max};
 use crate::process::programs::own_dir;
 use crate::process::run_dir::RunDir;
-use crate::process::spawner::leave_session;
 use crate::supervisor::certificates::secure;
 use crate::supervisor::cluster::ClusterSetup;
 use crate::supervisor::{COMPARE_MAX, EndReason, FaultTimer, ReadyNodes, Recovery, Supervisor};
@@ -400,68 +395,6 @@ impl UpArgs {
             random.seed
         )
     }
-
-    /// Runs the same command line in its own session. With `--wait`, it returns when the cluster is
-    /// ready.
-    async fn detach(&self, config: &ClusterSpec) -> Result<ProgramExit, Failure> {
-        let run_dir = RunDir::of(config);
-        // If another process runs this cluster, the error appears here and not only in a log file.
-        drop(run_dir.lock()?);
-        let log_path = run_dir.supervisor_log();
-        let log = OpenOptions::new().create(true).truncate(true).write(true).open(&log_path);
-        let log = log.with_context(|| format!("could not open {}", log_path.display()))?;
-        let own = std::env::current_exe().context("could not find this program")?;
-        let mut command = Command::new(own);
-        // The messages of the background process show the program as the user has started it.
-        command.arg0(own_name()).args(std::env::args_os().skip(1)).arg("--background");
-        command.stdin(Stdio::null());
-        command.stdout(log.try_clone().context("could not open the log file twice")?).stderr(log);
-        leave_session(&mut command);
-        let mut child = tokio::process::Command::from(command)
-            .spawn()
-            .context("could not start in the background")?;
-        let pid = child.id().and_then(|pid| i32::try_from(pid).ok()).unwrap_or_default();
-        let mut output = Output::stdout();
-        if !self.place.wait {
-            output.line(&format!("runs in the background as process {pid}"));
-            output.line(&format!("  log     {}", near(&log_path)));
-            return Ok(ProgramExit::Done);
-        }
-        let begun = Instant::now();
-        let time_limit = config.runner.ready_timeout + config.runner.stop_grace;
-        let deadline = begun + time_limit + Duration::from_secs(5);
-        loop {
-            tokio::select! {
-                status = child.wait() => {
-                    let status = status.context("could not wait for the background process")?;
-                    return Err(died_in_background(&log_path, status));
-                }
-                () = tokio::time::sleep(Duration::from_millis(20)) => (),
-            }
-            let state = run_dir.state().filter(|state| state.supervisor.pid == pid && state.ready);
-            if let Some(state) = state {
-                let pids = state.nodes.iter().map(|node| (NodeId(node.id), node.process.pid));
-                let ready = ReadyText {
-                    config,
-                    leader: state.first_leader,
-                    took: begun.elapsed(),
-                    more: format!("supervisor {pid} in the background"),
-                    pids: pids.collect(),
-                    own: own_name(),
-                    trial: self.trial(),
-                };
-                output.line(&ready.text(TextWidth::of_stdout()));
-                return Ok(print_problems(&state.problems, &mut output));
-            }
-            if deadline < Instant::now() {
-                return Err(Failure::new(
-                    ProgramExit::NotReady,
-                    "the background process does not report",
-                )
-                .hint(format!("see {}", log_path.display())));
-            }
-        }
-    }
 }
 
 /// Ends a run. If the run has reached its end, the cluster must recover first. In all cases, the
@@ -492,75 +425,4 @@ async fn finish(faults: &mut FaultInjector, ending: EndReason) -> Result<Program
     journal.say(&TextWidth::of_stdout().fold(&summary, 10));
     journal.say(&format!("events    {}", near(&events)));
     Ok(supervisor.verdict(recovery, leftovers))
-}
-
-/// Prints the problems of single nodes of a running cluster, with advice how to solve them.
-fn print_problems(problems: &[String], output: &mut Output) -> ProgramExit {
-    if problems.is_empty() {
-        return ProgramExit::Done;
-    }
-    let width = TextWidth::of_stdout();
-    output.line("\nthe cluster is ready, but there are problems:");
-    for problem in problems {
-        output.line(&width.fold(&format!("  {problem}"), 4));
-    }
-    let advice = "`raft-client status` describes the problem of each node. To replace a node whose data \
-                  is lost or damaged: raft-client set-config --remove ID, empty its directory, start \
-                  it with raft-server --join, and add it again with --add";
-    output.line(&width.fold(advice, 0));
-    ProgramExit::Degraded
-}
-
-/// The error for a supervisor in the background that exited before the cluster was ready. The supervisor
-/// has logged the reason, unless it was killed or its log could not be written.
-fn died_in_background(log: &Path, status: ExitStatus) -> Failure {
-    let text = std::fs::read_to_string(log).unwrap_or_default();
-    let code = match status.code() {
-        Some(2) => ProgramExit::Usage,
-        Some(3) => ProgramExit::NotReady,
-        Some(9) => ProgramExit::Crashed,
-        Some(130) => ProgramExit::Interrupted,
-        _ => ProgramExit::Internal,
-    };
-    // Try a write, because the free space alone does not show quotas and limits.
-    let log_end = OpenOptions::new().append(true).open(log);
-    if let Err(error) = log_end.and_then(|mut file| file.write_all(b"\n")) {
-        let log = log.display();
-        let what = format!("could not write to {log}: {error}");
-        return Failure::new(code, format!("the cluster did not start ({status}): {what}")).hint(
-            "free some space, or choose another directory with runner.logs.dir in the cluster file",
-        );
-    }
-    match last_error(&text) {
-        "" => Failure::new(
-            code,
-            format!("the cluster did not start ({status}), and its log is empty"),
-        )
-        .hint("start it without --detach to see the reason"),
-        what => Failure::new(code, what),
-    }
-}
-
-/// The error at the end of a supervisor's log, without the earlier lines.
-fn last_error(log: &str) -> &str {
-    const MARK: &str = "error: ";
-    let text = log.trim();
-    let later = text.match_indices("\nerror: ").map(|(at, _)| at + 1);
-    // The error may quote lines from the logs of nodes. They are indented, so they are not taken
-    // for the beginning of an error.
-    let begin = if text.starts_with(MARK) { Some(0) } else { later.last() };
-    begin.map_or(text, |begin| &text[begin + MARK.len()..])
-}
-
-#[cfg(test)]
-mod tests {
-    use super::last_error;
-
-    #[test]
-    fn last_error_of_the_supervisor_log() {
-        let error = "n1 exited before it was ready\n  | error: damaged\n\nhint: look";
-        assert_eq!(last_error(&format!("error: {error}\n")), error);
-        assert_eq!(last_error(&format!("stopping n2  0ms\nerror: {error}\n")), error);
-        assert_eq!(last_error("no mark\n"), "no mark");
-    }
 }
