@@ -42,24 +42,24 @@ impl AdminService {
         &self,
         request: &Request<T>,
     ) -> Result<Option<ResponseHeader>, NodeError> {
-        let until = self.0.admit(request).await?.until;
+        let deadline = self.0.admit(request).await?.deadline;
         // A new cluster gets its id together with its rules.
         if self.0.node().cluster_id() == 0 {
-            self.0.upgraded(until).await?;
+            self.0.upgraded(deadline).await?;
         }
-        let revision = self.0.run(Freshness::Stale, until, Store::revision).await?;
+        let revision = self.0.run(Freshness::Stale, deadline, Store::revision).await?;
         Ok(Some(self.0.header(if self.0.node().has_caught_up() { revision } else { 0 })))
     }
 
     /// The alarm for a full quota. Only the leader's quota applies, but the answer must not need a leader. So a node
     /// judges by its own quota after an election timeout, or after half of the call's time.
-    async fn alarm_now(&self, until: Instant) -> Option<AlarmMember> {
+    async fn alarm_now(&self, deadline: Instant) -> Option<AlarmMember> {
         let (leader, me) = (self.0.view().leader, self.0.settings().member_id);
         let mut is_full = self.0.node().quota().is_full;
         if leader.is_ok_and(|leader| leader != me) {
             let now = Instant::now();
             let wait =
-                self.0.settings().election_timeout.min(until.saturating_duration_since(now) / 2);
+                self.0.settings().election_timeout.min(deadline.saturating_duration_since(now) / 2);
             let asked = self.0.ask_leader(LeaderQuery::default(), now + wait);
             is_full = asked.await.map_or(is_full, |answer| answer.is_full);
         }
@@ -72,7 +72,7 @@ impl AdminService {
         request: &Request<T>,
         revision: i64,
     ) -> Result<HashKvResponse, Status> {
-        let Caller { client, until, .. } = self.0.admit(request).await?;
+        let Caller { client, deadline, .. } = self.0.admit(request).await?;
         let identity = client.identity;
         let hash = move |store: &Store, budget: ReadBudget| {
             check_admin(store, &identity)?;
@@ -86,7 +86,7 @@ impl AdminService {
                 hash_revision: if revision > 0 { revision } else { store.revision() },
             })
         };
-        let mut response = self.0.read(Freshness::Serializable, until, hash).await?;
+        let mut response = self.0.read(Freshness::Serializable, deadline, hash).await?;
         self.0.fill(&mut response.header);
         Ok(response)
     }

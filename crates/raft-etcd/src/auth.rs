@@ -58,15 +58,15 @@ impl Backend {
     pub async fn verify(
         &self,
         token: &HeaderValue,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<TokenState, NodeError> {
-        self.tokens().verify(token, until, |key| self.is_published(key)).await
+        self.tokens().verify(token, deadline, |key| self.is_published(key)).await
     }
 
     /// Tries to learn all acknowledged changes of the users, for a caller that can also decide with those that the node
     /// knows. Gives up without a leader, and leaves half of the time for the call itself.
-    pub async fn catch_up(&self, until: Instant) -> Result<(), NodeError> {
-        let half = until.saturating_duration_since(Instant::now()) / 2;
+    pub async fn catch_up(&self, deadline: Instant) -> Result<(), NodeError> {
+        let half = deadline.saturating_duration_since(Instant::now()) / 2;
         tokio::select! {
             biased;
             error = self.leader_lost() => Err(error),
@@ -76,14 +76,14 @@ impl Backend {
 
     /// Like [`Backend::catch_up`], for a caller that cannot decide without it. etcd's clients take most errors as final,
     /// so their calls wait for a leader. The project's own clients ask other nodes, and report why none has served.
-    pub async fn require_users(&self, until: Instant, is_ours: bool) -> Result<(), NodeError> {
-        if is_ours { self.catch_up(until).await } else { self.await_users(until).await }
+    pub async fn require_users(&self, deadline: Instant, is_ours: bool) -> Result<(), NodeError> {
+        if is_ours { self.catch_up(deadline).await } else { self.await_users(deadline).await }
     }
 
     /// Waits until the node knows all acknowledged changes of the users.
-    async fn await_users(&self, until: Instant) -> Result<(), NodeError> {
+    async fn await_users(&self, deadline: Instant) -> Result<(), NodeError> {
         let _memory = self.take_memory(CALL_BYTES)?;
-        self.run(Freshness::Linearizable, until, |_| ()).await
+        self.run(Freshness::Linearizable, deadline, |_| ()).await
     }
 
     /// Fails unless the client has all rights after all acknowledged changes.
@@ -93,7 +93,7 @@ impl Backend {
             return Ok(());
         }
         let check = move |store: &Store| check_admin(store, &identity);
-        Ok(self.run(Freshness::Linearizable, caller.until, check).await??)
+        Ok(self.run(Freshness::Linearizable, caller.deadline, check).await??)
     }
 
     /// Appends a change of the users or roles. Returns the revision of the keys.
@@ -101,9 +101,9 @@ impl Backend {
         &self,
         identity: &Identity,
         change: &AuthChange,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<i64, CallError> {
-        let result = self.node().write(identity.change(change), until).await?;
+        let result = self.node().write(identity.change(change), deadline).await?;
         StoreError::denial_in(&result).map_or(Ok(()), Err)?;
         Ok(AuthChange::decode_result(&result).ok_or(UNEXPECTED)??)
     }

@@ -230,7 +230,7 @@ impl Backend {
         let caller = Caller::of(request);
         async move {
             if caller.requires_leader {
-                self.require_leader(caller.until).await?;
+                self.require_leader(caller.deadline).await?;
             }
             Ok(caller)
         }
@@ -244,11 +244,11 @@ impl Backend {
     }
 
     /// Fails if the node has no leader, and gets none soon.
-    pub(crate) async fn require_leader(&self, until: Instant) -> Result<(), NodeError> {
+    pub(crate) async fn require_leader(&self, deadline: Instant) -> Result<(), NodeError> {
         let Err(since) = self.view().leader else { return Ok(()) };
         let mut view = self.node().view().clone();
         let elected = view.wait_for(|view| view.leader.is_ok());
-        match timeout_at(until.min(self.leaderless_at(since)), elected).await {
+        match timeout_at(deadline.min(self.leaderless_at(since)), elected).await {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(_closed)) => Err(NodeError::Stopped),
             Err(_elapsed) => Err(NodeError::NoLeader),
@@ -291,9 +291,9 @@ impl Backend {
         &self,
         identity: &Identity,
         request: &Request,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<Response, CallError> {
-        let result = self.write_encoded(identity, request, until).await?;
+        let result = self.write_encoded(identity, request, deadline).await?;
         Ok(Response::decode(&result).ok_or(NodeError::TimedOut)??)
     }
 
@@ -302,7 +302,7 @@ impl Backend {
         &self,
         identity: &Identity,
         request: &Request,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<Bytes, CallError> {
         request.check(self.settings().operations_max)?;
         if matches!(identity, Identity::Listed(rights) if !rights.allows_some_write() || !rights.allows_request(request))
@@ -314,9 +314,9 @@ impl Backend {
         if command.len() - 1 > self.settings().request_bytes_max {
             return Err(NodeError::TooLarge.into());
         }
-        self.upgraded(until).await?;
+        self.upgraded(deadline).await?;
         let command = self.auth().command_for(identity, command)?;
-        let written = self.node().write(command, until).await;
+        let written = self.node().write(command, deadline).await;
         Ok(written.inspect_err(|_| self.counters().count_failed_write())?)
     }
 
@@ -324,11 +324,11 @@ impl Backend {
     pub(crate) async fn inspect<R: Send + 'static>(
         &self,
         freshness: Freshness,
-        until: Instant,
+        deadline: Instant,
         function: impl FnOnce(&Store) -> R + Send + 'static,
     ) -> Result<R, NodeError> {
-        self.upgraded(until).await?;
-        self.run(freshness, until, function).await
+        self.upgraded(deadline).await?;
+        self.run(freshness, deadline, function).await
     }
 
     /// Runs a read of any length. If it fails with [`StoreError::ReadsTooMuch`] for a short budget, it
@@ -336,14 +336,14 @@ impl Backend {
     pub(crate) async fn read<R: Send + 'static>(
         &self,
         freshness: Freshness,
-        until: Instant,
+        deadline: Instant,
         read: impl Fn(&Store, ReadBudget) -> Result<R, StoreError> + Send + 'static,
     ) -> Result<R, CallError> {
         let short = move |store: &Store| match read(store, ReadBudget::SHORT) {
             Err(StoreError::ReadsTooMuch) => Err(read),
             result => Ok(result),
         };
-        let read = match self.inspect(freshness, until, short).await? {
+        let read = match self.inspect(freshness, deadline, short).await? {
             Ok(result) => return Ok(result?),
             Err(read) => read,
         };
@@ -351,14 +351,14 @@ impl Backend {
         let max = self.settings().response_bytes_max.get() as u64;
         let bytes_max = MEDIUM.bytes.min(max);
         let medium = |free: u64| ReadBudget::new(MEDIUM.steps, bytes_max.min(free / 16));
-        let (read, _, result) = self.read_on(&self.0.medium_reads, until, read, medium).await?;
+        let (read, _, result) = self.read_on(&self.0.medium_reads, deadline, read, medium).await?;
         if !matches!(result, Err(StoreError::ReadsTooMuch)) {
             return Ok(result?);
         }
         let long =
             |free: u64| ReadBudget::new(u64::MAX, max.min(free.max(ReadBudget::SHORT.bytes)));
         let (_, ReadBudget { bytes, .. }, result) =
-            self.read_on(&self.0.long_reads, until, read, long).await?;
+            self.read_on(&self.0.long_reads, deadline, read, long).await?;
         match result {
             Err(StoreError::ReadsTooMuch) if bytes < max => Err(NodeError::ShortOfMemory.into()),
             result => Ok(result?),
@@ -369,16 +369,16 @@ impl Backend {
     async fn read_on<R: Send + 'static, F>(
         &self,
         worker: &Worker,
-        until: Instant,
+        deadline: Instant,
         read: F,
         budget: impl FnOnce(u64) -> ReadBudget,
     ) -> Result<(F, ReadBudget, Result<R, StoreError>), NodeError>
     where
         F: Fn(&Store, ReadBudget) -> Result<R, StoreError> + Send + 'static,
     {
-        let permit = worker.permit(until).await?;
+        let permit = worker.permit(deadline).await?;
         // This state is at least as new as the state that the short read saw.
-        let store = self.run(Freshness::Applied, until, Store::clone).await?;
+        let store = self.run(Freshness::Applied, deadline, Store::clone).await?;
         // A response exists twice while it is encoded.
         let budget = budget(self.node().free_memory() / 2);
         let job = move || {
@@ -392,42 +392,42 @@ impl Backend {
     pub(crate) async fn run<R: Send + 'static>(
         &self,
         freshness: Freshness,
-        until: Instant,
+        deadline: Instant,
         function: impl FnOnce(&Store) -> R + Send + 'static,
     ) -> Result<R, NodeError> {
         let (sender, result) = oneshot::channel();
         let inspection = Box::new(move |store: &Store| drop(sender.send(function(store))));
-        self.node().inspect(freshness, until, inspection).await?;
+        self.node().inspect(freshness, deadline, inspection).await?;
         result.await.or(Err(NodeError::Stopped))
     }
 
     /// Waits until the store follows version 2 of the rules.
-    pub(crate) async fn upgraded(&self, until: Instant) -> Result<(), NodeError> {
+    pub(crate) async fn upgraded(&self, deadline: Instant) -> Result<(), NodeError> {
         if !self.0.is_upgraded.load(Ordering::Relaxed) {
             // The box keeps the futures of all later calls small.
-            Box::pin(self.await_upgrade(until)).await?;
+            Box::pin(self.await_upgrade(deadline)).await?;
             self.0.is_upgraded.store(true, Ordering::Relaxed);
         }
         Ok(())
     }
 
     /// Fails if the cluster follows version 1 of the rules, and will not leave it by itself.
-    async fn await_upgrade(&self, until: Instant) -> Result<(), NodeError> {
+    async fn await_upgrade(&self, deadline: Instant) -> Result<(), NodeError> {
         let is_upgraded = |store: &Store| store.check_upgraded().is_ok();
-        if self.run(Freshness::Applied, until, is_upgraded).await? {
+        if self.run(Freshness::Applied, deadline, is_upgraded).await? {
             return Ok(());
         }
         let mut applied = self.node().applied();
         loop {
-            if self.run(Freshness::Linearizable, until, is_upgraded).await? {
+            if self.run(Freshness::Linearizable, deadline, is_upgraded).await? {
                 return Ok(());
             }
             if !self.node().is_founding() {
                 // The node may have applied the upgrade just now.
-                let is_upgraded = self.run(Freshness::Applied, until, is_upgraded).await?;
+                let is_upgraded = self.run(Freshness::Applied, deadline, is_upgraded).await?;
                 return if is_upgraded { Ok(()) } else { Err(NodeError::NotUpgraded) };
             }
-            let changed = timeout_at(until, applied.changed()).await;
+            let changed = timeout_at(deadline, applied.changed()).await;
             changed.or(Err(NodeError::TimedOut))?.or(Err(NodeError::Stopped))?;
         }
     }

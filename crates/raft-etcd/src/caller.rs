@@ -42,7 +42,7 @@ pub struct Client {
 pub(crate) struct Caller {
     pub(crate) client: Client,
     /// When the node gives up a unary call. The requests of a stream need deadlines of their own.
-    pub(crate) until: Instant,
+    pub(crate) deadline: Instant,
     /// Whether the call has the metadata `hasleader`.
     pub(crate) requires_leader: bool,
 }
@@ -71,7 +71,7 @@ impl Caller {
         let unknown = || Client::new(Identity::Invalid, CancellationToken::new());
         Self {
             client: request.extensions().get().cloned().unwrap_or_else(unknown),
-            until: until_of(request),
+            deadline: until_of(request),
             requires_leader: requires_leader(request.metadata().as_ref()),
         }
     }

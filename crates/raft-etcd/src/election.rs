@@ -49,7 +49,8 @@ impl Election for LockService {
         let (claim, lease) = claim_of(leader)?;
         // The comparison with revision 0 would hold for a missing key.
         let txn = Claim { revision: claim.revision.max(1), ..claim }.proclaim(lease, value);
-        let response = write_txn(&self.backend, &caller.client.identity, txn, caller.until).await?;
+        let response =
+            write_txn(&self.backend, &caller.client.identity, txn, caller.deadline).await?;
         if !response.succeeded {
             return Err(Status::unknown("election: not leader"));
         }
@@ -63,7 +64,7 @@ impl Election for LockService {
         let caller = self.backend.admit(&request).await?;
         let holder = Holder::new(&caller, &request.get_ref().name)?;
         let read = move |store: &Store, budget| holder.read(store, budget);
-        let mut found = self.backend.read(Freshness::Linearizable, caller.until, read).await?;
+        let mut found = self.backend.read(Freshness::Linearizable, caller.deadline, read).await?;
         let kv = found.kvs.pop().ok_or_else(|| Status::unknown("election: no leader"))?;
         self.backend.fill(&mut found.header);
         Ok(Response::new(LeaderResponse { header: found.header, kv: Some(kv) }))
@@ -91,7 +92,7 @@ impl Election for LockService {
         let caller = self.backend.admit(&request).await?;
         let (claim, _lease) = claim_of(request.into_inner().leader)?;
         let response =
-            write_txn(&self.backend, &caller.client.identity, claim.release(), caller.until)
+            write_txn(&self.backend, &caller.client.identity, claim.release(), caller.deadline)
                 .await?;
         Ok(Response::new(ResignResponse { header: response.header }))
     }

@@ -87,7 +87,7 @@ impl Backend {
         };
         call.extensions_mut().insert(Received(received));
         call.extensions_mut().insert(budget.clone());
-        let until = timeout.and_then(|timeout| received.checked_add(timeout));
+        let deadline = timeout.and_then(|timeout| received.checked_add(timeout));
         let serving = async {
             let message_max = self.settings().request_bytes_max + MESSAGE_SLACK;
             // Base64 takes a third more, and the names of the fields take the rest.
@@ -99,9 +99,9 @@ impl Backend {
                 let why = format!("the request has more than {message_max} bytes");
                 return Err(Status::resource_exhausted(why));
             }
-            self.call(method, call.map(|()| body), routes, budget, until).await
+            self.call(method, call.map(|()| body), routes, budget, deadline).await
         };
-        match before(until, Box::pin(serving)).await {
+        match before(deadline, Box::pin(serving)).await {
             Ok(body) => respond(StatusCode::OK, body),
             Err(status) if method.streams_responses => {
                 respond(http_status(status.code()), whole(error_line(&status)))
@@ -117,7 +117,7 @@ impl Backend {
         call: Request<Bytes>,
         mut routes: Routes,
         budget: ResponseBudget,
-        until: Option<Instant>,
+        deadline: Option<Instant>,
     ) -> Result<Body, Status> {
         if let Some(kv) = KvMethod::of(&method.path) {
             let client = call.extensions().get::<Client>().ok_or(NodeError::Stopped)?;
@@ -136,7 +136,7 @@ impl Backend {
         let rest = stream::unfold(is_open.then_some(lines), move |lines| async move {
             let mut lines = lines?;
             let is_inside_line = lines.is_inside_line();
-            match before(until, lines.next_chunk()).await {
+            match before(deadline, lines.next_chunk()).await {
                 Ok(chunk) => Some((Ok(chunk?), Some(lines))),
                 // The body breaks off, so that the client does not take the part for a line.
                 Err(status) if is_inside_line => Some((Err(status), None)),
@@ -207,15 +207,15 @@ fn metadata(headers: &HeaderMap) -> HeaderMap {
 
 /// Fails at the caller's deadline.
 async fn before<T>(
-    until: Option<Instant>,
+    deadline: Option<Instant>,
     work: impl Future<Output = Result<T, Status>>,
 ) -> Result<T, Status> {
-    let Some(until) = until else { return work.await };
+    let Some(deadline) = deadline else { return work.await };
     let late = || Status::deadline_exceeded("context deadline exceeded");
-    if until <= Instant::now() {
+    if deadline <= Instant::now() {
         return Err(late());
     }
-    timeout_at(until.into(), work).await.unwrap_or_else(|_elapsed| Err(late()))
+    timeout_at(deadline.into(), work).await.unwrap_or_else(|_elapsed| Err(late()))
 }
 
 /// Runs a conversion of this number of bytes.

@@ -51,7 +51,7 @@ pub(crate) struct BegunCall {
     method: KvMethod,
     identity: Identity,
     began: Instant,
-    until: Instant,
+    deadline: Instant,
     requires_leader: bool,
     /// The meaning of `serializable` for this client.
     local: Freshness,
@@ -62,7 +62,7 @@ pub(crate) struct BegunCall {
 struct KvCall {
     encoder: Encoder,
     identity: Identity,
-    until: Instant,
+    deadline: Instant,
     requires_leader: bool,
     /// The meaning of `serializable` for this client.
     local: Freshness,
@@ -116,10 +116,10 @@ impl Backend {
         identity: &Identity,
     ) -> BegunCall {
         let (backend, identity, began) = (self.clone(), identity.clone(), Instant::now());
-        let (until, requires_leader) = (began + time_limit(headers), requires_leader(headers));
+        let (deadline, requires_leader) = (began + time_limit(headers), requires_leader(headers));
         // The project's own clients use `serializable` for their stale reads, which need no leader.
         let local = if is_ours(headers) { Freshness::Stale } else { Freshness::Serializable };
-        BegunCall { backend, method, identity, began, until, requires_leader, local }
+        BegunCall { backend, method, identity, began, deadline, requires_leader, local }
     }
 }
 
@@ -130,9 +130,9 @@ impl BegunCall {
         message: Bytes,
         connection: ResponseBudget,
     ) -> Result<Bytes, Status> {
-        let Self { backend, method, identity, began, until, requires_leader, local } = self;
+        let Self { backend, method, identity, began, deadline, requires_leader, local } = self;
         let encoder = Encoder { backend, connection, reserved: None };
-        let call = KvCall { encoder, identity, until, requires_leader, local };
+        let call = KvCall { encoder, identity, deadline, requires_leader, local };
         let answer = call.serve(method, message).await.map_err(Status::from);
         let code = answer.as_ref().map_or_else(Status::code, |_| Code::Ok);
         call.encoder.backend.counters().count_kv(method, code, began.elapsed());
@@ -146,7 +146,7 @@ impl KvCall {
         let mut memory = backend.take_memory(CALL_BYTES + message.len())?;
         // The boxes keep the future of a write small.
         if self.requires_leader && backend.view().leader.is_err() {
-            Box::pin(backend.require_leader(self.until)).await?;
+            Box::pin(backend.require_leader(self.deadline)).await?;
         }
         let request = match method {
             KvMethod::Range => return Box::pin(self.range(decode(message)?)).await,
@@ -162,7 +162,7 @@ impl KvCall {
                 Request::Txn(txn)
             }
         };
-        self.written(backend.write_encoded(&self.identity, &request, self.until).await?).await
+        self.written(backend.write_encoded(&self.identity, &request, self.deadline).await?).await
     }
 
     async fn range(&self, range: RangeRequest) -> Result<Bytes, CallError> {
@@ -209,7 +209,7 @@ impl KvCall {
             let attempt = move |store: &Store, budget| {
                 read(store, &store.rights(&identity)?, budget, &encoder)
             };
-            encoder = match self.encoder.backend.read(freshness, self.until, attempt).await? {
+            encoder = match self.encoder.backend.read(freshness, self.deadline, attempt).await? {
                 Ok(message) => return Ok(message),
                 // The response may grow until the next attempt.
                 Err(bytes) => self.reserve(bytes, bytes / 8).await?,
@@ -245,7 +245,7 @@ impl KvCall {
     /// Waits for the memory for a response of this size, and for some more.
     async fn reserve(&self, bytes: usize, more: usize) -> Result<Encoder, NodeError> {
         let reserving = self.encoder.budget_for(bytes).take(bytes + more);
-        let reserved = timeout_at(self.until, reserving).await.or(Err(NodeError::TimedOut))?;
+        let reserved = timeout_at(self.deadline, reserving).await.or(Err(NodeError::TimedOut))?;
         Ok(Encoder { reserved: Some(reserved), ..self.encoder.clone() })
     }
 }

@@ -29,11 +29,11 @@ impl Backend {
     pub async fn answer_as_leader(
         &self,
         query: LeaderQuery,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<LeaderAnswer, NodeError> {
         let leads = || self.view().leader == Ok(self.settings().member_id);
         if leads()
-            && let answer = self.answer(query, until).await?
+            && let answer = self.answer(query, deadline).await?
             && leads()
         {
             return Ok(answer);
@@ -45,24 +45,28 @@ impl Backend {
     pub(crate) async fn ask_leader(
         &self,
         query: LeaderQuery,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<LeaderAnswer, NodeError> {
         loop {
             let view = self.view();
-            if let Some(answer) = self.node().ask_other_leader(query, until).await? {
+            if let Some(answer) = self.node().ask_other_leader(query, deadline).await? {
                 return Ok(answer);
             }
-            let answer = self.answer(query, until).await?;
+            let answer = self.answer(query, deadline).await?;
             if self.view() == view {
                 return Ok(answer);
             }
         }
     }
 
-    async fn answer(&self, query: LeaderQuery, until: Instant) -> Result<LeaderAnswer, NodeError> {
+    async fn answer(
+        &self,
+        query: LeaderQuery,
+        deadline: Instant,
+    ) -> Result<LeaderAnswer, NodeError> {
         let read = move |store: &Store| store.lease(query.lease);
         let freshness = if query.lease == 0 { Freshness::Applied } else { Freshness::Linearizable };
-        let lease = self.run(freshness, until, read).await?;
+        let lease = self.run(freshness, deadline, read).await?;
         let lease_seconds = lease.map(|lease| self.lease_clock().remaining_seconds(lease));
         Ok(LeaderAnswer { lease_seconds, is_full: self.node().quota().is_full })
     }

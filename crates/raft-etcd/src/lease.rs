@@ -87,21 +87,24 @@ impl LeaseService {
         id: i64,
     ) -> Result<LeaseKeepAliveResponse, CallError> {
         let _permit = self.renewals.acquire().await.expect("the semaphore is never closed");
-        let (backend, until) = (&self.backend, Instant::now() + TIME_LIMIT);
+        let (backend, deadline) = (&self.backend, Instant::now() + TIME_LIMIT);
         let request = request::Request::Renew(LeaseKeepAliveRequest { id });
-        let mut response =
-            match despite_overload(until, || backend.write(identity, &request, until)).await {
-                Ok(request::Response::Renew(response)) => response,
-                Ok(_) => return Err(UNEXPECTED),
-                Err(CallError::Store(StoreError::LeaseNotFound)) => {
-                    let revision =
-                        backend.inspect(Freshness::Serializable, until, Store::revision).await?;
-                    LeaseKeepAliveResponse { header: Some(backend.header(revision)), id, ttl: 0 }
-                }
-                // Only a stream with `hasleader` ends with "no leader".
-                Err(CallError::Node(NodeError::NoLeader)) => return Err(NodeError::TimedOut.into()),
-                Err(error) => return Err(error),
-            };
+        let mut response = match despite_overload(deadline, || {
+            backend.write(identity, &request, deadline)
+        })
+        .await
+        {
+            Ok(request::Response::Renew(response)) => response,
+            Ok(_) => return Err(UNEXPECTED),
+            Err(CallError::Store(StoreError::LeaseNotFound)) => {
+                let revision =
+                    backend.inspect(Freshness::Serializable, deadline, Store::revision).await?;
+                LeaseKeepAliveResponse { header: Some(backend.header(revision)), id, ttl: 0 }
+            }
+            // Only a stream with `hasleader` ends with "no leader".
+            Err(CallError::Node(NodeError::NoLeader)) => return Err(NodeError::TimedOut.into()),
+            Err(error) => return Err(error),
+        };
         backend.fill(&mut response.header);
         Ok(response)
     }
@@ -113,13 +116,13 @@ pub(crate) const UNEXPECTED: CallError = CallError::Node(NodeError::TimedOut);
 /// Repeats a write that is refused for overload. This is for writes whose failure harms a client that
 /// did not cause the load.
 pub(crate) async fn despite_overload<T, F: Future<Output = Result<T, CallError>>>(
-    until: Instant,
+    deadline: Instant,
     mut write: impl FnMut() -> F,
 ) -> Result<T, CallError> {
     let mut pause = PAUSE_MIN;
     loop {
         match write().await {
-            Err(CallError::Node(NodeError::Overloaded)) if Instant::now() + pause < until => (),
+            Err(CallError::Node(NodeError::Overloaded)) if Instant::now() + pause < deadline => (),
             ended => return ended,
         }
         sleep(pause).await;
@@ -132,14 +135,14 @@ pub(crate) async fn grant(
     backend: &Backend,
     identity: &Identity,
     LeaseGrantRequest { ttl, id }: LeaseGrantRequest,
-    until: Instant,
+    deadline: Instant,
 ) -> Result<LeaseGrantResponse, CallError> {
     let ttl_min = (backend.settings().election_timeout * 3 / 2).as_millis().div_ceil(1000);
     let ttl = ttl.max(ttl_min.try_into().unwrap_or(i64::MAX));
     loop {
         let chosen = if id == 0 { rand::random_range(1..=i64::MAX) } else { id };
         let request = request::Request::Grant(LeaseGrantRequest { ttl, id: chosen });
-        match backend.write(identity, &request, until).await {
+        match backend.write(identity, &request, deadline).await {
             Ok(request::Response::Grant(response)) => return Ok(response),
             Ok(_) => return Err(UNEXPECTED),
             Err(CallError::Store(StoreError::LeaseExists)) if id == 0 => (),
@@ -158,7 +161,7 @@ impl Lease for LeaseService {
     ) -> Result<Response<LeaseGrantResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
         let mut response =
-            grant(&self.backend, &caller.client.identity, request.into_inner(), caller.until)
+            grant(&self.backend, &caller.client.identity, request.into_inner(), caller.deadline)
                 .await?;
         self.backend.fill(&mut response.header);
         Ok(Response::new(response))
@@ -170,7 +173,7 @@ impl Lease for LeaseService {
     ) -> Result<Response<LeaseRevokeResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
         let revoke = request::Request::Revoke(Revoke::new(request.get_ref().id));
-        let written = self.backend.write(&caller.client.identity, &revoke, caller.until).await?;
+        let written = self.backend.write(&caller.client.identity, &revoke, caller.deadline).await?;
         let request::Response::Revoke(mut response) = written else {
             return Err(UNEXPECTED.into());
         };
@@ -204,13 +207,13 @@ impl Lease for LeaseService {
             Ok((store.revision(), store.lease(id), keys))
         };
         let (revision, lease, keys) =
-            self.backend.read(Freshness::Linearizable, caller.until, read).await?;
+            self.backend.read(Freshness::Linearizable, caller.deadline, read).await?;
         let header = Some(self.backend.header(revision));
         let mut response = LeaseTimeToLiveResponse { header, id, ttl: -1, ..Default::default() };
         // The timer of a node that has started or caught up since the last renewal is too long.
         if let Some(lease) = lease
             && let query = (LeaderQuery { lease: id })
-            && let Some(ttl) = self.backend.ask_leader(query, caller.until).await?.lease_seconds
+            && let Some(ttl) = self.backend.ask_leader(query, caller.deadline).await?.lease_seconds
         {
             (response.ttl, response.granted_ttl, response.keys) = (ttl, lease.ttl, keys);
         }
@@ -229,7 +232,7 @@ impl Lease for LeaseService {
             Ok((store.revision(), leases.collect()))
         };
         let (revision, leases) =
-            self.backend.read(Freshness::Linearizable, caller.until, read).await?;
+            self.backend.read(Freshness::Linearizable, caller.deadline, read).await?;
         let header = Some(self.backend.header(revision));
         Ok(Response::new(LeaseLeasesResponse { header, leases }))
     }

@@ -152,9 +152,9 @@ pub(crate) async fn write_txn(
     backend: &Backend,
     identity: &Identity,
     txn: TxnRequest,
-    until: Instant,
+    deadline: Instant,
 ) -> Result<TxnResponse, CallError> {
-    match backend.write(identity, &request::Request::Txn(txn), until).await? {
+    match backend.write(identity, &request::Request::Txn(txn), deadline).await? {
         request::Response::Txn(mut response) => {
             backend.fill(&mut response.header);
             Ok(response)
@@ -169,8 +169,8 @@ pub(crate) async fn read_patiently<R: Send + 'static>(
     read: impl Fn(&Store, ReadBudget) -> Result<R, StoreError> + Clone + Send + 'static,
 ) -> Result<R, CallError> {
     loop {
-        let until = Instant::now() + PATIENCE;
-        match backend.read(Freshness::Linearizable, until, read.clone()).await {
+        let deadline = Instant::now() + PATIENCE;
+        match backend.read(Freshness::Linearizable, deadline, read.clone()).await {
             Err(CallError::Node(error)) if error.is_temporary() => (),
             ended => return ended,
         }
@@ -194,7 +194,7 @@ impl Lock for LockService {
         let caller = self.backend.admit(&request).await?;
         let delete = DeleteRangeRequest { key: request.into_inner().key, ..Default::default() };
         let delete = request::Request::DeleteRange(delete);
-        let written = self.backend.write(&caller.client.identity, &delete, caller.until).await?;
+        let written = self.backend.write(&caller.client.identity, &delete, caller.deadline).await?;
         let request::Response::DeleteRange(mut response) = written else {
             return Err(UNEXPECTED.into());
         };

@@ -183,9 +183,9 @@ impl MemberService {
         // The leader knows only the node that passes the change to it.
         self.0.confirm_admin(&caller).await?;
         // An older program could become the leader, and would drop the names of the members.
-        self.0.upgraded(caller.until).await?;
+        self.0.upgraded(caller.deadline).await?;
         let change = MemberChange::new(kind, id, record);
-        Ok(self.0.node().change_members(change, caller.until).await?)
+        Ok(self.0.node().change_members(change, caller.deadline).await?)
     }
 
     /// etcd has no revision in the responses of this service.
@@ -236,13 +236,13 @@ impl Cluster for MemberService {
         &self,
         request: Request<MemberListRequest>,
     ) -> Result<Response<MemberListResponse>, Status> {
-        let until = self.0.admit(&request).await?.until;
+        let deadline = self.0.admit(&request).await?.deadline;
         // A new cluster gets its id together with its rules.
         if self.0.node().cluster_id() == 0 {
-            self.0.upgraded(until).await?;
+            self.0.upgraded(deadline).await?;
         }
         if request.get_ref().linearizable {
-            self.0.run(Freshness::Linearizable, until, |_| ()).await?;
+            self.0.run(Freshness::Linearizable, deadline, |_| ()).await?;
         }
         let members = self.0.node().status().await?.members;
         Ok(Response::new(MemberListResponse { header: Some(self.header()), members }))

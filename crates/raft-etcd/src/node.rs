@@ -21,8 +21,8 @@ use crate::{ChangedMembers, LeaderAnswer, LeaderQuery, MemberChange, MemberError
 #[tonic::async_trait]
 pub trait Node: Debug + Send + Sync + 'static {
     /// Appends a command to the log at the leader, and returns its result. The node repeats the command
-    /// until `until`, and the cluster applies it at most once.
-    async fn write(&self, command: Bytes, until: Instant) -> Result<Bytes, NodeError>;
+    /// until `deadline`, and the cluster applies it at most once.
+    async fn write(&self, command: Bytes, deadline: Instant) -> Result<Bytes, NodeError>;
 
     /// Appends a command once, if this node leads, and waits until it is applied or refused. This is for
     /// the leader's own decisions. It needs no session, so the writes of clients cannot use them all up.
@@ -32,7 +32,7 @@ pub trait Node: Debug + Send + Sync + 'static {
     async fn inspect(
         &self,
         freshness: Freshness,
-        until: Instant,
+        deadline: Instant,
         inspection: Inspection,
     ) -> Result<(), NodeError>;
 
@@ -41,7 +41,7 @@ pub trait Node: Debug + Send + Sync + 'static {
     async fn ask_other_leader(
         &self,
         query: LeaderQuery,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<Option<LeaderAnswer>, NodeError>;
 
     /// Whether the store has all writes that were committed at the node's start.
@@ -96,7 +96,7 @@ pub trait Node: Debug + Send + Sync + 'static {
     async fn change_members(
         &self,
         change: MemberChange,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<ChangedMembers, MemberError>;
 
     /// Makes another voter the leader. The error is a text for people.

@@ -54,7 +54,7 @@ pub(crate) struct MemoryNode {
 #[derive(Debug)]
 struct StalledWrite {
     command: Bytes,
-    until: Instant,
+    deadline: Instant,
     result: oneshot::Sender<Bytes>,
 }
 
@@ -143,7 +143,7 @@ impl MemoryNode {
     pub(crate) fn finish_write(&self, position: usize, delay: Duration) {
         let write = self.stalled.lock().as_mut().unwrap().remove(position);
         let result = self.change(|store| store.apply_bytes(&write.command));
-        if Instant::now() + delay < write.until {
+        if Instant::now() + delay < write.deadline {
             drop(write.result.send(result));
         }
     }
@@ -156,21 +156,21 @@ impl MemoryNode {
         *self.stalled.lock() = None;
     }
 
-    async fn leader(&self, until: Instant) -> Result<(), NodeError> {
+    async fn leader(&self, deadline: Instant) -> Result<(), NodeError> {
         let mut view = self.view.1.clone();
-        let elected = timeout_at(until, view.wait_for(|view| view.leader.is_ok())).await;
+        let elected = timeout_at(deadline, view.wait_for(|view| view.leader.is_ok())).await;
         elected.map(drop).or(Err(NodeError::NoLeader))
     }
 }
 
 #[tonic::async_trait]
 impl Node for MemoryNode {
-    async fn write(&self, command: Bytes, until: Instant) -> Result<Bytes, NodeError> {
-        self.leader(until).await?;
+    async fn write(&self, command: Bytes, deadline: Instant) -> Result<Bytes, NodeError> {
+        self.leader(deadline).await?;
         self.refusals.lock().pop_front().map_or(Ok(()), Err)?;
         let (result, finished) = oneshot::channel();
         if let Some(stalled) = &mut *self.stalled.lock() {
-            stalled.push(StalledWrite { command, until, result });
+            stalled.push(StalledWrite { command, deadline, result });
         } else {
             return Ok(self.change(|store| store.apply_bytes(&command)));
         }
@@ -184,7 +184,7 @@ impl Node for MemoryNode {
     async fn inspect(
         &self,
         freshness: Freshness,
-        until: Instant,
+        deadline: Instant,
         inspection: Inspection,
     ) -> Result<(), NodeError> {
         if freshness != Freshness::Applied {
@@ -193,7 +193,7 @@ impl Node for MemoryNode {
         }
         let is_behind = freshness == Freshness::Serializable && !self.has_caught_up();
         if freshness == Freshness::Linearizable || is_behind {
-            self.leader(until).await?;
+            self.leader(deadline).await?;
         }
         if freshness == Freshness::Applied || !self.answers_at_once.load(Ordering::Relaxed) {
             tokio::task::yield_now().await;
@@ -205,9 +205,9 @@ impl Node for MemoryNode {
     async fn ask_other_leader(
         &self,
         _query: LeaderQuery,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<Option<LeaderAnswer>, NodeError> {
-        self.leader(until).await.map(|()| None)
+        self.leader(deadline).await.map(|()| None)
     }
 
     fn has_caught_up(&self) -> bool {

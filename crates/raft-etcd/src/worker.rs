@@ -54,9 +54,9 @@ impl Worker {
     }
 
     /// Waits until all earlier jobs have begun, and a thread is free.
-    pub(crate) async fn permit(&self, until: Instant) -> Result<JobPermit, NodeError> {
+    pub(crate) async fn permit(&self, deadline: Instant) -> Result<JobPermit, NodeError> {
         let _place = self.admit(0)?;
-        timeout_at(until, self.turn()).await.or(Err(NodeError::TimedOut))
+        timeout_at(deadline, self.turn()).await.or(Err(NodeError::TimedOut))
     }
 
     /// Like [`Worker::permit`] without a deadline, for a caller that is [admitted](Worker::admit).

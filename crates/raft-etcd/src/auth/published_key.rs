@@ -38,10 +38,10 @@ impl Backend {
 
     /// Until the store has the node's key, a token is valid only at this node. A login must also work in a cluster that
     /// takes no writes, so it waits for half of its time, and after a failure only for a few round trips.
-    pub(super) async fn await_key(&self, until: Instant) {
+    pub(super) async fn await_key(&self, deadline: Instant) {
         let mut attempts = self.key_publication().has_failed.subscribe();
         if self.missing_key().is_some() {
-            let mut wait = until.saturating_duration_since(Instant::now()) / 2;
+            let mut wait = deadline.saturating_duration_since(Instant::now()) / 2;
             if *attempts.borrow() {
                 wait = wait.min(self.settings().election_timeout);
             }
@@ -65,12 +65,12 @@ impl Backend {
 
     async fn append_key(&self) -> Result<(), CallError> {
         let Some(key) = self.missing_key() else { return Ok(()) };
-        let until = Instant::now() + PUBLISH_TIME;
+        let deadline = Instant::now() + PUBLISH_TIME;
         let change = AuthChange::new(ChangeKind::AddTokenKey, "", "");
-        self.change_auth(&Identity::Node, &AuthChange { token_key: Some(key), ..change }, until)
+        self.change_auth(&Identity::Node, &AuthChange { token_key: Some(key), ..change }, deadline)
             .await?;
         // The next login must find the key.
-        Ok(self.run(crate::Freshness::Serializable, until, |_| ()).await?)
+        Ok(self.run(crate::Freshness::Serializable, deadline, |_| ()).await?)
     }
 }
 

@@ -89,7 +89,7 @@ impl Backend {
     }
 
     /// Waits until authentication is enabled, or the node no longer [awaits root](RootState::Awaited).
-    pub async fn require_root(&self, until: Instant) -> Result<(), Status> {
+    pub async fn require_root(&self, deadline: Instant) -> Result<(), Status> {
         let _memory = self.take_memory(CALL_BYTES)?;
         let mut awaited = self.root_state().subscribe();
         let mut auth = self.node().auth().clone();
@@ -99,7 +99,7 @@ impl Backend {
                 Ok(_) = auth.wait_for(|auth| auth.is_enabled()) => (),
             }
         };
-        if timeout_at(until, waiting).await.is_ok() {
+        if timeout_at(deadline, waiting).await.is_ok() {
             return Ok(());
         }
         Err(known(Code::Unavailable, "the node has not set the password of root yet"))
@@ -112,9 +112,9 @@ async fn set_up(
     password: &str,
     without_access: &mut Vec<u64>,
 ) -> Result<RootState, CallError> {
-    let until = Instant::now() + TIME_LIMIT;
+    let deadline = Instant::now() + TIME_LIMIT;
     let read = |store: &Store| Arc::clone(store.auth());
-    let auth = backend.inspect(Freshness::Linearizable, until, read).await?;
+    let auth = backend.inspect(Freshness::Linearizable, deadline, read).await?;
     if !auth.is_supported() {
         return Err(AuthError::NotUpgraded.into());
     }
@@ -140,7 +140,7 @@ async fn set_up(
     let hash = Some(backend.passwords().hash(password).await?);
     let change = AuthChange::new(ChangeKind::SetUpRoot, ROOT, ROOT);
     let change = AuthChange { hash, revision: auth.revision(), ..change };
-    backend.change_auth(&Identity::Node, &change, until).await?;
+    backend.change_auth(&Identity::Node, &change, deadline).await?;
     tracing::info!("gave root the password in its file; clients need credentials");
     Ok(RootState::Settled)
 }

@@ -50,14 +50,15 @@ impl AuthService {
     ) -> Result<Option<ResponseHeader>, CallError> {
         let caller = self.0.admit(request).await?;
         let read = |store: &Store| (store.auth().is_supported(), store.revision());
-        match self.0.inspect(Freshness::Linearizable, caller.until, read).await? {
+        match self.0.inspect(Freshness::Linearizable, caller.deadline, read).await? {
             (true, _) => (),
             (false, revision) if change.kind() == ChangeKind::Disable => {
                 return Ok(Some(self.0.header(revision)));
             }
             (false, _) => return Err(AuthError::NotUpgraded.into()),
         }
-        let revision = self.0.change_auth(&caller.client.identity, &change, caller.until).await?;
+        let revision =
+            self.0.change_auth(&caller.client.identity, &change, caller.deadline).await?;
         Ok(Some(self.0.header(revision)))
     }
 
@@ -69,7 +70,8 @@ impl AuthService {
     ) -> Result<(Option<ResponseHeader>, Arc<Auth>), Status> {
         let caller = self.0.admit(request).await?;
         let read = |store: &Store| (store.revision(), Arc::clone(store.auth()));
-        let (revision, auth) = self.0.inspect(Freshness::Linearizable, caller.until, read).await?;
+        let (revision, auth) =
+            self.0.inspect(Freshness::Linearizable, caller.deadline, read).await?;
         let rights = auth.rights(&caller.client.identity).map_err(status_of)?;
         if !caller.client.identity.name().and_then(|name| auth.user(name)).is_some_and(is_concerned)
         {
@@ -80,14 +82,14 @@ impl AuthService {
 
     /// Returns whether the node has caught up. Otherwise it answers by the users that it knows. After its start, it waits
     /// instead if these users may be older than before, or if it would tell a client to go on without its password.
-    async fn catch_up(&self, until: Instant, metadata: &MetadataMap) -> Result<bool, NodeError> {
-        if self.0.catch_up(until).await.is_ok() {
+    async fn catch_up(&self, deadline: Instant, metadata: &MetadataMap) -> Result<bool, NodeError> {
+        if self.0.catch_up(deadline).await.is_ok() {
             return Ok(true);
         }
         if self.0.has_caught_up() || self.0.has_kept_users() && self.0.auth().is_enabled() {
             return Ok(false);
         }
-        self.0.require_users(until, is_ours(metadata.as_ref())).await.map(|()| true)
+        self.0.require_users(deadline, is_ours(metadata.as_ref())).await.map(|()| true)
     }
 
     /// The hash of a new password. The node computes it, so that no password reaches the log.
@@ -125,8 +127,8 @@ impl auth_server::Auth for AuthService {
     async fn auth_status(&self, request: Request<AuthStatusRequest>) -> Reply<AuthStatusResponse> {
         let caller = self.0.admit(&request).await?;
         let read = |store: &Store| (store.revision(), Arc::clone(store.auth()));
-        let (revision, auth) = if self.catch_up(caller.until, request.metadata()).await? {
-            self.0.run(Freshness::Applied, caller.until, read).await?
+        let (revision, auth) = if self.catch_up(caller.deadline, request.metadata()).await? {
+            self.0.run(Freshness::Applied, caller.deadline, read).await?
         } else {
             (0, Arc::clone(&self.0.auth()))
         };
@@ -139,10 +141,10 @@ impl auth_server::Auth for AuthService {
         &self,
         request: Request<AuthenticateRequest>,
     ) -> Reply<AuthenticateResponse> {
-        let Caller { client, until, .. } = self.0.admit(&request).await?;
+        let Caller { client, deadline, .. } = self.0.admit(&request).await?;
         let has_deadline = timeout_of(request.metadata().as_ref()).is_some();
         // A node that lags does no harm, because the token for an old password is invalid in every newer state.
-        self.catch_up(until, request.metadata()).await?;
+        self.catch_up(deadline, request.metadata()).await?;
         let AuthenticateRequest { name, password } = request.into_inner();
         let auth = Arc::clone(&self.0.auth());
         if !auth.is_enabled() {
@@ -156,10 +158,10 @@ impl auth_server::Auth for AuthService {
             return Err(wrong_password());
         }
         // Without a deadline, the wait for the check may have taken any time.
-        let until = if has_deadline { until } else { Instant::now() + TIME_LIMIT };
-        self.0.await_key(until).await;
+        let deadline = if has_deadline { deadline } else { Instant::now() + TIME_LIMIT };
+        self.0.await_key(deadline).await;
         let token =
-            self.0.tokens().issue(name, auth.revision(), until).await?.ok_or_else(|| {
+            self.0.tokens().issue(name, auth.revision(), deadline).await?.ok_or_else(|| {
                 known(Code::FailedPrecondition, "this member has no private key that signs tokens")
             })?;
         Ok(Response::new(AuthenticateResponse { header: Some(self.0.header(0)), token }))

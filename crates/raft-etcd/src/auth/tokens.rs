@@ -172,14 +172,14 @@ impl Tokens {
     pub(super) async fn verify(
         &self,
         token: &HeaderValue,
-        until: Instant,
+        deadline: Instant,
         is_published: impl FnOnce(&[u8]) -> bool,
     ) -> Result<TokenState, NodeError> {
         let Some(Unverified { header, claims, signed, signature }) = Unverified::of(token) else {
             return Ok(TokenState::Invalid);
         };
         let hash = hash_of(bare(token));
-        let permit = self.worker.permit(until).await?;
+        let permit = self.worker.permit(deadline).await?;
         // Many calls with the same token may have waited.
         if let Some(signed) = self.use_verified(&hash) {
             return Ok(signed);
@@ -203,7 +203,7 @@ impl Tokens {
         &self,
         username: String,
         revision: u64,
-        until: Instant,
+        deadline: Instant,
     ) -> Result<Option<String>, NodeError> {
         let kid = BASE64.encode(self.key.own_public_key().unwrap_or_default());
         let header = Header { alg: self.key.method().to_owned(), typ: "JWT".to_owned(), kid };
@@ -213,7 +213,7 @@ impl Tokens {
         let key = Arc::clone(&self.key);
         let sign =
             move || Some(format!("{signed}.{}", BASE64.encode(key.sign(signed.as_bytes())?)));
-        let token = self.worker.run(self.worker.permit(until).await?, sign).await?;
+        let token = self.worker.run(self.worker.permit(deadline).await?, sign).await?;
         Ok(token.inspect(|token| self.remember(hash_of(token.as_bytes()), claims)))
     }
 

@@ -21,11 +21,11 @@ const MOMENT: Duration = Duration::from_millis(50);
 fn call(fixture: &Fixture) -> KvCall {
     let connection = ResponseBudget::shared(1 << 20);
     let encoder = Encoder { backend: fixture.backend.clone(), connection, reserved: None };
-    let until = Instant::now() + Duration::from_mins(1);
+    let deadline = Instant::now() + Duration::from_mins(1);
     KvCall {
         encoder,
         identity: Identity::Node,
-        until,
+        deadline,
         requires_leader: false,
         local: Freshness::Serializable,
     }
@@ -152,7 +152,7 @@ async fn long_read_runs_on_its_thread_within_the_budget() {
         let thread = move |store: &Store, budget| {
             store.range(&prefix(key), budget).map(|_| std::thread::current())
         };
-        let thread = fixture.backend.read(Freshness::Applied, call.until, thread).await.unwrap();
+        let thread = fixture.backend.read(Freshness::Applied, call.deadline, thread).await.unwrap();
         assert_eq!(thread.name() == Some("reads"), is_long);
     }
 }
@@ -176,7 +176,7 @@ async fn medium_read_does_not_wait_for_a_long_read() {
         release.send(()).unwrap();
     };
     let (long, ()) =
-        tokio::join!(fixture.backend.read(Freshness::Applied, call.until, long), medium);
+        tokio::join!(fixture.backend.read(Freshness::Applied, call.deadline, long), medium);
     long.unwrap().unwrap();
 }
 
@@ -202,7 +202,7 @@ async fn response_waits_for_memory() {
 async fn only_serializable_reads_work_without_a_leader() {
     let fixture = Fixture::start();
     fixture.node.set_leader(None);
-    let call = KvCall { until: Instant::now(), ..call(&fixture) };
+    let call = KvCall { deadline: Instant::now(), ..call(&fixture) };
     let (strict, weak) = (prefix("a"), RangeRequest { serializable: true, ..prefix("a") });
     let of = |ranges: &[&RangeRequest]| {
         txn(ranges.iter().map(|&it| Op::RequestRange(it.clone())).collect(), vec![])
@@ -231,7 +231,7 @@ async fn call_with_hasleader_outlasts_only_a_short_election() {
     let call = KvCall { requires_leader: true, ..call(&fixture) };
     fixture.node.set_leader(None);
     assert_eq!(call.send(KvMethod::Range, &weak).await, Err(NodeError::NoLeader.into()));
-    assert!(Instant::now() < call.until);
+    assert!(Instant::now() < call.deadline);
 }
 
 #[tokio::test]

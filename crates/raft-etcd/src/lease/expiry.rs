@@ -72,7 +72,8 @@ pub(crate) async fn run(backend: Backend) {
 
 /// The outcome does not matter, because the clock repeats an expiry until the lease has ended.
 async fn propose(backend: Backend, expiry: Revoke) {
-    let (command, until) = (backend.own_command(&Request::Revoke(expiry)), Instant::now() + RETRY);
+    let (command, deadline) =
+        (backend.own_command(&Request::Revoke(expiry)), Instant::now() + RETRY);
     let attempt = || async { Ok(backend.node().propose(command.clone()).await?) };
-    despite_overload(until, attempt).await.unwrap_or_default();
+    despite_overload(deadline, attempt).await.unwrap_or_default();
 }

@@ -198,8 +198,8 @@ impl Waiter {
     /// Writes for the client, until the outcome is known.
     async fn write(&self, txn: TxnRequest) -> Result<TxnResponse, CallError> {
         loop {
-            let until = Instant::now() + PATIENCE;
-            match write_txn(&self.backend, &self.identity, txn.clone(), until).await {
+            let deadline = Instant::now() + PATIENCE;
+            match write_txn(&self.backend, &self.identity, txn.clone(), deadline).await {
                 Err(CallError::Node(NodeError::TimedOut | NodeError::NoLeader)) => {
                     sleep(PAUSE).await;
                 }

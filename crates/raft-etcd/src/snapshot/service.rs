@@ -78,7 +78,7 @@ impl SnapshotSender {
         let caller = backend.admit(request).await?;
         let permit = Arc::clone(&self.running).acquire_owned().await;
         let permit = permit.expect("the semaphore is never closed");
-        let store = Self::state(backend, caller.until).await?;
+        let store = Self::state(backend, caller.deadline).await?;
         check_admin(&store, &caller.client.identity).map_err(status_of)?;
         let (shared, delay_max) = (backend.clone(), self.delay_max);
         let suffice = |rights: &Rights| rights.check_all().is_ok();
@@ -97,10 +97,10 @@ impl SnapshotSender {
 
     /// The state for a snapshot. As in etcd, the last member of a broken cluster still gives its data, but
     /// only if a leader has told it since its start which entries are committed.
-    async fn state(backend: &Backend, until: Instant) -> Result<Store, Status> {
-        if backend.require_leader(until).await.is_ok() {
-            let until = until.max(Instant::now() + crate::caller::TIME_LIMIT);
-            return Ok(backend.inspect(Freshness::Linearizable, until, Store::clone).await?);
+    async fn state(backend: &Backend, deadline: Instant) -> Result<Store, Status> {
+        if backend.require_leader(deadline).await.is_ok() {
+            let deadline = deadline.max(Instant::now() + crate::caller::TIME_LIMIT);
+            return Ok(backend.inspect(Freshness::Linearizable, deadline, Store::clone).await?);
         }
         let has_caught_up = backend.node().has_caught_up();
         let store = backend.peek(Store::clone).await?;

@@ -155,8 +155,8 @@ impl OpenStream {
             Box::pin(self.await_fresh_store()).await?;
             // This node may not know a new right yet.
             if batch.iter().any(|request| check(rights, request).is_err()) {
-                let until = Instant::now() + TIME_LIMIT;
-                Box::pin(self.watches.0.backend.catch_up(until)).await.unwrap_or_default();
+                let deadline = Instant::now() + TIME_LIMIT;
+                Box::pin(self.watches.0.backend.catch_up(deadline)).await.unwrap_or_default();
             }
             for request in batch {
                 poll_fn(|context| self.poll_space(context)).await?;
@@ -188,8 +188,8 @@ impl OpenStream {
     /// The stream outlasts any outage, because clients give up all its watchers after most errors.
     async fn await_fresh_store(&self) -> Result<(), NodeError> {
         loop {
-            let until = Instant::now() + TIME_LIMIT;
-            match self.watches.0.backend.inspect(Freshness::Serializable, until, |_| ()).await {
+            let deadline = Instant::now() + TIME_LIMIT;
+            match self.watches.0.backend.inspect(Freshness::Serializable, deadline, |_| ()).await {
                 Err(error) if error.is_temporary() => sleep(PAUSE).await,
                 result => return result,
             }
