@@ -29,7 +29,7 @@ pub struct Responder<E> {
     queue: Option<Arc<CompletionQueue<E>>>,
     slot: usize,
     /// The caller's deadline.
-    until: Option<Instant>,
+    deadline: Option<Instant>,
 }
 
 impl<E> Default for CompletionQueue<E> {
@@ -47,8 +47,12 @@ impl<E> Default for CompletionQueue<E> {
 
 impl<E> CompletionQueue<E> {
     /// Creates the responder for this slot. The slot stays in use until the responder has reported.
-    pub(super) fn responder(self: &Arc<Self>, slot: usize, until: Option<Instant>) -> Responder<E> {
-        Responder { queue: Some(Arc::clone(self)), slot, until }
+    pub(super) fn responder(
+        self: &Arc<Self>,
+        slot: usize,
+        deadline: Option<Instant>,
+    ) -> Responder<E> {
+        Responder { queue: Some(Arc::clone(self)), slot, deadline }
     }
 
     /// Marks the call in this slot as cancelled by the client.
@@ -133,7 +137,7 @@ impl<E> Responder<E> {
         let Some(queue) = &self.queue else { return true };
         queue.closed.load(Ordering::Acquire)
             || queue.is_cancelled(self.slot)
-            || self.until.is_some_and(|until| until <= Instant::now())
+            || self.deadline.is_some_and(|deadline| deadline <= Instant::now())
     }
 }
 

@@ -83,7 +83,7 @@ struct Call<D: Handler> {
     handler: Option<D>,
     /// Dropped together with the call.
     held: Option<D::Held>,
-    until: Option<Instant>,
+    deadline: Option<Instant>,
     /// The message of a read. If there is no memory for the response, the read is executed again.
     message: Option<Bytes>,
     /// The memory for the response of a read that is executed again.
@@ -107,7 +107,7 @@ struct Arrived<D: Handler> {
     message: Result<Bytes, Status>,
     respond: SendResponse<Bytes>,
     /// The caller's deadline.
-    until: Option<Instant>,
+    deadline: Option<Instant>,
     reservation: Option<Reservation>,
 }
 
@@ -252,8 +252,8 @@ where
         self.note_cancelled();
         while let Poll::Ready(done) = self.slow.poll_next(&mut self.slow_waker.unmute()) {
             match done {
-                Some(Step::Admitted(handler, request, respond, until)) => {
-                    self.begin(context, Some(handler), *request, respond, until);
+                Some(Step::Admitted(handler, request, respond, deadline)) => {
+                    self.begin(context, Some(handler), *request, respond, deadline);
                     // The call may have added work to a set that this turn has already polled.
                     context.waker().wake_by_ref();
                 }
@@ -297,10 +297,10 @@ where
     }
 
     fn answer(&mut self, call: Call<D>, ended: Option<D::Ended>) {
-        let Call { respond, method, handler, held, until, message: request, reservation } = call;
+        let Call { respond, method, handler, held, deadline, message: request, reservation } = call;
         drop(held);
         let Some(respond) = respond else { return };
-        if ended.is_none() && until.is_some_and(|until| until <= Instant::now()) {
+        if ended.is_none() && deadline.is_some_and(|deadline| deadline <= Instant::now()) {
             return refuse(respond, out_of_time());
         }
         let mut message = match self.put_together(method, ended) {
@@ -315,7 +315,7 @@ where
                 (Some(reservation), _) => reservation.hold(message),
                 (None, Some(request)) => {
                     let (message, reservation) = (Ok(request), None);
-                    let read = Arrived { method, handler, message, respond, until, reservation };
+                    let read = Arrived { method, handler, message, respond, deadline, reservation };
                     return self.slow.push(Box::pin(read_again(
                         read,
                         self.response_budget.clone(),
@@ -382,10 +382,10 @@ where
             return drop(respond.send_response(answer, true));
         }
         let timeout = timeout_of(request.headers());
-        let until = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
+        let deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
         match self.handler.admit(request.uri().path(), request.headers()) {
-            Admission::Usual => self.begin(context, None, request, respond, until),
-            Admission::With(own) => self.begin(context, Some(own), request, respond, until),
+            Admission::Usual => self.begin(context, None, request, respond, deadline),
+            Admission::With(own) => self.begin(context, Some(own), request, respond, deadline),
             Admission::Refused(status) => refuse(respond, status),
             Admission::Later(admitting) => self.slow.push(Box::pin(async move {
                 let admitted = tokio::select! {
@@ -394,7 +394,9 @@ where
                     _reset = poll_fn(|context| respond.poll_reset(context)) => return None,
                 };
                 match admitted {
-                    Ok(own) => return Some(Step::Admitted(own, Box::new(request), respond, until)),
+                    Ok(own) => {
+                        return Some(Step::Admitted(own, Box::new(request), respond, deadline));
+                    }
                     Err(status) => refuse(respond, status),
                 }
                 None
@@ -410,7 +412,7 @@ where
         own: Option<D>,
         mut request: Request<RecvStream>,
         respond: SendResponse<Bytes>,
-        until: Option<Instant>,
+        deadline: Option<Instant>,
     ) {
         let (chosen, path) = (own.as_ref().unwrap_or(&self.handler), request.uri().path());
         if let Err(status) = chosen.permit(path) {
@@ -426,7 +428,7 @@ where
         {
             let caller =
                 Caller { decompress: encoding.decompress(), is_ours: is_ours(headers), check };
-            return self.stream(handler, request, respond, caller, until);
+            return self.stream(handler, request, respond, caller, deadline);
         }
         if let Some(handler) = chosen.unary_handler(path, headers) {
             if encoding == Encoding::Other {
@@ -435,13 +437,13 @@ where
             let (head, body) = request.into_parts();
             let bytes_max = handler.message_bytes_max;
             let unary = Unary::new(&head.headers, body, bytes_max, self.budget.share(), check);
-            let call = UnaryCall { unary, respond, budget: self.response_budget.clone(), until };
+            let call = UnaryCall { unary, respond, budget: self.response_budget.clone(), deadline };
             return self.answering.push((handler.begin)(call));
         }
         let method = chosen.method(path).filter(|_| !chosen.leaves_to_routes(headers));
         let Some(method) = method.filter(|_| encoding != Encoding::Other) else {
             chosen.describe(request.extensions_mut());
-            return self.route(request, respond, check, until);
+            return self.route(request, respond, check, deadline);
         };
         let (head, body) = request.into_parts();
         let mut unary = self.unary(&head.headers, body, check);
@@ -450,7 +452,7 @@ where
             handler: own,
             message,
             respond,
-            until,
+            deadline,
             reservation: None,
         };
         match unary.poll_message(context) {
@@ -471,7 +473,7 @@ where
         request: Request<RecvStream>,
         respond: SendResponse<Bytes>,
         check: Option<MessageCheck>,
-        until: Option<Instant>,
+        deadline: Option<Instant>,
     ) {
         let (head, body) = request.into_parts();
         let body = match check {
@@ -479,7 +481,7 @@ where
             Some(_) => self.unary(&head.headers, body, check).into_body().right_future(),
         };
         let (routes, budget) = (self.routes.clone(), self.response_budget.clone());
-        let serving = fallback::serve(routes, head, body, respond, budget, until);
+        let serving = fallback::serve(routes, head, body, respond, budget, deadline);
         self.slow.push(Box::pin(serving.map(|()| None)));
     }
 
@@ -490,7 +492,7 @@ where
         request: Request<RecvStream>,
         mut respond: SendResponse<Bytes>,
         caller: Caller,
-        until: Option<Instant>,
+        deadline: Option<Instant>,
     ) {
         // If this fails, the client has cancelled the call.
         let Ok(outward) = respond.send_response(head(), false) else { return };
@@ -506,16 +508,18 @@ where
             tokio::select! {
                 biased;
                 () = serving => (),
-                () = fallback::expired(until) => (),
+                () = fallback::expired(deadline) => (),
             }
             None
         }));
     }
 
     fn arrived(&mut self, arrived: Arrived<D>) {
-        let Arrived { method, handler, message, respond, until, reservation } = arrived;
+        let Arrived { method, handler, message, respond, deadline, reservation } = arrived;
         let message = match message {
-            Ok(_) if until.is_some_and(|until| until <= Instant::now()) => Err(out_of_time()),
+            Ok(_) if deadline.is_some_and(|deadline| deadline <= Instant::now()) => {
+                Err(out_of_time())
+            }
             message => message,
         };
         let message = match message {
@@ -525,10 +529,10 @@ where
         let again = self.handler.is_read(method).then(|| message.clone());
         let respond = Some(respond);
         let call =
-            Call { respond, method, handler, held: None, until, message: again, reservation };
+            Call { respond, method, handler, held: None, deadline, message: again, reservation };
         let slot = self.calls.insert(call);
         let handler = self.calls[slot].handler.as_ref().unwrap_or(&self.handler);
-        match handler.take_up(method, message, self.queue.responder(slot, until)) {
+        match handler.take_up(method, message, self.queue.responder(slot, deadline)) {
             Ok(held) => self.calls[slot].held = Some(held),
             // The responder was dropped, which is reported in the next turn. Until then, the slot
             // stays in use.
@@ -592,7 +596,7 @@ async fn read_again<D: Handler>(
         reservation = response_budget.take(length) => {
             Some(Step::Arrived(Arrived { reservation: Some(reservation), ..read }))
         }
-        () = fallback::expired(read.until) => {
+        () = fallback::expired(read.deadline) => {
             refuse(read.respond, out_of_time());
             None
         }

@@ -45,7 +45,7 @@ pub(super) async fn serve(
     body: impl Future<Output = Result<Incoming, Status>>,
     mut respond: SendResponse<Bytes>,
     response_budget: ResponseBudget,
-    until: Option<Instant>,
+    deadline: Option<Instant>,
 ) {
     if Encoding::of(&head.headers) == Encoding::Identity {
         // Most clients accept compressed responses without needing them. A client that wants them
@@ -62,7 +62,7 @@ pub(super) async fn serve(
         biased;
         answer = call => answer,
         _reset = poll_fn(|context| respond.poll_reset(context)) => return,
-        () = expired(until) => return refuse(respond, out_of_time()),
+        () = expired(deadline) => return refuse(respond, out_of_time()),
     };
     let (mut head, body) = match answer {
         Ok(answer) => answer.into_parts(),
@@ -80,7 +80,7 @@ pub(super) async fn serve(
         tokio::select! {
             biased;
             () = pump(body, &mut stream, reservation.is_none().then_some(&response_budget)) => (),
-            () = expired(until) => stream.send_reset(Reason::CANCEL),
+            () = expired(deadline) => stream.send_reset(Reason::CANCEL),
         }
     }
     drop(reservation);
@@ -120,9 +120,9 @@ pub(super) fn out_of_time() -> Status {
 }
 
 /// Ready when the caller's deadline has passed.
-pub(super) async fn expired(until: Option<Instant>) {
-    match until {
-        Some(until) => tokio::time::sleep_until(until.into()).await,
+pub(super) async fn expired(deadline: Option<Instant>) {
+    match deadline {
+        Some(deadline) => tokio::time::sleep_until(deadline.into()).await,
         None => pending().await,
     }
 }

@@ -114,10 +114,10 @@ impl<T> TimedSocket<T> {
 
     /// Fails after the first deadline, and otherwise lets that deadline wake the task.
     fn check(&mut self, context: &mut Context<'_>) -> io::Result<()> {
-        let deadlines = [self.backlog.map(|(_, until)| until), self.read_due];
-        let Some(until) = deadlines.into_iter().flatten().min() else { return Ok(()) };
-        if self.timer.deadline() != until {
-            self.timer.as_mut().reset(until);
+        let deadlines = [self.backlog.map(|(_, deadline)| deadline), self.read_due];
+        let Some(deadline) = deadlines.into_iter().flatten().min() else { return Ok(()) };
+        if self.timer.deadline() != deadline {
+            self.timer.as_mut().reset(deadline);
         }
         match self.timer.as_mut().poll(context) {
             Poll::Ready(()) => Err(io::ErrorKind::TimedOut.into()),
@@ -158,7 +158,7 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for TimedSocket<T> {
             return self.block(context, slices.iter().map(|slice| slice.len()).sum());
         };
         let backlog = self.backlog.filter(|(bytes, _)| *bytes > written);
-        self.backlog = backlog.map(|(bytes, until)| (bytes - written, until));
+        self.backlog = backlog.map(|(bytes, deadline)| (bytes - written, deadline));
         Poll::Ready(Ok(written))
     }
 

@@ -84,9 +84,9 @@ impl HttpHandler {
 }
 
 impl HttpBody {
-    /// Returns the whole body, if it has at most `bytes_max` bytes and arrives before `until`. A refused
+    /// Returns the whole body, if it has at most `bytes_max` bytes and arrives before `deadline`. A refused
     /// body is discarded until then, because most clients read no response while they send.
-    pub async fn read(self, bytes_max: usize, until: Instant) -> Result<Bytes, Status> {
+    pub async fn read(self, bytes_max: usize, deadline: Instant) -> Result<Bytes, Status> {
         let Self { mut body, share } = self;
         let mut whole = Ok(CountedBody { data: Vec::new(), share });
         let reading = async {
@@ -104,7 +104,8 @@ impl HttpBody {
             Ok(())
         };
         let late = || Status::deadline_exceeded("the body of the request did not arrive in time");
-        let ended = timeout_at(until.into(), reading).await.unwrap_or_else(|_elapsed| Err(late()));
+        let ended =
+            timeout_at(deadline.into(), reading).await.unwrap_or_else(|_elapsed| Err(late()));
         let whole = whole?;
         ended.map(|()| Bytes::from_owner(whole))
     }

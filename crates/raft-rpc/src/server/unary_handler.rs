@@ -32,14 +32,14 @@ pub(super) struct UnaryCall {
     pub(super) unary: Unary,
     pub(super) respond: SendResponse<Bytes>,
     pub(super) budget: ResponseBudget,
-    pub(super) until: Option<Instant>,
+    pub(super) deadline: Option<Instant>,
 }
 
 /// A call whose answer is ready to be sent.
 pub(super) struct Answered {
     respond: SendResponse<Bytes>,
     answer: Result<Bytes, Status>,
-    until: Option<Instant>,
+    deadline: Option<Instant>,
 }
 
 /// The time that a client has to read an answer: a minute, and a second for each MiB. The memory of the answer
@@ -69,11 +69,11 @@ impl UnaryCall {
     where
         F: Future<Output = Result<Bytes, Status>>,
     {
-        let Self { mut unary, mut respond, budget, until } = self;
+        let Self { mut unary, mut respond, budget, deadline } = self;
         let answering = async move {
             let message = poll_fn(|context| unary.poll_message(context)).await?;
             drop(unary);
-            if until.is_some_and(|until| until <= Instant::now()) {
+            if deadline.is_some_and(|deadline| deadline <= Instant::now()) {
                 return Err(out_of_time());
             }
             answer(message, budget).await
@@ -83,7 +83,7 @@ impl UnaryCall {
             answer = answering => answer,
             _reset = poll_fn(|context| respond.poll_reset(context)) => return None,
         };
-        Some(Answered { respond, answer, until })
+        Some(Answered { respond, answer, deadline })
     }
 }
 
@@ -91,7 +91,7 @@ impl Answered {
     /// Sends the answer. For a large answer, returns the future that sends it as fast as the client accepts it.
     pub(super) fn send(self) -> Option<impl Future<Output = ()>> {
         match self.answer {
-            Ok(message) => Some(send_rest(respond_with(self.respond, message)?, self.until)),
+            Ok(message) => Some(send_rest(respond_with(self.respond, message)?, self.deadline)),
             Err(status) => {
                 refuse(self.respond, status);
                 None
@@ -106,7 +106,7 @@ impl fmt::Debug for UnaryHandler {
     }
 }
 
-async fn send_rest(Rest { mut stream, message }: Rest, until: Option<Instant>) {
+async fn send_rest(Rest { mut stream, message }: Rest, deadline: Option<Instant>) {
     let latest = Instant::now() + reading_max(message.len());
     tokio::select! {
         biased;
@@ -114,7 +114,7 @@ async fn send_rest(Rest { mut stream, message }: Rest, until: Option<Instant>) {
             // An error is ignored: the client has cancelled the call.
             drop(stream.send_trailers(frame::end(Ok(()))));
         },
-        () = expired(Some(until.map_or(latest, |until| until.min(latest)))) => {
+        () = expired(Some(deadline.map_or(latest, |deadline| deadline.min(latest)))) => {
             stream.send_reset(Reason::CANCEL);
         }
     }

@@ -16,14 +16,15 @@ impl FormerAuthorities {
     /// Keeps the certificates of a file that another file has replaced, for `overlap` from now.
     pub fn keep(&mut self, replaced: &[u8], now: Instant, overlap: Duration) {
         let replaced = blocks(replaced);
-        self.0.retain(|(kept, until)| now < *until && !replaced.contains(kept));
+        self.0.retain(|(kept, deadline)| now < *deadline && !replaced.contains(kept));
         self.0.extend(replaced.into_iter().map(|block| (block, now + overlap)));
     }
 
     /// The content of the present file, and then the certificates that only this list has at this time.
     pub fn added_to(&self, present: &[u8], now: Instant) -> Vec<u8> {
         let named = blocks(present);
-        let removed = self.0.iter().filter(|(block, until)| now < *until && !named.contains(block));
+        let removed =
+            self.0.iter().filter(|(block, deadline)| now < *deadline && !named.contains(block));
         present.iter().copied().chain(removed.flat_map(|(block, _)| block.bytes())).collect()
     }
 }
