@@ -1,0 +1,180 @@
+//! Admits a new request, and passes it to the code that serves it.
+
+use std::future::{poll_fn, ready};
+use std::task::{Context, Poll};
+use std::time::Instant;
+
+use bytes::Bytes;
+use futures_util::FutureExt as _;
+use h2::RecvStream;
+use h2::server::SendResponse;
+use http::{HeaderMap, Request};
+use tokio::io::{AsyncRead, AsyncWrite};
+
+use super::{Arrived, Connection, LEAVING_MAX, Step, head};
+use crate::body::Incoming;
+use crate::server::encoding::Encoding;
+use crate::server::fallback::{self, no_call, refuse, unknown_encoding};
+use crate::server::unary::{Unary, is_ours};
+use crate::server::unary_handler::UnaryCall;
+use crate::server::{Admission, Handler, MessageCheck};
+use crate::stream::{BidiStream, Caller, StreamHandler};
+use crate::timeout_of;
+
+impl<T, D> Connection<T, D>
+where
+    T: AsyncRead + AsyncWrite + Send + Unpin + 'static,
+    D: Handler,
+{
+    /// Finds the handler of a call, even if its message is still incomplete.
+    pub(super) fn accept(
+        &mut self,
+        context: &mut Context<'_>,
+        request: Request<RecvStream>,
+        mut respond: SendResponse<Bytes>,
+    ) {
+        if self.leaving.is_some_and(|since| since.elapsed() >= LEAVING_MAX) {
+            // This code tells the client that it can repeat the call on a new connection.
+            return respond.send_reset(h2::Reason::REFUSED_STREAM);
+        }
+        if let Some(answer) = no_call(&request) {
+            if let Some(service) = &self.http_service {
+                let serving = service.serve_stream(request, respond);
+                return self.slow.push(Box::pin(serving.map(|()| None)));
+            }
+            // An error is ignored: the client has cancelled the request.
+            return drop(respond.send_response(answer, true));
+        }
+        let timeout = timeout_of(request.headers());
+        let deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
+        match self.handler.admit(request.uri().path(), request.headers()) {
+            Admission::Usual => self.begin(context, None, request, respond, deadline),
+            Admission::With(own) => self.begin(context, Some(own), request, respond, deadline),
+            Admission::Refused(status) => refuse(respond, status),
+            Admission::Later(admitting) => self.slow.push(Box::pin(async move {
+                let admitted = tokio::select! {
+                    biased;
+                    admitted = admitting => admitted,
+                    _reset = poll_fn(|context| respond.poll_reset(context)) => return None,
+                };
+                match admitted {
+                    Ok(own) => {
+                        return Some(Step::Admitted(own, Box::new(request), respond, deadline));
+                    }
+                    Err(status) => refuse(respond, status),
+                }
+                None
+            })),
+        }
+    }
+
+    /// Begins a call with its own handler, or with that of the connection. Each of the four ways to serve a call
+    /// gets its messages only through the handler's check.
+    pub(super) fn begin(
+        &mut self,
+        context: &mut Context<'_>,
+        own: Option<D>,
+        mut request: Request<RecvStream>,
+        respond: SendResponse<Bytes>,
+        deadline: Option<Instant>,
+    ) {
+        let (chosen, path) = (own.as_ref().unwrap_or(&self.handler), request.uri().path());
+        if let Err(status) = chosen.permit(path) {
+            return refuse(respond, status);
+        }
+        let (check, headers) = (chosen.message_check(path), request.headers());
+        let encoding = Encoding::of(headers);
+        if encoding == Encoding::Other && check.is_some() {
+            return refuse(respond, unknown_encoding());
+        }
+        if encoding != Encoding::Other
+            && let Some(handler) = chosen.talker(path)
+        {
+            let caller =
+                Caller { decompress: encoding.decompress(), is_ours: is_ours(headers), check };
+            return self.stream(handler, request, respond, caller, deadline);
+        }
+        if let Some(handler) = chosen.unary_handler(path, headers) {
+            if encoding == Encoding::Other {
+                return refuse(respond, unknown_encoding());
+            }
+            let (head, body) = request.into_parts();
+            let bytes_max = handler.message_bytes_max;
+            let unary = Unary::new(&head.headers, body, bytes_max, self.budget.share(), check);
+            let call = UnaryCall { unary, respond, budget: self.response_budget.clone(), deadline };
+            return self.answering.push((handler.begin)(call));
+        }
+        let method = chosen.method(path).filter(|_| !chosen.leaves_to_routes(headers));
+        let Some(method) = method.filter(|_| encoding != Encoding::Other) else {
+            chosen.describe(request.extensions_mut());
+            return self.route(request, respond, check, deadline);
+        };
+        let (head, body) = request.into_parts();
+        let mut unary = self.unary(&head.headers, body, check);
+        let arrived = move |message| Arrived {
+            method,
+            handler: own,
+            message,
+            respond,
+            deadline,
+            reservation: None,
+        };
+        match unary.poll_message(context) {
+            Poll::Ready(message) => self.arrived(arrived(message)),
+            Poll::Pending => self.slow.push(Box::pin(async move {
+                Some(Step::Arrived(arrived(poll_fn(|context| unary.poll_message(context)).await)))
+            })),
+        }
+    }
+
+    fn unary(&self, headers: &HeaderMap, body: RecvStream, check: Option<MessageCheck>) -> Unary {
+        Unary::new(headers, body, self.message_bytes_max, self.budget.share(), check)
+    }
+
+    /// Passes a call to tonic's services.
+    fn route(
+        &mut self,
+        request: Request<RecvStream>,
+        respond: SendResponse<Bytes>,
+        check: Option<MessageCheck>,
+        deadline: Option<Instant>,
+    ) {
+        let (head, body) = request.into_parts();
+        let body = match check {
+            None => ready(Ok(Incoming::new(body))).left_future(),
+            Some(_) => self.unary(&head.headers, body, check).into_body().right_future(),
+        };
+        let (routes, budget) = (self.routes.clone(), self.response_budget.clone());
+        let serving = fallback::serve(routes, head, body, respond, budget, deadline);
+        self.slow.push(Box::pin(serving.map(|()| None)));
+    }
+
+    /// Passes a bidirectional stream to its handler.
+    fn stream(
+        &mut self,
+        handler: StreamHandler,
+        request: Request<RecvStream>,
+        mut respond: SendResponse<Bytes>,
+        caller: Caller,
+        deadline: Option<Instant>,
+    ) {
+        // If this fails, the client has cancelled the call.
+        let Ok(outward) = respond.send_response(head(), false) else { return };
+        let stream = BidiStream::serving(
+            request.into_body(),
+            outward,
+            self.message_bytes_max,
+            (self.budget.share(), self.response_budget.clone()),
+            caller,
+        );
+        let serving = handler.begin(stream);
+        self.slow.push(Box::pin(async move {
+            tokio::select! {
+                biased;
+                () = serving => (),
+                () = fallback::expired(deadline) => (),
+            }
+            None
+        }));
+    }
+}
