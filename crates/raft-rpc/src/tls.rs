@@ -3,6 +3,7 @@
 //! A certificate contains DNS names that identify a process, and no addresses. So a proxy, a new
 //! address or a changed DNS entry needs no new certificate.
 
+mod error;
 #[doc(hidden)]
 pub mod former;
 #[doc(hidden)]
@@ -10,13 +11,11 @@ pub mod hosts;
 mod messages;
 #[doc(hidden)]
 pub mod pem;
+mod stream;
 
-use std::error::Error;
 use std::fmt;
 use std::io;
-use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
 use std::time::Duration;
 
 use rustls::client::Resumption;
@@ -28,13 +27,15 @@ use rustls::{
     CertificateError, ClientConfig, ClientConnection, Connection, RootCertStore, ServerConfig,
     ServerConnection,
 };
-use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite, ReadBuf};
+use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
+pub use self::error::TlsError;
 use self::hosts::Protocols;
 #[doc(hidden)]
 pub use self::messages::of_names as lacks_name;
 use self::pem::Blocks;
+pub use self::stream::TlsStream;
 use crate::read_ahead::ReadAhead;
 
 /// The protocol that both ends announce in the handshake.
@@ -393,141 +394,4 @@ fn expiry_of(certificate: &CertificateDer<'_>) -> Option<i64> {
 pub fn few_days_until(time: i64) -> Option<i64> {
     let now = i64::try_from(UnixTime::now().as_secs()).ok()?;
     Some((time - now).div_euclid(24 * 60 * 60)).filter(|&days| days < 30)
-}
-
-/// A TLS connection. It does not offer vectored writes, because h2 collects small frames only
-/// without them.
-#[derive(Debug)]
-pub struct TlsStream<T>(tokio_rustls::TlsStream<ReadAhead<T>>);
-
-impl<T> TlsStream<T> {
-    /// The DNS names in the certificate of the other end.
-    pub fn remote_names(&self) -> Vec<String> {
-        let certificates = self.0.get_ref().1.peer_certificates().unwrap_or_default();
-        certificates.first().and_then(|leaf| dns_names(leaf).ok()).unwrap_or_default()
-    }
-
-    /// The certificate of the other end in DER format, if it has sent one. Internal.
-    #[doc(hidden)]
-    pub fn remote_certificate(&self) -> Option<&[u8]> {
-        self.0.get_ref().1.peer_certificates()?.first().map(AsRef::as_ref)
-    }
-
-    /// The protocol that both ends have chosen, such as `h2`. `None` if the client has announced none.
-    /// Internal.
-    #[doc(hidden)]
-    pub fn alpn(&self) -> Option<&[u8]> {
-        self.0.get_ref().1.alpn_protocol()
-    }
-
-    /// The Unix time at which the certificate of the other end expires. Internal.
-    #[doc(hidden)]
-    pub fn remote_expires_at(&self) -> Option<i64> {
-        expiry_of(self.0.get_ref().1.peer_certificates()?.first()?)
-    }
-
-    /// The stream below TLS.
-    pub fn get_ref(&self) -> &T {
-        &self.0.get_ref().0.stream
-    }
-
-    /// The stream below TLS.
-    pub fn get_mut(&mut self) -> &mut T {
-        match &mut self.0 {
-            tokio_rustls::TlsStream::Client(stream) => &mut stream.get_mut().0.stream,
-            tokio_rustls::TlsStream::Server(stream) => &mut stream.get_mut().0.stream,
-        }
-    }
-}
-
-impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for TlsStream<T> {
-    fn poll_read(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        buffer: &mut ReadBuf<'_>,
-    ) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_read(context, buffer)
-    }
-}
-
-impl<T: AsyncRead + AsyncWrite + Unpin> AsyncWrite for TlsStream<T> {
-    fn poll_write(
-        mut self: Pin<&mut Self>,
-        context: &mut Context<'_>,
-        bytes: &[u8],
-    ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.0).poll_write(context, bytes)
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_flush(context)
-    }
-
-    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_shutdown(context)
-    }
-
-    // `is_write_vectored` keeps its default, false.
-}
-
-/// Why there is no TLS connection.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum TlsError {
-    /// The connection broke.
-    #[error("{0}")]
-    Lost(io::Error),
-    /// The other end does not use TLS.
-    #[error("the other end does not use TLS")]
-    Plain,
-    /// The other end refused the certificate of this process.
-    #[error("the other end refuses the certificate of this process: {0}")]
-    Refused(String),
-    /// The certificate of the other end is not valid here.
-    #[error("this process refuses the certificate of the other end: {0}")]
-    Untrusted(String),
-    /// The handshake failed for another reason than a certificate, such as the version of TLS.
-    #[error("{0}")]
-    Handshake(String),
-}
-
-impl From<io::Error> for TlsError {
-    fn from(error: io::Error) -> Self {
-        let cause = error.get_ref().and_then(|cause| cause.downcast_ref::<rustls::Error>());
-        cause.map(messages::of_handshake).unwrap_or(Self::Lost(error))
-    }
-}
-
-impl From<TlsError> for io::Error {
-    fn from(error: TlsError) -> Self {
-        match error {
-            TlsError::Lost(error) => error,
-            other => Self::new(io::ErrorKind::PermissionDenied, other),
-        }
-    }
-}
-
-impl TlsError {
-    /// The reason, without the end that refused a certificate.
-    fn cause(self) -> String {
-        match self {
-            Self::Refused(why) | Self::Untrusted(why) => why,
-            other => other.to_string(),
-        }
-    }
-
-    /// Finds the reason in the causes of an error.
-    pub fn find<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a Self> {
-        let mut next = Some(error);
-        while let Some(error) = next {
-            let found = error
-                .downcast_ref::<Self>()
-                .or_else(|| error.downcast_ref::<io::Error>()?.get_ref()?.downcast_ref::<Self>());
-            if found.is_some() {
-                return found;
-            }
-            next = error.source();
-        }
-        None
-    }
 }

@@ -1,0 +1,85 @@
+//! An established TLS connection, and what it knows about the other end.
+
+use std::io;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+
+use super::{dns_names, expiry_of};
+use crate::read_ahead::ReadAhead;
+
+/// A TLS connection. It does not offer vectored writes, because h2 collects small frames only
+/// without them.
+#[derive(Debug)]
+pub struct TlsStream<T>(pub(super) tokio_rustls::TlsStream<ReadAhead<T>>);
+
+impl<T> TlsStream<T> {
+    /// The DNS names in the certificate of the other end.
+    pub fn remote_names(&self) -> Vec<String> {
+        let certificates = self.0.get_ref().1.peer_certificates().unwrap_or_default();
+        certificates.first().and_then(|leaf| dns_names(leaf).ok()).unwrap_or_default()
+    }
+
+    /// The certificate of the other end in DER format, if it has sent one. Internal.
+    #[doc(hidden)]
+    pub fn remote_certificate(&self) -> Option<&[u8]> {
+        self.0.get_ref().1.peer_certificates()?.first().map(AsRef::as_ref)
+    }
+
+    /// The protocol that both ends have chosen, such as `h2`. `None` if the client has announced none.
+    /// Internal.
+    #[doc(hidden)]
+    pub fn alpn(&self) -> Option<&[u8]> {
+        self.0.get_ref().1.alpn_protocol()
+    }
+
+    /// The Unix time at which the certificate of the other end expires. Internal.
+    #[doc(hidden)]
+    pub fn remote_expires_at(&self) -> Option<i64> {
+        expiry_of(self.0.get_ref().1.peer_certificates()?.first()?)
+    }
+
+    /// The stream below TLS.
+    pub fn get_ref(&self) -> &T {
+        &self.0.get_ref().0.stream
+    }
+
+    /// The stream below TLS.
+    pub fn get_mut(&mut self) -> &mut T {
+        match &mut self.0 {
+            tokio_rustls::TlsStream::Client(stream) => &mut stream.get_mut().0.stream,
+            tokio_rustls::TlsStream::Server(stream) => &mut stream.get_mut().0.stream,
+        }
+    }
+}
+
+impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for TlsStream<T> {
+    fn poll_read(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        buffer: &mut ReadBuf<'_>,
+    ) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.0).poll_read(context, buffer)
+    }
+}
+
+impl<T: AsyncRead + AsyncWrite + Unpin> AsyncWrite for TlsStream<T> {
+    fn poll_write(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+        bytes: &[u8],
+    ) -> Poll<io::Result<usize>> {
+        Pin::new(&mut self.0).poll_write(context, bytes)
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.0).poll_flush(context)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.0).poll_shutdown(context)
+    }
+
+    // `is_write_vectored` keeps its default, false.
+}
