@@ -1,5 +1,12 @@
-//! Finds out who a client is: by its password at a login, and by its token afterwards. The store in `raft-kv` decides
-//! what the client may do.
+//! Authentication: finds out who a client is. The store in `raft-kv` decides what the client may
+//! do.
+//!
+//! A client logs in with a name and a password (`service`, `passwords`). The node answers with a
+//! signed token (`tokens`, `key`), which the client sends with its later calls. A stream outlives
+//! the check at its start, so `stream_rights` ends it when its client loses a right.
+//!
+//! Users and roles are replicated through the log, so a node's copy can be stale.
+//! [`Backend::catch_up`] brings the copy up to date with a linearizable read.
 
 mod key;
 mod passwords;
@@ -39,7 +46,8 @@ pub fn token_of(headers: &HeaderMap) -> Option<&HeaderValue> {
 }
 
 impl Backend {
-    /// The users and roles that this node has applied. Drop the result soon, because it blocks their changes.
+    /// The users and roles that this node has applied. The result holds a read lock that keeps the
+    /// node from publishing changes, so drop it soon.
     pub fn auth(&self) -> watch::Ref<'_, Arc<Auth>> {
         self.node().auth().borrow()
     }
@@ -63,8 +71,9 @@ impl Backend {
         self.tokens().verify(token, deadline, |key| self.is_published(key)).await
     }
 
-    /// Tries to learn all acknowledged changes of the users, for a caller that can also decide with those that the node
-    /// knows. Gives up without a leader, and leaves half of the time for the call itself.
+    /// Tries to learn all acknowledged changes of the users, for a caller that can fall back on the
+    /// node's possibly stale copy. Gives up without a leader, or after half of the remaining time,
+    /// which leaves the other half for the call itself.
     pub async fn catch_up(&self, deadline: Instant) -> Result<(), NodeError> {
         let half = deadline.saturating_duration_since(Instant::now()) / 2;
         tokio::select! {
@@ -74,8 +83,11 @@ impl Backend {
         }
     }
 
-    /// Like [`Backend::catch_up`], for a caller that cannot decide without it. etcd's clients take most errors as final,
-    /// so their calls wait for a leader. The project's own clients ask other nodes, and report why none has served.
+    /// Like [`Backend::catch_up`], for a caller that must not decide with stale users.
+    ///
+    /// etcd's clients take most errors as final, so their calls wait for a leader until the
+    /// deadline. A call of the project's own clients (`is_ours`) fails early: these clients try
+    /// other nodes, and report the reasons if all nodes fail.
     pub async fn require_users(&self, deadline: Instant, is_ours: bool) -> Result<(), NodeError> {
         if is_ours { self.catch_up(deadline).await } else { self.await_users(deadline).await }
     }
@@ -86,7 +98,7 @@ impl Backend {
         self.run(Freshness::Linearizable, deadline, |_| ()).await
     }
 
-    /// Fails unless the client has all rights after all acknowledged changes.
+    /// Checks with a linearizable read that the client has all rights.
     pub(crate) async fn confirm_admin(&self, caller: &Caller) -> Result<(), CallError> {
         let identity = caller.client.identity.clone();
         if identity == Identity::Node {
@@ -96,7 +108,8 @@ impl Backend {
         Ok(self.run(Freshness::Linearizable, caller.deadline, check).await??)
     }
 
-    /// Appends a change of the users or roles. Returns the revision of the keys.
+    /// Appends a change of the users or roles to the log. Returns the store's revision, which is
+    /// not the revision of the users.
     pub(crate) async fn change_auth(
         &self,
         identity: &Identity,
@@ -104,7 +117,9 @@ impl Backend {
         deadline: Instant,
     ) -> Result<i64, CallError> {
         let result = self.node().write(identity.change(change), deadline).await?;
-        StoreError::denial_in(&result).map_or(Ok(()), Err)?;
+        if let Some(denial) = StoreError::denial_in(&result) {
+            return Err(denial.into());
+        }
         Ok(AuthChange::decode_result(&result).ok_or(UNEXPECTED)??)
     }
 

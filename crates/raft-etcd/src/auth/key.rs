@@ -1,4 +1,5 @@
-//! The keys that sign and check tokens. A key has one method, and a token cannot choose another.
+//! The keys that sign and check tokens. The key determines the signing method, so a forged token
+//! cannot choose a weaker method in its header.
 
 use std::fmt;
 use std::path::Path;
@@ -28,27 +29,28 @@ const METHODS: [(&str, Scheme, &dyn VerificationAlgorithm); 9] = [
     ("EdDSA", Scheme::ED25519, &signature::ED25519),
 ];
 
-/// The key of a node.
+/// The key with which a node signs and checks tokens.
 pub struct SigningKey {
     method: String,
     kind: KeyKind,
 }
 
 enum KeyKind {
-    /// The process has drawn the key, and only its public half leaves the memory.
-    Own(Ed25519KeyPair),
-    /// All nodes have this secret.
+    /// A key pair that the process generated at its start. The private key exists only in memory.
+    Ephemeral(Ed25519KeyPair),
+    /// A configured secret that all nodes share.
     Secret(hmac::Key),
-    /// All nodes have this pair, or only its public half.
+    /// A configured key pair that all nodes share. A node with only the public key cannot sign.
     Pair(Option<Box<dyn Signer>>, UnparsedPublicKey<Vec<u8>>),
 }
 
 impl SigningKey {
-    /// Reads the configured key, or draws a key. The error is a sentence for the operator.
+    /// Reads the configured key, or generates an ephemeral key if none is configured. The error is
+    /// a sentence for the operator.
     pub fn new(config: Option<&JwtConfig>) -> Result<Self, String> {
         let Some(JwtConfig { method, private_key, public_key }) = config else {
             let pair = Ed25519KeyPair::from_seed_unchecked(&rand::random::<[u8; 32]>());
-            let kind = KeyKind::Own(pair.expect("each seed of 32 bytes is valid"));
+            let kind = KeyKind::Ephemeral(pair.expect("each seed of 32 bytes is valid"));
             return Ok(Self { method: "EdDSA".to_owned(), kind });
         };
         let secret = |algorithm| {
@@ -63,7 +65,7 @@ impl SigningKey {
             "HS256" => secret(hmac::HMAC_SHA256)?,
             "HS384" => secret(hmac::HMAC_SHA384)?,
             "HS512" => secret(hmac::HMAC_SHA512)?,
-            _ => pair(method, private_key.as_deref(), public_key.as_deref())?,
+            _ => read_pair(method, private_key.as_deref(), public_key.as_deref())?,
         };
         let key = Self { method: method.clone(), kind };
         if key.sign(b"").is_some_and(|signature| !key.verify(b"", &signature)) {
@@ -76,21 +78,20 @@ impl SigningKey {
         &self.method
     }
 
-    /// Whether only this process has the key.
-    pub(super) fn is_drawn(&self) -> bool {
-        matches!(self.kind, KeyKind::Own(_))
+    pub(super) fn is_ephemeral(&self) -> bool {
+        matches!(self.kind, KeyKind::Ephemeral(_))
     }
 
-    /// The public half of a key that only this process has.
-    pub(super) fn own_public_key(&self) -> Option<Bytes> {
-        let KeyKind::Own(pair) = &self.kind else { return None };
+    /// The public key that the node must publish. `None` for a configured key.
+    pub(super) fn ephemeral_public_key(&self) -> Option<Bytes> {
+        let KeyKind::Ephemeral(pair) = &self.kind else { return None };
         Some(Bytes::copy_from_slice(pair.public_key().as_ref()))
     }
 
     /// `None` if the node has only a public key.
     pub(super) fn sign(&self, message: &[u8]) -> Option<Vec<u8>> {
         match &self.kind {
-            KeyKind::Own(pair) => Some(pair.sign(message).as_ref().to_vec()),
+            KeyKind::Ephemeral(pair) => Some(pair.sign(message).as_ref().to_vec()),
             KeyKind::Secret(key) => Some(hmac::sign(key, message).as_ref().to_vec()),
             KeyKind::Pair(signer, _) => {
                 let signature = signer.as_ref()?.sign(message).ok()?;
@@ -105,7 +106,9 @@ impl SigningKey {
 
     pub(super) fn verify(&self, message: &[u8], signature: &[u8]) -> bool {
         match &self.kind {
-            KeyKind::Own(pair) => verify_drawn(pair.public_key().as_ref(), message, signature),
+            KeyKind::Ephemeral(pair) => {
+                verify_ephemeral(pair.public_key().as_ref(), message, signature)
+            }
             KeyKind::Secret(key) => hmac::verify(key, message, signature).is_ok(),
             KeyKind::Pair(_, public) => public.verify(message, signature).is_ok(),
         }
@@ -118,12 +121,17 @@ impl fmt::Debug for SigningKey {
     }
 }
 
-/// Checks a signature of a key that some process has drawn.
-pub(super) fn verify_drawn(public_key: &[u8], message: &[u8], signature: &[u8]) -> bool {
+/// Checks a signature against the ephemeral key of any process.
+pub(super) fn verify_ephemeral(public_key: &[u8], message: &[u8], signature: &[u8]) -> bool {
     UnparsedPublicKey::new(&signature::ED25519, public_key).verify(message, signature).is_ok()
 }
 
-fn pair(method: &str, private: Option<&Path>, public: Option<&Path>) -> Result<KeyKind, String> {
+/// Reads a key pair. Without a file for the public key, derives it from the private key.
+fn read_pair(
+    method: &str,
+    private: Option<&Path>,
+    public: Option<&Path>,
+) -> Result<KeyKind, String> {
     let Some(&(_, scheme, algorithm)) = METHODS.iter().find(|(name, ..)| *name == method) else {
         let others = METHODS.map(|(name, ..)| name).join(", ");
         return Err(format!("the method `{method}` is not one of HS256, HS384, HS512, {others}"));
@@ -133,12 +141,15 @@ fn pair(method: &str, private: Option<&Path>, public: Option<&Path>) -> Result<K
         let signer = key.choose_scheme(&[scheme]).ok_or(format!("the key is not for {method}"))?;
         Ok((signer, key.public_key().and_then(|info| key_in_info(&info))))
     };
-    let (signer, half) = private.map(|path| read(path, load)).transpose()?.unzip();
+    let (signer, derived_public) = private.map(|path| read(path, load)).transpose()?.unzip();
     let no_key = || "the file contains no public key or certificate in PEM format".to_owned();
-    let public = public.map(|path| read(path, |bytes| key_in_file(bytes).ok_or_else(no_key)));
-    let public = public.transpose()?.or(half.flatten());
-    let public = public.ok_or(format!("{method} needs a private or a public key"))?;
-    Ok(KeyKind::Pair(signer, UnparsedPublicKey::new(algorithm, public)))
+    let public_key = match public {
+        Some(path) => read(path, |bytes| key_in_file(bytes).ok_or_else(no_key))?,
+        None => {
+            derived_public.flatten().ok_or(format!("{method} needs a private or a public key"))?
+        }
+    };
+    Ok(KeyKind::Pair(signer, UnparsedPublicKey::new(algorithm, public_key)))
 }
 
 fn read<T>(path: &Path, parse: impl FnOnce(&[u8]) -> Result<T, String>) -> Result<T, String> {
@@ -160,9 +171,11 @@ fn key_in_info(der: &[u8]) -> Option<Vec<u8>> {
     Some(SubjectPublicKeyInfo::from_der(der).ok()?.1.subject_public_key.data.to_vec())
 }
 
-/// Converts an ECDSA signature from the two DER integers of TLS to the two numbers of this width in a token.
+/// Converts an ECDSA signature from the form of TLS, a DER sequence of two integers, to the form of
+/// JWT, in which each integer has exactly `width` bytes.
 fn fixed_width(der: &[u8], width: usize) -> Option<Vec<u8>> {
-    let (mut rest, mut fixed) = (der.get(2..)?, Vec::new());
+    let mut rest = der.get(2..)?;
+    let mut fixed = Vec::new();
     while let [_tag, length, tail @ ..] = rest {
         let (number, next) = tail.split_at_checked(usize::from(*length))?;
         fixed.resize(fixed.len() + width.saturating_sub(number.len()), 0);

@@ -1,7 +1,8 @@
-//! Hashes and checks passwords with bcrypt, on a thread of their own.
+//! Hashes and checks passwords. bcrypt is slow on purpose, so it runs on a dedicated thread.
 //!
-//! A call waits for the thread until it is dropped. Equal logins share one check, and the names of the users take turns,
-//! so wrong passwords for one user hardly delay another.
+//! A login waits for the thread without a deadline, until its call is cancelled. Concurrent logins
+//! with the same name and password share one check. Each user name has at most one check in the
+//! thread's queue, so a flood of wrong passwords for one user hardly delays other users.
 
 mod remembered;
 #[cfg(test)]
@@ -33,10 +34,12 @@ pub(crate) struct Passwords {
     remembered: Arc<Mutex<RememberedPasswords>>,
     /// The checks for which logins wait, by the name of the user.
     queues: Mutex<BTreeMap<String, UserQueue>>,
+    /// The random key for [`Fingerprint`]s.
     key: hmac::Key,
 }
 
-/// A keyed hash of a password. The time of a comparison reveals nothing, because no client knows the key.
+/// A keyed hash of a password. No client knows the key, so the time that a comparison of two
+/// fingerprints takes reveals nothing about the password.
 type Fingerprint = [u8; 32];
 
 /// A password, and the hash that it should match.
@@ -52,11 +55,16 @@ type Check = Shared<BoxFuture<'static, Result<bool, NodeError>>>;
 struct UserQueue {
     /// Only the check that holds this lock waits for the thread.
     turn: Arc<tokio::sync::Mutex<()>>,
-    /// Each check, with the number of its logins.
-    checks: BTreeMap<Attempt, (Check, usize)>,
+    checks: BTreeMap<Attempt, PendingCheck>,
 }
 
-/// A login that waits. The last login of a check drops that check.
+struct PendingCheck {
+    check: Check,
+    /// The number of logins that wait for the check.
+    logins: usize,
+}
+
+/// A login that waits for a check. Dropping the last login of a check cancels the check.
 struct WaitingLogin<'a> {
     passwords: &'a Passwords,
     name: &'a str,
@@ -75,12 +83,13 @@ impl Passwords {
     /// Hashes a new password.
     pub(super) async fn hash(&self, password: &str) -> Result<Bytes, NodeError> {
         let _memory = self.worker.admit(password.len())?;
-        let (password, cost) = (significant(password), self.cost);
+        let password = significant(password);
+        let cost = self.cost;
         self.worker.run(self.worker.turn().await, move || hash(&password, cost)).await
     }
 
-    /// Whether the password matches the hash of this user. Without a hash, the answer takes as long, so that it does not
-    /// reveal which users exist.
+    /// Whether the password matches the `stored` hash of this user. Without a hash, bcrypt runs
+    /// anyway, so that the response time does not reveal which users exist.
     pub(super) async fn matches(
         &self,
         name: &str,
@@ -92,7 +101,7 @@ impl Passwords {
             stored: stored.unwrap_or_default(),
             fingerprint: fingerprint.as_ref().try_into().expect("SHA-256 has this length"),
         };
-        // A login that joins a check is no further guess.
+        // A login that joins a pending check repeats a guess, so `accepts` must not count it again.
         if !self.is_waiting(name, &attempt)
             && self.remembered.lock().accepts(&attempt, Instant::now())
         {
@@ -107,13 +116,16 @@ impl Passwords {
         self.queues.lock().get(name).is_some_and(|queue| queue.checks.contains_key(attempt))
     }
 
+    /// Adds a login to the pending check of this attempt, and creates the check if there is none.
     fn join<'a>(&'a self, name: &'a str, password: &str, attempt: Attempt) -> WaitingLogin<'a> {
         let mut queues = self.queues.lock();
         let UserQueue { turn, checks } = queues.entry(name.to_owned()).or_default();
-        let begin = || (self.check(Arc::clone(turn), significant(password), attempt.clone()), 0);
-        let (check, logins) = checks.entry(attempt.clone()).or_insert_with(begin);
-        *logins += 1;
-        WaitingLogin { passwords: self, name, attempt, check: check.clone() }
+        let pending = checks.entry(attempt.clone()).or_insert_with(|| PendingCheck {
+            check: self.check(Arc::clone(turn), significant(password), attempt.clone()),
+            logins: 0,
+        });
+        pending.logins += 1;
+        WaitingLogin { passwords: self, name, attempt, check: pending.check.clone() }
     }
 
     fn check(
@@ -125,7 +137,7 @@ impl Passwords {
         let worker = Arc::clone(&self.worker);
         let remembered = Arc::clone(&self.remembered);
         let cost = self.cost;
-        // A job that has begun keeps its result even if its clients have given up, because they will try again.
+        // The job itself records the result, so clients that have given up find it when they retry.
         let job = move || {
             let began = Instant::now();
             let is_match = verify(&password, &attempt.stored, cost);
@@ -145,9 +157,9 @@ impl Drop for WaitingLogin<'_> {
         const JOINED: &str = "the check stays until its last login leaves";
         let mut queues = self.passwords.queues.lock();
         let checks = &mut queues.get_mut(self.name).expect(JOINED).checks;
-        let (_, logins) = checks.get_mut(&self.attempt).expect(JOINED);
-        *logins -= 1;
-        if *logins == 0 {
+        let pending = checks.get_mut(&self.attempt).expect(JOINED);
+        pending.logins -= 1;
+        if pending.logins == 0 {
             checks.remove(&self.attempt);
         }
         if checks.is_empty() {
@@ -162,7 +174,8 @@ impl fmt::Debug for Passwords {
     }
 }
 
-/// Older versions of etcd have accepted longer passwords, and have hashed their beginning.
+/// The bytes of a password that bcrypt uses. Older versions of etcd accepted longer passwords, and
+/// hashed only these bytes.
 fn significant(password: &str) -> Vec<u8> {
     password.bytes().take(PASSWORD_BYTES_MAX).collect()
 }
@@ -173,8 +186,11 @@ fn hash(password: &[u8], cost: u32) -> Bytes {
     parts.expect("the cost is valid").format_for_version(bcrypt::Version::TwoA).into()
 }
 
-/// Takes the time of bcrypt even if `stored` is no hash.
+/// Whether the password matches. Takes the time of bcrypt even if `stored` is not a valid hash.
 fn verify(password: &[u8], stored: &[u8], cost: u32) -> bool {
     let verified = bcrypt::verify(password, str::from_utf8(stored).unwrap_or_default());
-    verified.inspect_err(|_no_hash| drop(black_box(hash(password, cost)))).unwrap_or(false)
+    verified.unwrap_or_else(|_invalid_hash| {
+        black_box(hash(password, cost));
+        false
+    })
 }

@@ -1,4 +1,5 @@
-//! Appends the public half of the key that this process has drawn to the log, so that all members accept its tokens.
+//! Appends the public half of this process's ephemeral key to the log, so that all members accept
+//! the tokens that this process signs.
 
 use std::time::Duration;
 
@@ -9,15 +10,16 @@ use tokio::time::{Instant, timeout};
 use crate::Backend;
 use crate::errors::CallError;
 
-/// The time for appending the node's key. The attempt ends earlier only without a leader, or if the leader refuses it.
+/// The timeout for appending the key. An attempt fails earlier only if the node has no leader, or
+/// the leader refuses the entry.
 const PUBLISH_TIME: Duration = Duration::from_hours(1);
 
-/// What the logins and the task that appends the key tell each other.
+/// The signals between the logins and the task that appends the key.
 #[derive(Debug, Default)]
 pub(crate) struct KeyPublication {
     /// Asks [`Backend::publish_keys`] to append the node's key.
     is_needed: Notify,
-    /// Whether its last attempt has failed, for example without a majority or with full disks.
+    /// Whether the task's last attempt failed, for example without a majority or with full disks.
     has_failed: watch::Sender<bool>,
 }
 
@@ -29,15 +31,18 @@ impl Backend {
         self.auth().token_keys().iter().any(is_of_member)
     }
 
-    /// The public half of this process's key, unless the store has it.
+    /// This process's ephemeral public key, if the store does not have it yet.
     fn missing_key(&self) -> Option<TokenKey> {
-        let public_key = self.settings().token_key.own_public_key()?;
+        let public_key = self.settings().token_key.ephemeral_public_key()?;
         let key = TokenKey { member: self.settings().member_id, public_key };
         (!self.auth().token_keys().contains(&key)).then_some(key)
     }
 
-    /// Until the store has the node's key, a token is valid only at this node. A login must also work in a cluster that
-    /// takes no writes, so it waits for half of its time, and after a failure only for a few round trips.
+    /// Asks for the node's key to be published, and waits for the attempt. Until the store has the
+    /// key, the node's tokens are valid only at this node.
+    ///
+    /// A login must also work in a cluster that accepts no writes. So the wait ends after half of
+    /// the remaining time, or after at most one election timeout if the last attempt failed.
     pub(super) async fn await_key(&self, deadline: Instant) {
         let mut attempts = self.key_publication().has_failed.subscribe();
         if self.missing_key().is_some() {
@@ -50,7 +55,8 @@ impl Backend {
         }
     }
 
-    /// Appends the node's key whenever a login needs it, even if its client gives up. Runs until the node stops.
+    /// Appends the node's key whenever a login asks for it. Runs as a separate task until the node
+    /// stops, so an attempt continues if the client gives up.
     pub(crate) async fn publish_keys(self) {
         loop {
             self.key_publication().is_needed.notified().await;
@@ -69,7 +75,7 @@ impl Backend {
         let change = AuthChange::new(ChangeKind::AddTokenKey, "", "");
         self.change_auth(&Identity::Node, &AuthChange { token_key: Some(key), ..change }, deadline)
             .await?;
-        // The next login must find the key.
+        // Wait until this node has applied the entry, so that the next login finds the key.
         Ok(self.run(crate::Freshness::Serializable, deadline, |_| ()).await?)
     }
 }

@@ -1,4 +1,4 @@
-//! Keeps the password of the user root equal to a file.
+//! Sets the password of the user root from a file, and follows changes of the file.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -19,13 +19,14 @@ use crate::{Backend, Freshness};
 /// The time between two readings of the file.
 const INTERVAL: Duration = Duration::from_secs(1);
 
-/// How far the node has come with its file for the password of root.
+/// Whether the node has applied its file with the password of root.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RootState {
     /// The node has not applied the file since its start.
     Awaited,
-    /// Authentication is off, and another member lacks the section `access`. With authentication, that member would
-    /// refuse the clients that this node's section lists. Meanwhile, the node admits every certificate, as that member does.
+    /// The node leaves authentication off, because another member lacks the section `access`. With
+    /// authentication on, that member would refuse the clients that this node lists in `access`.
+    /// Meanwhile, this node admits every certificate, as that member does.
     Postponed,
     /// The node has applied the file, or has none.
     Settled,
@@ -41,31 +42,33 @@ pub fn read_root_password(path: &Path) -> Result<String, String> {
     Ok(password)
 }
 
-/// Runs until the node stops. The node applies each content of the file once, so two nodes with different files do not
-/// undo each other's changes for ever.
+/// Polls the file until the node stops. The node sets the password only after its start and after a
+/// change of the file, so two nodes with different files do not overwrite each other for ever.
 pub(crate) async fn run(backend: Backend, file: PathBuf) {
-    let (mut applied, mut reported) = (String::new(), String::new());
+    let mut applied_password = String::new();
+    let mut reported_problem = String::new();
     let mut without_access = Vec::new();
     loop {
         let path = file.clone();
         let Ok(read) = spawn_blocking(move || read_root_password(&path)).await else { return };
         let problem = match read {
-            Ok(password) if password == applied => None,
+            Ok(password) if password == applied_password => None,
             Ok(password) => match set_up(&backend, &password, &mut without_access).await {
                 Ok(RootState::Postponed) => None,
                 Ok(_) => {
                     if let Some(warning) = raft_api::password::warning(&file, &password) {
                         tracing::warn!("{warning}");
                     }
-                    applied = password;
+                    applied_password = password;
                     backend.root_state().send_replace(RootState::Settled);
                     None
                 }
-                // Another node was faster.
+                // The users have changed since `set_up` read them, for example through another
+                // node.
                 Err(CallError::Auth(AuthError::OldRevision)) => continue,
                 Err(CallError::Node(error)) if error.is_temporary() => None,
                 Err(error) => {
-                    // Until its upgrade, a cluster must go on without users.
+                    // A cluster whose rules have no users yet must still serve its clients.
                     if !backend.auth().is_supported() {
                         backend.root_state().send_replace(RootState::Settled);
                     }
@@ -74,16 +77,16 @@ pub(crate) async fn run(backend: Backend, file: PathBuf) {
             },
             Err(why) => Some(why),
         };
-        if let Some(why) = problem.filter(|why| *why != reported) {
+        if let Some(why) = problem.filter(|why| *why != reported_problem) {
             tracing::warn!("could not set the password of root: {why}");
-            reported = why;
+            reported_problem = why;
         }
         sleep(INTERVAL).await;
     }
 }
 
 impl Backend {
-    /// How far the node has come with its file for the password of root.
+    /// Whether the node has applied its file with the password of root.
     pub fn root(&self) -> RootState {
         *self.root_state().borrow()
     }
@@ -106,7 +109,11 @@ impl Backend {
     }
 }
 
-/// `without_access` has the members that lacked the section `access` when they last answered.
+/// Gives root this password and enables authentication, unless the node must
+/// [postpone](RootState::Postponed) both.
+///
+/// `without_access` keeps, between calls, the members that lacked the section `access` when they
+/// last answered.
 async fn set_up(
     backend: &Backend,
     password: &str,
@@ -118,7 +125,8 @@ async fn set_up(
     if !auth.is_supported() {
         return Err(AuthError::NotUpgraded.into());
     }
-    // A node that has closed itself to a client once does not open itself again.
+
+    // A settled node may have refused clients already, and postponing would admit them again.
     let may_postpone = !auth.is_enabled() && backend.root() != RootState::Settled;
     if may_postpone {
         *without_access = backend.node().members_without_access(without_access).await;
@@ -132,7 +140,9 @@ async fn set_up(
         }
         return Ok(RootState::Postponed);
     }
-    if let Some(root) = auth.user(ROOT).filter(|_| auth.is_enabled())
+
+    if auth.is_enabled()
+        && let Some(root) = auth.user(ROOT)
         && backend.passwords().matches(ROOT, password, root.hash.clone()).await?
     {
         return Ok(RootState::Settled);

@@ -39,7 +39,8 @@ pub(crate) struct AuthService(pub(crate) Backend);
 type Reply<T> = Result<Response<T>, Status>;
 
 impl AuthService {
-    /// Every valid request is smaller. The limit protects a node from clients that have not logged in.
+    /// No valid request reaches this size. The limit protects a node from clients that have not
+    /// logged in.
     pub(crate) const REQUEST_BYTES_MAX: usize = 16 << 10;
 
     /// Appends a change, and returns the header of its response. The store checks the rights.
@@ -50,19 +51,22 @@ impl AuthService {
     ) -> Result<Option<ResponseHeader>, CallError> {
         let caller = self.0.admit(request).await?;
         let read = |store: &Store| (store.auth().is_supported(), store.revision());
-        match self.0.inspect(Freshness::Linearizable, caller.deadline, read).await? {
-            (true, _) => (),
-            (false, revision) if change.kind() == ChangeKind::Disable => {
+        let (is_supported, revision) =
+            self.0.inspect(Freshness::Linearizable, caller.deadline, read).await?;
+        if !is_supported {
+            // A cluster that does not support users has authentication disabled already.
+            if change.kind() == ChangeKind::Disable {
                 return Ok(Some(self.0.header(revision)));
             }
-            (false, _) => return Err(AuthError::NotUpgraded.into()),
+            return Err(AuthError::NotUpgraded.into());
         }
         let revision =
             self.0.change_auth(&caller.client.identity, &change, caller.deadline).await?;
         Ok(Some(self.0.header(revision)))
     }
 
-    /// Reads the users and roles for a client with all rights, or for a user that `is_concerned`.
+    /// Reads the users and roles. The client needs all rights, unless `is_concerned` says that the
+    /// request is about the client's own user or one of its roles.
     async fn read<T: Sync>(
         &self,
         request: &Request<T>,
@@ -73,20 +77,27 @@ impl AuthService {
         let (revision, auth) =
             self.0.inspect(Freshness::Linearizable, caller.deadline, read).await?;
         let rights = auth.rights(&caller.client.identity).map_err(status_of)?;
-        if !caller.client.identity.name().and_then(|name| auth.user(name)).is_some_and(is_concerned)
-        {
+        let user = caller.client.identity.name().and_then(|name| auth.user(name));
+        if !user.is_some_and(is_concerned) {
             rights.check_all().map_err(status_of)?;
         }
         Ok((Some(self.0.header(revision)), auth))
     }
 
-    /// Returns whether the node has caught up. Otherwise it answers by the users that it knows. After its start, it waits
-    /// instead if these users may be older than before, or if it would tell a client to go on without its password.
+    /// Tries to bring the node's users up to date. Returns `false` if that failed, and the node may
+    /// answer from its stale users.
+    ///
+    /// A node that has not caught up since its start must not do so in two cases, and waits or
+    /// fails instead:
+    ///
+    /// * Its users may be older than the users that it had before the start.
+    /// * Authentication is off in its state, so it would tell the client to go on without a
+    ///   password.
     async fn catch_up(&self, deadline: Instant, metadata: &MetadataMap) -> Result<bool, NodeError> {
         if self.0.catch_up(deadline).await.is_ok() {
             return Ok(true);
         }
-        if self.0.has_caught_up() || self.0.has_kept_users() && self.0.auth().is_enabled() {
+        if self.0.has_caught_up() || (self.0.has_kept_users() && self.0.auth().is_enabled()) {
             return Ok(false);
         }
         self.0.require_users(deadline, is_ours(metadata.as_ref())).await.map(|()| true)
@@ -132,7 +143,8 @@ impl auth_server::Auth for AuthService {
         } else {
             (0, Arc::clone(&self.0.auth()))
         };
-        let (enabled, auth_revision) = (auth.is_enabled(), auth.revision().max(1));
+        let enabled = auth.is_enabled();
+        let auth_revision = auth.revision().max(1);
         let header = Some(self.0.header(revision));
         Ok(Response::new(AuthStatusResponse { header, enabled, auth_revision }))
     }
@@ -143,7 +155,8 @@ impl auth_server::Auth for AuthService {
     ) -> Reply<AuthenticateResponse> {
         let Caller { client, deadline, .. } = self.0.admit(&request).await?;
         let has_deadline = timeout_of(request.metadata().as_ref()).is_some();
-        // A node that lags does no harm, because the token for an old password is invalid in every newer state.
+        // A stale node may accept an old password. That does no harm, because the token is invalid
+        // in every state that has the new password.
         self.catch_up(deadline, request.metadata()).await?;
         let AuthenticateRequest { name, password } = request.into_inner();
         let auth = Arc::clone(&self.0.auth());
@@ -157,7 +170,9 @@ impl auth_server::Auth for AuthService {
             self.0.node().report_failed_login(user, client.address);
             return Err(wrong_password());
         }
-        // Without a deadline, the wait for the check may have taken any time.
+
+        // The wait for bcrypt has no time limit. If the client set no timeout, the time for the
+        // rest of the login begins now.
         let deadline = if has_deadline { deadline } else { Instant::now() + TIME_LIMIT };
         self.0.await_key(deadline).await;
         let token =

@@ -1,7 +1,8 @@
 //! Follows the rights of a client while its stream is open, or its call waits.
 //!
-//! Another thread can change the rights at any time, and a stream may not see each change. So a stream that passes a
-//! check counts as allowed from then on, and every later change is compared with what the stream uses.
+//! Another thread can change the rights at any time, and a stream sees only the latest state, so it
+//! can miss a change in between. Therefore a stream counts as allowed as soon as it passes one
+//! check. From then on, it must end if the latest rights do not cover what it uses.
 
 #[cfg(test)]
 mod tests;
@@ -17,30 +18,33 @@ use tokio::sync::watch;
 
 use crate::{Backend, Client};
 
-/// The rights of a stream's client. Its clones share one state, and only the stream's own task uses them.
+/// The rights of a stream's client. All clones share one state, and only the stream's own task uses
+/// them.
 #[derive(Clone, Debug)]
-pub(crate) struct StreamRights(Arc<Mutex<Seen>>);
+pub(crate) struct StreamRights(Arc<Mutex<State>>);
 
 #[derive(Debug)]
-struct Seen {
+struct State {
     auth: watch::Receiver<Arc<Auth>>,
     client: Client,
     rights: Result<Rights, StoreError>,
-    /// Whether `standing` takes the present `rights` into account.
+    /// Whether `access` takes the present `rights` into account.
     is_checked: bool,
-    standing: Standing,
+    access: Access,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Standing {
-    /// The rights have never sufficed. The node may lag, so the store decides.
+enum Access {
+    /// The rights have not sufficed so far. The node's users may be stale, so the stream stays
+    /// open, and each request is checked by itself.
     Undecided,
     Allowed,
     Lost,
 }
 
 impl Backend {
-    /// Waits until the identity of a client has become invalid, or counts no longer because authentication has ended.
+    /// Waits until the client's identity becomes invalid, or changes because authentication is
+    /// disabled.
     pub fn identity_ends(&self, client: Client) -> impl Future<Output = ()> + Send + use<> {
         let mut auth = self.node().auth().clone();
         let has_ended = move |auth: &Arc<Auth>| {
@@ -58,37 +62,42 @@ impl StreamRights {
     pub(crate) fn new(backend: &Backend, client: &Client) -> Self {
         let mut auth = backend.node().auth().clone();
         auth.mark_changed();
-        Self(Arc::new(Mutex::new(Seen {
+        Self(Arc::new(Mutex::new(State {
             auth,
             client: client.clone(),
             rights: Err(StoreError::NoCredentials),
             is_checked: false,
-            standing: Standing::Undecided,
+            access: Access::Undecided,
         })))
     }
 
-    /// Fails unless the client may read the whole range now. A later loss of this right is noticed.
+    /// Fails unless the client may read the whole range now. After a success, the stream counts as
+    /// allowed, so [`StreamRights::has_lost`] reports a later loss.
     pub(crate) fn check_read(&self, range: KeyRange<'_>) -> Result<(), StoreError> {
-        let mut seen = self.updated();
-        seen.rights.as_ref().map_err(|error| *error)?.check(range, KeyUse::Read)?;
-        if seen.standing == Standing::Undecided {
-            seen.standing = Standing::Allowed;
+        let mut state = self.updated();
+        state.rights.as_ref().map_err(|error| *error)?.check(range, KeyUse::Read)?;
+        if state.access == Access::Undecided {
+            state.access = Access::Allowed;
         }
         Ok(())
     }
 
-    /// Whether the client has lost a right that the stream uses. If not, the stream may send all its data that the node
-    /// has shown before this call. `suffice` runs only after a change of this client's rights.
+    /// Whether the client has lost a right that the stream uses. If not, the stream may send the
+    /// data that it got from the store before this call.
+    ///
+    /// `suffice` says whether rights cover all that the stream uses. It does not run again while
+    /// this client's rights stay the same.
     pub(crate) fn has_lost(&self, suffice: impl FnOnce(&Rights) -> bool) -> bool {
-        let mut seen = self.updated();
-        if !std::mem::replace(&mut seen.is_checked, true) {
-            seen.standing = match (seen.standing, seen.rights.as_ref().is_ok_and(suffice)) {
-                (Standing::Undecided, false) => Standing::Undecided,
-                (Standing::Undecided | Standing::Allowed, true) => Standing::Allowed,
-                (Standing::Allowed, false) | (Standing::Lost, _) => Standing::Lost,
+        let mut state = self.updated();
+        if !state.is_checked {
+            state.is_checked = true;
+            state.access = match (state.access, state.rights.as_ref().is_ok_and(suffice)) {
+                (Access::Undecided, false) => Access::Undecided,
+                (Access::Undecided | Access::Allowed, true) => Access::Allowed,
+                (Access::Allowed, false) | (Access::Lost, _) => Access::Lost,
             };
         }
-        seen.standing == Standing::Lost
+        state.access == Access::Lost
     }
 
     /// Waits until the rights no longer suffice.
@@ -101,15 +110,16 @@ impl StreamRights {
         }
     }
 
-    fn updated(&self) -> MutexGuard<'_, Seen> {
-        let mut seen = self.0.lock();
-        if seen.auth.has_changed().unwrap_or(true) {
-            let auth = Arc::clone(&seen.auth.borrow_and_update());
-            let now = auth.rights(seen.client.identity_in(&auth));
-            seen.is_checked &=
-                matches!((&seen.rights, &now), (Ok(old), Ok(new)) if old.is_identical(new));
-            seen.rights = now;
+    /// Locks the state, and reads the client's rights again if the users have changed.
+    fn updated(&self) -> MutexGuard<'_, State> {
+        let mut state = self.0.lock();
+        if state.auth.has_changed().unwrap_or(true) {
+            let auth = Arc::clone(&state.auth.borrow_and_update());
+            let current = auth.rights(state.client.identity_in(&auth));
+            state.is_checked &=
+                matches!((&state.rights, &current), (Ok(old), Ok(new)) if old.is_identical(new));
+            state.rights = current;
         }
-        seen
+        state
     }
 }

@@ -1,4 +1,4 @@
-//! Passwords and tokens. The tests of raft-server have the routes, and several nodes.
+//! Passwords and tokens. The tests of raft-server cover the routes, and clusters of several nodes.
 
 use std::process::Command;
 use std::time::Duration;
@@ -112,7 +112,8 @@ async fn new_user_has_a_short_password_or_a_valid_hash() {
 
 #[tokio::test]
 async fn changed_or_incomplete_token_is_invalid() {
-    let (fixture, other) = (Fixture::with_root(|_| ()).await, Fixture::with_root(|_| ()).await);
+    let fixture = Fixture::with_root(|_| ()).await;
+    let other = Fixture::with_root(|_| ()).await;
     let token = fixture.log_in("root", "pw").await.unwrap();
     let [header, claims, signature] = token.split('.').collect::<Vec<_>>()[..] else {
         panic!("{token}")
@@ -188,8 +189,8 @@ async fn nodes_with_the_configured_key_accept_each_other_s_tokens_until_they_exp
     let Some(program) = test_support::installed("openssl") else { return };
     let dir = tempfile::tempdir().unwrap();
     let key = |method: &str, private: Option<&str>, public: Option<&str>| {
-        let [private_key, public_key] =
-            [private, public].map(|it| it.map(|it| dir.path().join(it)));
+        let private_key = private.map(|name| dir.path().join(name));
+        let public_key = public.map(|name| dir.path().join(name));
         SigningKey::new(Some(&JwtConfig { method: method.into(), private_key, public_key }))
             .map(Arc::new)
     };
@@ -202,6 +203,7 @@ async fn nodes_with_the_configured_key_accept_each_other_s_tokens_until_they_exp
         openssl(&program, dir.path(), &format!("genpkey -out {name} -algorithm {kind}"));
         openssl(&program, dir.path(), &format!("pkey -in {name} -pubout -out {name}.pub"));
     }
+
     for (method, name) in [
         ("RS256", "rsa"),
         ("PS512", "rsa"),
@@ -212,13 +214,15 @@ async fn nodes_with_the_configured_key_accept_each_other_s_tokens_until_they_exp
     ] {
         let signer =
             Fixture::with_root(|it| it.token_key = key(method, Some(name), None).unwrap()).await;
-        let (secret, public) = (method.starts_with('H').then_some(name), format!("{name}.pub"));
+        let secret = method.starts_with('H').then_some(name);
+        let public = format!("{name}.pub");
         let checker =
             Fixture::with_root(|it| it.token_key = key(method, secret, Some(&public)).unwrap())
                 .await;
         assert!(checker.accepts(&signer.log_in("root", "pw").await.unwrap()).await, "{method}");
         assert_eq!(checker.log_in("root", "pw").await.is_ok(), secret.is_some(), "{method}");
     }
+
     for (method, private, public) in [
         ("ES256", "rsa", "rsa.pub"),
         ("ES256", "p256", "p384.pub"),
@@ -227,12 +231,14 @@ async fn nodes_with_the_configured_key_accept_each_other_s_tokens_until_they_exp
     ] {
         key(method, Some(private), Some(public)).unwrap_err();
     }
+
     let short = |it: &mut Settings| {
-        (it.token_key, it.token_ttl) =
-            (key("HS256", Some("ed"), None).unwrap(), Duration::from_secs(1));
+        it.token_key = key("HS256", Some("ed"), None).unwrap();
+        it.token_ttl = Duration::from_secs(1);
     };
     let fixture = Fixture::with_root(short).await;
-    let (token, began) = (fixture.log_in("root", "pw").await.unwrap(), Instant::now());
+    let token = fixture.log_in("root", "pw").await.unwrap();
+    let began = Instant::now();
     while fixture.accepts(&token).await {
         assert!(began.elapsed() < Duration::from_mins(1), "use has prolonged the token");
         sleep(Duration::from_millis(50)).await;

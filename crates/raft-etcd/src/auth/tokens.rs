@@ -1,7 +1,11 @@
 //! Tokens, which are signed JWTs with etcd's claims. A token names a user, and contains no rights.
 //!
-//! Without a configured key, each process signs with a key that it has drawn, and appends the public half to the log.
-//! So a token is valid at all members and after restarts, a login writes nothing, and no file can make tokens.
+//! Without a configured key, each process generates an ephemeral key, and appends the public half
+//! to the log. So a token is valid at all members and after restarts, a login needs no log entry of
+//! its own, and no file contains a key with which tokens could be forged.
+//!
+//! A node caches the tokens whose signatures it has checked. With an ephemeral key, each use
+//! prolongs a cached token at this node, even beyond the expiry in its claims.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -18,14 +22,14 @@ use serde_json::Number;
 use tokio::time::Instant;
 use tonic::codegen::http::HeaderValue;
 
-use super::key::{SigningKey, verify_drawn};
+use super::key::{SigningKey, verify_ephemeral};
 use crate::worker::Worker;
 use crate::{NodeError, Settings};
 
-/// The number of tokens whose last use a node remembers. Any other token ends at the time in its claims.
+/// The maximum number of tokens in the cache. An evicted token expires as its claims say.
 const REMEMBERED_MAX: usize = 16_384;
 
-/// A token for the longest name, with the longest signature, is shorter.
+/// Even a token with the longest user name and the longest signature is shorter than this limit.
 const TOKEN_BYTES_MAX: usize = 4 << 10;
 
 /// What a node knows about the token of a call. The revision is that of the users at the login.
@@ -49,13 +53,14 @@ pub enum TokenState {
 pub struct Tokens {
     key: Arc<SigningKey>,
     ttl: Duration,
-    /// Signatures would delay heartbeats, and must not wait behind passwords.
+    /// The thread for signatures, which would otherwise delay heartbeats. It is not the thread for
+    /// passwords, so a token never waits for bcrypt.
     worker: Worker,
     /// The tokens with a correct signature, by their hashes.
     verified: Mutex<BTreeMap<TokenHash, Verified>>,
 }
 
-/// Stands for a token.
+/// The SHA-256 of a token, which identifies the token in the cache.
 pub type TokenHash = [u8; 32];
 
 #[derive(Debug)]
@@ -70,7 +75,7 @@ struct Verified {
 struct Header {
     alg: String,
     typ: String,
-    /// The public key, if a process has drawn it.
+    /// The public half of the ephemeral key that signed the token. Empty for a configured key.
     #[serde(skip_serializing_if = "String::is_empty")]
     kid: String,
 }
@@ -80,23 +85,25 @@ struct Claims {
     username: String,
     /// The revision of the users at the login.
     revision: u64,
-    /// The end, in seconds since 1970. Older programs accept only a whole number.
+    /// The expiry, in seconds since 1970. Older programs accept only a whole number.
     #[serde(default, deserialize_with = "number")]
     exp: Option<Number>,
-    /// The beginning. Only other issuers write it.
+    /// The time before which the token is invalid. Only other issuers write this claim.
     #[serde(default, deserialize_with = "number", skip_serializing)]
     nbf: Option<Number>,
 }
 
 impl Claims {
-    /// How long the token lasts from now. `None` before its beginning, and from its end on (RFC 7519, 4.1.4 and 4.1.5).
+    /// How long the token lasts from now. `None` before `nbf`, and from `exp` on (RFC 7519, 4.1.4
+    /// and 4.1.5).
     fn time_left(&self) -> Option<Duration> {
         let now = unix_time().as_secs_f64();
         let begins = self.nbf.as_ref().map_or(Some(now), Number::as_f64)?;
         let ends = self.exp.as_ref().map_or(Some(f64::INFINITY), Number::as_f64)?;
-        (begins..ends)
-            .contains(&now)
-            .then(|| Duration::try_from_secs_f64(ends - now).unwrap_or(Duration::MAX))
+        if !(begins..ends).contains(&now) {
+            return None;
+        }
+        Some(Duration::try_from_secs_f64(ends - now).unwrap_or(Duration::MAX))
     }
 }
 
@@ -104,6 +111,7 @@ impl Claims {
 struct Unverified {
     header: Header,
     claims: Claims,
+    /// The encoded header and claims, which the signature covers.
     signed: String,
     signature: Vec<u8>,
 }
@@ -115,7 +123,8 @@ impl TokenState {
         auth.identify(user, *revision)
     }
 
-    /// Whether the token may come from a later state of the users, or from a key that was published since.
+    /// Whether `auth` may be too stale to judge the token: the token may come from a later revision
+    /// of the users, or its key may have been published after `auth`.
     pub fn may_be_newer(&self, auth: &Auth) -> bool {
         match self {
             Self::Absent | Self::Invalid => false,
@@ -136,15 +145,16 @@ impl Tokens {
         })
     }
 
-    /// The state of a token, without a check of its signature. This use prolongs the token, because many clients
-    /// never log in again.
+    /// The state of a token according to the cache; checks no signature. With an ephemeral key, the
+    /// lookup prolongs the token, because many clients never log in again.
     pub fn state_of(&self, token: &HeaderValue) -> TokenState {
-        if let Some(signed) = self.use_verified(&hash_of(bare(token))) {
+        if let Some(signed) = self.use_verified(&hash_of(without_bearer(token))) {
             return signed;
         }
-        Unverified::of(token).map_or(TokenState::Invalid, |it| TokenState::Unchecked {
-            revision: it.claims.revision,
-        })
+        match Unverified::of(token) {
+            Some(unverified) => TokenState::Unchecked { revision: unverified.claims.revision },
+            None => TokenState::Invalid,
+        }
     }
 
     /// Counts a message on a stream as a use of the stream's token.
@@ -154,11 +164,12 @@ impl Tokens {
         }
     }
 
+    /// Looks up an unexpired token in the cache, and prolongs it if the node's key is ephemeral.
     fn use_verified(&self, hash: &TokenHash) -> Option<TokenState> {
         let now = Instant::now();
         let mut verified = self.verified.lock();
         let known = verified.get_mut(hash).filter(|known| now < known.ends)?;
-        if self.key.is_drawn() {
+        if self.key.is_ephemeral() {
             known.ends = now + self.ttl;
         }
         Some(TokenState::Signed {
@@ -168,7 +179,8 @@ impl Tokens {
         })
     }
 
-    /// Checks the signature of a token. `is_published` says whether a drawn key belongs to a member.
+    /// Checks the signature of a token. `is_published` says whether a member has published an
+    /// ephemeral key.
     pub(super) async fn verify(
         &self,
         token: &HeaderValue,
@@ -178,17 +190,19 @@ impl Tokens {
         let Some(Unverified { header, claims, signed, signature }) = Unverified::of(token) else {
             return Ok(TokenState::Invalid);
         };
-        let hash = hash_of(bare(token));
+        let hash = hash_of(without_bearer(token));
         let permit = self.worker.permit(deadline).await?;
-        // Many calls with the same token may have waited.
-        if let Some(signed) = self.use_verified(&hash) {
-            return Ok(signed);
+        // Another call may have verified the same token while this call waited for the thread.
+        if let Some(state) = self.use_verified(&hash) {
+            return Ok(state);
         }
+
+        // The key in the token's header counts only if a member has published it.
         let own_key = Arc::clone(&self.key);
         let named_key = BASE64.decode(header.kid).ok();
-        let named_key = named_key.filter(|key| own_key.is_drawn() && is_published(key));
+        let named_key = named_key.filter(|key| own_key.is_ephemeral() && is_published(key));
         let check = move || match named_key {
-            Some(key) => verify_drawn(&key, signed.as_bytes(), &signature),
+            Some(key) => verify_ephemeral(&key, signed.as_bytes(), &signature),
             None => own_key.verify(signed.as_bytes(), &signature),
         };
         if !self.worker.run(permit, check).await? {
@@ -205,11 +219,11 @@ impl Tokens {
         revision: u64,
         deadline: Instant,
     ) -> Result<Option<String>, NodeError> {
-        let kid = BASE64.encode(self.key.own_public_key().unwrap_or_default());
+        let kid = BASE64.encode(self.key.ephemeral_public_key().unwrap_or_default());
         let header = Header { alg: self.key.method().to_owned(), typ: "JWT".to_owned(), kid };
         let exp = (unix_time() + self.ttl).as_secs() + 1;
         let claims = Claims { username, revision, exp: Some(exp.into()), nbf: None };
-        let signed = format!("{}.{}", part(&header), part(&claims));
+        let signed = format!("{}.{}", encode_part(&header), encode_part(&claims));
         let key = Arc::clone(&self.key);
         let sign =
             move || Some(format!("{signed}.{}", BASE64.encode(key.sign(signed.as_bytes())?)));
@@ -221,11 +235,13 @@ impl Tokens {
         let now = Instant::now();
         let mut verified = self.verified.lock();
         if verified.len() >= REMEMBERED_MAX {
+            // Evict the quarter of the tokens that expires first, and all expired tokens.
             let mut ends: Vec<_> = verified.values().map(|it| it.ends).collect();
-            let dropped = *ends.select_nth_unstable(REMEMBERED_MAX / 4).1;
-            verified.retain(|_, it| it.ends > dropped.max(now));
+            let cutoff = *ends.select_nth_unstable(REMEMBERED_MAX / 4).1;
+            verified.retain(|_, it| it.ends > cutoff.max(now));
         }
-        // After this time the node reads the claims again, so any time in them is harmless.
+        // The limit keeps a huge `exp` from overflowing the time. When the entry expires, the node
+        // checks the token again.
         let left = claims.time_left().unwrap_or_default().min(self.ttl);
         let Claims { username, revision, .. } = claims;
         verified.insert(token, Verified { user: username.into(), revision, ends: now + left });
@@ -234,7 +250,8 @@ impl Tokens {
 
 impl Unverified {
     fn of(token: &HeaderValue) -> Option<Self> {
-        let token = str::from_utf8(bare(token)).ok().filter(|it| it.len() <= TOKEN_BYTES_MAX)?;
+        let token =
+            str::from_utf8(without_bearer(token)).ok().filter(|it| it.len() <= TOKEN_BYTES_MAX)?;
         let (signed, signature) = token.rsplit_once('.')?;
         let (header, claims) = signed.split_once('.')?;
         let claims: Claims = serde_json::from_slice(&BASE64.decode(claims).ok()?).ok()?;
@@ -250,7 +267,7 @@ fn number<'de, D: Deserializer<'de>>(claim: D) -> Result<Option<Number>, D::Erro
     Number::deserialize(claim).map(Some)
 }
 
-fn bare(token: &HeaderValue) -> &[u8] {
+fn without_bearer(token: &HeaderValue) -> &[u8] {
     token.as_bytes().strip_prefix(b"Bearer ").unwrap_or(token.as_bytes())
 }
 
@@ -258,7 +275,7 @@ fn hash_of(token: &[u8]) -> TokenHash {
     digest(&SHA256, token).as_ref().try_into().expect("SHA-256 has this length")
 }
 
-fn part(value: &impl Serialize) -> String {
+fn encode_part(value: &impl Serialize) -> String {
     BASE64.encode(serde_json::to_vec(value).expect("the parts have only texts and numbers"))
 }
 
@@ -287,8 +304,8 @@ mod tests {
     #[tokio::test]
     async fn node_forgets_the_oldest_tokens_and_checks_them_again() {
         let fixture = Fixture::with_root(|_| ()).await;
-        let (first, tokens) =
-            (fixture.log_in("root", "pw").await.unwrap(), fixture.backend.tokens());
+        let first = fixture.log_in("root", "pw").await.unwrap();
+        let tokens = fixture.backend.tokens();
         for number in 0..REMEMBERED_MAX {
             let claims = Claims { username: String::new(), revision: 1, exp: None, nbf: None };
             tokens.remember(hash_of(&number.to_le_bytes()), claims);

@@ -1,7 +1,10 @@
-//! The passwords that bcrypt has accepted. etcd's client logs in again for each stream, and these logins need no bcrypt.
+//! A cache of the passwords that bcrypt has accepted. etcd's client logs in again for each stream,
+//! and the cache answers these logins without bcrypt.
 //!
-//! A login that gets no immediate answer has a wrong password, so a client could guess without waiting for bcrypt. Each
-//! wrong password therefore owes the time of one check. While a user's debt is too large, all its logins need bcrypt.
+//! The cache alone would let a client guess quickly: a login that is not answered at once has a
+//! wrong password, so the client need not wait for bcrypt. Each wrong password therefore adds the
+//! time of one check to the user's backlog, which drains in real time. While the backlog is full,
+//! all logins of the user go through bcrypt.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -11,7 +14,8 @@ use raft_kv::auth::NAMES_MAX;
 
 use super::{Attempt, Fingerprint};
 
-/// The number of checks that the wrong passwords for a user may owe. A client that waits for its answer owes at most one.
+/// The number of checks in a full backlog. A client that waits for its answers has at most one
+/// check in the backlog.
 pub(super) const GUESSES_MAX: u32 = 1024;
 
 /// The last correct password for each stored hash.
@@ -23,25 +27,28 @@ struct Remembered {
     /// The shortest time that a check of this hash has taken.
     check_time: Duration,
     /// When bcrypt would have checked all wrong passwords so far.
-    paid_at: Option<Instant>,
+    backlog_ends: Option<Instant>,
 }
 
 impl RememberedPasswords {
-    /// Whether the password is correct for certain.
+    /// Whether the cache confirms the password. If not, bcrypt must decide. A wrong password adds
+    /// to the backlog.
     pub(super) fn accepts(&mut self, attempt: &Attempt, now: Instant) -> bool {
         let Some(known) = self.0.get_mut(&attempt.stored) else { return false };
-        let debt = known.paid_at.map_or(Duration::ZERO, |at| at.saturating_duration_since(now));
-        if debt >= known.check_time * GUESSES_MAX {
+        let backlog =
+            known.backlog_ends.map_or(Duration::ZERO, |at| at.saturating_duration_since(now));
+        if backlog >= known.check_time * GUESSES_MAX {
             return false;
         }
         let is_correct = known.fingerprint == attempt.fingerprint;
         if !is_correct {
-            known.paid_at = Some(now + debt + known.check_time);
+            known.backlog_ends = Some(now + backlog + known.check_time);
         }
         is_correct
     }
 
-    /// Notes the result of a check. A correct password pays no debt, because another client may have sent it.
+    /// Records the result of bcrypt. A correct password does not clear the backlog, because it may
+    /// come from another client than the guesses.
     pub(super) fn record(&mut self, attempt: Attempt, is_match: bool, check_time: Duration) {
         let Attempt { stored, fingerprint } = attempt;
         if let Some(known) = self.0.get_mut(&stored) {
@@ -50,7 +57,7 @@ impl RememberedPasswords {
             if self.0.len() >= NAMES_MAX {
                 self.0.pop_first();
             }
-            self.0.insert(stored, Remembered { fingerprint, check_time, paid_at: None });
+            self.0.insert(stored, Remembered { fingerprint, check_time, backlog_ends: None });
         }
     }
 }

@@ -1,4 +1,5 @@
-//! Who waits for bcrypt, and for whom. A test that holds the permit of the thread lets no check begin.
+//! Which logins wait for bcrypt, and in which order. While a test holds the permit of the thread,
+//! no check can begin.
 
 use std::time::Duration;
 

@@ -22,8 +22,13 @@ const KEY: &str = "a/1";
 
 fn change(node: &MemoryNode, kind: ChangeKind) {
     let permission = Permission { key: "a".into(), range_end: "b".into(), ..Permission::default() };
-    let (user, role, permission) = ("u".into(), "r".into(), Some(permission));
-    let change = AuthChange { kind: kind.into(), user, role, permission, ..AuthChange::default() };
+    let change = AuthChange {
+        kind: kind.into(),
+        user: "u".into(),
+        role: "r".into(),
+        permission: Some(permission),
+        ..AuthChange::default()
+    };
     let result = node.change(|store| store.apply_bytes(&Identity::Node.change(&change)));
     AuthChange::decode_result(&result).unwrap().unwrap();
 }
@@ -36,7 +41,7 @@ fn put(node: &MemoryNode, value: &'static str) {
     assert_eq!(node.store().get(KEY.as_bytes()).unwrap(), value);
 }
 
-/// The user has a role that allows the key, but only after [`ChangeKind::GrantRole`].
+/// Adds a user, and a role that may read the key. The user does not have the role yet.
 async fn with_user() -> Fixture {
     let fixture = Fixture::with_root(|_| ()).await;
     for kind in [ChangeKind::AddUser, ChangeKind::AddRole, ChangeKind::GrantPermission] {
@@ -57,13 +62,14 @@ async fn watch(fixture: &Fixture) -> Streaming<WatchResponse> {
     WatchClient::new(fixture.routes.clone()).watch(request).await.unwrap().into_inner()
 }
 
-/// Reads until the stream ends because of the lost right. No response may be `is_secret`.
+/// Reads until the stream ends because of the lost right. Fails if a response has the secret.
 async fn assert_ends<T>(mut stream: Streaming<T>, is_secret: fn(T) -> bool) {
     loop {
         match timeout(Duration::from_secs(20), stream.message()).await.expect("the stream ends") {
             Ok(response) => assert!(!is_secret(response.unwrap()), "the client got the secret"),
             Err(end) => {
-                return assert_eq!(end.message(), Status::from(NodeError::RightsLost).message());
+                assert_eq!(end.message(), Status::from(NodeError::RightsLost).message());
+                return;
             }
         }
     }
