@@ -1,7 +1,7 @@
 //! etcd's flags, its `ETCD_` variables and its configuration file.
 //!
-//! They become a cluster file in the data directory. So the settings have a single path of validation,
-//! and all programs that read a cluster file work with such a member.
+//! The member converts these settings to a cluster file in the data directory. So all settings are
+//! validated in one place, and all programs that read a cluster file work with such a member.
 
 mod auth;
 mod cluster_file;
@@ -118,9 +118,9 @@ pub struct Flags {
     is_restored: bool,
 }
 
-/// Whether a process with these arguments, which begin with the program, wants to be etcd. A variable
-/// alone decides only if the process could not start otherwise, because Kubernetes sets variables
-/// such as `ETCD_PORT` by itself.
+/// Whether the process should read etcd's flags. `arguments` begins with the name of the program.
+/// `ETCD_` variables alone select this mode only if the process could not start otherwise, because
+/// Kubernetes sets variables such as `ETCD_PORT` by itself.
 pub fn is_selected(arguments: &[OsString], environment: &Environment) -> bool {
     let Some((program, arguments)) = arguments.split_first() else { return false };
     if Path::new(program).file_name().is_some_and(|name| name == "etcd") {
@@ -161,10 +161,12 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
         return Ok(Invocation::Print(HELP.to_owned()));
     }
     if is_given("version") {
-        let (etcd, own) = (crate::admin::VERSION, env!("CARGO_PKG_VERSION"));
+        let etcd = crate::admin::VERSION;
+        let own = env!("CARGO_PKG_VERSION");
         let text = format!("etcd Version: {etcd}\nThis program is raft-server {own}\n");
         return Ok(Invocation::Print(text));
     }
+
     let mut flags = Flags::default();
     let mut given = sources::environment(environment, &mut flags.ignored)?;
     for (name, flag) in from_command_line {
@@ -177,6 +179,7 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
         }
         given.insert(name, flag);
     }
+
     let mut refusals = flags.add(given);
     if let Some(path) = flags.values.remove("config-file") {
         // Like etcd, the program then reads only the file.
@@ -190,13 +193,17 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
         refusals = flags.add(sources::file(Path::new(&path))?);
         flags.ignored.extend(flags.values.remove_entry("config-file").map(|(key, _)| key));
     }
+
     refusals.extend(flags.check());
     flags.warn_of_tls();
     flags.warn_of_auth();
-    joined(refusals).map_or(Ok(Invocation::Start(flags)), Err)
+    match joined(refusals) {
+        Some(failure) => Err(failure),
+        None => Ok(Invocation::Start(flags)),
+    }
 }
 
-/// Makes one error of all refusals, so that the operator needs only one more start.
+/// Joins all refusals into one error, so that the operator can correct all settings at once.
 fn joined(mut refusals: Vec<Failure>) -> Option<Failure> {
     if refusals.len() < 2 {
         return refusals.pop();
@@ -246,7 +253,7 @@ impl Flags {
     fn add(&mut self, given: sources::Given) -> Vec<Failure> {
         let mut refusals = Vec::new();
         for (name, sources::Setting { shown, value }) in given {
-            // Only a file can have such a key, and etcd ignores it too.
+            // Only a configuration file can have an unknown key here. etcd ignores it too.
             let Some(flag) = table::find(&name) else {
                 self.warn(&shown, "etcd has no such setting");
                 continue;

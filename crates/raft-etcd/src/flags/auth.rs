@@ -16,7 +16,9 @@ impl Flags {
     /// Returns the section `auth`, or nothing if all settings have their defaults.
     pub(super) fn auth_section(&self) -> Result<String, Failure> {
         let mut keys = self.token_keys()?;
-        keys.extend(self.bcrypt_cost().map(|cost| ("bcrypt_cost".into(), cost.into())));
+        if let Some(cost) = self.bcrypt_cost() {
+            keys.insert("bcrypt_cost".into(), cost.into());
+        }
         if self.value("trusted-ca-file").is_some() && self.value("client-cert-auth").is_none() {
             keys.insert("certificates".into(), false.into());
         }
@@ -27,7 +29,7 @@ impl Flags {
         Ok(serde_yaml::to_string(&section).expect("all keys are texts"))
     }
 
-    /// Like etcd, the member uses the default instead of an impossible number.
+    /// Warns of invalid numbers. Like etcd, the member uses the defaults in their place.
     pub(super) fn warn_of_auth(&mut self) {
         if self.value(COST).is_some() && self.bcrypt_cost().is_none() {
             self.warn(&format!("--{COST}"), "the cost is a number from 4 to 31");
@@ -51,12 +53,12 @@ impl Flags {
         match options.next().unwrap_or_default() {
             "jwt" => (),
             "simple" => {
-                keys.extend(
-                    self.token_seconds().map(|it| ("token_ttl".into(), format!("{it}s").into())),
-                );
+                if let Some(seconds) = self.token_seconds() {
+                    keys.insert("token_ttl".into(), format!("{seconds}s").into());
+                }
                 return Ok(keys);
             }
-            // These errors do not repeat the text, because it may be a secret.
+            // The error does not repeat the flag's value, which may contain a secret.
             _ => return Err(Failure::usage(format!("--{TOKEN}: the kind is simple or jwt"))),
         }
         let mut jwt = Mapping::new();

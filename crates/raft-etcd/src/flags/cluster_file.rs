@@ -51,7 +51,7 @@ impl Flags {
         let is_member = stored.is_some();
         let (member, names) = match stored {
             Some(mut stored) => {
-                // The previous file has followed the changes of the members.
+                // The running member updated the previous file after each membership change.
                 if let Some(previous) = self.previous_file(&stored) {
                     stored.peers = previous.nodes.into_iter().map(|it| (it.id, it.peer)).collect();
                 }
@@ -62,7 +62,7 @@ impl Flags {
         };
         let (config, text) = self.new_file(&member, &names)?;
         match self.replace_file(&text) {
-            // The member needs only the settings, so it also starts on a full disk.
+            // An existing member can run without the file, so it also starts on a full disk.
             Err(Failure { error, .. }) if is_member => {
                 tracing::warn!(error, "the cluster file keeps the former settings");
             }
@@ -104,10 +104,12 @@ impl Flags {
         let mut names = self.known_names(&member);
         let started = cluster.members.iter().filter(|it| !it.record.name.is_empty());
         names.extend(started.map(|it| (NodeId(it.id), it.record.name.clone())));
-        self.replace_file(&self.new_file(&member, &names)?.1)
+        let (_, text) = self.new_file(&member, &names)?;
+        self.replace_file(&text)
     }
 
-    /// Returns the settings and the text of the cluster file. Creates only its directory.
+    /// Returns the settings and the text of the cluster file. Creates the data directory, but does
+    /// not write the file.
     pub(super) fn new_file(
         &self,
         member: &StoredMember,
@@ -147,11 +149,12 @@ impl Flags {
         (is_own && config.name == member.cluster).then_some(config)
     }
 
-    /// Returns a member of a new cluster, and the names of all members. The ids follow the order of the
-    /// names, and the cluster's name is a hash of all of them. So members with different lists refuse
-    /// each other.
+    /// Returns this member of a new cluster, and the names of all members. The ids follow the order
+    /// of the names. The cluster's name is a hash of all names, their addresses and the token, so
+    /// members with different lists refuse each other.
     pub(super) fn new_member(&self) -> Result<(StoredMember, BTreeMap<NodeId, String>), Failure> {
-        let (listed, name) = (self.initial_cluster()?, self.name());
+        let listed = self.initial_cluster()?;
+        let name = self.name();
         let numbered = || (1..).map(NodeId).zip(&listed);
         let Some((id, (_, peer))) = numbered().find(|(_, (listed, _))| *listed == name) else {
             let error = format!("--initial-cluster has no member with the name `{name}`");
@@ -164,12 +167,14 @@ impl Flags {
                  does not"
             )));
         }
+
         let token = self.value("initial-cluster-token").unwrap_or("etcd-cluster");
         let parts = listed.iter().flat_map(|(name, peer)| [&**name, &**peer]).chain([token]);
         // FNV-1a. Members of different versions must compute the same name.
         let mut hash = FnvHasher::default();
         hash.write(&parts.flat_map(|part| part.bytes().chain([0])).collect::<Vec<u8>>());
         let hash = hash.finish();
+
         let peers = numbered().map(|(id, (_, peer))| (id, peer.clone())).collect();
         let names = numbered().map(|(id, (name, _))| (id, name.clone())).collect();
         Ok((StoredMember { cluster: format!("etcd-{hash:016x}"), id, peers }, names))
@@ -212,7 +217,7 @@ impl Flags {
     fn own_peer_address(&self) -> Result<String, Failure> {
         match self.own_urls().peer_urls.first() {
             Some(url) => address_of("initial-cluster", url, PEER_PORT),
-            None => self.own_address(["initial-advertise-peer-urls", LISTEN_PEERS], PEER_PORT),
+            None => self.own_address("initial-advertise-peer-urls", LISTEN_PEERS, PEER_PORT),
         }
     }
 
@@ -222,7 +227,7 @@ impl Flags {
         member: &StoredMember,
         names: &BTreeMap<NodeId, String>,
     ) -> Result<String, Failure> {
-        let listen = |flag, port: u16| {
+        let listen_or_default = |flag, port: u16| {
             let given = self.listen_addresses(flag, |_| true)?;
             Ok::<_, Failure>(if given.is_empty() {
                 vec![format!("localhost:{port}")]
@@ -230,16 +235,19 @@ impl Flags {
                 given
             })
         };
-        let mut clients = listen(LISTEN_CLIENTS[0], CLIENT_PORT)?;
+        let mut clients = listen_or_default(LISTEN_CLIENTS[0], CLIENT_PORT)?;
         clients.extend(self.listen_addresses(LISTEN_CLIENTS[1], |_| true)?);
-        let http = self.listen_addresses(LISTEN_METRICS, |url| !is_secure(url))?;
-        let listen =
-            json!({ "peer": listen(LISTEN_PEERS, PEER_PORT)?, "client": clients, "http": http });
-        let client = self.own_address(["advertise-client-urls", LISTEN_CLIENTS[0]], CLIENT_PORT)?;
+        let plain_metrics = self.listen_addresses(LISTEN_METRICS, |url| !is_secure(url))?;
+        let peers = listen_or_default(LISTEN_PEERS, PEER_PORT)?;
+        let listen = json!({ "peer": peers, "client": clients, "http": plain_metrics });
+
+        let client = self.own_address("advertise-client-urls", LISTEN_CLIENTS[0], CLIENT_PORT)?;
         let mut metrics = self.urls(LISTEN_METRICS).filter_map(|url| url.strip_prefix("http://"));
         let http = metrics.find(|address| !address.ends_with(":0")).unwrap_or("off");
-        let peer = member.peers.get(&member.id).cloned();
-        let peer = peer.map_or_else(|| self.own_peer_address(), Ok)?;
+        let peer = match member.peers.get(&member.id) {
+            Some(peer) => peer.clone(),
+            None => self.own_peer_address()?,
+        };
         let mut lines = vec![
             format!("cluster: {{name: {}}}\nnodes:", quoted(&member.cluster)),
             format!("  - id: {}\n    name: {}", member.id.0, quoted(self.name())),
@@ -247,12 +255,16 @@ impl Flags {
             format!("    http: {}", quoted(http)),
             format!("    listen: {listen}"),
         ];
+
         // In etcd, a name can be empty, and two members can have the same name.
         let mut taken = BTreeSet::from(["", self.name()]);
         for (id, peer) in member.peers.iter().filter(|(id, _)| **id != member.id) {
-            let name = names.get(id).filter(|&name| taken.insert(name));
-            let name = name.map(|name| format!(" name: {},", quoted(name)));
-            let (id, name, peer) = (id.0, name.unwrap_or_default(), quoted(peer));
+            let name = match names.get(id) {
+                Some(name) if taken.insert(name) => format!(" name: {},", quoted(name)),
+                _ => String::new(),
+            };
+            let id = id.0;
+            let peer = quoted(peer);
             lines.push(format!(
                 "  - {{id: {id},{name} peer: {peer}, client: announced, http: 'off'}}"
             ));

@@ -13,8 +13,8 @@ pub(super) const NODE_DIR: &str = "raft";
 /// The directory in which etcd keeps its data.
 pub(super) const ETCD_DIR: &str = "member";
 
-/// Takes the name of etcd's directory, so that etcd cannot start with the data directory `dir`. The link
-/// leads nowhere, because older versions of this program refuse a file or a directory with this name.
+/// Puts a symlink in the place of etcd's directory, so that etcd cannot start in `dir`. The link
+/// dangles, because older versions of this program refuse a file or a directory with this name.
 pub fn keep_etcd_out(dir: &Path) -> io::Result<()> {
     let link = dir.join(ETCD_DIR);
     if link.symlink_metadata().is_ok() {
@@ -26,11 +26,14 @@ pub fn keep_etcd_out(dir: &Path) -> io::Result<()> {
 
 /// Refuses a data directory in which the member would not serve the data that is there.
 pub(super) fn refuse_other_stores(dir: &Path) -> Result<(), Failure> {
-    let (own, of_etcd) = (dir.join(NODE_DIR), dir.join(ETCD_DIR));
-    let (shown, has_node) = (dir.display(), is_of_node(&own));
+    let own = dir.join(NODE_DIR);
+    let of_etcd = dir.join(ETCD_DIR);
+    let shown = dir.display();
+    let has_node = is_of_node(&own);
     // After an unfinished restoration, etcd's directory has the only copy.
     if of_etcd.is_dir() && own.join("IDENTITY").exists() {
-        let (own, of_etcd) = (own.display(), of_etcd.display());
+        let own = own.display();
+        let of_etcd = of_etcd.display();
         return Err(Failure::usage(format!(
             "{shown} contains two stores: that of this program in {own}, and that of etcd in {of_etcd}"
         ))
@@ -47,13 +50,15 @@ pub(super) fn refuse_other_stores(dir: &Path) -> Result<(), Failure> {
             of_etcd.display()
         )));
     }
+
     let dir = dir.canonicalize().or_else(|_| absolute(dir)).unwrap_or_default();
-    // A store that an older program has created inside another one may have data by now.
+    // Refuse a new store inside the directory of another node. An existing store is accepted there,
+    // because an older program may have created it, and it may have data by now.
     let outer = dir.ancestors().take(2).find(|dir| !has_node && is_of_node(dir));
     let Some(node) = outer else { return Ok(()) };
-    let hint = match node.parent().filter(|_| node.ends_with(NODE_DIR)) {
-        Some(parent) => format!("use --data-dir {}", parent.display()),
-        None => format!(
+    let hint = match node.parent() {
+        Some(parent) if node.ends_with(NODE_DIR) => format!("use --data-dir {}", parent.display()),
+        _ => format!(
             "start that node with its cluster file, or move it to DIR/{NODE_DIR} and use --data-dir DIR"
         ),
     };

@@ -1,4 +1,5 @@
-//! Decides who a process with an empty directory is, and what a member says about itself.
+//! Decides whether a process with an empty directory founds a cluster or joins one, and which URLs
+//! a member advertises.
 
 use raft_api::contact::MemberRecord;
 use raft_api::{ClusterSpec, NodeId};
@@ -29,7 +30,8 @@ impl Flags {
         Ok(self.choice("initial-cluster-state", &["new", "existing"])? == "existing")
     }
 
-    /// Without discovery, each member would found a cluster of its own. As in etcd, a restart needs none.
+    /// Refuses the flags for discovery at the first start. If the program ignored them, each member
+    /// would found a cluster of its own. As in etcd, a restart needs no discovery.
     pub(super) fn refuse_discovery(&self) -> Result<(), Failure> {
         match DISCOVERY.split(' ').find(|flag| self.value(flag).is_some()) {
             Some(flag) if !self.node_dir().join("IDENTITY").exists() => {
@@ -40,8 +42,8 @@ impl Flags {
         }
     }
 
-    /// The settings with which the process asks the other nodes before its first start, and its place
-    /// among them. The cluster may know them under other ids.
+    /// The provisional settings and id with which the process contacts the other nodes before its
+    /// first start. A running cluster may use other ids.
     pub fn draft(&self) -> Result<(ClusterSpec, NodeId), Failure> {
         let (member, names) = self.new_member()?;
         if self.expects_cluster()? && member.peers.len() == 1 {
@@ -49,10 +51,12 @@ impl Flags {
                 "--initial-cluster-state is existing, but --initial-cluster has no other member";
             return Err(Failure::usage(error).hint(ADD));
         }
-        Ok((self.new_file(&member, &names)?.0, member.id))
+        let (config, _) = self.new_file(&member, &names)?;
+        Ok((config, member.id))
     }
 
-    /// Decides by the answer of another node, or by the reason why no node has answered.
+    /// Decides how the process becomes a member. `answer` is another node's list of the members, or
+    /// the reason why no node has answered.
     pub fn first_start(
         &self,
         answer: Result<ClusterMembers, String>,
@@ -77,11 +81,13 @@ impl Flags {
                 || urls.iter().filter_map(|url| split_url(url)).any(|(_, it)| it == peer)
         };
         let own = cluster.members.iter().find(|member| is_own(&member.record.peer));
+
         match own {
             Some(ClusterMember { id, is_initial: false, record }) if record.name.is_empty() => {
                 Ok(FirstStart::Join(StoredMember::of(&cluster, NodeId(*id))))
             }
-            // That cluster may have the data, for example from a snapshot.
+            // Refuse to start a second cluster: the running one may have the data, for example from
+            // a snapshot.
             _ if !is_initial_cluster && !self.expects_cluster()? => {
                 let error = "a member of --initial-cluster runs already, in a cluster that did not \
                     begin with this list and this token";
@@ -90,7 +96,8 @@ impl Flags {
                 )))
             }
             Some(ClusterMember { id, record, .. }) if !record.name.is_empty() => {
-                let (name, dir) = (record.name.escape_debug(), self.data_dir());
+                let name = record.name.escape_debug();
+                let dir = self.data_dir();
                 let dir = dir.display();
                 let error = format!("member {id:x} ({name}) has run before, but {dir} has no data");
                 Err(Failure::usage(error).hint(format!(

@@ -32,8 +32,8 @@ impl Flags {
     /// Whether this start asks for a recovery. The flag counts only if the previous start lacked it, so a
     /// forgotten flag does not split the cluster at a later restart.
     pub fn forces_new_cluster(&self) -> bool {
-        let (is_on, mark) =
-            (self.value("force-new-cluster").is_some(), self.data_dir().join(FORCED));
+        let is_on = self.value("force-new-cluster").is_some();
+        let mark = self.data_dir().join(FORCED);
         let is_repeated = is_on && !matches!(fs::exists(&mark), Ok(false));
         if is_repeated {
             tracing::warn!(
@@ -47,7 +47,8 @@ impl Flags {
 
     /// Records durably whether this start has `--force-new-cluster`. The data directory must exist.
     pub fn note_forced_start(&self) -> Result<(), Failure> {
-        let (dir, is_on) = (self.data_dir(), self.value("force-new-cluster").is_some());
+        let dir = self.data_dir();
+        let is_on = self.value("force-new-cluster").is_some();
         let mark = dir.join(FORCED);
         if mark.exists() == is_on {
             return Ok(());
@@ -61,7 +62,8 @@ impl Flags {
     pub fn recovered_cluster(&self, id: NodeId) -> Result<ClusterSpec, Failure> {
         let cluster = format!("etcd-{:016x}", rand::random::<u64>());
         let member = StoredMember { cluster, id, peers: BTreeMap::new() };
-        Ok(self.new_file(&member, &BTreeMap::new())?.0)
+        let (config, _) = self.new_file(&member, &BTreeMap::new())?;
+        Ok(config)
     }
 
     /// Adopts the members from a directory that `etcdutl snapshot restore` has written. The member whose name
@@ -71,11 +73,13 @@ impl Flags {
         members.sort_by(|one, other| one.name.cmp(&other.name));
         let own = members.iter().position(|member| member.name == self.name());
         if members.len() > 1 && own.is_none() {
-            let (dir, name) = (self.data_dir(), self.name());
+            let dir = self.data_dir();
+            let name = self.name();
             let error =
                 format!("{} was restored for members without the name `{name}`", dir.display());
             return Err(Failure::usage(error).hint("use the --name of `etcdutl snapshot restore`"));
         }
+
         self.is_restored = true;
         if members.len() > 1 {
             let list = members
@@ -84,9 +88,10 @@ impl Flags {
             self.values.insert("initial-cluster".to_owned(), list.collect::<Vec<_>>().join(","));
             self.values.insert("initial-cluster-state".to_owned(), "existing".to_owned());
         }
-        if own > Some(0) {
+        if own.is_some_and(|position| position > 0) {
             return Ok(None);
         }
+
         let record = |RestoredMember { peer_urls, .. }| {
             let first = peer_urls.first().map_or("", String::as_str);
             let peer = address_of("initial-cluster", first, PEER_PORT)?;
@@ -108,7 +113,8 @@ impl Flags {
 
     /// Renames etcd's directory after a takeover. The member must have its own directory by now.
     pub fn set_restored_aside(&self) -> io::Result<()> {
-        let (dir, number) = (self.data_dir(), rand::random::<u32>());
+        let dir = self.data_dir();
+        let number = rand::random::<u32>();
         if !self.is_restored || !dir.join(ETCD_DIR).is_dir() {
             return Ok(());
         }
@@ -116,19 +122,22 @@ impl Flags {
         File::open(dir)?.sync_all()
     }
 
-    /// The database and its members, if no server has run in the data directory since the restoration. After a
-    /// run of etcd, only its log may have the last writes.
+    /// The database and its members, if no server has run in the data directory since the
+    /// restoration. Once etcd has run, the database may lack writes that are only in etcd's log.
     fn restored_members(&self) -> Option<(PathBuf, Vec<RestoredMember>)> {
         let dir = self.data_dir().join(ETCD_DIR).join("snap");
         let database = dir.join("db");
-        let file =
-            File::open(&database).ok().filter(|_| !self.node_dir().join("IDENTITY").exists())?;
+        let file = File::open(&database).ok()?;
+        if self.node_dir().join("IDENTITY").exists() {
+            return None;
+        }
         let read_at = |offset, buffer: &mut [u8]| file.read_at(buffer, offset);
         let (index, members) = index_and_members(&read_at).ok()?;
-        // The restored log has an entry of term 1 for each member, and a snapshot of these entries. A leader
-        // appends an entry at once. etcd 3.4 lists no members in the database.
+        // The restored log has an entry of term 1 for each member, and a snapshot of these entries.
+        // A later index shows that etcd has run, because a new leader appends an entry at once.
+        // etcd 3.4 lists no members in the database.
         let is_complete = index == 1 || index == members.len() as u64;
-        (is_complete && dir.join(format!("{:016x}-{index:016x}.snap", 1)).exists())
-            .then_some((database, members))
+        let snapshot = dir.join(format!("{:016x}-{index:016x}.snap", 1));
+        (is_complete && snapshot.exists()).then_some((database, members))
     }
 }

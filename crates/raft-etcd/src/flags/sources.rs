@@ -23,7 +23,10 @@ pub(super) struct Setting {
 /// Splits `-name`, `--name` or `--name=value`.
 pub(super) fn split(word: &str) -> Option<(&str, Option<&str>)> {
     let flag = word.strip_prefix("--").or_else(|| word.strip_prefix('-'))?;
-    Some(flag.split_once('=').map_or((flag, None), |(name, value)| (name, Some(value))))
+    match flag.split_once('=') {
+        Some((name, value)) => Some((name, Some(value))),
+        None => Some((flag, None)),
+    }
 }
 
 /// Reads the arguments after the name of the program. The last value of a flag counts.
@@ -40,8 +43,11 @@ pub(super) fn command_line(arguments: &[OsString]) -> Result<Given, Failure> {
         let shown = format!("--{}", name.escape_debug());
         let is_switch = ["help", "h", "version"].contains(&name)
             || table::find(name).ok_or_else(|| unknown(&shown))?.is_switch;
-        let value = value.or_else(|| if is_switch { Some("true") } else { words.next() });
-        let value = value.ok_or_else(|| Failure::usage(format!("{shown} needs a value")))?;
+        let value = match value {
+            Some(value) => value,
+            None if is_switch => "true",
+            None => words.next().ok_or_else(|| Failure::usage(format!("{shown} needs a value")))?,
+        };
         given.insert(table::canonical(name).to_owned(), Setting { shown, value: value.to_owned() });
     }
     Ok(given)
@@ -121,9 +127,9 @@ fn flag_value(value: &Value) -> String {
         Value::Null => String::new(),
         Value::Bool(value) => value.to_string(),
         // Helm writes a large number with an exponent. Rust prints it without one.
-        Value::Number(value) => match value.as_f64().filter(|_| value.is_f64()) {
-            Some(number) => number.to_string(),
-            None => value.to_string(),
+        Value::Number(value) => match value.as_f64() {
+            Some(number) if value.is_f64() => number.to_string(),
+            _ => value.to_string(),
         },
         Value::String(value) => value.clone(),
         Value::Sequence(items) => list(items.iter().collect()),

@@ -104,7 +104,7 @@ pub(super) fn is_for_tls(name: &str) -> bool {
     TLS.iter().flat_map(|names| names.split_whitespace()).any(|known| known == name)
 }
 
-/// Whether the flag is for TLS, or is refused like the protections that this program lacks.
+/// Whether the flag may ask for a protection: it is for TLS, or it is [`Treatment::Refused`].
 pub(super) fn may_protect(name: &str) -> bool {
     is_for_tls(name) || find(name).is_some_and(|it| matches!(it.treatment, Treatment::Refused(_)))
 }

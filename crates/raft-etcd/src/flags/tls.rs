@@ -102,12 +102,17 @@ impl Flags {
     pub(super) fn tls_refusals(&self) -> Vec<Failure> {
         let ports = self.secure_ports().filter_map(|port| self.port_keys(&port).err());
         let mut refusals: Vec<_> = ports.collect();
-        refusals.extend(self.secure_ports().next().and_then(|_| self.protocols().err()));
+        if self.secure_ports().next().is_some() {
+            refusals.extend(self.protocols().err());
+        }
         // etcd would use TLS for its connections to these URLs.
         let advertised = PEERS.advertised.iter().find(|flag| self.urls(flag).any(is_secure));
-        refusals.extend(advertised.filter(|_| !self.is_secure(&PEERS)).map(|flag| {
-            Failure::usage(format!("--{flag} has an https URL, but --{LISTEN_PEERS} has none"))
-        }));
+        if let Some(flag) = advertised
+            && !self.is_secure(&PEERS)
+        {
+            let error = format!("--{flag} has an https URL, but --{LISTEN_PEERS} has none");
+            refusals.push(Failure::usage(error));
+        }
         refusals
     }
 
@@ -186,7 +191,9 @@ impl Flags {
         if self.is_automatic(port) {
             let file = absolute("data-dir", &self.automatic_file(port).to_string_lossy())?;
             keys.extend([("cert".into(), file.clone()), ("key".into(), file)]);
-            keys.extend(port.is_for_peers().then(|| ("verify".into(), false.into())));
+            if port.is_for_peers() {
+                keys.insert("verify".into(), false.into());
+            }
         } else {
             keys = self.file_keys(port)?;
         }
@@ -194,7 +201,9 @@ impl Flags {
         let secure = self.listen_list(port, is_secure).unwrap_or_default();
         let mut plain = self.listen_list(port, |url| !is_secure(url)).unwrap_or_default();
         plain.retain(|address| !port.is_for_peers() && !secure.contains(address));
-        keys.extend((!plain.is_empty()).then(|| ("plain".into(), plain.into())));
+        if !plain.is_empty() {
+            keys.insert("plain".into(), plain.into());
+        }
         Ok(keys)
     }
 
@@ -204,8 +213,10 @@ impl Flags {
             Some(_) => Ok(()),
             None => Err(Failure::usage(format!("{reason} needs --{flag}"))),
         };
-        let (mut keys, ca) = (Mapping::new(), port.files[2].1);
-        for (_, flag) in &port.files[..if port.is_for_peers() { 3 } else { 2 }] {
+        let (_, ca) = port.files[2];
+        // Both ports need `cert` and `key`. The port for peers also needs `ca`.
+        let required = if port.is_for_peers() { 3 } else { 2 };
+        for (_, flag) in &port.files[..required] {
             needs(&format!("an https URL in --{}", port.listen[0]), flag)?;
         }
         if self.value(port.revocations).is_some() {
@@ -222,6 +233,8 @@ impl Flags {
             needs(&format!("--{cert}"), key)?;
             needs(&format!("--{key}"), cert)?;
         }
+
+        let mut keys = Mapping::new();
         for &(key, flag) in port.files {
             let Some(path) = self.value(flag) else { continue };
             keys.insert(key.into(), absolute(flag, path)?);
@@ -269,7 +282,8 @@ impl Flags {
     }
 }
 
-/// The cluster file is in another directory than the process.
+/// Makes the path in a flag absolute. A relative path in the cluster file would begin at the file's
+/// directory, and not at the working directory.
 pub(super) fn absolute(flag: &str, path: &str) -> Result<Value, Failure> {
     let absolute =
         std::path::absolute(path).ok().and_then(|it| it.into_os_string().into_string().ok());

@@ -21,7 +21,10 @@ impl Flags {
     pub(super) fn urls(&self, flag: &str) -> impl Iterator<Item = &str> + use<'_> {
         let has_names = flag == "initial-cluster";
         let items = items(self.value(flag).unwrap_or_default());
-        items.map(move |it| it.split_once('=').filter(|_| has_names).map_or(it, |(_, url)| url))
+        items.map(move |item| match item.split_once('=') {
+            Some((_name, url)) if has_names => url,
+            _ => item,
+        })
     }
 
     /// The addresses at which the member listens for a flag. Only the URLs that `is_wanted` selects count.
@@ -51,7 +54,8 @@ impl Flags {
     /// The first address of `advertised`, or else an address at which the member listens.
     pub(super) fn own_address(
         &self,
-        [advertised, listen]: [&str; 2],
+        advertised: &str,
+        listen: &str,
         port: u16,
     ) -> Result<String, Failure> {
         if let Some(address) = self.addresses(advertised, port)?.into_iter().next() {
@@ -115,6 +119,7 @@ fn is_unspecified(address: &str) -> bool {
 
 /// Whether two addresses can be equal after a lookup of their host names.
 pub(super) fn may_be_same(one: &str, other: &str) -> bool {
-    let ((ip, port), (other_ip, other_port)) = (host_and_port(one), host_and_port(other));
+    let (ip, port) = host_and_port(one);
+    let (other_ip, other_port) = host_and_port(other);
     port == other_port && (ip == other_ip || ip.is_none() || other_ip.is_none())
 }

@@ -123,8 +123,8 @@ fn sections_of_the_config_file_equal_the_flags() {
 
 #[test]
 fn restart_does_not_drop_the_rights_of_clients() {
-    let (dir, line) =
-        (tempfile::tempdir().unwrap(), expanded("CLIENTS PEERS --trusted-ca-file /a"));
+    let dir = tempfile::tempdir().unwrap();
+    let line = expanded("CLIENTS PEERS --trusted-ca-file /a");
     let (config, _) = start_in(dir.path(), &line, None).unwrap();
     let with_rights = fs::read_to_string(&config.path).unwrap() + "access: {admin: all}\n";
     fs::write(&config.path, &with_rights).unwrap();
