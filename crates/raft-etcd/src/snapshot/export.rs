@@ -14,7 +14,7 @@ use super::{FINISHED_COMPACTION, SCHEDULED_COMPACTION, StoredLease, users};
 /// The content of a snapshot. It copies no key and no value of the store.
 pub(super) struct Export<'a> {
     store: &'a Store,
-    /// The keys after the revisions of their last puts, in ascending order.
+    /// Each key with its mod revision, sorted by that revision.
     keys: Vec<(i64, &'a [u8])>,
     /// The keys that the last revision has deleted. etcd lets a watcher begin at that revision.
     deleted: Vec<&'a [u8]>,
@@ -23,7 +23,10 @@ pub(super) struct Export<'a> {
 }
 
 /// Computes the checksum of what it writes.
-struct Hashing<'a>(&'a mut dyn Write, Context);
+struct Hashing<'a> {
+    out: &'a mut dyn Write,
+    checksum: Context,
+}
 
 impl<'a> Export<'a> {
     pub(super) fn of(store: &'a Store) -> Self {
@@ -35,7 +38,8 @@ impl<'a> Export<'a> {
         let mut deleted: Vec<_> = changed.filter(|key| store.get(key).is_none()).collect();
         deleted.sort_unstable();
         deleted.dedup();
-        // etcdutl takes the revision from the last change. No client can see the empty key.
+        // etcdutl takes the store's revision from the last change. If that revision has no change,
+        // add a deletion of the empty key, which no client can see.
         if deleted.is_empty() && keys.last().is_none_or(|(last, _)| *last < revision) {
             deleted.push(&[]);
         }
@@ -44,18 +48,18 @@ impl<'a> Export<'a> {
         Self { store, keys, deleted, leases }
     }
 
-    /// Places all pages. The file begins with the result.
+    /// Computes the layout in a dry run, because the first pages of the file contain it.
     pub(super) fn layout(&self) -> Layout {
         bolt::write_trees(self.buckets(), &mut io::sink()).expect("a sink does not fail")
     }
 
     /// Writes the database, and returns the checksum that must follow it.
     pub(super) fn write(&self, layout: Layout, out: &mut dyn Write) -> io::Result<Bytes> {
-        let mut out = Hashing(out, Context::new(&SHA256));
+        let mut out = Hashing { out, checksum: Context::new(&SHA256) };
         bolt::write_head(layout, &mut out)?;
         assert_eq!(bolt::write_trees(self.buckets(), &mut out)?, layout);
         out.flush()?;
-        Ok(Bytes::copy_from_slice(out.1.finish().as_ref()))
+        Ok(Bytes::copy_from_slice(out.checksum.finish().as_ref()))
     }
 
     fn buckets(&self) -> Vec<Bucket<'_>> {
@@ -66,17 +70,17 @@ impl<'a> Export<'a> {
             let value = self.store.get(key).expect("the key is set").clone();
             let key = Bytes::copy_from_slice(key);
             let put = KeyValue { key, create_revision, mod_revision, version, value, lease };
-            (place(mod_revision, at, ""), put.encode_to_vec())
+            (change_key(mod_revision, at, ""), put.encode_to_vec())
         });
         let deletions = self.deleted.iter().zip(self.keys.len()..).map(|(key, at)| {
             let deletion = KeyValue { key: Bytes::copy_from_slice(key), ..KeyValue::default() };
-            (place(self.store.revision(), at, "t"), deletion.encode_to_vec())
+            (change_key(self.store.revision(), at, "t"), deletion.encode_to_vec())
         });
         let leases = self.leases.iter().map(|&Lease { id, ttl, .. }| {
             (id.to_be_bytes().to_vec(), StoredLease { id, ttl }.encode_to_vec())
         });
         let meta = [FINISHED_COMPACTION, SCHEDULED_COMPACTION];
-        let meta = meta.map(|name| (name.to_vec(), place(self.store.revision(), 0, "")));
+        let meta = meta.map(|name| (name.to_vec(), change_key(self.store.revision(), 0, "")));
         let mut buckets: Vec<Bucket<'_>> = vec![
             ("key", Box::new(puts.chain(deletions))),
             ("lease", Box::new(leases)),
@@ -96,18 +100,18 @@ fn info_of(store: &Store, key: &[u8]) -> KeyInfo {
 }
 
 /// The key of a change in the database.
-pub(super) fn place(revision: i64, number: usize, mark: &str) -> Vec<u8> {
+pub(super) fn change_key(revision: i64, number: usize, mark: &str) -> Vec<u8> {
     [&revision.to_be_bytes()[..], b"_", &(number as u64).to_be_bytes(), mark.as_bytes()].concat()
 }
 
 impl Write for Hashing<'_> {
     fn write(&mut self, data: &[u8]) -> io::Result<usize> {
-        let count = self.0.write(data)?;
-        self.1.update(&data[..count]);
+        let count = self.out.write(data)?;
+        self.checksum.update(&data[..count]);
         Ok(count)
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        self.0.flush()
+        self.out.flush()
     }
 }

@@ -15,7 +15,7 @@ use super::{
     AuthSummary, CHECKSUM_BYTES, FINISHED_COMPACTION, SCHEDULED_COMPACTION, StoredLease, users,
 };
 
-/// The store can count on from this revision or version for ever.
+/// The largest accepted revision or version. It leaves so much room that no counter overflows.
 const NUMBER_MAX: i64 = 1 << 62;
 
 /// The checksum is computed in parts of this size.
@@ -60,14 +60,15 @@ impl Importer {
         if !self.skips_checksum {
             verify_checksum(&database, read_at)?;
         }
-        let [keys, leases, meta, auth @ ..] = {
+        let [keys, leases, meta, auth_buckets @ ..] = {
             let [state, users, roles] = users::BUCKETS;
             buckets(&mut database, ["key", "lease", "meta", state, users, roles])?
         };
         let (Some(keys), Some(leases), Some(meta)) = (keys, leases, meta) else {
             return Err(Damaged("it lacks one of the buckets `key`, `lease` and `meta`"));
         };
-        let (table, auth) = users::read(&mut database, auth, self.drops_auth)?;
+        let (table, auth) = users::read(&mut database, auth_buckets, self.drops_auth)?;
+
         let mut store = Store::new();
         store.use_rules(RULES_MAX);
         store.import_auth(table);
@@ -103,9 +104,11 @@ impl Importer {
         database: &mut Database<'_>,
         bucket: &Bytes,
     ) -> Result<i64, SnapshotError> {
-        let (mut last, mut deleted, mut deleted_bytes) = (1, BTreeSet::<Vec<u8>>::new(), 0);
-        database.visit_backwards(bucket, |Item { key: place, value, .. }| {
-            let (revision, is_deletion) = parse_revision(&place)?;
+        let mut last = 1;
+        let mut deleted = BTreeSet::<Vec<u8>>::new();
+        let mut deleted_bytes = 0;
+        database.visit_backwards(bucket, |Item { key: change_key, value, .. }| {
+            let (revision, is_deletion) = parse_revision(&change_key)?;
             let change = KeyValue::decode(value).or(Err(Damaged("a change is unreadable")))?;
             let key = &change.key[..];
             last = last.max(revision);
@@ -138,10 +141,10 @@ impl Importer {
 /// A member in a database of etcd.
 #[derive(Debug, serde::Deserialize)]
 pub(crate) struct RestoredMember {
-    /// The name that `etcdutl snapshot restore` has got in `--initial-cluster`.
+    /// The member's name in `--initial-cluster` of `etcdutl snapshot restore`.
     #[serde(default)]
     pub(crate) name: String,
-    /// The URLs that it has got there.
+    /// The member's URLs in the same flag.
     #[serde(rename = "peerURLs")]
     pub(crate) peer_urls: Vec<String>,
 }
@@ -151,7 +154,8 @@ pub(crate) fn index_and_members(
     read_at: ReadAt<'_>,
 ) -> Result<(u64, Vec<RestoredMember>), SnapshotError> {
     let mut database = Database::open(read_at)?;
-    let (mut index, mut members) = (0, Vec::new());
+    let mut index = 0;
+    let mut members = Vec::new();
     let [meta, listed] = buckets(&mut database, ["meta", "members"])?;
     database.visit_backwards(&meta.ok_or(Damaged("it lacks the bucket `meta`"))?, |mut item| {
         if item.key == "consistent_index" {
@@ -198,12 +202,16 @@ fn verify_checksum(database: &Database<'_>, read_at: ReadAt<'_>) -> Result<(), S
         1..CHECKSUM_BYTES => return Err(Damaged("it is cut short")),
         _ => return Err(SnapshotError::NoChecksum),
     }
-    let (mut part, empty) = (vec![0; PART_BYTES], vec![0; PART_BYTES]);
-    let (mut checksum, mut zeros) = (Context::new(&SHA256), 0);
+
+    let mut part = vec![0; PART_BYTES];
+    let empty = vec![0; PART_BYTES];
+    let mut checksum = Context::new(&SHA256);
+    let mut zeros = 0;
     for offset in (0..database.bytes()).step_by(PART_BYTES) {
         part.truncate(usize::try_from(database.bytes() - offset).unwrap_or(usize::MAX));
         database.read(offset, &mut part)?;
-        // Even a free page has been a part of a node. Without this rule, a sparse file takes minutes.
+        // Even a free page was once part of a node, so a run of zeros is no longer than a leaf.
+        // Without this limit, hashing a huge sparse file takes minutes.
         zeros = if part == empty { zeros + PART_BYTES } else { 0 };
         if LEAF_BYTES_MAX < zeros {
             return Err(SnapshotError::PartTooLarge("in a row with only zeros"));
@@ -221,7 +229,8 @@ fn buckets<const COUNT: usize>(
     database: &mut Database<'_>,
     names: [&str; COUNT],
 ) -> Result<[Option<Bytes>; COUNT], SnapshotError> {
-    let (root, mut found) = (database.root(), [const { None }; COUNT]);
+    let root = database.root();
+    let mut found = [const { None }; COUNT];
     database.visit_backwards(&root, |item| {
         if !item.is_bucket {
             return Err(Damaged("a key is outside of all buckets"));
@@ -247,9 +256,10 @@ fn compacted(database: &mut Database<'_>, bucket: &Bytes) -> Result<i64, Snapsho
 }
 
 /// Returns the revision of a change, and whether it is a deletion.
-fn parse_revision(mut place: &[u8]) -> Result<(i64, bool), SnapshotError> {
-    let is_deletion = place.len() == 18 && place[17] == b't';
-    let has_form = (place.len() == 17 || is_deletion) && place[8] == b'_';
-    let revision = has_form.then(|| place.get_i64()).filter(|it| (0..=NUMBER_MAX).contains(it));
+fn parse_revision(mut change_key: &[u8]) -> Result<(i64, bool), SnapshotError> {
+    let is_deletion = change_key.len() == 18 && change_key[17] == b't';
+    let has_form = (change_key.len() == 17 || is_deletion) && change_key[8] == b'_';
+    let revision =
+        has_form.then(|| change_key.get_i64()).filter(|it| (0..=NUMBER_MAX).contains(it));
     Ok((revision.ok_or(Damaged("a revision is wrong"))?, is_deletion))
 }

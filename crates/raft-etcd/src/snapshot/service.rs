@@ -1,7 +1,8 @@
 //! The call `Maintenance.Snapshot`.
 //!
-//! A thread writes the file, and a task passes its parts to the client. Until the thread ends, it keeps
-//! values that the store has replaced. So a node sends one snapshot at a time, and a slow client loses it.
+//! A thread writes the file, and a task passes its parts to the client. The thread's clone of the
+//! store keeps replaced values in memory. So a node sends one snapshot at a time, and aborts the
+//! transfer to a slow client.
 
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -27,17 +28,18 @@ const PART_BYTES: usize = 256 << 10;
 /// writes that the same thread handles.
 const PART_PAUSE: Duration = Duration::from_millis(4);
 
-/// The time that a client gets for each part, which asks for 1 MiB/s.
+/// The time that a client gets for each part, so the client must read 1 MiB/s.
 const PART_TIME: Duration = Duration::from_millis(250);
 
 /// How far a client may fall behind this rate.
 const DELAY_MAX: Duration = Duration::from_mins(1);
 
-/// A client is slow when the node has waited this long for it. It then loses its snapshot if memory is short.
+/// A client counts as slow when the node has waited this long for it in total. The node then aborts
+/// the transfer if memory is short.
 const SLOW_AFTER: Duration = Duration::from_millis(250);
 
-/// The time between two looks at the memory, while the node waits for the client.
-const LOOK_AGAIN: Duration = Duration::from_millis(10);
+/// The time between two checks of the free memory, while the node waits for the client.
+const MEMORY_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 
 const NO_MEMORY: &str = "the member needs the memory of the old values in this snapshot: read faster, try \
     again under fewer writes, or use `raft-client backup`";
@@ -80,7 +82,8 @@ impl SnapshotSender {
         let permit = permit.expect("the semaphore is never closed");
         let store = Self::state(backend, caller.deadline).await?;
         check_admin(&store, &caller.client.identity).map_err(status_of)?;
-        let (shared, delay_max) = (backend.clone(), self.delay_max);
+        let shared = backend.clone();
+        let delay_max = self.delay_max;
         let suffice = |rights: &Rights| rights.check_all().is_ok();
         Responses::spawn(backend, &caller, suffice, 1, |responses| async move {
             let (parts, received) = mpsc::channel(1);
@@ -105,7 +108,7 @@ impl SnapshotSender {
         let has_caught_up = backend.node().has_caught_up();
         let store = backend.peek(Store::clone).await?;
         if !has_caught_up || store.check_upgraded().is_err() {
-            // Clients repeat a call that ends as unavailable.
+            // Not `Unavailable`, because clients would repeat the call.
             return Err(Status::failed_precondition(STATE_UNKNOWN));
         }
         tracing::warn!("sending a snapshot without a leader: it can lack acknowledged writes");
@@ -128,17 +131,18 @@ async fn forward(
     responses: ResponseSender<SnapshotResponse>,
     delay_max: Duration,
 ) -> Result<(), Status> {
-    let (mut spare, mut waited) = (delay_max, Duration::ZERO);
+    let mut delay_left = delay_max;
+    let mut waited = Duration::ZERO;
     while let Some(part) = parts.recv().await {
         let began = Instant::now();
-        let place = loop {
+        let slot = loop {
             let is_slow = SLOW_AFTER <= waited + began.elapsed();
-            if node.replaces_store() || is_slow && node.free_memory() == 0 {
+            if node.replaces_store() || (is_slow && node.free_memory() == 0) {
                 return Err(Status::resource_exhausted(NO_MEMORY));
             }
-            match timeout(LOOK_AGAIN, responses.reserve()).await {
-                Ok(Ok(place)) => break place,
-                Err(_elapsed) if began.elapsed() < spare => (),
+            match timeout(MEMORY_CHECK_INTERVAL, responses.reserve()).await {
+                Ok(Ok(slot)) => break slot,
+                Err(_elapsed) if began.elapsed() < delay_left => (),
                 _ => {
                     return Err(Status::deadline_exceeded(
                         "the client reads the snapshot too slowly",
@@ -146,9 +150,9 @@ async fn forward(
                 }
             }
         };
-        place.send(Ok(part));
+        slot.send(Ok(part));
         waited += began.elapsed();
-        spare = (spare.saturating_sub(began.elapsed()) + PART_TIME).min(delay_max);
+        delay_left = (delay_left.saturating_sub(began.elapsed()) + PART_TIME).min(delay_max);
         sleep(PART_PAUSE).await;
     }
     Ok(())

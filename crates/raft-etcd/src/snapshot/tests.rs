@@ -16,7 +16,7 @@ use ring::digest::{SHA256, digest};
 use tonic::Code;
 
 use super::bolt::{self, Bucket, Database};
-use super::export::{Export, place};
+use super::export::{Export, change_key};
 use raft_kv::auth::Rights;
 
 use super::*;
@@ -36,7 +36,8 @@ type Pair = (Vec<u8>, Vec<u8>);
 /// bytes that were read.
 fn read_sparse(
     importer: Importer,
-    (start, end): (&[u8], &[u8]),
+    start: &[u8],
+    end: &[u8],
     len: usize,
 ) -> (Result<Imported, SnapshotError>, usize) {
     let total = Cell::new(0);
@@ -45,7 +46,8 @@ fn read_sparse(
         let count = buffer.len().min(len.saturating_sub(offset));
         buffer.fill(0);
         for (at, part) in [(0, start), (len - end.len(), end)] {
-            let (from, to) = (offset.max(at), (offset + count).min(at + part.len()));
+            let from = offset.max(at);
+            let to = (offset + count).min(at + part.len());
             if from < to {
                 buffer[from - offset..to - offset].copy_from_slice(&part[from - at..to - at]);
             }
@@ -57,7 +59,8 @@ fn read_sparse(
 }
 
 fn read(importer: Importer, file: &[u8]) -> Result<Store, SnapshotError> {
-    read_sparse(importer, (file, &[]), file.len()).0.map(|imported| imported.store)
+    let (result, _) = read_sparse(importer, file, &[], file.len());
+    result.map(|imported| imported.store)
 }
 
 fn damage(file: &[u8]) -> &'static str {
@@ -68,7 +71,8 @@ fn damage(file: &[u8]) -> &'static str {
 }
 
 fn write(store: &Store) -> Vec<u8> {
-    let (export, mut file) = (Export::of(store), Vec::new());
+    let export = Export::of(store);
+    let mut file = Vec::new();
     let checksum = export.write(export.layout(), &mut file).unwrap();
     assert_eq!(file.len() as u64, export.layout().bytes());
     [file, checksum.into()].concat()
@@ -109,15 +113,20 @@ fn with_history(changes: &[Pair], meta: &[Pair]) -> Vec<u8> {
 }
 
 fn put(revision: i64, key: &[u8], value: &[u8], lease: i64) -> Pair {
-    let (key, value) = (key.to_vec().into(), value.to_vec().into());
-    let (create_revision, mod_revision) = (revision, revision);
-    let put = KeyValue { key, create_revision, mod_revision, version: 1, value, lease };
-    (place(revision, 0, ""), put.encode_to_vec())
+    let put = KeyValue {
+        key: key.to_vec().into(),
+        create_revision: revision,
+        mod_revision: revision,
+        version: 1,
+        value: value.to_vec().into(),
+        lease,
+    };
+    (change_key(revision, 0, ""), put.encode_to_vec())
 }
 
 fn deletion(revision: i64, key: &[u8]) -> Pair {
     let deletion = KeyValue { key: key.to_vec().into(), ..KeyValue::default() };
-    (place(revision, 0, "t"), deletion.encode_to_vec())
+    (change_key(revision, 0, "t"), deletion.encode_to_vec())
 }
 
 /// All that a snapshot must keep.
@@ -129,13 +138,15 @@ fn content(store: &Store) -> impl PartialEq + use<> {
 }
 
 fn random_store(seed: u64, commands: usize) -> Store {
-    let (mut rng, mut store) = (StdRng::seed_from_u64(seed), Store::new());
+    let mut rng = StdRng::seed_from_u64(seed);
+    let mut store = Store::new();
     store.use_rules(RULES_MAX);
     for _ in 0..commands {
         let key = format!("k{}", rng.random_range(0..commands)).into();
         let id = [-1, 1, 1 << 40][rng.random_range(0..3)];
         let len = [0, 10, 2000, 4030, 9000][rng.random_range(0..5)] + rng.random_range(0..2) * 17;
-        let (value, lease) = (vec![rng.random(); len].into(), id * rng.random_range(0..2));
+        let value = vec![rng.random(); len].into();
+        let lease = id * rng.random_range(0..2);
         let request = match rng.random_range(0..10) {
             0 => Request::Grant(LeaseGrantRequest { ttl: rng.random_range(1..1000), id }),
             1 => Request::DeleteRange(DeleteRangeRequest { key, ..DeleteRangeRequest::default() }),
@@ -171,7 +182,8 @@ fn snapshot_of_etcd_gives_its_present_keys_and_leases() {
 #[test]
 fn users_and_roles_move_in_both_directions_unless_they_are_dropped() {
     let store = read(IMPORTER, REAL).unwrap();
-    let (auth, root) = (store.auth(), store.auth().user("root").unwrap());
+    let auth = store.auth();
+    let root = store.auth().user("root").unwrap();
     assert!(auth.is_enabled() && root.roles == ["root"]);
     assert!(root.hash.as_ref().unwrap().starts_with(b"$2a$"));
     assert_eq!(read(IMPORTER, &write(&store)).unwrap().auth(), auth);
@@ -198,8 +210,9 @@ fn written_snapshot_has_the_deletions_of_its_last_revision() {
     let key = store.iter().next().unwrap().0.to_vec();
     let delete = DeleteRangeRequest { key: key.clone().into(), ..DeleteRangeRequest::default() };
     store.apply_bytes(&Request::DeleteRange(delete).encode());
-    let (file, deletion) = (write(&store), deletion(0, &key).1);
-    let expected = [place(store.revision(), store.len(), "t"), deletion].concat();
+    let file = write(&store);
+    let (_, deletion) = deletion(0, &key);
+    let expected = [change_key(store.revision(), store.len(), "t"), deletion].concat();
     assert!(file.windows(expected.len()).any(|it| it == expected));
 }
 
@@ -207,7 +220,7 @@ fn written_snapshot_has_the_deletions_of_its_last_revision() {
 fn unfinished_compaction_gives_the_revision_and_revives_no_key() {
     let changes = [deletion(3, b"a"), put(4, b"b", b"v", 0), deletion(5, b"b")];
     let meta = [(FINISHED_COMPACTION, 2), (SCHEDULED_COMPACTION, 9)];
-    let meta = meta.map(|(name, revision)| (name.to_vec(), place(revision, 0, "")));
+    let meta = meta.map(|(name, revision)| (name.to_vec(), change_key(revision, 0, "")));
     let store = read(IMPORTER, &with_history(&changes, &meta)).unwrap();
     assert_eq!((store.revision(), store.len()), (9, 0));
 }
@@ -220,11 +233,13 @@ fn key_of_a_missing_lease_stays_without_it() {
 
 #[test]
 fn limits_of_the_store_apply_only_to_present_keys() {
-    let (key, value) = (vec![b'k'; KEY_BYTES_MAX + 1], vec![1; VALUE_BYTES_MAX + 1]);
+    let key = vec![b'k'; KEY_BYTES_MAX + 1];
+    let value = vec![1; VALUE_BYTES_MAX + 1];
     let read = |bytes_max, changes: Vec<Pair>| {
         read(Importer { bytes_max, ..IMPORTER }, &with_history(&changes, &[]))
     };
-    let (long_key, long_value) = (put(2, &key, b"", 0), put(3, b"a", &value, 0));
+    let long_key = put(2, &key, b"", 0);
+    let long_value = put(3, b"a", &value, 0);
     let refused = read(u64::MAX, vec![long_key.clone()]);
     assert!(matches!(refused, Err(SnapshotError::KeyTooLong(_, 4097))));
     let refused = read(u64::MAX, vec![long_value.clone()]);
@@ -263,7 +278,8 @@ fn wrong_tree_with_correct_checksums_is_refused() {
     let changes = [2, 3, 4].map(|revision| put(revision, b"a", &[1; 3000], 0));
     // The leaves have the pages 3 to 5, and their branch has page 6.
     let file = with_history(&changes, &[]);
-    let (leaf, branch) = (3 * PAGE, 6 * PAGE);
+    let leaf = 3 * PAGE;
+    let branch = 6 * PAGE;
     let child = |number: usize| branch + 24 + 16 * number;
     for (at, bytes, expected) in [
         (child(0), &[6][..], "a page is used twice"),
@@ -293,7 +309,7 @@ fn huge_sparse_file_is_refused_early() {
         (claiming(100 << 30), 1 << 30, PAGE, "it is cut short"),
         (claiming(100 << 30), 100 << 30, 65 << 20, "only zeros"),
     ] {
-        let (result, count) = read_sparse(IMPORTER, (&start, &[1; 32]), bytes + CHECKSUM_BYTES);
+        let (result, count) = read_sparse(IMPORTER, &start, &[1; 32], bytes + CHECKSUM_BYTES);
         let error = result.unwrap_err().to_string();
         assert!(error.contains(expected) && count <= read_max, "{count}: {error}");
     }
@@ -312,11 +328,13 @@ fn intact_file_with_huge_old_values_is_not_called_damaged() {
 
 /// Changes a few numbers or bytes, mostly near the beginning of a page.
 fn mutated(file: &[u8], rng: &mut StdRng) -> Vec<u8> {
-    let (mut file, pages) = (file.to_vec(), file.len() / PAGE);
+    let mut file = file.to_vec();
+    let pages = file.len() / PAGE;
     for _ in 0..rng.random_range(1..4) {
         let reach = [16, 80, 400, 1500, PAGE][rng.random_range(0..5)];
         let mut place = || rng.random_range(0..pages) * PAGE + rng.random_range(0..reach);
-        let (at, other) = (place(), place());
+        let at = place();
+        let other = place();
         let number: u64 = match rng.random_range(0..4) {
             0 => rng.random_range(0..2 * pages as u64),
             1 => u64::MAX >> rng.random_range(0..64),
@@ -338,12 +356,13 @@ fn mutated(file: &[u8], rng: &mut StdRng) -> Vec<u8> {
 #[test]
 fn mutated_file_with_correct_checksums_is_refused_or_usable() {
     let rounds = std::env::var("RAFT_ETCD_SEEDS").map_or(1, |count| count.parse().unwrap());
-    let (files, mut accepted) = ([REAL.to_vec(), write(&random_store(5, 12))], 0);
+    let files = [REAL.to_vec(), write(&random_store(5, 12))];
+    let mut accepted = 0;
     let mut errors = std::collections::BTreeSet::new();
     for seed in 0..1000 * rounds {
         let mut rng = StdRng::seed_from_u64(seed);
         let file = mutated(&files[rng.random_range(0..2)], &mut rng);
-        let (result, count) = read_sparse(IMPORTER, (&file, &[]), file.len());
+        let (result, count) = read_sparse(IMPORTER, &file, &[], file.len());
         assert!(count <= 3 * file.len(), "seed {seed}");
         match result {
             Ok(Imported { store, .. }) => {
@@ -381,7 +400,8 @@ async fn call_sends_the_state_at_its_beginning_even_without_a_leader() {
     fixture.node.change(|store| *store = random_store(6, 500));
     for leader in [Some(1), None] {
         fixture.node.set_leader(leader);
-        let (expected, request) = (fixture.node.store(), fixture.request(SnapshotRequest {}));
+        let expected = fixture.node.store();
+        let request = fixture.request(SnapshotRequest {});
         let parts = MaintenanceClient::new(fixture.routes.clone()).snapshot(request).await.unwrap();
         fixture.node.put("later", "v");
         let parts: Vec<_> = parts.into_inner().try_collect().await.unwrap();
@@ -395,7 +415,8 @@ async fn call_sends_the_state_at_its_beginning_even_without_a_leader() {
 #[tokio::test]
 async fn call_without_a_leader_is_refused_until_the_node_has_learnt_what_is_committed() {
     let fixture = Fixture::founding(|settings| settings.election_timeout = Duration::ZERO);
-    let (backend, request) = (&fixture.backend, fixture.request(()));
+    let backend = &fixture.backend;
+    let request = fixture.request(());
     let is_refused = async |sender: &SnapshotSender| {
         let Err(error) = sender.send(backend, &request).await else { return false };
         assert_eq!(error.code(), Code::FailedPrecondition);
@@ -426,7 +447,8 @@ async fn call_needs_all_rights() {
 async fn client_that_does_not_read_or_leaves_makes_way_for_the_next() {
     let fixture = Fixture::start();
     fixture.node.change(|store| *store = random_store(7, 1000));
-    let (backend, request) = (&fixture.backend, fixture.request(()));
+    let backend = &fixture.backend;
+    let request = fixture.request(());
     let mut sender = SnapshotSender::new();
     sender.delay_max = Duration::from_millis(10);
     let unread = sender.send(backend, &request).await.unwrap();
@@ -440,7 +462,8 @@ async fn client_that_does_not_read_or_leaves_makes_way_for_the_next() {
 async fn slow_client_loses_its_snapshot_when_memory_is_short() {
     let fixture = Fixture::start();
     fixture.node.change(|store| *store = random_store(7, 1000));
-    let (backend, request) = (&fixture.backend, fixture.request(()));
+    let backend = &fixture.backend;
+    let request = fixture.request(());
     let set_free =
         |bytes| fixture.node.free_memory.store(bytes, std::sync::atomic::Ordering::Relaxed);
     let unread = backend.snapshots().send(backend, &request).await.unwrap();

@@ -13,7 +13,7 @@ pub(super) const BUCKETS: [&str; 3] = ["auth", "authUsers", "authRoles"];
 const ENABLED: &str = "authEnabled";
 const REVISION: &str = "authRevision";
 
-/// The store can count on from this revision for ever.
+/// The largest accepted revision. It leaves so much room that the counter never overflows.
 const REVISION_MAX: u64 = 1 << 62;
 
 /// The number of users and roles in a snapshot, and whether authentication is enabled.
@@ -33,7 +33,8 @@ pub(super) fn read(
     [state, users, roles]: [Option<Bytes>; 3],
     only_counts: bool,
 ) -> Result<(Auth, AuthSummary), SnapshotError> {
-    let (mut summary, mut revision) = (AuthSummary::default(), 0);
+    let mut summary = AuthSummary::default();
+    let mut revision = 0;
     if let Some(state) = state {
         database.visit_backwards(&state, |mut item| {
             summary.is_enabled |= item.key == ENABLED && item.value != [0][..];
@@ -69,7 +70,7 @@ fn add_user(auth: &mut Auth, stored: &[u8]) -> Result<(), SnapshotError> {
     let messages::User { name, password, roles, options } =
         messages::User::decode(stored).or(Err(WRONG))?;
     let name = String::from_utf8(name.into()).or(Err(WRONG))?;
-    let hash = (!options.is_some_and(|it| it.no_password)).then_some(password);
+    let hash = if options.is_some_and(|it| it.no_password) { None } else { Some(password) };
     Ok(auth.put_user(User { name, hash, roles, serial: auth.revision() })?)
 }
 
@@ -79,7 +80,7 @@ fn add_role(auth: &mut Auth, stored: &[u8]) -> Result<(), SnapshotError> {
     Ok(auth.put_role(str::from_utf8(&name).or(Err(WRONG))?, key_permission)?)
 }
 
-/// The content of the [`BUCKETS`]. The keys for tokens stay behind.
+/// The content of the [`BUCKETS`]. The public keys for tokens are not exported.
 pub(super) fn buckets(auth: &Auth) -> [Bucket<'_>; 3] {
     let state = [
         (ENABLED.into(), vec![auth.is_enabled().into()]),

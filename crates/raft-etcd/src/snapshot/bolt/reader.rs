@@ -20,7 +20,7 @@ type Visitor<'a> = &'a mut dyn FnMut(Item) -> Result<(), SnapshotError>;
 /// The size of the largest page and of the largest branch.
 const PAGE_BYTES_MAX: usize = 64 << 10;
 
-/// A tree of the largest file has six levels.
+/// Limits the recursion in a damaged file. An intact tree in the largest file has six levels.
 const DEPTH_MAX: usize = 32;
 
 /// A key and its value.
@@ -59,8 +59,8 @@ impl Meta {
     fn read(read_at: ReadAt<'_>, offset: usize) -> Result<Self, SnapshotError> {
         let mut bytes = [0; 64];
         read_exact(read_at, (offset + HEAD_BYTES) as u64, &mut bytes)?;
-        let (page_bytes, number) = ((&bytes[8..]).get_u32_le(), |at| u64_at(&bytes, at));
-        let page_bytes = page_bytes as usize;
+        let page_bytes = (&bytes[8..]).get_u32_le() as usize;
+        let number = |at| u64_at(&bytes, at);
         let is_size = (PAGE_BYTES..=PAGE_BYTES_MAX).contains(&page_bytes);
         if !bytes.starts_with(&MAGIC) || number(56) != fnv(&bytes[..56]) || !is_size {
             return Err(Damaged("its header is wrong"));
@@ -154,22 +154,27 @@ impl<'a> Database<'a> {
         if !(2..pages).contains(&page) {
             return Err(Damaged("a page is outside of the database"));
         }
-        let (offset, mut node) = (page * page_bytes as u64, vec![0; page_bytes]);
+
+        let offset = page * page_bytes as u64;
+        let mut node = vec![0; page_bytes];
         self.read(offset, &mut node)?;
         let mut head = &node[..];
-        let (number, kind, _elements, further) =
-            (head.get_u64_le(), head.get_u16_le(), head.get_u16_le(), head.get_u32_le());
+        let number = head.get_u64_le();
+        let kind = head.get_u16_le();
+        let _elements = head.get_u16_le();
+        let further_pages = head.get_u32_le();
         if number != page {
             return Err(Damaged("a page has a wrong number"));
         }
-        let (last, bytes) =
-            (page + u64::from(further), (further as usize).saturating_mul(page_bytes));
+        let last = page + u64::from(further_pages);
+        let bytes = (further_pages as usize).saturating_mul(page_bytes);
         if pages <= last || (kind != LEAF && PAGE_BYTES_MAX <= bytes) {
             return Err(Damaged("a node has too many pages"));
         }
         if LEAF_BYTES_MAX <= bytes {
             return Err(SnapshotError::PartTooLarge("of values in one leaf of its tree"));
         }
+
         for page in page..=last {
             let word = usize::try_from(page / 64).expect("the size has a limit");
             if self.visited[word] & (1 << (page % 64)) != 0 {
@@ -177,7 +182,7 @@ impl<'a> Database<'a> {
             }
             self.visited[word] |= 1 << (page % 64);
         }
-        if further > 0 {
+        if further_pages > 0 {
             node = vec![0; page_bytes + bytes];
             self.read(offset, &mut node)?;
         }
@@ -188,15 +193,15 @@ impl<'a> Database<'a> {
 /// Visits the items of a leaf backwards. At most `unused_max` bytes may follow its last value.
 fn visit_leaf(node: &Bytes, unused_max: usize, visit: Visitor<'_>) -> Result<(), SnapshotError> {
     let elements = elements(node, LEAF)?;
-    let (table_end, mut limit) = (HEAD_BYTES * (1 + elements.len()), node.len());
+    let table_end = HEAD_BYTES * (1 + elements.len());
+    let mut limit = node.len();
     for (at, element) in elements.iter().enumerate().rev() {
         let mut element = &element[..];
         let is_bucket = element.get_u32_le() & IS_BUCKET != 0;
-        let mut end = HEAD_BYTES * (1 + at);
-        let [key, value, end] = [(); 3].map(|()| {
-            end = end.saturating_add(element.get_u32_le() as usize);
-            end
-        });
+        // The element has the offset of the key, and the lengths of the key and the value.
+        let key = (HEAD_BYTES * (1 + at)).saturating_add(element.get_u32_le() as usize);
+        let value = key.saturating_add(element.get_u32_le() as usize);
+        let end = value.saturating_add(element.get_u32_le() as usize);
         if key < table_end || limit < end || unused_max < limit - end {
             return Err(Damaged("a key or value is not at its place"));
         }
@@ -211,11 +216,14 @@ fn visit_leaf(node: &Bytes, unused_max: usize, visit: Visitor<'_>) -> Result<(),
 
 /// The elements of a node, which must be of this kind.
 fn elements(node: &[u8], kind: u16) -> Result<&[[u8; HEAD_BYTES]], SnapshotError> {
-    let (head, rest) = node.as_chunks::<HEAD_BYTES>().0.split_first().unzip();
-    let head = head.filter(|head| head[8..10] == kind.to_le_bytes());
-    let count = head.map(|head| usize::from(u16::from_le_bytes([head[10], head[11]])));
-    let elements = rest.zip(count).and_then(|(rest, count)| rest.get(..count));
-    elements.ok_or(Damaged("a node has a wrong head"))
+    const WRONG: SnapshotError = Damaged("a node has a wrong head");
+    let (chunks, _) = node.as_chunks::<HEAD_BYTES>();
+    let (head, rest) = chunks.split_first().ok_or(WRONG)?;
+    if head[8..10] != kind.to_le_bytes() {
+        return Err(WRONG);
+    }
+    let count = usize::from(u16::from_le_bytes([head[10], head[11]]));
+    rest.get(..count).ok_or(WRONG)
 }
 
 fn u64_at(bytes: &[u8], at: usize) -> u64 {

@@ -15,8 +15,11 @@ const CHILDREN_MAX: usize = 100;
 /// A key and its value.
 type Pair = (Vec<u8>, Vec<u8>);
 
-/// The first key of a node, and its page.
-type Child = (Vec<u8>, u64);
+/// A written node, as its parent refers to it.
+struct Child {
+    first_key: Vec<u8>,
+    page: u64,
+}
 
 /// The name of a bucket, and its keys and values in ascending order.
 pub(in crate::snapshot) type Bucket<'a> = (&'static str, Box<dyn Iterator<Item = Pair> + 'a>);
@@ -62,7 +65,8 @@ pub(in crate::snapshot) fn write_trees(
     buckets: Vec<Bucket<'_>>,
     out: &mut dyn Write,
 ) -> io::Result<Layout> {
-    let (mut writer, mut roots) = (PageWriter { out, next: FREE_LIST_PAGE + 1 }, Vec::new());
+    let mut writer = PageWriter { out, next: FREE_LIST_PAGE + 1 };
+    let mut roots = Vec::new();
     for (name, pairs) in buckets {
         let root = writer.tree(pairs, 0)?;
         roots.push((name.into(), [root.to_le_bytes(), [0; 8]].concat()));
@@ -74,60 +78,70 @@ pub(in crate::snapshot) fn write_trees(
 impl PageWriter<'_> {
     /// Writes a tree whose elements have these flags, and returns the page of its root.
     fn tree(&mut self, pairs: impl Iterator<Item = Pair>, flags: u32) -> io::Result<u64> {
-        let (mut level, mut leaf, mut used) = (Vec::new(), Vec::new(), HEAD_BYTES);
-        for pair in pairs {
-            let bytes = HEAD_BYTES + pair.0.len() + pair.1.len();
+        let mut level = Vec::new();
+        let mut leaf = Vec::new();
+        let mut used = HEAD_BYTES;
+        for (key, value) in pairs {
+            let bytes = HEAD_BYTES + key.len() + value.len();
             if !leaf.is_empty() && used.next_multiple_of(PAGE_BYTES) < used + bytes {
                 level.push(self.leaf(&std::mem::take(&mut leaf), flags)?);
                 used = HEAD_BYTES;
             }
             used += bytes;
-            leaf.push(pair);
+            leaf.push((key, value));
         }
         level.push(self.leaf(&leaf, flags)?);
+
         while level.len() > 1 {
             // The branches get equal shares, because bbolt needs two children in each.
-            let (children, branches) = (level.len(), level.len().div_ceil(CHILDREN_MAX));
+            let children = level.len();
+            let branches = level.len().div_ceil(CHILDREN_MAX);
             let share = |at: usize| at * children / branches..(at + 1) * children / branches;
             let above = (0..branches).map(|at| self.branch(&level[share(at)]));
             level = above.collect::<io::Result<_>>()?;
         }
-        Ok(level[0].1)
+        Ok(level[0].page)
     }
 
     fn leaf(&mut self, pairs: &[Pair], flags: u32) -> io::Result<Child> {
-        let (mut table, mut data, mut end) = (Vec::new(), Vec::new(), HEAD_BYTES * pairs.len());
+        let mut table = Vec::new();
+        let mut data = Vec::new();
+        let mut end = HEAD_BYTES * pairs.len();
         for (key, value) in pairs {
-            for number in [flags, small(end - table.len()), small(key.len()), small(value.len())] {
+            for number in [flags, to_u32(end - table.len()), to_u32(key.len()), to_u32(value.len())]
+            {
                 table.put_u32_le(number);
             }
             data.extend([&key[..], &value[..]]);
             end += key.len() + value.len();
         }
         data.insert(0, &table);
-        let first = pairs.first().map(|(key, _)| key.clone()).unwrap_or_default();
-        Ok((first, self.node(LEAF, pairs.len(), &data)?))
+        let first_key = pairs.first().map(|(key, _)| key.clone()).unwrap_or_default();
+        Ok(Child { first_key, page: self.node(LEAF, pairs.len(), &data)? })
     }
 
     fn branch(&mut self, children: &[Child]) -> io::Result<Child> {
-        let (mut table, mut keys) = (Vec::new(), Vec::new());
-        for (key, page) in children {
-            table.put_u32_le(small(HEAD_BYTES * children.len() + keys.len() - table.len()));
-            table.put_u32_le(small(key.len()));
+        let mut table = Vec::new();
+        let mut keys = Vec::new();
+        for Child { first_key: key, page } in children {
+            table.put_u32_le(to_u32(HEAD_BYTES * children.len() + keys.len() - table.len()));
+            table.put_u32_le(to_u32(key.len()));
             table.put_u64_le(*page);
             keys.extend_from_slice(key);
         }
-        Ok((children[0].0.clone(), self.node(BRANCH, children.len(), &[&table, &keys])?))
+        let first_key = children[0].first_key.clone();
+        Ok(Child { first_key, page: self.node(BRANCH, children.len(), &[&table, &keys])? })
     }
 
     /// Writes a node with this content after its head, and returns its first page.
     fn node(&mut self, kind: u16, elements: usize, content: &[&[u8]]) -> io::Result<u64> {
         let used = HEAD_BYTES + content.iter().map(|part| part.len()).sum::<usize>();
-        let (page, pages) = (self.next, used.div_ceil(PAGE_BYTES));
+        let page = self.next;
+        let pages = used.div_ceil(PAGE_BYTES);
         let mut head = page.to_le_bytes().to_vec();
         head.put_u16_le(kind);
         head.put_u16_le(elements.try_into().expect("only the first element begins a further page"));
-        head.put_u32_le(small(pages - 1));
+        head.put_u32_le(to_u32(pages - 1));
         self.out.write_all(&head)?;
         content.iter().try_for_each(|part| self.out.write_all(part))?;
         self.out.write_all(&[0; PAGE_BYTES][..pages * PAGE_BYTES - used])?;
@@ -136,6 +150,6 @@ impl PageWriter<'_> {
     }
 }
 
-fn small(number: usize) -> u32 {
+fn to_u32(number: usize) -> u32 {
     number.try_into().expect("the store limits keys and values")
 }
