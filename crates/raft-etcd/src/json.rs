@@ -49,7 +49,7 @@ const PART_BYTES: usize = 128 << 10;
 /// The maximum size of the body that contains all requests of a stream.
 const STREAM_BODY_MAX: usize = 256 << 10;
 
-/// The time for the body of a request with a longer timeout.
+/// The maximum time for receiving the body of a request, whatever its timeout.
 const BODY_TIME_MAX: Duration = Duration::from_mins(1);
 
 /// Lets one long conversion run at a time.
@@ -76,23 +76,26 @@ impl Backend {
             let text = json!({ "etcdserver": VERSION, "etcdcluster": format!("{minor}.0") });
             return respond(StatusCode::OK, whole(text.to_string()));
         }
-        let (received, timeout) = (Instant::now(), timeout_of(&head.headers));
-        let body_until = received + timeout.unwrap_or(TIME_LIMIT).min(BODY_TIME_MAX);
+
+        let received = Instant::now();
+        let timeout = timeout_of(&head.headers);
+        let body_deadline = received + timeout.unwrap_or(TIME_LIMIT).min(BODY_TIME_MAX);
         let (method, mut call) = match admit(handler, &head).await {
             Ok(admitted) => admitted,
             Err(status) => {
-                drop(body.read(0, body_until).await);
+                drop(body.read(0, body_deadline).await);
                 return json_error(&status);
             }
         };
         call.extensions_mut().insert(Received(received));
         call.extensions_mut().insert(budget.clone());
+
         let deadline = timeout.and_then(|timeout| received.checked_add(timeout));
         let serving = async {
             let message_max = self.settings().request_bytes_max + MESSAGE_SLACK;
             // Base64 takes a third more, and the names of the fields take the rest.
             let body_max = if method.streams_requests { STREAM_BODY_MAX } else { 2 * message_max };
-            let json = body.read(body_max, body_until).await?;
+            let json = body.read(body_max, body_deadline).await?;
             let body = convert(json.len(), move || request::to_grpc(method, &json)).await;
             let body = body.map_err(|status| without_password(method, status))?;
             if body.len() > PREFIX_BYTES + message_max {
@@ -101,7 +104,7 @@ impl Backend {
             }
             self.call(method, call.map(|()| body), routes, budget, deadline).await
         };
-        match before(deadline, Box::pin(serving)).await {
+        match with_deadline(deadline, Box::pin(serving)).await {
             Ok(body) => respond(StatusCode::OK, body),
             Err(status) if method.streams_responses => {
                 respond(http_status(status.code()), whole(error_line(&status)))
@@ -136,9 +139,9 @@ impl Backend {
         let rest = stream::unfold(is_open.then_some(lines), move |lines| async move {
             let mut lines = lines?;
             let is_inside_line = lines.is_inside_line();
-            match before(deadline, lines.next_chunk()).await {
+            match with_deadline(deadline, lines.next_chunk()).await {
                 Ok(chunk) => Some((Ok(chunk?), Some(lines))),
-                // The body breaks off, so that the client does not take the part for a line.
+                // Abort the body, so that the client does not take a partial line for a whole one.
                 Err(status) if is_inside_line => Some((Err(status), None)),
                 Err(status) => Some((Ok(error_line(&status).into()), None)),
             }
@@ -174,13 +177,14 @@ async fn admit(
     }
     let method = &SCHEMA.methods[SCHEMA.position(path).ok_or_else(unknown)?];
     let mut call = Request::new(());
-    (*call.method_mut(), *call.uri_mut()) = (Method::POST, Uri::from_static(path));
+    *call.method_mut() = Method::POST;
+    *call.uri_mut() = Uri::from_static(path);
     *call.headers_mut() = metadata;
     handler.describe(call.extensions_mut());
     Ok((method, call))
 }
 
-/// The parser's error can repeat a value.
+/// Replaces the parser's error for a request with a password, because the error can quote a value.
 fn without_password(method: &MethodType, status: Status) -> Status {
     if !method.request.fields().iter().any(|field| field.name == "password") {
         return status;
@@ -206,7 +210,7 @@ fn metadata(headers: &HeaderMap) -> HeaderMap {
 }
 
 /// Fails at the caller's deadline.
-async fn before<T>(
+async fn with_deadline<T>(
     deadline: Option<Instant>,
     work: impl Future<Output = Result<T, Status>>,
 ) -> Result<T, Status> {
@@ -238,7 +242,7 @@ async fn convert<R: Send + 'static>(
 fn object(kind: MessageType, message: Bytes) -> Result<Body, Status> {
     let mut writer = JsonWriter::new("", kind, message.len());
     if message.len() <= SHORT_BYTES {
-        return Ok(whole(keeping(writer.convert(message.clone())?, message)));
+        return Ok(whole(with_reservation(writer.convert(message.clone())?, message)));
     }
     let parts = stream::try_unfold((writer, message.clone()), async |(mut writer, mut rest)| {
         if writer.is_done() {
@@ -247,11 +251,12 @@ fn object(kind: MessageType, message: Bytes) -> Result<Body, Status> {
         let part = rest.split_to(rest.len().min(PART_BYTES));
         convert(PART_BYTES, move || Ok(Some((writer.convert(part)?, (writer, rest))))).await
     });
-    Ok(in_parts(parts.and_then(move |part| ready(Ok(keeping(part, message.clone()))))))
+    Ok(in_parts(parts.and_then(move |part| ready(Ok(with_reservation(part, message.clone()))))))
 }
 
-/// Returns a text that keeps its message, and so the reservation of the message, until the text is sent.
-fn keeping(text: String, message: Bytes) -> Bytes {
+/// Ties `message` to its JSON text, so that the message's memory stays reserved until the text is
+/// sent.
+fn with_reservation(text: String, message: Bytes) -> Bytes {
     struct Converted {
         text: String,
         _message: Bytes,
@@ -281,14 +286,16 @@ fn respond(status: StatusCode, body: Body) -> Response<Body> {
 
 /// The response for a failed call. Depending on its version, etcd has the text in `error` or only in `message`.
 pub fn json_error(status: &Status) -> Response<Body> {
-    let (code, text) = (status.code(), status.message());
+    let code = status.code();
+    let text = status.message();
     let error = json!({ "error": text, "code": i32::from(code), "message": text });
     respond(http_status(code), whole(error.to_string()))
 }
 
 /// The last line of a failed stream.
 fn error_line(status: &Status) -> String {
-    let (code, http) = (i32::from(status.code()), http_status(status.code()));
+    let code = i32::from(status.code());
+    let http = http_status(status.code());
     let error = json!({ "error": {
         "code": code,
         "grpc_code": code,

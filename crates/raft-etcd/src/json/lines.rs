@@ -45,7 +45,9 @@ impl Lines {
             Ok((reservation.hold(text.into()), writer))
         })
         .await?;
-        self.unfinished = Some(writer).filter(|writer| !writer.is_done());
+        if !writer.is_done() {
+            self.unfinished = Some(writer);
+        }
         Ok(Some(chunk))
     }
 }

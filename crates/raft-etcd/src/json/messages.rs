@@ -19,7 +19,7 @@ pub(super) const PREFIX_BYTES: usize = 5;
 /// The memory for a message of a stream and its line of JSON, as a multiple of the message.
 const LINE_FACTOR: usize = 4;
 
-/// Before a line that needs more memory, the node measures how much it has.
+/// If a line needs more memory than this, the node first measures its free memory.
 const LARGE_LINE_BYTES: usize = 2 << 20;
 
 /// The unread part of a response. Each message keeps its memory reserved until it is dropped.
@@ -55,8 +55,9 @@ impl Messages {
         Ok(message)
     }
 
-    /// Returns the whole rest of a message of a stream, as soon as the budget allows. Returns only a part if the node
-    /// lacks the memory for the rest, or `is_begun`. The reservation also covers the text for these bytes.
+    /// Returns the `rest` bytes that remain of a stream's message, as soon as the budget allows.
+    /// Returns at most `PART_BYTES` if the node lacks the memory for all, or if earlier parts of
+    /// the message were returned (`is_begun`). The reservation also covers the JSON text.
     pub(super) async fn part(
         &mut self,
         rest: usize,
@@ -67,7 +68,8 @@ impl Messages {
             // A line that exceeds the budget gets all of it.
             let reservation = self.budget.take(bytes).await;
             if bytes <= LARGE_LINE_BYTES || bytes as u64 <= self.backend.node().free_memory() {
-                // A part of a chunk would count against the limits of the service during the conversion.
+                // Copy, because a slice would keep the chunk alive during the conversion, and the
+                // chunk counts against the limits of the service.
                 return Ok((self.copy(rest).await?, reservation));
             }
         }
@@ -121,7 +123,10 @@ impl Messages {
 }
 
 fn check_status(headers: &HeaderMap) -> Result<(), Status> {
-    Status::from_header_map(headers).filter(|status| status.code() != Code::Ok).map_or(Ok(()), Err)
+    match Status::from_header_map(headers) {
+        Some(status) if status.code() != Code::Ok => Err(status),
+        _ => Ok(()),
+    }
 }
 
 fn cut_short() -> Status {

@@ -29,7 +29,8 @@ pub(super) fn to_grpc(method: &MethodType, json: &[u8]) -> Result<Bytes, Status>
     let invalid = |error| Status::invalid_argument(format!("the request is not valid: {error}"));
     let mut body = BytesMut::new();
     let mut add = |json| {
-        let (mut parser, mut message) = (serde_json::Deserializer::from_slice(json), Vec::new());
+        let mut parser = serde_json::Deserializer::from_slice(json);
+        let mut message = Vec::new();
         parser.deserialize_any(ObjectSeed { message: method.request, out: &mut message })?;
         parser.end()?;
         raft_rpc::put_with(message.len(), &mut body, |out| out.extend_from_slice(&message));
@@ -101,11 +102,12 @@ impl<'de> Visitor<'de> for ObjectSeed<'_> {
             if !map.next_value_seed(ValueSeed { field, place, out: self.out })? {
                 continue;
             }
-            let is_rival = |other: &&&Field| {
+            let conflicts = |other: &&&Field| {
                 other.tag == field.tag || (field.oneof.is_some() && other.oneof == field.oneof)
             };
-            if let Some(other) = given.iter().find(is_rival) {
-                let (name, other) = (&field.name, &other.name);
+            if let Some(other) = given.iter().find(conflicts) {
+                let name = &field.name;
+                let other = &other.name;
                 return Err(Error::custom(format_args!("`{name}` cannot follow `{other}`")));
             }
             given.push(field);
@@ -241,7 +243,8 @@ impl<'de> Visitor<'de> for ValueSeed<'_> {
         if self.place != Place::List {
             return Err(self.refuse());
         }
-        let (field, place) = (self.field, Place::Element);
+        let field = self.field;
+        let place = Place::Element;
         while list.next_element_seed(ValueSeed { field, place, out: self.out })?.is_some() {}
         Ok(true)
     }

@@ -12,12 +12,12 @@ use tonic::Status;
 
 use crate::schema::{Field, FieldKind, MessageType};
 
-/// The part of a message that is not converted yet.
+/// Converts one message, whose bytes may arrive in parts.
 #[derive(Debug)]
 pub(super) struct JsonWriter {
     /// The objects that are begun, from the outside to the inside.
     open: Vec<OpenObject>,
-    /// The bytes that have arrived.
+    /// The bytes that have arrived, and are not converted yet.
     input: Bytes,
     /// The number of bytes that have yet to arrive.
     missing: usize,
@@ -64,7 +64,7 @@ impl JsonWriter {
         if self.missing == 0 && !self.is_done() {
             return Err(Status::internal("the response cannot be written as JSON"));
         }
-        // The rest must not keep the memory of all bytes.
+        // Copy the few remaining bytes, so that the buffer of the whole part is freed.
         self.input = Bytes::copy_from_slice(&self.input);
         Ok(std::mem::take(&mut self.text))
     }
@@ -74,12 +74,14 @@ impl JsonWriter {
         if self.value_left > 0 {
             return self.continue_value();
         }
-        let (object, text) = (self.open.last_mut()?, &mut self.text);
+        let object = self.open.last_mut()?;
+        let text = &mut self.text;
         if self.input.len() + self.missing == object.followed_by {
             text.push_str(if object.last.is_some_and(|it| it.is_repeated) { "]}" } else { "}" });
             self.open.pop();
             return Some(());
         }
+
         let mut rest = &self.input[..];
         let (tag, wire_type) = decode_key(&mut rest).ok()?;
         let field = object.message.fields().iter().find(|field| field.tag == tag)?;
@@ -95,6 +97,7 @@ impl JsonWriter {
             FieldKind::String => rest.split_off(..length)?,
             _ => &[],
         };
+
         if number != 0 || field.is_repeated || matches!(field.kind, FieldKind::Message(_)) {
             object.begin(field, text);
             match &field.kind {
@@ -127,7 +130,11 @@ impl JsonWriter {
         STANDARD.encode_string(&self.input[..count], &mut self.text);
         self.input.advance(count);
         self.value_left -= count;
-        (self.value_left == 0).then(|| self.text.push('"'))
+        if self.value_left > 0 {
+            return None;
+        }
+        self.text.push('"');
+        Some(())
     }
 }
 
@@ -135,7 +142,10 @@ impl OpenObject {
     /// Writes the text between the previous value and a value of this field.
     fn begin(&mut self, field: &'static Field, text: &mut String) {
         let separator = match self.last.replace(field) {
-            Some(last) if last.is_repeated && last.tag == field.tag => return text.push(','),
+            Some(last) if last.is_repeated && last.tag == field.tag => {
+                text.push(',');
+                return;
+            }
             Some(last) if last.is_repeated => "],\"",
             Some(_) => ",\"",
             None => "\"",
