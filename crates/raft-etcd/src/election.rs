@@ -18,7 +18,7 @@ use tonic::{Request, Response, Status};
 
 use crate::caller::Caller;
 use crate::errors::CallError;
-use crate::lock::{Acquired, LockService, read_patiently, write_txn};
+use crate::lock::{Acquired, LockService, read_with_retries, write_txn};
 use crate::responses::{ResponseSender, Responses};
 use crate::watch::{SubscriptionEnd, Watches};
 use crate::{Backend, Freshness, NodeError};
@@ -62,7 +62,7 @@ impl Election for LockService {
         request: Request<LeaderRequest>,
     ) -> Result<Response<LeaderResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let holder = Holder::new(&caller, &request.get_ref().name)?;
+        let holder = HolderQuery::new(&caller, &request.get_ref().name)?;
         let read = move |store: &Store, budget| holder.read(store, budget);
         let mut found = self.backend.read(Freshness::Linearizable, caller.deadline, read).await?;
         let kv = found.kvs.pop().ok_or_else(|| Status::unknown("election: no leader"))?;
@@ -75,8 +75,9 @@ impl Election for LockService {
         request: Request<LeaderRequest>,
     ) -> Result<Response<Self::ObserveStream>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let holder = Holder::new(&caller, &request.get_ref().name)?;
-        let (backend, watches) = (self.backend.clone(), self.watches.clone());
+        let holder = HolderQuery::new(&caller, &request.get_ref().name)?;
+        let backend = self.backend.clone();
+        let watches = self.watches.clone();
         let memory = backend.take_stream_memory(0)?;
         let observed = holder.clone();
         let suffice = move |rights: &Rights| observed.check(rights).is_ok();
@@ -103,9 +104,10 @@ impl Election for LockService {
 struct Observer {
     backend: Backend,
     watches: Watches,
-    holder: Holder,
+    holder: HolderQuery,
     responses: ResponseSender<LeaderResponse>,
-    /// Twice the largest response so far: one can wait, and tonic keeps its buffer for the encoding.
+    /// Reserves twice the largest response so far: one response can wait in the queue, and tonic
+    /// keeps the buffer in which it encodes responses.
     memory: OwnedSemaphorePermit,
     /// The key and the mod revision of the last response.
     last: Option<(Bytes, i64)>,
@@ -116,7 +118,7 @@ impl Observer {
         loop {
             let holder = self.holder.clone();
             let read = move |store: &Store, budget| holder.read(store, budget);
-            let mut found = read_patiently(&self.backend, read).await?;
+            let mut found = read_with_retries(&self.backend, read).await?;
             let revision = found.header.map_or(0, |header| header.revision);
             let (key, range_end) = match found.kvs.pop() {
                 Some(leader) => {
@@ -140,7 +142,8 @@ impl Observer {
     /// Sends the values of the first key that has an event, until that key is deleted or the history is
     /// compacted. In an election without candidates, this key is the next leader.
     async fn follow(&mut self, request: WatchCreateRequest) -> Result<(), Status> {
-        let (mut subscription, mut leader) = (self.watches.subscribe(request)?, None);
+        let mut subscription = self.watches.subscribe(request)?;
+        let mut leader = None;
         loop {
             let events = match subscription.next().await {
                 Ok(events) => events,
@@ -148,7 +151,8 @@ impl Observer {
                 Err(SubscriptionEnd::Failed(status)) => return Err(status),
             };
             for event in events {
-                let (kind, kv) = (event.r#type(), event.kv.unwrap_or_default());
+                let kind = event.r#type();
+                let kv = event.kv.unwrap_or_default();
                 if *leader.get_or_insert_with(|| kv.key.clone()) != kv.key {
                     continue;
                 }
@@ -161,13 +165,14 @@ impl Observer {
     }
 
     async fn send(&mut self, revision: i64, kv: KeyValue) -> Result<(), Status> {
-        // The event may follow a revocation that has not ended the stream yet.
+        // The client may have lost its rights before this event, although the stream is still open.
         let rights = self.backend.auth().rights(&self.holder.identity);
         rights.and_then(|rights| self.holder.check(&rights)).or(Err(NodeError::RightsLost))?;
         let version = Some((Bytes::copy_from_slice(&kv.key), kv.mod_revision));
-        if std::mem::replace(&mut self.last, version) == self.last {
+        if self.last == version {
             return Ok(());
         }
+        self.last = version;
         let missing = (2 * kv.encoded_len()).saturating_sub(self.memory.num_permits());
         if missing > 0 {
             self.memory.merge(self.backend.take_stream_memory(missing)?);
@@ -179,18 +184,19 @@ impl Observer {
 
 /// A client's read of the leader of an election.
 #[derive(Clone)]
-struct Holder {
+struct HolderQuery {
     identity: Identity,
     range: RangeRequest,
 }
 
-impl Holder {
+impl HolderQuery {
     fn new(caller: &Caller, name: &[u8]) -> Result<Self, CallError> {
         if name.len() > KEY_BYTES_MAX {
             return Err(StoreError::KeyTooLong.into());
         }
         let holder = Self { identity: caller.client.identity.clone(), range: locks::holder(name) };
-        // These rights need no store, so the call itself fails instead of its stream.
+        // Rights from the cluster file can be checked without the store, so the call fails before
+        // its stream opens.
         if let Identity::Listed(rights) = &caller.client.identity {
             holder.check(rights)?;
         }

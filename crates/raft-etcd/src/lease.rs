@@ -37,7 +37,7 @@ const RENEWALS_MAX: usize = 4096;
 const PAUSE_MIN: Duration = Duration::from_millis(2);
 const PAUSE_MAX: Duration = Duration::from_millis(50);
 
-/// More than a key or a lease in a list needs, besides the bytes of the key.
+/// An upper bound for the memory of a key or a lease in a list, besides the bytes of the key.
 const ITEM_OVERHEAD: u64 = 48;
 
 /// The service.
@@ -59,24 +59,25 @@ impl LeaseService {
         requests: Streaming<LeaseKeepAliveRequest>,
         responses: ResponseSender<LeaseKeepAliveResponse>,
     ) -> Result<(), Status> {
-        // A renewal begins only if its response has a place, so it never waits for the client.
-        let placed = requests.then(|request| {
+        // A renewal first reserves a slot for its response, so a renewal in progress never waits
+        // for the client to read.
+        let with_slots = requests.then(|request| {
             self.backend.tokens().prolong(client.token.as_ref());
             let responses = responses.clone();
             async move { (request, responses.reserve_owned().await) }
         });
-        let renewals = placed.map(|(request, place)| {
+        let renewals = with_slots.map(|(request, slot)| {
             let service = &self;
             let identity = client.identity_in(&self.backend.auth());
             async move {
-                let place = place.or(Err(NodeError::Stopped))?;
-                Ok::<_, Status>((place, service.renew(identity, request?.id).await?))
+                let slot = slot.or(Err(NodeError::Stopped))?;
+                Ok::<_, Status>((slot, service.renew(identity, request?.id).await?))
             }
         });
         let mut renewals = pin!(renewals.buffered(STREAM_RENEWALS_MAX));
         while let Some(renewed) = renewals.next().await {
-            let (place, response) = renewed?;
-            place.send(Ok(response));
+            let (slot, response) = renewed?;
+            slot.send(Ok(response));
         }
         Ok(())
     }
@@ -87,24 +88,23 @@ impl LeaseService {
         id: i64,
     ) -> Result<LeaseKeepAliveResponse, CallError> {
         let _permit = self.renewals.acquire().await.expect("the semaphore is never closed");
-        let (backend, deadline) = (&self.backend, Instant::now() + TIME_LIMIT);
+        let backend = &self.backend;
+        let deadline = Instant::now() + TIME_LIMIT;
         let request = request::Request::Renew(LeaseKeepAliveRequest { id });
-        let mut response = match despite_overload(deadline, || {
-            backend.write(identity, &request, deadline)
-        })
-        .await
-        {
-            Ok(request::Response::Renew(response)) => response,
-            Ok(_) => return Err(UNEXPECTED),
-            Err(CallError::Store(StoreError::LeaseNotFound)) => {
-                let revision =
-                    backend.inspect(Freshness::Serializable, deadline, Store::revision).await?;
-                LeaseKeepAliveResponse { header: Some(backend.header(revision)), id, ttl: 0 }
-            }
-            // Only a stream with `hasleader` ends with "no leader".
-            Err(CallError::Node(NodeError::NoLeader)) => return Err(NodeError::TimedOut.into()),
-            Err(error) => return Err(error),
-        };
+        let mut response =
+            match retry_on_overload(deadline, || backend.write(identity, &request, deadline)).await
+            {
+                Ok(request::Response::Renew(response)) => response,
+                Ok(_) => return Err(UNEXPECTED),
+                Err(CallError::Store(StoreError::LeaseNotFound)) => {
+                    let revision =
+                        backend.inspect(Freshness::Serializable, deadline, Store::revision).await?;
+                    LeaseKeepAliveResponse { header: Some(backend.header(revision)), id, ttl: 0 }
+                }
+                // Only a stream with `hasleader` ends with "no leader".
+                Err(CallError::Node(NodeError::NoLeader)) => return Err(NodeError::TimedOut.into()),
+                Err(error) => return Err(error),
+            };
         backend.fill(&mut response.header);
         Ok(response)
     }
@@ -115,7 +115,7 @@ pub(crate) const UNEXPECTED: CallError = CallError::Node(NodeError::TimedOut);
 
 /// Repeats a write that is refused for overload. This is for writes whose failure harms a client that
 /// did not cause the load.
-pub(crate) async fn despite_overload<T, F: Future<Output = Result<T, CallError>>>(
+pub(crate) async fn retry_on_overload<T, F: Future<Output = Result<T, CallError>>>(
     deadline: Instant,
     mut write: impl FnMut() -> F,
 ) -> Result<T, CallError> {
@@ -199,23 +199,27 @@ impl Lease for LeaseService {
         request: Request<LeaseTimeToLiveRequest>,
     ) -> Result<Response<LeaseTimeToLiveResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let (LeaseTimeToLiveRequest { id, keys }, identity) =
-            (request.into_inner(), caller.client.identity);
+        let LeaseTimeToLiveRequest { id, keys: wants_keys } = request.into_inner();
+        let identity = caller.client.identity;
         let read = move |store: &Store, budget| {
             store.rights(&identity)?;
-            let keys = if keys { readable_keys(store, id, &identity, budget)? } else { Vec::new() };
+            let keys =
+                if wants_keys { readable_keys(store, id, &identity, budget)? } else { Vec::new() };
             Ok((store.revision(), store.lease(id), keys))
         };
         let (revision, lease, keys) =
             self.backend.read(Freshness::Linearizable, caller.deadline, read).await?;
         let header = Some(self.backend.header(revision));
         let mut response = LeaseTimeToLiveResponse { header, id, ttl: -1, ..Default::default() };
-        // The timer of a node that has started or caught up since the last renewal is too long.
+        // Ask the leader: this node's timer is too long if the node has started or caught up since
+        // the last renewal.
         if let Some(lease) = lease
             && let query = (LeaderQuery { lease: id })
             && let Some(ttl) = self.backend.ask_leader(query, caller.deadline).await?.lease_seconds
         {
-            (response.ttl, response.granted_ttl, response.keys) = (ttl, lease.ttl, keys);
+            response.ttl = ttl;
+            response.granted_ttl = lease.ttl;
+            response.keys = keys;
         }
         Ok(Response::new(response))
     }
@@ -254,15 +258,19 @@ fn readable_keys(
     let readable =
         store.lease_keys(id).filter(|it| rights.allows(KeyRange::new(it, &[]), KeyUse::Read));
     let readable: Vec<&[u8]> = readable.collect();
-    // One block returns to the system at once, unlike many small ones.
+    // The allocator returns one large block to the system at once, unlike many small blocks.
     let mut all = Bytes::from(readable.concat());
     Ok(readable.iter().map(|key| all.split_to(key.len())).collect())
 }
 
 fn spend(budget: &mut ReadBudget, items: usize, bytes: usize) -> Result<(), StoreError> {
-    let (items, bytes) = (items as u64, items as u64 * ITEM_OVERHEAD + bytes as u64);
-    let left = budget.steps.checked_sub(items).zip(budget.bytes.checked_sub(bytes));
-    (budget.steps, budget.bytes) = left.ok_or(StoreError::ReadsTooMuch)?;
+    let items = items as u64;
+    let bytes = items * ITEM_OVERHEAD + bytes as u64;
+    if budget.steps < items || budget.bytes < bytes {
+        return Err(StoreError::ReadsTooMuch);
+    }
+    budget.steps -= items;
+    budget.bytes -= bytes;
     Ok(())
 }
 

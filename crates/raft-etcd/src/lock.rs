@@ -39,11 +39,11 @@ const WAITER_BYTES: usize = 32 << 10;
 /// The pause before a waiting call repeats a read or a write.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// The time for a read or a write of a waiting call. It is longer than any outage that the call
-/// should outlast, because a write that the node gives up can still create the key.
-const PATIENCE: Duration = Duration::from_hours(24);
+/// The timeout for a read or a write of a waiting call. It is longer than any outage that the call
+/// should outlast, because a write that has timed out can still create the key.
+const WAITER_TIMEOUT: Duration = Duration::from_hours(24);
 
-/// The service `Lock`. The service `Election` is another view of it.
+/// Implements the services `Lock` and `Election`.
 #[derive(Clone, Debug)]
 pub(crate) struct LockService {
     pub(crate) backend: Backend,
@@ -80,7 +80,7 @@ impl LockService {
         request: LockRequest,
         value: Bytes,
     ) -> Result<Acquired, Status> {
-        // The store refuses a longer name, and no budget would count its copies.
+        // Cut a name that the store will refuse anyway, because no budget counts the copies below.
         let name = &request.name[..request.name.len().min(KEY_BYTES_MAX)];
         let enqueuing = request::Request::Txn(locks::enqueue(name, request.lease.max(1), None));
         let suffice = |rights: &Rights| rights.allows_request(&enqueuing);
@@ -107,10 +107,12 @@ impl LockService {
             0 => self.new_lease(identity, &request.name).await?,
             lease => lease,
         };
-        // A call can end at once only until its first write. So an outage collects no cancelled calls.
+        // Wait for a leader here, where a cancelled call still ends at once. After its first write,
+        // the call's task must stay to remove the key, and such tasks would pile up in an outage.
         if self.backend.view().leader.is_err() {
-            read_patiently(&self.backend, |_, _| Ok(())).await?;
+            read_with_retries(&self.backend, |_, _| Ok(())).await?;
         }
+
         let waiter = Waiter {
             backend: self.backend.clone(),
             watches: self.watches.clone(),
@@ -136,14 +138,15 @@ impl LockService {
     /// Grants the lease for a call without one.
     async fn new_lease(&self, identity: &Identity, name: &[u8]) -> Result<i64, CallError> {
         // A call that will be refused must leave no lease behind.
-        let refusable = request::Request::Txn(locks::enqueue(name, 1, None));
-        refusable.check(request::OPERATIONS_MAX)?;
-        let auth = read_patiently(&self.backend, |store, _| Ok(Arc::clone(store.auth()))).await?;
-        if !auth.rights(identity)?.allows_request(&refusable) {
+        let enqueuing = request::Request::Txn(locks::enqueue(name, 1, None));
+        enqueuing.check(request::OPERATIONS_MAX)?;
+        let auth =
+            read_with_retries(&self.backend, |store, _| Ok(Arc::clone(store.auth()))).await?;
+        if !auth.rights(identity)?.allows_request(&enqueuing) {
             return Err(StoreError::PermissionDenied.into());
         }
         let request = LeaseGrantRequest { ttl: DEFAULT_TTL, id: 0 };
-        Ok(grant(&self.backend, identity, request, Instant::now() + PATIENCE).await?.id)
+        Ok(grant(&self.backend, identity, request, Instant::now() + WAITER_TIMEOUT).await?.id)
     }
 }
 
@@ -164,12 +167,12 @@ pub(crate) async fn write_txn(
 }
 
 /// Repeats a linearizable read until it succeeds, so that a waiting call outlasts elections and load.
-pub(crate) async fn read_patiently<R: Send + 'static>(
+pub(crate) async fn read_with_retries<R: Send + 'static>(
     backend: &Backend,
     read: impl Fn(&Store, ReadBudget) -> Result<R, StoreError> + Clone + Send + 'static,
 ) -> Result<R, CallError> {
     loop {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + WAITER_TIMEOUT;
         match backend.read(Freshness::Linearizable, deadline, read.clone()).await {
             Err(CallError::Node(error)) if error.is_temporary() => (),
             ended => return ended,

@@ -33,7 +33,7 @@ use crate::{Backend, NodeError, Settings};
 /// How long the watchers may use the driver's thread at a time.
 const SLICE: Duration = Duration::from_millis(1);
 
-/// The pause after the node has refused to show its store.
+/// The pause before a failed inspection of the store is repeated.
 const PAUSE: Duration = Duration::from_millis(5);
 
 /// The limit of the unsent responses on a node with much memory. It keeps each response within what gRPC
@@ -117,23 +117,25 @@ impl Watches {
         Ok(Subscription(stream))
     }
 
-    /// Drives the watchers until the node stops. Without watchers, a write costs this task nothing.
+    /// Drives the watchers until the node stops. Without watchers, writes do not wake this task.
     pub(crate) async fn run(self) {
-        let (backend, start) = (&self.0.backend, Instant::now());
-        let (mut ticks, mut ticked) = (interval_at(backend.lease_clock().next_tick(), TICK), start);
+        let backend = &self.0.backend;
+        let start = Instant::now();
+        let mut ticks = interval_at(backend.lease_clock().next_tick(), TICK);
+        let mut last_tick = start;
         ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
         let mut applied: Option<watch::Receiver<u64>> = None;
         loop {
-            if ticked.elapsed() >= TICK / 2 {
-                ticked = Instant::now();
-                self.tick(ticked - start);
+            if last_tick.elapsed() >= TICK / 2 {
+                last_tick = Instant::now();
+                self.tick(last_tick - start);
             }
             if self.state().needs_store() {
                 applied.get_or_insert_with(|| backend.node().applied()).mark_unchanged();
                 let watches = self.clone();
                 match backend.peek(move |store| watches.advance(store)).await {
-                    Ok(false) => (),
-                    Ok(true) => continue,
+                    Ok(has_work) if has_work => continue,
+                    Ok(_) => (),
                     Err(NodeError::Stopped) => return,
                     Err(_busy) => {
                         sleep(PAUSE).await;
@@ -141,7 +143,10 @@ impl Watches {
                     }
                 }
             }
-            applied.take_if(|_| !self.state().needs_store());
+
+            if applied.is_some() && !self.state().needs_store() {
+                applied = None;
+            }
             let has_streams = self.state().watchers.streams() > 0;
             let changed = OptionFuture::from(applied.as_mut().map(watch::Receiver::changed));
             tokio::select! {
@@ -157,7 +162,8 @@ impl Watches {
 
     /// Works for one slice of time. Returns whether work remains.
     fn advance(&self, store: &Store) -> bool {
-        let (mut state, start) = (self.state(), std::time::Instant::now());
+        let mut state = self.state();
+        let start = std::time::Instant::now();
         let mut has_work = true;
         while has_work && start.elapsed() < SLICE {
             has_work = state.watchers.advance(store, WORK);
@@ -263,15 +269,16 @@ impl Subscription {
             loop {
                 let response = ready!(watches.change(|state| state.poll_response(*id, context)));
                 let response = response.map_err(SubscriptionEnd::Failed)?.decode();
-                return Poll::Ready(if response.compact_revision > 0 {
-                    Err(SubscriptionEnd::Compacted)
-                } else if response.canceled {
-                    Err(SubscriptionEnd::Failed(Status::resource_exhausted(response.cancel_reason)))
-                } else if response.events.is_empty() {
-                    continue;
-                } else {
-                    Ok(response.events)
-                });
+                if response.compact_revision > 0 {
+                    return Poll::Ready(Err(SubscriptionEnd::Compacted));
+                }
+                if response.canceled {
+                    let status = Status::resource_exhausted(response.cancel_reason);
+                    return Poll::Ready(Err(SubscriptionEnd::Failed(status)));
+                }
+                if !response.events.is_empty() {
+                    return Poll::Ready(Ok(response.events));
+                }
             }
         })
         .await

@@ -9,7 +9,7 @@ use raft_kv::{Lease, Store};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
-use super::{PAUSE_MIN, despite_overload};
+use super::{PAUSE_MIN, retry_on_overload};
 use crate::{Backend, NodeError};
 
 /// The clock of this node, with the origin of its time.
@@ -31,7 +31,7 @@ impl SharedClock {
         self.origin + elapsed + TICK - since_tick
     }
 
-    /// The whole seconds that a lease has left. As in etcd, they are fewer than its TTL from the start.
+    /// The whole seconds that a lease has left. As in etcd, even a new lease has less than its TTL.
     pub(crate) fn remaining_seconds(&self, lease: Lease) -> i64 {
         let remaining = self.clock.lock().remaining(self.origin.elapsed(), lease);
         let seconds = remaining.saturating_sub(Duration::from_nanos(1)).as_secs();
@@ -39,7 +39,7 @@ impl SharedClock {
     }
 }
 
-/// Runs until the node stops. The task follows a timer and not the log, so it costs a write nothing.
+/// Runs until the node stops. A timer wakes the task, and not the log, so writes do no extra work.
 pub(crate) async fn run(backend: Backend) {
     let mut proposals = JoinSet::new();
     loop {
@@ -49,8 +49,9 @@ pub(crate) async fn run(backend: Backend) {
         let view = backend.view();
         let leads = view.leader == Ok(backend.settings().member_id);
         let room = if leads { EXPIRIES_MAX - proposals.len() } else { 0 };
-        let (shared, term) = (backend.clone(), view.leader.ok().map(|_| view.term));
-        // The time must be later than the state of the store, so the inspection itself reads it.
+        let shared = backend.clone();
+        let term = view.leader.ok().map(|_| view.term);
+        // Read the time inside the inspection, so that it is later than all applied renewals.
         let tick = move |store: &Store| {
             let SharedClock { clock, origin } = shared.lease_clock();
             clock.lock().tick(origin.elapsed(), store, term, room)
@@ -72,8 +73,8 @@ pub(crate) async fn run(backend: Backend) {
 
 /// The outcome does not matter, because the clock repeats an expiry until the lease has ended.
 async fn propose(backend: Backend, expiry: Revoke) {
-    let (command, deadline) =
-        (backend.own_command(&Request::Revoke(expiry)), Instant::now() + RETRY);
+    let command = backend.own_command(&Request::Revoke(expiry));
+    let deadline = Instant::now() + RETRY;
     let attempt = || async { Ok(backend.node().propose(command.clone()).await?) };
-    despite_overload(deadline, attempt).await.unwrap_or_default();
+    retry_on_overload(deadline, attempt).await.unwrap_or_default();
 }

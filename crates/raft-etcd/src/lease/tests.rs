@@ -94,7 +94,8 @@ async fn unread_keep_alive_stream_finishes_its_renewals_and_begins_no_more() {
 
 #[tokio::test]
 async fn lease_expires_after_its_ttl_although_proposals_fail() {
-    let (fixture, start) = (Fixture::start(), Instant::now());
+    let fixture = Fixture::start();
+    let start = Instant::now();
     fixture.lease_with(1, 1, &["key"]);
     fixture.node.refusals.lock().extend([NodeError::Overloaded, NodeError::TimedOut]);
     fixture.until_store(|store| store.lease(1).is_none() && store.is_empty()).await;
@@ -129,7 +130,8 @@ async fn restricted_client_learns_and_deletes_only_its_own_keys() {
 async fn reader_grants_renews_and_revokes_nothing() {
     let fixture = Fixture::start();
     fixture.lease_with(1, 60, &[]);
-    let (before, reader) = (fixture.node.store(), || Rights::limited(&[""], &[""; 0]));
+    let before = fixture.node.store();
+    let reader = || Rights::limited(&[""], &[""; 0]);
     let grant = fixture.request_as(reader(), LeaseGrantRequest { ttl: 9, id: 0 });
     let revoke = fixture.request_as(reader(), LeaseRevokeRequest { id: 1 });
     let errors = [

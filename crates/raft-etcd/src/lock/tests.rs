@@ -27,7 +27,8 @@ fn job(lease: i64) -> LockRequest {
 
 /// Begins a call. Dropping the result cancels it.
 async fn begun(fixture: &Fixture, lease: i64) -> Call {
-    let (mut client, mut call) = (LockClient::new(fixture.routes.clone()), Call::new());
+    let mut client = LockClient::new(fixture.routes.clone());
+    let mut call = Call::new();
     let request = fixture.request(job(lease));
     call.spawn(async move { client.lock(request).await });
     settle().await;
@@ -47,7 +48,7 @@ async fn ended(mut call: Call) -> Result<LockResponse, Status> {
     ended.unwrap().unwrap().unwrap().map(Response::into_inner)
 }
 
-/// A waiting call has two watchers.
+/// Waits until the node has this number of watchers. Each waiting call has two.
 async fn until_watchers(fixture: &Fixture, count: u64) {
     let reached = async {
         while fixture.backend.watchers().load(std::sync::atomic::Ordering::Relaxed) != count {
@@ -65,7 +66,8 @@ fn revoke(fixture: &Fixture, id: i64) {
 async fn waiter_whose_lease_ends_gets_an_error_and_the_next_one_still_waits() {
     let fixture = with_leases(Fixture::start());
     let held = ended(enqueued(&fixture, 1).await).await.unwrap();
-    let (second, third) = (enqueued(&fixture, 2).await, enqueued(&fixture, 3).await);
+    let second = enqueued(&fixture, 2).await;
+    let third = enqueued(&fixture, 3).await;
     revoke(&fixture, 2);
     assert_eq!(ended(second).await.unwrap_err().message(), "mutex: session is expired");
     let unlock = fixture.request(UnlockRequest { key: held.key });
@@ -161,7 +163,9 @@ async fn restricted_client_reaches_no_foreign_lock_or_election() {
     }
     let fixture = &with_leases(Fixture::start());
     let key = ended(enqueued(fixture, 1).await).await.unwrap().key;
-    let (before, name, value) = (fixture.node.store(), Bytes::from("job"), Bytes::new());
+    let before = fixture.node.store();
+    let name = Bytes::from("job");
+    let value = Bytes::new();
     let leader = Some(LeaderKey { name: name.clone(), key: key.clone(), rev: 2, lease: 1 });
     let mut locks = LockClient::new(fixture.routes.clone());
     let mut elections = ElectionClient::new(fixture.routes.clone());

@@ -25,7 +25,7 @@ use tokio::sync::{OwnedSemaphorePermit, oneshot};
 use tokio::time::{Instant, sleep};
 use tonic::Status;
 
-use super::{Acquired, PATIENCE, PAUSE, read_patiently, write_txn};
+use super::{Acquired, PAUSE, WAITER_TIMEOUT, read_with_retries, write_txn};
 use crate::errors::CallError;
 use crate::lease::UNEXPECTED;
 use crate::watch::{Subscription, SubscriptionEnd, Watches};
@@ -56,9 +56,9 @@ struct Place {
     is_creator: bool,
 }
 
-/// How the wait in a place has ended.
-enum Turn {
-    /// The header belongs to the request that has shown it.
+/// How the wait for the lock has ended.
+enum WaitOutcome {
+    /// The call holds the lock. The header is from the response that proved it.
     Holds(Option<ResponseHeader>),
     /// The key is gone. It existed at this revision.
     Lost(i64),
@@ -73,28 +73,33 @@ impl Grant {
 }
 
 impl Waiter {
-    /// The call has failed as soon as it drops the receiver of `reply`.
+    /// Waits for the lock, and sends the result to `reply`. If the call drops the receiver, the
+    /// call counts as failed.
     pub(super) async fn run(self, mut reply: oneshot::Sender<Result<Grant, Status>>) {
         // A cancellation must not interrupt this write, because the key might then appear later.
         let mut enqueued = self.enqueue().await.map_err(Status::from);
         loop {
             let place = match enqueued {
                 Ok(place) => place,
-                Err(status) => return drop(reply.send(Err(status))),
+                Err(status) => {
+                    drop(reply.send(Err(status)));
+                    return;
+                }
             };
-            let turn = tokio::select! {
+            let outcome = tokio::select! {
                 biased;
                 () = reply.closed() => Err(Status::cancelled("the client has cancelled the call")),
-                turn = self.take_turn(&place) => turn,
+                outcome = self.acquire(&place) => outcome,
             };
-            let header = match turn {
-                Ok(Turn::Lost(seen)) => {
+            let header = match outcome {
+                Ok(WaitOutcome::Lost(seen)) => {
                     enqueued = self.enqueue_again(&place.claim, seen).await;
                     continue;
                 }
-                Ok(Turn::Holds(header)) => Ok(header),
+                Ok(WaitOutcome::Holds(header)) => Ok(header),
                 Err(status) => Err(status),
             };
+
             let (accepted, acceptance) = oneshot::channel();
             let claim = place.claim.clone();
             let acquired = header.map(|header| Acquired { header, claim, lease: self.lease });
@@ -118,8 +123,9 @@ impl Waiter {
         Ok(Place { claim, header, is_first, is_creator: response.succeeded })
     }
 
-    /// Replaces a key that was deleted after the revision `seen`, unless another call has written it. In that case the
-    /// client has held the lock and released it, and this call is one that the client has abandoned.
+    /// Creates the key again after it was deleted later than the revision `seen`. Fails if another
+    /// call had written the key: then the client has held and released the lock, and has abandoned
+    /// this call.
     async fn enqueue_again(&self, claim: &Claim, seen: i64) -> Result<Place, Status> {
         let expired = || Status::unknown("mutex: session is expired");
         let deleted = match self.deletions(claim.key.clone(), seen)?.next().await {
@@ -137,36 +143,43 @@ impl Waiter {
     }
 
     /// Waits until the call may report the lock as held, or the key is gone.
-    async fn take_turn(&self, place: &Place) -> Result<Turn, Status> {
-        let turn =
-            if place.is_first { Turn::Holds(Some(place.header)) } else { self.wait(place).await? };
-        match turn {
-            Turn::Holds(header) if !place.is_creator => {
+    async fn acquire(&self, place: &Place) -> Result<WaitOutcome, Status> {
+        let outcome = if place.is_first {
+            WaitOutcome::Holds(Some(place.header))
+        } else {
+            self.wait(place).await?
+        };
+        match outcome {
+            WaitOutcome::Holds(header) if !place.is_creator => {
                 // After this write, the creator's withdrawal has no effect.
                 let written =
                     self.write(place.claim.proclaim(self.lease, self.value.clone())).await?;
                 let seen = header.ok_or(UNEXPECTED)?.revision;
-                Ok(if written.succeeded { Turn::Holds(written.header) } else { Turn::Lost(seen) })
+                Ok(if written.succeeded {
+                    WaitOutcome::Holds(written.header)
+                } else {
+                    WaitOutcome::Lost(seen)
+                })
             }
-            turn => Ok(turn),
+            outcome => Ok(outcome),
         }
     }
 
     /// Waits until no key is before the call's key, or that key is gone.
-    async fn wait(&self, place: &Place) -> Result<Turn, Status> {
+    async fn wait(&self, place: &Place) -> Result<WaitOutcome, Status> {
         let mut seen = place.header.revision;
         loop {
             let check = place.claim.check(&self.name);
             let read = move |store: &Store, budget| store.read_txn(&check, budget);
-            let mut response = read_patiently(&self.backend, read).await?;
+            let mut response = read_with_retries(&self.backend, read).await?;
             self.backend.fill(&mut response.header);
             let (key, revision) = match LockState::from_response(&response).ok_or(UNEXPECTED)? {
-                LockState::Holds => return Ok(Turn::Holds(response.header)),
-                LockState::Lost => return Ok(Turn::Lost(seen)),
+                LockState::Holds => return Ok(WaitOutcome::Holds(response.header)),
+                LockState::Lost => return Ok(WaitOutcome::Lost(seen)),
                 LockState::Behind { key, revision } => (key, revision),
             };
             seen = revision;
-            let mut before = self.deletions(key, seen)?;
+            let mut predecessor = self.deletions(key, seen)?;
             let mut own = self.deletions(place.claim.key.clone(), seen)?;
             let deleted = tokio::select! {
                 biased;
@@ -176,7 +189,7 @@ impl Waiter {
                     seen = first.map_or(seen, |kv| kv.mod_revision - 1);
                     deleted
                 }
-                deleted = before.next() => deleted,
+                deleted = predecessor.next() => deleted,
             };
             if let Err(SubscriptionEnd::Failed(status)) = deleted {
                 return Err(status);
@@ -195,10 +208,10 @@ impl Waiter {
         })
     }
 
-    /// Writes for the client, until the outcome is known.
+    /// Writes with the client's identity, and retries until the outcome is known.
     async fn write(&self, txn: TxnRequest) -> Result<TxnResponse, CallError> {
         loop {
-            let deadline = Instant::now() + PATIENCE;
+            let deadline = Instant::now() + WAITER_TIMEOUT;
             match write_txn(&self.backend, &self.identity, txn.clone(), deadline).await {
                 Err(CallError::Node(NodeError::TimedOut | NodeError::NoLeader)) => {
                     sleep(PAUSE).await;
@@ -216,10 +229,9 @@ impl Waiter {
             release_if_behind(&place.claim, &self.name)
         };
         loop {
-            // The client may have lost its rights, and its key must not stay in the queue.
-            match write_txn(&self.backend, &Identity::Node, txn.clone(), Instant::now() + PATIENCE)
-                .await
-            {
+            // Write as the node: the client may have lost its rights, but its key must still go.
+            let deadline = Instant::now() + WAITER_TIMEOUT;
+            match write_txn(&self.backend, &Identity::Node, txn.clone(), deadline).await {
                 Err(CallError::Node(error))
                     if error.is_temporary() || error == NodeError::NoSpace =>
                 {

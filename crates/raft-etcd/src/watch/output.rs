@@ -37,7 +37,7 @@ impl OpenStream {
     ) -> Poll<Result<Bytes, Status>> {
         let header = self.watches.0.backend.header(0);
         let mut state = self.watches.state();
-        // The lock keeps later events out of the chunk.
+        // The state stays locked, so no event from after this check of the rights enters the chunk.
         if rights.has_lost(|rights| state.is_allowed(self.id, rights))
             && !state.is_inside_response(self.id)
         {
@@ -72,7 +72,8 @@ impl WatchState {
     /// Returns the data and the cost of a chunk. The rest of a large response gets chunks of its own, so
     /// that the stream can end after it.
     fn fill_chunk(&mut self, id: StreamId, header: ResponseHeader) -> (Vec<u8>, usize) {
-        let (mut data, mut cost) = (Vec::new(), 0);
+        let mut data = Vec::new();
+        let mut cost = 0;
         let Some(reader) = self.readers.get_mut(&id) else { return (data, cost) };
         if let Some(response) = &mut reader.sending {
             data.reserve(CHUNK_BYTES);
@@ -98,7 +99,8 @@ impl WatchState {
 /// Appends gRPC's prefix and the fields before the events.
 fn put_head(response: &mut EncodedResponse, header: ResponseHeader, data: &mut Vec<u8>) {
     const PREFIX_BYTES: usize = 5;
-    let (events_len, head) = (response.events_len(), &mut response.head);
+    let events_len = response.events_len();
+    let head = &mut response.head;
     head.header = head.header.map(|it| ResponseHeader { revision: it.revision, ..header });
     let len = head.encoded_len() + events_len;
     data.reserve(PREFIX_BYTES + len.min(CHUNK_BYTES));

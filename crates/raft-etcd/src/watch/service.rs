@@ -167,9 +167,12 @@ impl OpenStream {
     }
 
     fn pass_on(&self, rights: &StreamRights, request: WatchRequest) {
-        // Clients compare these reasons.
+        // Clients compare the texts of these reasons.
         let reason = match check(rights, &request) {
-            Ok(()) => return self.watches.change(|state| state.watchers.request(self.id, request)),
+            Ok(()) => {
+                self.watches.change(|state| state.watchers.request(self.id, request));
+                return;
+            }
             Err(StoreError::NoCredentials) => {
                 "rpc error: code = InvalidArgument desc = etcdserver: user name is empty"
             }
@@ -185,7 +188,8 @@ impl OpenStream {
     /// Waits until the store has the writes that this node has answered. Otherwise a new watcher could get
     /// the event of an earlier write, and a progress answer could lie before this write.
     ///
-    /// The stream outlasts any outage, because clients give up all its watchers after most errors.
+    /// Retries through any outage, because after most errors clients give up all watchers of the
+    /// stream.
     async fn await_fresh_store(&self) -> Result<(), NodeError> {
         loop {
             let deadline = Instant::now() + TIME_LIMIT;
@@ -211,7 +215,8 @@ impl OpenStream {
     }
 }
 
-/// A later loss of the right ends the stream.
+/// Checks that the client may read the range of a new watcher. A later loss of this right ends the
+/// stream.
 fn check(rights: &StreamRights, request: &WatchRequest) -> Result<(), StoreError> {
     let Some(RequestUnion::CreateRequest(create)) = &request.request_union else { return Ok(()) };
     rights.check_read(KeyRange::new(&create.key, &create.range_end))
@@ -221,7 +226,8 @@ fn check(rights: &StreamRights, request: &WatchRequest) -> Result<(), StoreError
 async fn next_batch(
     requests: &mut Fuse<Streaming<WatchRequest>>,
 ) -> Result<Option<Vec<WatchRequest>>, Status> {
-    let (mut batch, mut bytes) = (Vec::new(), 0);
+    let mut batch = Vec::new();
+    let mut bytes = 0;
     poll_fn(|context| {
         while bytes < BATCH_BYTES {
             match requests.poll_next_unpin(context)? {
@@ -236,7 +242,7 @@ async fn next_batch(
         Poll::Ready(Ok::<_, Status>(()))
     })
     .await?;
-    Ok(Some(batch).filter(|batch| !batch.is_empty()))
+    Ok(if batch.is_empty() { None } else { Some(batch) })
 }
 
 impl Body for WatchBody {
