@@ -1,4 +1,4 @@
-//! The service `Maintenance`, as far as it exists here.
+//! The supported methods of the service `Maintenance`.
 
 use raft_api::etcd::alarm_request::AlarmAction;
 use raft_api::etcd::maintenance_server::Maintenance;
@@ -23,7 +23,7 @@ pub const VERSION: &str = "3.5.30";
 #[derive(Clone, Debug)]
 pub(crate) struct AdminService(pub(crate) Backend);
 
-/// The error for a method of etcd that this server lacks, with the way to the same result.
+/// The error for a method of etcd that this server lacks. It names the reason or an alternative.
 pub fn unsupported(path: &str) -> Option<Status> {
     let (service, method) = path.strip_prefix("/etcdserverpb.")?.split_once('/')?;
     let instead = match (service, method) {
@@ -35,9 +35,10 @@ pub fn unsupported(path: &str) -> Option<Status> {
 }
 
 impl AdminService {
-    /// Begins a call, and returns the header of its response. These calls describe a node in trouble, too,
-    /// so they need neither a leader nor version 2 of the rules. The header has no revision until the node has
-    /// caught up, because the node may have shown a later one.
+    /// Begins a call, and returns the header of its response. These calls must also work on a node
+    /// in trouble, so they need neither a leader nor version 2 of the rules. The revision is 0
+    /// until the node has caught up, because clients may have seen a later revision before the
+    /// node's restart.
     async fn header<T: Sync>(
         &self,
         request: &Request<T>,
@@ -51,17 +52,20 @@ impl AdminService {
         Ok(Some(self.0.header(if self.0.node().has_caught_up() { revision } else { 0 })))
     }
 
-    /// The alarm for a full quota. Only the leader's quota applies, but the answer must not need a leader. So a node
-    /// judges by its own quota after an election timeout, or after half of the call's time.
+    /// The alarm for a full quota. Only the leader's quota applies, but the call must work without
+    /// a leader. So the node reports its own quota if the leader has not answered within an
+    /// election timeout, or within half of the remaining time.
     async fn alarm_now(&self, deadline: Instant) -> Option<AlarmMember> {
-        let (leader, me) = (self.0.view().leader, self.0.settings().member_id);
+        let leader = self.0.view().leader;
+        let me = self.0.settings().member_id;
         let mut is_full = self.0.node().quota().is_full;
         if leader.is_ok_and(|leader| leader != me) {
             let now = Instant::now();
             let wait =
                 self.0.settings().election_timeout.min(deadline.saturating_duration_since(now) / 2);
-            let asked = self.0.ask_leader(LeaderQuery::default(), now + wait);
-            is_full = asked.await.map_or(is_full, |answer| answer.is_full);
+            if let Ok(answer) = self.0.ask_leader(LeaderQuery::default(), now + wait).await {
+                is_full = answer.is_full;
+            }
         }
         let alarm = AlarmType::Nospace.into();
         is_full.then_some(AlarmMember { member_id: leader.unwrap_or(me), alarm })
@@ -80,7 +84,7 @@ impl AdminService {
             let budget = if budget.steps < u64::MAX { budget } else { ReadBudget::UNLIMITED };
             Ok(HashKvResponse {
                 header: ResponseHeader::at(store.revision()),
-                // Clients take 0 for a missing hash, and it is the hash of an empty store.
+                // An empty store has the hash 0, which clients would take for a missing hash.
                 hash: store.hash(revision, budget)?.max(1),
                 compact_revision: store.compacted(),
                 hash_revision: if revision > 0 { revision } else { store.revision() },
@@ -105,7 +109,7 @@ impl Maintenance for AdminService {
             return Err(Status::unimplemented("only a full quota raises an alarm in raft-server"));
         }
         let header = self.header(&request).await?;
-        // The alarm ends by itself, so a client disarms none.
+        // The alarm ends by itself, so a request to disarm it does nothing.
         let alarm = if action == AlarmAction::Get {
             self.alarm_now(until_of(&request)).await
         } else {
@@ -120,7 +124,8 @@ impl Maintenance for AdminService {
     ) -> Result<Response<StatusResponse>, Status> {
         let header = self.header(&request).await?.unwrap_or_default();
         let alarm = self.alarm_now(until_of(&request)).await;
-        let (status, leader) = (self.0.node().status().await?, self.0.view().leader);
+        let status = self.0.node().status().await?;
+        let leader = self.0.view().leader;
         let bytes = i64::try_from(self.0.node().quota().bytes).unwrap_or(i64::MAX);
         let errors = [
             leader.is_err().then(|| Status::from(NodeError::NoLeader).message().to_owned()),
@@ -140,7 +145,7 @@ impl Maintenance for AdminService {
         }))
     }
 
-    /// The store has no file, and frees memory by itself.
+    /// Does nothing, because the store has no file, and frees memory by itself.
     async fn defragment(
         &self,
         request: Request<DefragmentRequest>,
@@ -171,8 +176,10 @@ impl Maintenance for AdminService {
         &self,
         request: Request<MoveLeaderRequest>,
     ) -> Result<Response<MoveLeaderResponse>, Status> {
-        let (header, to) = (self.header(&request).await?, request.get_ref().target_id);
-        let (node, me) = (self.0.node(), self.0.settings().member_id);
+        let header = self.header(&request).await?;
+        let to = request.get_ref().target_id;
+        let node = self.0.node();
+        let me = self.0.settings().member_id;
         if self.0.view().leader != Ok(me) {
             return Err(known(Code::FailedPrecondition, "not leader"));
         }

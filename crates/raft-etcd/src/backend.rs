@@ -29,11 +29,12 @@ use crate::snapshot::SnapshotSender;
 use crate::worker::Worker;
 use crate::{Freshness, Node, NodeError, Settings, View};
 
-/// A node counts as without a leader, for `hasleader`, after this number of election timeouts. So a
-/// short election ends no call.
+/// Calls with `hasleader` fail when the node has had no leader for this number of election
+/// timeouts. So a short election ends no call.
 const LEADERLESS_TIMEOUTS: u32 = 3;
 
-/// A medium read takes a few milliseconds at most, and never waits for a long read.
+/// The budget of a medium read, which takes a few milliseconds at most. Medium reads have their own
+/// threads, so they never wait for a long read.
 const MEDIUM: ReadBudget = ReadBudget::new(10_000, 4 << 20);
 
 /// Medium reads get a thread for every second core, up to this number.
@@ -58,7 +59,7 @@ struct Shared {
     lease_clock: SharedClock,
     /// Ends the calls that wait for locks.
     locks_end: CancellationToken,
-    /// Counts the tasks of these calls.
+    /// Tracks the tasks of the calls that wait for locks.
     lock_waiters: TaskTracker,
     /// The memory for the calls of `KV`.
     calls: LimitedSemaphore,
@@ -85,7 +86,7 @@ impl Backend {
             Some(_) => RootState::Awaited,
             None => RootState::Settled,
         });
-        let (is_upgraded, watchers) = Default::default();
+
         // A single call must always fit.
         let message_max = settings.request_bytes_max + MESSAGE_SLACK;
         let call_max = CALL_BYTES + message_max + OPERATIONS_MAX * OPERATION_BYTES;
@@ -93,6 +94,7 @@ impl Backend {
         let streams =
             LimitedSemaphore::new(settings.stream_bytes_max.map(move |it| 2 * (it + message_max)));
         let large_responses = ResponseBudget::shared(settings.response_bytes_max.clone());
+
         let shared = Shared {
             node,
             settings,
@@ -109,8 +111,8 @@ impl Backend {
             calls,
             streams,
             large_responses,
-            is_upgraded,
-            watchers,
+            is_upgraded: AtomicBool::new(false),
+            watchers: AtomicU64::new(0),
             counters: CallCounters::new(),
         };
         Ok(Self(Arc::new(shared)))
@@ -196,10 +198,12 @@ impl Backend {
 
     /// Reserves memory for a stream that tonic serves, if there is enough.
     pub(crate) fn take_stream_memory(&self, bytes: usize) -> Result<OwnedSemaphorePermit, Status> {
-        let bytes = u32::try_from(bytes).ok().filter(|_| self.node().free_memory() > 0);
-        let permit = bytes
-            .and_then(|it| Arc::clone(self.0.streams.current()).try_acquire_many_owned(it).ok());
-        permit.ok_or_else(no_memory_for_stream)
+        let bytes = u32::try_from(bytes).map_err(|_too_large| no_memory_for_stream())?;
+        if self.node().free_memory() == 0 {
+            return Err(no_memory_for_stream());
+        }
+        let memory = Arc::clone(self.0.streams.current());
+        memory.try_acquire_many_owned(bytes).map_err(|_full| no_memory_for_stream())
     }
 
     /// The memory for the responses that are too large for the limit of a connection.
@@ -305,7 +309,8 @@ impl Backend {
         deadline: Instant,
     ) -> Result<Bytes, CallError> {
         request.check(self.settings().operations_max)?;
-        if matches!(identity, Identity::Listed(rights) if !rights.allows_some_write() || !rights.allows_request(request))
+        if let Identity::Listed(rights) = identity
+            && !(rights.allows_some_write() && rights.allows_request(request))
         {
             return Err(StoreError::PermissionDenied.into());
         }
@@ -331,8 +336,12 @@ impl Backend {
         self.run(freshness, deadline, function).await
     }
 
-    /// Runs a read of any length. If it fails with [`StoreError::ReadsTooMuch`] for a short budget, it
-    /// runs again on another thread with a medium budget, and then on a third with the budget for a response.
+    /// Runs a read of any length, in up to three attempts. The next attempt follows if the read
+    /// fails with [`StoreError::ReadsTooMuch`]:
+    ///
+    /// 1. with a short budget, on the node's own store;
+    /// 2. with a medium budget, on a thread for medium reads;
+    /// 3. with the budget of the largest response, on the thread for long reads.
     pub(crate) async fn read<R: Send + 'static>(
         &self,
         freshness: Freshness,
@@ -347,7 +356,8 @@ impl Backend {
             Ok(result) => return Ok(result?),
             Err(read) => read,
         };
-        // The large responses of other threads need most of the memory.
+
+        // A medium read leaves most of the free memory to the responses of other threads.
         let max = self.settings().response_bytes_max.get() as u64;
         let bytes_max = MEDIUM.bytes.min(max);
         let medium = |free: u64| ReadBudget::new(MEDIUM.steps, bytes_max.min(free / 16));
@@ -355,6 +365,7 @@ impl Backend {
         if !matches!(result, Err(StoreError::ReadsTooMuch)) {
             return Ok(result?);
         }
+
         let long =
             |free: u64| ReadBudget::new(u64::MAX, max.min(free.max(ReadBudget::SHORT.bytes)));
         let (_, ReadBudget { bytes, .. }, result) =
@@ -365,7 +376,8 @@ impl Backend {
         }
     }
 
-    /// Runs a read on a clone of the store. `budget` gets the size of the largest response that fits into the free memory.
+    /// Runs a read on a clone of the store. `budget` gets the size of the largest response that
+    /// fits into the free memory. Returns `read` for the next attempt, the budget, and the result.
     async fn read_on<R: Send + 'static, F>(
         &self,
         worker: &Worker,
@@ -411,7 +423,8 @@ impl Backend {
         Ok(())
     }
 
-    /// Fails if the cluster follows version 1 of the rules, and will not leave it by itself.
+    /// Waits for the first leader of a new cluster to set the rules. Fails if an older cluster
+    /// follows version 1, because that cluster does not upgrade by itself.
     async fn await_upgrade(&self, deadline: Instant) -> Result<(), NodeError> {
         let is_upgraded = |store: &Store| store.check_upgraded().is_ok();
         if self.run(Freshness::Applied, deadline, is_upgraded).await? {

@@ -11,15 +11,16 @@ use tonic::codegen::http::HeaderMap;
 
 use crate::TokenHash;
 
-/// How long a node tries a request without a timeout. This outlasts a stall of the disks and the election after it. Without
-/// any limit, the client of a member that is cut off would never ask another. etcd waits 5 s and two election timeouts.
+/// How long a node tries a request that has no timeout. The limit outlasts a disk stall and the
+/// following election. Without a limit, the client of a partitioned member would never try another
+/// member. etcd waits 5 s plus two election timeouts.
 pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(30);
 
-/// The maximum time for a request with a longer timeout.
+/// A longer timeout of a request is cut to this time.
 const TIMEOUT_MAX: Duration = Duration::from_hours(1);
 
-/// A node gives up a request this time before its timeout, or a tenth of the timeout before it, so that
-/// the caller still learns the reason.
+/// A node gives up a request shortly before its timeout, so that the client still learns the
+/// reason. The margin is a tenth of the timeout, up to this maximum.
 const MARGIN_MAX: Duration = Duration::from_millis(100);
 
 /// The client of a call. The node adds it to the extensions of the call.
@@ -48,7 +49,7 @@ pub(crate) struct Caller {
 }
 
 impl Client {
-    /// Who the client of an open stream is with these users.
+    /// The client's identity under `auth`, which can change while a stream is open.
     pub(crate) fn identity_in(&self, auth: &Auth) -> &Identity {
         if auth.is_enabled() { &self.identity } else { &self.identity_without_users }
     }
@@ -86,10 +87,9 @@ pub fn until_of<T>(request: &tonic::Request<T>) -> Instant {
 
 /// How long a node tries a call with these headers.
 pub fn time_limit(headers: &HeaderMap) -> Duration {
-    timeout_of(headers).map_or(TIME_LIMIT, |timeout| {
-        let timeout = timeout.min(TIMEOUT_MAX);
-        timeout.saturating_sub(MARGIN_MAX.min(timeout / 10))
-    })
+    let Some(timeout) = timeout_of(headers) else { return TIME_LIMIT };
+    let timeout = timeout.min(TIMEOUT_MAX);
+    timeout.saturating_sub(MARGIN_MAX.min(timeout / 10))
 }
 
 pub(crate) fn requires_leader(headers: &HeaderMap) -> bool {

@@ -14,7 +14,7 @@ use crate::{Backend, NodeError};
 /// The time between two compactions by the number of revisions, as in etcd.
 const REVISIONS_INTERVAL: Duration = Duration::from_mins(5);
 
-/// A compaction by age happens this often in each period, but not more often than the minimum allows.
+/// The number of compactions by age in each retention period, as far as `INTERVAL_MIN` allows.
 const STEPS_IN_PERIOD: u32 = 10;
 const INTERVAL_MIN: Duration = Duration::from_millis(100);
 
@@ -69,7 +69,7 @@ pub(crate) async fn run(backend: Backend, retention: Retention) {
     }
 }
 
-/// The next compaction makes up for a failed compaction.
+/// Proposes a compaction once. If it fails, the next compaction covers its revisions.
 async fn compact(backend: &Backend, revision: i64) {
     let request = Request::Compact(CompactionRequest { revision, physical: false });
     let outcome = backend.node().propose(backend.own_command(&request)).await;
@@ -99,7 +99,8 @@ mod tests {
     async fn leader_compacts_revisions_when_they_are_old() {
         let period = Duration::from_millis(200);
         let fixture = Fixture::with(|it| it.auto_compaction = Some(Retention::Age(period)));
-        let (start, mut applied) = (Instant::now(), fixture.backend.node().applied());
+        let start = Instant::now();
+        let mut applied = fixture.backend.node().applied();
         let revision = fixture.node.put("key", "value");
         let compacted = applied.wait_for(|_| fixture.node.store().compacted() == revision);
         tokio::time::timeout(Duration::from_mins(1), compacted).await.unwrap().unwrap();

@@ -134,7 +134,7 @@ pub fn denials() -> u64 {
     DENIALS.load(Ordering::Relaxed)
 }
 
-/// Counts a denial that has no status of this module.
+/// Counts a denial. The functions of this module that create a status count by themselves.
 pub fn count_denial() {
     DENIALS.fetch_add(1, Ordering::Relaxed);
 }

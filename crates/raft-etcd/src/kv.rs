@@ -32,7 +32,8 @@ pub(crate) const CALL_BYTES: usize = 4 << 10;
 /// The memory for a decoded comparison or operation, besides its keys and values.
 pub(crate) const OPERATION_BYTES: usize = 256;
 
-/// A larger response does not count for its connection, whose other calls would have to wait for it.
+/// A response above this size uses the node's budget for large responses. In the budget of its
+/// connection, it would block the connection's other calls.
 const CONNECTION_RESPONSE_MAX: usize = 2 << 20;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -115,11 +116,18 @@ impl Backend {
         headers: &HeaderMap,
         identity: &Identity,
     ) -> BegunCall {
-        let (backend, identity, began) = (self.clone(), identity.clone(), Instant::now());
-        let (deadline, requires_leader) = (began + time_limit(headers), requires_leader(headers));
+        let began = Instant::now();
         // The project's own clients use `serializable` for their stale reads, which need no leader.
         let local = if is_ours(headers) { Freshness::Stale } else { Freshness::Serializable };
-        BegunCall { backend, method, identity, began, deadline, requires_leader, local }
+        BegunCall {
+            backend: self.clone(),
+            method,
+            identity: identity.clone(),
+            began,
+            deadline: began + time_limit(headers),
+            requires_leader: requires_leader(headers),
+            local,
+        }
     }
 }
 
@@ -162,7 +170,8 @@ impl KvCall {
                 Request::Txn(txn)
             }
         };
-        self.written(backend.write_encoded(&self.identity, &request, self.deadline).await?).await
+        let result = backend.write_encoded(&self.identity, &request, self.deadline).await?;
+        self.encode_write_response(result).await
     }
 
     async fn range(&self, range: RangeRequest) -> Result<Bytes, CallError> {
@@ -203,9 +212,11 @@ impl KvCall {
             + 'static,
     {
         let freshness = if is_serializable { self.local } else { Freshness::Linearizable };
-        let (read, mut encoder) = (Arc::new(read), self.encoder.clone());
+        let read = Arc::new(read);
+        let mut encoder = self.encoder.clone();
         loop {
-            let (read, identity) = (Arc::clone(&read), self.identity.clone());
+            let read = Arc::clone(&read);
+            let identity = self.identity.clone();
             let attempt = move |store: &Store, budget| {
                 read(store, &store.rights(&identity)?, budget, &encoder)
             };
@@ -219,7 +230,7 @@ impl KvCall {
 
     /// Encodes the response to a write. A write cannot run again, so its result waits for memory. The fields
     /// after the header stay as the store has encoded them, because decoding many keys would delay heartbeats.
-    async fn written(&self, result: Bytes) -> Result<Bytes, CallError> {
+    async fn encode_write_response(&self, result: Bytes) -> Result<Bytes, CallError> {
         let (header, other_fields) =
             Response::split_header(&result).ok_or(NodeError::TimedOut)??;
         let header = self.encoder.backend.header(header.revision);
@@ -242,7 +253,7 @@ impl KvCall {
         Ok(encoder.encode(bytes, write).expect("the reservation has this size"))
     }
 
-    /// Waits for the memory for a response of this size, and for some more.
+    /// Waits for the memory for a response of `bytes`, plus a margin of `more` bytes.
     async fn reserve(&self, bytes: usize, more: usize) -> Result<Encoder, NodeError> {
         let reserving = self.encoder.budget_for(bytes).take(bytes + more);
         let reserved = timeout_at(self.deadline, reserving).await.or(Err(NodeError::TimedOut))?;

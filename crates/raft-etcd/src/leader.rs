@@ -1,4 +1,5 @@
-//! What only the leader knows, because it alone decides about it.
+//! Questions that only the leader can answer: the time that a lease has left, and whether the quota
+//! is full.
 
 use raft_kv::Store;
 use tokio::time::Instant;
@@ -32,13 +33,11 @@ impl Backend {
         deadline: Instant,
     ) -> Result<LeaderAnswer, NodeError> {
         let leads = || self.view().leader == Ok(self.settings().member_id);
-        if leads()
-            && let answer = self.answer(query, deadline).await?
-            && leads()
-        {
-            return Ok(answer);
+        if !leads() {
+            return Err(NodeError::NoLeader);
         }
-        Err(NodeError::NoLeader)
+        let answer = self.answer(query, deadline).await?;
+        if leads() { Ok(answer) } else { Err(NodeError::NoLeader) }
     }
 
     /// Gets the answer from the leader, which may be this node.

@@ -180,7 +180,7 @@ impl MemberService {
         record: MemberRecord,
     ) -> Result<ChangedMembers, Status> {
         let caller = self.0.admit(request).await?;
-        // The leader knows only the node that passes the change to it.
+        // Check the rights here, because the leader sees only this node, and not the client.
         self.0.confirm_admin(&caller).await?;
         // An older program could become the leader, and would drop the names of the members.
         self.0.upgraded(caller.deadline).await?;
@@ -216,7 +216,8 @@ impl Cluster for MemberService {
         &self,
         request: Request<MemberRemoveRequest>,
     ) -> Result<Response<MemberRemoveResponse>, Status> {
-        let (id, record) = (request.get_ref().id, MemberRecord::default());
+        let id = request.get_ref().id;
+        let record = MemberRecord::default();
         let members = self.change(&request, ChangeKind::Remove, id, record).await?.members;
         Ok(Response::new(MemberRemoveResponse { header: Some(self.header()), members }))
     }
@@ -225,13 +226,14 @@ impl Cluster for MemberService {
         &self,
         request: Request<MemberUpdateRequest>,
     ) -> Result<Response<MemberUpdateResponse>, Status> {
-        let (id, record) = (request.get_ref().id, with_peer_urls(&request.get_ref().peer_ur_ls));
+        let id = request.get_ref().id;
+        let record = with_peer_urls(&request.get_ref().peer_ur_ls);
         let members = self.change(&request, ChangeKind::Update, id, record).await?.members;
         Ok(Response::new(MemberUpdateResponse { header: Some(self.header()), members }))
     }
 
-    /// This call describes a node in trouble, too, so it needs neither a leader nor version 2 of the
-    /// rules.
+    /// This call must also work on a node in trouble, so it needs neither a leader nor version 2 of
+    /// the rules.
     async fn member_list(
         &self,
         request: Request<MemberListRequest>,
@@ -252,7 +254,8 @@ impl Cluster for MemberService {
         &self,
         request: Request<MemberPromoteRequest>,
     ) -> Result<Response<MemberPromoteResponse>, Status> {
-        let (id, record) = (request.get_ref().id, MemberRecord::default());
+        let id = request.get_ref().id;
+        let record = MemberRecord::default();
         let members = self.change(&request, ChangeKind::Promote, id, record).await?.members;
         Ok(Response::new(MemberPromoteResponse { header: Some(self.header()), members }))
     }

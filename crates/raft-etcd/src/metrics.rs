@@ -58,7 +58,7 @@ pub struct CallCounters {
 
 #[derive(Debug, Default)]
 struct MethodCounters {
-    /// It stays 0 for `KV`.
+    /// Stays 0 for the methods of `KV`, whose calls are counted only when they end.
     started: AtomicU64,
     codes: [AtomicU64; CODES.len()],
     buckets: [AtomicU64; LIMITS_MICROS.len() + 1],
@@ -141,7 +141,10 @@ fn read(counter: &AtomicU64) -> u64 {
 
 /// A service of tonic whose calls are counted.
 #[derive(Clone, Debug)]
-pub(crate) struct CountedService<S>(pub(crate) S, pub(crate) Backend);
+pub(crate) struct CountedService<S> {
+    pub(crate) service: S,
+    pub(crate) backend: Backend,
+}
 
 /// A call in progress. It is counted when this value is dropped.
 struct CountedCall {
@@ -165,16 +168,17 @@ where
     type Future = BoxFuture<'static, Result<Response<Body>, Infallible>>;
 
     fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
-        self.0.poll_ready(context)
+        self.service.poll_ready(context)
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        let (backend, method) = (self.1.clone(), SCHEMA.position(request.uri().path()));
+        let backend = self.backend.clone();
+        let method = SCHEMA.position(request.uri().path());
         if let Some(method) = method {
             add(&backend.counters().methods[method].started, 1);
         }
         let mut call = CountedCall { backend, method, code: Code::Cancelled, body: Body::empty() };
-        let response = self.0.call(request);
+        let response = self.service.call(request);
         Box::pin(async move {
             let response = response.await?;
             call.note(response.headers());

@@ -24,8 +24,9 @@ pub trait Node: Debug + Send + Sync + 'static {
     /// until `deadline`, and the cluster applies it at most once.
     async fn write(&self, command: Bytes, deadline: Instant) -> Result<Bytes, NodeError>;
 
-    /// Appends a command once, if this node leads, and waits until it is applied or refused. This is for
-    /// the leader's own decisions. It needs no session, so the writes of clients cannot use them all up.
+    /// Appends a command once, if this node leads, and waits until it is applied or refused. This
+    /// is for the leader's own decisions. It needs no session, so it works even if the writes of
+    /// clients occupy all sessions.
     async fn propose(&self, command: Bytes) -> Result<(), NodeError>;
 
     /// Runs a function on the store of this node. If the result is `Ok`, the function has begun.
@@ -47,12 +48,12 @@ pub trait Node: Debug + Send + Sync + 'static {
     /// Whether the store has all writes that were committed at the node's start.
     fn has_caught_up(&self) -> bool;
 
-    /// Whether the node has started with the newest users that it had ever applied. Otherwise it must not decide by
-    /// its users until it has caught up.
+    /// Whether the node started with the newest users that it had ever applied. If not, the node
+    /// must catch up before it checks any client against its users.
     fn has_kept_users(&self) -> bool;
 
-    /// Keeps the history from this revision on, as far as the memory allows. After a call in an inspection,
-    /// this holds for the next entry already.
+    /// Keeps the history from this revision on, as far as the memory allows. A call from an
+    /// inspection takes effect before the node applies the next entry.
     fn keep_history_from(&self, revision: i64);
 
     /// The index of the last applied entry. A receiver costs the node a little time for each change.
@@ -61,7 +62,7 @@ pub trait Node: Debug + Send + Sync + 'static {
     /// Measures by how many bytes reads and streams may enlarge the process. 0 if it is short of memory.
     fn free_memory(&self) -> u64;
 
-    /// Whether no clone of the store may stay, because the node replaces its store.
+    /// Whether the node is replacing its store, so that all clones of the store must be dropped.
     fn replaces_store(&self) -> bool;
 
     /// The use of this node's quota.
@@ -70,7 +71,8 @@ pub trait Node: Debug + Send + Sync + 'static {
     /// The leader and the term, as far as this node knows.
     fn view(&self) -> &watch::Receiver<View>;
 
-    /// The users and roles of the store. The node publishes a change before it shows any later state.
+    /// The users and roles of the store. The node publishes a change here before any read can see a
+    /// later state of the store.
     fn auth(&self) -> &watch::Receiver<Arc<Auth>>;
 
     /// Counts and logs a failed login. `user` is `None` for an unknown name, which may be a password.
@@ -114,8 +116,8 @@ pub enum Freshness {
     Applied,
     /// Like `Serializable` while the node has a leader, and otherwise like `Applied`.
     Stale,
-    /// All that this node has shown and the writes that it has answered, also before its start. A node
-    /// that lacks any of this waits for a leader.
+    /// All that clients have read from this node, and all writes that it has answered, even before
+    /// a restart. A node whose store is older waits for a leader.
     Serializable,
     /// All writes that any node has answered.
     Linearizable,

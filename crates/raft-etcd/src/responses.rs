@@ -1,7 +1,7 @@
 //! Streams of responses that a task produces.
 //!
-//! The server polls a stream only while its client reads. A request that the stream itself awaited would
-//! keep its share of the node's sessions and memory for as long as the client likes.
+//! The server polls a stream only while its client reads. If the stream itself ran the requests to
+//! the node, a client that stops reading could hold their sessions and memory indefinitely.
 
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -41,7 +41,8 @@ impl<T: Send + 'static> Responses<T> {
         produce: impl FnOnce(ResponseSender<T>) -> F,
     ) -> Result<Self, Status> {
         let memory = backend.take_stream_memory(STREAM_BYTES)?;
-        let ((sender, receiver), mut task) = (mpsc::channel(capacity), JoinSet::new());
+        let (sender, receiver) = mpsc::channel(capacity);
+        let mut task = JoinSet::new();
         let producing = Box::pin(produce(sender.clone()));
         let interrupted = backend.interrupted(caller, suffice);
         task.spawn(with_batched_wakeups(async move {

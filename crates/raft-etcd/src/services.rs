@@ -30,7 +30,7 @@ pub fn add_services(
     routes: &mut RoutesBuilder,
     tasks: &mut JoinSet<()>,
 ) -> Vec<&'static str> {
-    // See `Backend::kv_handler`.
+    // tonic does not serve `KV`: see `Backend::kv_handler`.
     let mut names = vec![kv_server::SERVICE_NAME];
     let message_max = backend.settings().request_bytes_max + MESSAGE_SLACK;
     macro_rules! add {
@@ -42,9 +42,10 @@ pub fn add_services(
                 .max_decoding_message_size($message_max)
                 .accept_compressed(tonic::codec::CompressionEncoding::Gzip);
             names.push(name_of(&server));
-            routes.add_service(CountedService(server, backend.clone()));
+            routes.add_service(CountedService { service: server, backend: backend.clone() });
         }};
     }
+
     add!(ClusterServer::new(MemberService(backend.clone())));
     add!(MaintenanceServer::new(AdminService(backend.clone())));
     add!(AuthServer::new(AuthService(backend.clone())), AuthService::REQUEST_BYTES_MAX);
@@ -52,10 +53,13 @@ pub fn add_services(
     if let Some(file) = backend.settings().root_password_file.clone() {
         tasks.spawn(root::run(backend.clone(), file));
     }
+
     let watches = Watches::new(backend);
     names.push(WatchService::NAME);
-    routes.add_service(CountedService(WatchService(watches.clone()), backend.clone()));
+    let service = WatchService(watches.clone());
+    routes.add_service(CountedService { service, backend: backend.clone() });
     tasks.spawn(watches.clone().run());
+
     add!(LeaseServer::new(LeaseService::new(backend)));
     tasks.spawn(expiry::run(backend.clone()));
     let locks = LockService::new(backend, &watches);

@@ -33,12 +33,14 @@ pub(crate) const CLUSTER_ID: u64 = 77;
 pub(crate) struct MemoryNode {
     store: Mutex<Store>,
     applied: watch::Sender<u64>,
-    view: (watch::Sender<View>, watch::Receiver<View>),
-    auth: (watch::Sender<Arc<Auth>>, watch::Receiver<Arc<Auth>>),
+    view_sender: watch::Sender<View>,
+    view: watch::Receiver<View>,
+    auth_sender: watch::Sender<Arc<Auth>>,
+    auth: watch::Receiver<Arc<Auth>>,
     has_caught_up: AtomicBool,
     pub(crate) free_memory: AtomicU64,
     pub(crate) unread_from: AtomicI64,
-    /// Whether a read ends before its task waits, as it can if the store is on another thread.
+    /// Whether a read completes without yielding, as it can if the store is on another thread.
     pub(crate) answers_at_once: AtomicBool,
     /// The errors of the next writes, which have no effect.
     pub(crate) refusals: Mutex<VecDeque<NodeError>>,
@@ -95,7 +97,7 @@ impl MemoryNode {
     /// Changes the store, as an applied entry or a snapshot does.
     pub(crate) fn change<R>(&self, change: impl FnOnce(&mut Store) -> R) -> R {
         let result = change(&mut self.store.lock());
-        self.auth.0.send_replace(Arc::clone(self.store.lock().auth()));
+        self.auth_sender.send_replace(Arc::clone(self.store.lock().auth()));
         self.applied.send_modify(|index| *index += 1);
         result
     }
@@ -106,7 +108,8 @@ impl MemoryNode {
 
     /// Sets a key, and returns the new revision.
     pub(crate) fn put(&self, key: &str, value: &str) -> i64 {
-        let (key, value) = (key.to_owned().into(), value.to_owned().into());
+        let key = key.to_owned().into();
+        let value = value.to_owned().into();
         self.apply(&Request::Put(PutRequest { key, value, ..PutRequest::default() })).unwrap();
         self.store().revision()
     }
@@ -125,7 +128,7 @@ impl MemoryNode {
     /// Begins a new term with this leader, or without one.
     pub(crate) fn set_leader(&self, leader: Option<u64>) {
         self.has_caught_up.fetch_or(leader.is_some(), Ordering::Relaxed);
-        self.view.0.send_modify(|view| {
+        self.view_sender.send_modify(|view| {
             *view = View { leader: leader.ok_or_else(Instant::now), term: view.term + 1 };
         });
     }
@@ -157,7 +160,7 @@ impl MemoryNode {
     }
 
     async fn leader(&self, deadline: Instant) -> Result<(), NodeError> {
-        let mut view = self.view.1.clone();
+        let mut view = self.view.clone();
         let elected = timeout_at(deadline, view.wait_for(|view| view.leader.is_ok())).await;
         elected.map(drop).or(Err(NodeError::NoLeader))
     }
@@ -167,7 +170,9 @@ impl MemoryNode {
 impl Node for MemoryNode {
     async fn write(&self, command: Bytes, deadline: Instant) -> Result<Bytes, NodeError> {
         self.leader(deadline).await?;
-        self.refusals.lock().pop_front().map_or(Ok(()), Err)?;
+        if let Some(refusal) = self.refusals.lock().pop_front() {
+            return Err(refusal);
+        }
         let (result, finished) = oneshot::channel();
         if let Some(stalled) = &mut *self.stalled.lock() {
             stalled.push(StalledWrite { command, deadline, result });
@@ -189,7 +194,9 @@ impl Node for MemoryNode {
     ) -> Result<(), NodeError> {
         if freshness != Freshness::Applied {
             self.before_read.run();
-            self.read_errors.lock().pop_front().map_or(Ok(()), Err)?;
+            if let Some(error) = self.read_errors.lock().pop_front() {
+                return Err(error);
+            }
         }
         let is_behind = freshness == Freshness::Serializable && !self.has_caught_up();
         if freshness == Freshness::Linearizable || is_behind {
@@ -239,11 +246,11 @@ impl Node for MemoryNode {
     }
 
     fn view(&self) -> &watch::Receiver<View> {
-        &self.view.1
+        &self.view
     }
 
     fn auth(&self) -> &watch::Receiver<Arc<Auth>> {
-        &self.auth.1
+        &self.auth
     }
 
     fn report_failed_login(&self, _user: Option<&str>, _from: Option<SocketAddr>) {}
@@ -322,11 +329,16 @@ impl Fixture {
             root_password_file: None,
         };
         change(&mut settings);
+
+        let (view_sender, view) = watch::channel(View { leader: Ok(MEMBER_ID), term: 1 });
+        let (auth_sender, auth) = watch::channel(Arc::default());
         let node = Arc::new(MemoryNode {
             store: Mutex::default(),
             applied: watch::Sender::new(0),
-            view: watch::channel(View { leader: Ok(MEMBER_ID), term: 1 }),
-            auth: watch::channel(Arc::default()),
+            view_sender,
+            view,
+            auth_sender,
+            auth,
             has_caught_up: AtomicBool::new(true),
             free_memory: AtomicU64::new(u64::MAX),
             unread_from: AtomicI64::new(i64::MAX),
@@ -337,11 +349,18 @@ impl Fixture {
             before_read: Interleaving::default(),
             before_header: Interleaving::default(),
         });
+
         let backend = Backend::start(Arc::<MemoryNode>::clone(&node), settings).unwrap();
-        let (mut routes, mut tasks) = (Routes::builder(), JoinSet::new());
+        let mut routes = Routes::builder();
+        let mut tasks = JoinSet::new();
         add_services(&backend, &mut routes, &mut tasks);
-        let (routes, stop) = (routes.routes(), CancellationToken::new());
-        Self { node, backend, routes, stop, _tasks: tasks }
+        Self {
+            node,
+            backend,
+            routes: routes.routes(),
+            stop: CancellationToken::new(),
+            _tasks: tasks,
+        }
     }
 
     /// A request of a client with all rights.

@@ -12,7 +12,7 @@ use crate::kv::CALL_BYTES;
 
 type Job = Box<dyn FnOnce() + Send>;
 
-/// Runs one job at a time on each of its threads. They end when this value is dropped.
+/// Runs one job at a time on each of its threads. The threads end when the worker is dropped.
 #[derive(Debug)]
 pub(crate) struct Worker {
     /// Has at most one job for each thread, because each job contains a permit of `running`.
@@ -55,7 +55,7 @@ impl Worker {
 
     /// Waits until all earlier jobs have begun, and a thread is free.
     pub(crate) async fn permit(&self, deadline: Instant) -> Result<JobPermit, NodeError> {
-        let _place = self.admit(0)?;
+        let _memory = self.admit(0)?;
         timeout_at(deadline, self.turn()).await.or(Err(NodeError::TimedOut))
     }
 

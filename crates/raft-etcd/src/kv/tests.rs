@@ -71,7 +71,8 @@ async fn restricted_client_uses_only_its_keys() {
     fixture.node.put("secret", "1");
     let rights = Rights::limited(&["web/", "shared/"], &["web/", "inbox/"]);
     let call = KvCall { identity: Identity::Listed(rights), ..call(&fixture) };
-    let (read, write) = (|key| Op::RequestRange(prefix(key)), |key| Op::RequestPut(put(key, 1)));
+    let read = |key| Op::RequestRange(prefix(key));
+    let write = |key| Op::RequestPut(put(key, 1));
     let compare = vec![Compare { key: "secret".into(), ..Compare::default() }];
     let delete = |range_end: &'static str| DeleteRangeRequest {
         key: "web/".into(),
@@ -101,7 +102,10 @@ async fn restricted_client_uses_only_its_keys() {
 
 #[tokio::test]
 async fn request_beyond_a_limit_is_refused() {
-    let fixture = Fixture::with(|it| (it.request_bytes_max, it.operations_max) = (100, 2));
+    let fixture = Fixture::with(|it| {
+        it.request_bytes_max = 100;
+        it.operations_max = 2;
+    });
     let call = call(&fixture);
     assert_eq!(put("a", 95).encoded_len(), 100);
     call.send(KvMethod::Put, &put("a", 95)).await.unwrap();
@@ -119,7 +123,8 @@ async fn request_beyond_a_limit_is_refused() {
 async fn calls_beyond_their_memory_are_refused() {
     let fixture = Fixture::with(|it| it.call_bytes_max = 0.into());
     fixture.node.set_leader(None);
-    let (call, large) = (call(&fixture), put("a", 1 << 20));
+    let call = call(&fixture);
+    let large = put("a", 1 << 20);
     let mut waiting = Vec::new();
     let refusal = loop {
         let mut next = Box::pin(call.send(KvMethod::Put, &large));
@@ -161,7 +166,8 @@ async fn long_read_runs_on_its_thread_within_the_budget() {
 async fn medium_read_does_not_wait_for_a_long_read() {
     let fixture = Fixture::start();
     fixture.node.put("large", &"1".repeat(300_000));
-    let (call, (release, released)) = (call(&fixture), std::sync::mpsc::channel());
+    let call = call(&fixture);
+    let (release, released) = std::sync::mpsc::channel();
     let (start, mut has_started) = tokio::sync::mpsc::channel(1);
     let long = move |_: &Store, budget: ReadBudget| {
         if budget.steps < u64::MAX {
@@ -186,7 +192,8 @@ async fn response_waits_for_memory() {
     let fixture = Fixture::start();
     let call = call(&fixture);
     call.send(KvMethod::Put, &put("a", 600_000)).await.unwrap();
-    let (read, swap) = (prefix("a"), PutRequest { prev_kv: true, ..put("a", 600_000) });
+    let read = prefix("a");
+    let swap = PutRequest { prev_kv: true, ..put("a", 600_000) };
     let unread = call.send(KvMethod::Range, &read).await.unwrap();
     let mut reading = Box::pin(call.send(KvMethod::Range, &read));
     timeout(MOMENT, &mut reading).await.unwrap_err();
@@ -203,7 +210,8 @@ async fn only_serializable_reads_work_without_a_leader() {
     let fixture = Fixture::start();
     fixture.node.set_leader(None);
     let call = KvCall { deadline: Instant::now(), ..call(&fixture) };
-    let (strict, weak) = (prefix("a"), RangeRequest { serializable: true, ..prefix("a") });
+    let strict = prefix("a");
+    let weak = RangeRequest { serializable: true, ..prefix("a") };
     let of = |ranges: &[&RangeRequest]| {
         txn(ranges.iter().map(|&it| Op::RequestRange(it.clone())).collect(), vec![])
     };
@@ -237,7 +245,8 @@ async fn call_with_hasleader_outlasts_only_a_short_election() {
 #[tokio::test]
 async fn call_waits_for_the_rules_only_in_a_new_cluster() {
     let fixture = Fixture::founding(|_| ());
-    let (new, put) = (call(&fixture), put("a", 1));
+    let new = call(&fixture);
+    let put = put("a", 1);
     let mut writing = Box::pin(new.send(KvMethod::Put, &put));
     timeout(MOMENT, &mut writing).await.unwrap_err();
     fixture.node.change(|store| store.use_rules(RULES_MAX));
@@ -245,7 +254,8 @@ async fn call_waits_for_the_rules_only_in_a_new_cluster() {
 
     let fixture = Fixture::founding(|_| ());
     fixture.node.change(|_| ());
-    let (old, not_upgraded) = (call(&fixture), Err(StoreError::NotUpgraded.into()));
+    let old = call(&fixture);
+    let not_upgraded = Err(StoreError::NotUpgraded.into());
     assert_eq!(old.send(KvMethod::Put, &put).await, not_upgraded);
     assert_eq!(old.send(KvMethod::Range, &prefix("a")).await, not_upgraded);
 }
