@@ -35,7 +35,8 @@ pub const USER_ROLES_MAX: usize = 128;
 /// Maximum number of permissions of a role.
 pub const PERMISSIONS_MAX: usize = 4096;
 
-/// The revisions at which the users of a restored cluster continue. JSON's numbers hold all of them exactly.
+/// The users of a restored cluster continue at a random revision in this range. A JSON number can
+/// represent each of these revisions exactly.
 const RESTORED_REVISION_MIN: u64 = 1 << 32;
 const RESTORED_REVISIONS: u64 = 1 << 48;
 
@@ -147,16 +148,18 @@ impl Auth {
         self.items
     }
 
-    /// The identity in a token from this revision, unless its user is gone or has a newer password. This table cannot
-    /// vouch for a token from a later revision.
+    /// The identity of a token that was issued at `revision`. `None` if the user is gone or has a
+    /// newer password, or if the revision is later than this table, which then cannot judge the
+    /// token.
     pub fn identify(&self, name: &Arc<str>, revision: u64) -> Option<Identity> {
         let serial = self.user(name).map(|user| user.serial)?;
         let is_valid = (serial..=self.revision).contains(&revision);
         is_valid.then(|| Identity::User { name: Arc::clone(name), serial: Some(serial) })
     }
 
-    /// Makes the tokens of all other clusters invalid, also if they have the same key and came from the same backup. The
-    /// users continue at a random revision, so the revision in such a token lies before their passwords or in the future.
+    /// Makes the tokens of all other clusters invalid, even of clusters with the same key and from
+    /// the same backup. The table and all passwords move to a random revision, so a foreign token
+    /// is either older than its user's password or newer than the table.
     pub(crate) fn end_tokens(&mut self, random: u64) {
         self.token_keys.clear();
         if self.is_supported() {
@@ -213,7 +216,8 @@ impl Auth {
         ])?;
         self.remove_user(&user.name);
         let (bytes, items) = user.size();
-        (self.bytes, self.items) = (self.bytes + bytes, self.items + items);
+        self.bytes += bytes;
+        self.items += items;
         self.users.insert(user.name.clone(), Arc::new(user));
         Ok(())
     }
@@ -230,20 +234,23 @@ impl Auth {
         ])?;
         self.remove_role(name);
         let (bytes, items) = size_of_role(name, &permissions);
-        (self.bytes, self.items) = (self.bytes + bytes, self.items + items);
+        self.bytes += bytes;
+        self.items += items;
         self.roles.insert(name.to_owned(), Arc::new(Grants::new(permissions)));
         Ok(())
     }
 
     fn remove_user(&mut self, name: &str) -> Option<()> {
         let (bytes, items) = self.users.remove(name)?.size();
-        (self.bytes, self.items) = (self.bytes - bytes, self.items - items);
+        self.bytes -= bytes;
+        self.items -= items;
         Some(())
     }
 
     fn remove_role(&mut self, name: &str) -> Option<()> {
         let (bytes, items) = size_of_role(name, self.roles.remove(name)?.permissions());
-        (self.bytes, self.items) = (self.bytes - bytes, self.items - items);
+        self.bytes -= bytes;
+        self.items -= items;
         Some(())
     }
 }

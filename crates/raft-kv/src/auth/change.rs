@@ -18,7 +18,8 @@ use crate::{KEY_BYTES_MAX, KeyRange};
 
 const CHANGE: u8 = 24;
 
-/// The store keeps this many keys of each member. A member draws a new key at each start.
+/// The store keeps this many keys of each member. A member generates a new ephemeral key at each
+/// start.
 const MEMBER_KEYS_MAX: usize = 4;
 
 /// The limit for the keys of all members, including former members.
@@ -147,7 +148,8 @@ impl AuthChange {
         Self::decode(command.strip_prefix(&[CHANGE])?).ok()
     }
 
-    /// Whether the change makes the table larger. Other changes must also succeed if the quota is full.
+    /// Whether the change adds an item to the table. Other changes must succeed even if the quota
+    /// is full.
     pub(crate) fn adds_item(&self) -> bool {
         use ChangeKind::{AddRole, AddUser, GrantPermission, GrantRole};
         matches!(self.kind(), AddUser | GrantRole | AddRole | GrantPermission)
@@ -177,7 +179,8 @@ impl Auth {
     pub(crate) fn apply(&mut self, change: AuthChange) -> Result<(), AuthError> {
         let kind = change.kind();
         let AuthChange { user: name, role, hash, permission, token_key, revision, .. } = change;
-        let (user, serial) = (self.user(&name).cloned(), self.revision + 1);
+        let user = self.user(&name).cloned();
+        let serial = self.revision + 1;
         let is_root = |name: &str| self.is_enabled && name == ROOT;
         match kind {
             ChangeKind::Unknown => return Err(AuthError::Invalid),
@@ -233,13 +236,16 @@ impl Auth {
 
     fn enable(&mut self) -> Result<(), AuthError> {
         let root = self.user(ROOT).ok_or(AuthError::RootMissing)?;
-        root.roles.iter().find(|role| *role == ROOT).ok_or(AuthError::RootLacksRole)?;
+        if !root.roles.iter().any(|role| role == ROOT) {
+            return Err(AuthError::RootLacksRole);
+        }
         self.is_enabled = true;
         Ok(())
     }
 
     fn add_token_key(&mut self, key: Option<TokenKey>) -> Result<(), AuthError> {
-        let (key, keys) = (key.ok_or(AuthError::Invalid)?, &mut self.token_keys);
+        let key = key.ok_or(AuthError::Invalid)?;
+        let keys = &mut self.token_keys;
         keys.retain(|other| *other != key);
         let of_member: Vec<_> =
             (0..keys.len()).filter(|&at| keys[at].member == key.member).collect();
@@ -258,7 +264,8 @@ impl Auth {
         self.put_user(user)
     }
 
-    /// A later role with the same name must not reach the users of this role.
+    /// Deletes a role and revokes it from its users, so that they do not get a later role with the
+    /// same name.
     fn delete_role(&mut self, role: &str) -> Result<(), AuthError> {
         self.remove_role(role).ok_or(AuthError::RoleNotFound)?;
         let holders = self.users().filter(|user| user.roles.iter().any(|it| it == role));

@@ -1,4 +1,4 @@
-//! Who has sent a command or a query, and how a node writes this before it.
+//! The sender of a command or a query, which the node encodes as a prefix.
 //!
 //! ```text
 //! 23 · 0 · command                                a sender with all rights
@@ -102,7 +102,8 @@ impl Identity {
     /// The query for the store. The node has checked the query of a listed client.
     pub fn query(&self, query: Bytes) -> Result<Bytes, StoreError> {
         refuse_internal(&query)?;
-        Ok(if self.is_listed() { &Self::Node } else { self }.prefix(query))
+        let sender = if self.is_listed() { &Self::Node } else { self };
+        Ok(sender.prefix(query))
     }
 }
 
@@ -145,8 +146,9 @@ pub fn sender_name(command: &[u8]) -> Option<&str> {
 }
 
 impl Auth {
-    /// The command that a node appends for a client. This table may be older than the table that decides. The node
-    /// has checked the command of a listed client, except for the keys of its leases.
+    /// Adds the client's identity to a command where needed. This table may be older than the table
+    /// with which the store will check the command. For a listed client, the node has already
+    /// checked the command, except for the keys of its leases.
     pub fn command_for(&self, identity: &Identity, command: Bytes) -> Result<Bytes, StoreError> {
         refuse_internal(&command)?;
         if let Identity::Listed(rights @ Rights::Limited(_)) = identity
@@ -164,7 +166,9 @@ impl Auth {
                 _ => command,
             });
         }
-        // Authentication needs the user root, so a cluster without users pays nothing.
+
+        // Authentication cannot be enabled without the user root, so a cluster without users saves
+        // the prefix.
         let has_users = self.is_enabled || !self.users.is_empty();
         Ok(match identity {
             Identity::Listed(_) | Identity::Node if has_users => Identity::Node.prefix(command),

@@ -157,7 +157,8 @@ impl Rights {
         }
     }
 
-    /// Whether both come from the same versions of the same roles. This takes no time for each permission.
+    /// Whether both rights come from the same versions of the same roles. Compares only pointers,
+    /// and no permissions.
     pub fn is_identical(&self, other: &Self) -> bool {
         let pointers =
             |rights: &Self| rights.roles().iter().map(Arc::as_ptr).collect::<SmallVec<[_; 2]>>();
@@ -171,12 +172,12 @@ impl Rights {
 
     /// Fails unless the client may use the whole range.
     pub fn check(&self, range: KeyRange<'_>, key_use: KeyUse) -> Result<(), StoreError> {
-        self.allows(range, key_use).then_some(()).ok_or(StoreError::PermissionDenied)
+        if self.allows(range, key_use) { Ok(()) } else { Err(StoreError::PermissionDenied) }
     }
 
     /// Fails unless the client may do everything.
     pub fn check_all(&self) -> Result<(), StoreError> {
-        (*self == Self::All).then_some(()).ok_or(StoreError::PermissionDenied)
+        if *self == Self::All { Ok(()) } else { Err(StoreError::PermissionDenied) }
     }
 
     /// Whether the client may make this request, apart from the keys of its [leases](Request::leases).
@@ -214,7 +215,7 @@ impl Rights {
             Query::Get { key } => KeyRange::new(key, &[]),
             Query::Range { start, end, .. } => match &**end {
                 [] => KeyRange::new(start, KeyRange::ALL.range_end),
-                // No key lies before this end, which would mean the opposite in a `KeyRange`.
+                // No key lies before this end, but a `KeyRange` would read it as "no end".
                 [0] => KeyRange::new(start, &[]),
                 end => KeyRange::new(start, end),
             },

@@ -54,11 +54,14 @@ fn guarded() -> (Store, Identity) {
 
 /// Applies a command as a replica does, and checks that a denial changes nothing.
 fn run_command(store: &mut Store, who: &Identity, command: Bytes) -> Result<(), StoreError> {
-    let (command, before) = (store.auth().command_for(who, command)?, store.clone());
+    let command = store.auth().command_for(who, command)?;
+    let before = store.clone();
     let mut long = LongCommands::default();
     while long.prepare(store, &command, 2) > 0 {}
     let result = long.finish(store, &command).unwrap_or_else(|| store.apply_bytes(&command));
-    StoreError::denial_in(&result).inspect(|_| assert!(*store == before)).map_or(Ok(()), Err)
+    let Some(denial) = StoreError::denial_in(&result) else { return Ok(()) };
+    assert!(*store == before);
+    Err(denial)
 }
 
 fn run(store: &mut Store, who: &Identity, request: &Request) -> Result<(), StoreError> {
@@ -250,7 +253,8 @@ fn image_has_the_users_and_their_rights() {
 /// An older program may apply the same log.
 #[test]
 fn older_rules_know_no_identities_and_no_users() {
-    let (mut store, user) = (upgraded(), guarded().1);
+    let mut store = upgraded();
+    let (_, user) = guarded();
     let write = guarded().0.auth().command_for(&user, Request::Put(put("a", "")).encode()).unwrap();
     for command in [write, Identity::Anonymous.change(&AuthChange::new(AddUser, "u", ""))] {
         assert!(store.validate(&command).is_err());
@@ -286,14 +290,17 @@ proptest! {
     fn rights_cover_a_range_exactly_if_grants_cover_all_its_keys(
         grants in prop::collection::vec((0..2_usize, 1..13_usize, 0..13_usize), 0..6),
     ) {
-        let ((mut store, _), ends, keys) = (guarded(), words(2), words(4));
+        let (mut store, _) = guarded();
+        let ends = words(2);
+        let keys = words(4);
         change(&mut store, AddUser, "v", "").unwrap();
         for role in ["0", "1"] {
             change(&mut store, AddRole, "", role).unwrap();
             change(&mut store, GrantRole, "v", role).unwrap();
         }
         let user = Identity::Certificate("v".into());
-        let (mut granted, mut rights) = (Vec::new(), store.rights(&user).unwrap());
+        let mut granted = Vec::new();
+        let mut rights = store.rights(&user).unwrap();
         for (role, first, end) in grants {
             let range = KeyRange::new(&ends[first], &ends[end]);
             if grant(&mut store, &role.to_string(), Type::Read, [range.key, range.range_end]).is_ok() {
@@ -313,7 +320,8 @@ proptest! {
 
     #[test]
     fn no_command_with_an_identity_causes_a_panic(rest in prop::collection::vec(0..26_u8, 0..24), tag in 23..=24_u8) {
-        let (mut store, command) = (guarded().0, Bytes::from([&[tag], &rest[..]].concat()));
+        let (mut store, _) = guarded();
+        let command = Bytes::from([&[tag], &rest[..]].concat());
         let is_valid = store.validate(&command).is_ok();
         store.growth(&command);
         drop(store.query_bytes(&command));
