@@ -21,7 +21,8 @@ impl Key {
         Self::short(key).unwrap_or_else(|| Self::Long(key.into()))
     }
 
-    /// The key, if it needs no memory of its own. The tree finds it faster than a slice.
+    /// The key in its inline form, if it is short enough. The tree finds this form faster than a
+    /// slice.
     #[inline]
     pub(crate) fn short(key: &[u8]) -> Option<Self> {
         let mut bytes = [0; SHORT_MAX];

@@ -283,7 +283,9 @@ pub fn keys_of_txn(txn: &TxnRequest) -> Vec<(KeyRange<'_>, KeyUse)> {
 
 fn written<'a>(range: KeyRange<'a>, prev_kv: bool, keys: &mut Vec<(KeyRange<'a>, KeyUse)>) {
     keys.push((range, KeyUse::Write));
-    keys.extend(prev_kv.then_some((range, KeyUse::Read)));
+    if prev_kv {
+        keys.push((range, KeyUse::Read));
+    }
 }
 
 impl Response {

@@ -111,7 +111,9 @@ impl PartialEq for Store {
         };
         let first = self.window_start();
         numbers(self) == numbers(other)
-            && (&self.pairs, &self.leases, &self.auth) == (&other.pairs, &other.leases, &other.auth)
+            && self.pairs == other.pairs
+            && self.leases == other.leases
+            && self.auth == other.auth
             && self.history.changes(first).eq(other.history.changes(first))
     }
 }
@@ -265,7 +267,7 @@ impl Store {
         self.pairs.get(key).map(|(_, entry)| entry)
     }
 
-    /// Applies a valid command. If `memory` contains the command, a large value can keep it.
+    /// Applies a valid command. If `memory` is the command's buffer, a large value may share it.
     fn apply_valid(&mut self, command: CommandRef<'_>, memory: Option<&Bytes>) -> Reply {
         match command {
             CommandRef::Put { key, value } => {
@@ -292,35 +294,37 @@ impl Store {
         }
     }
 
-    /// Sets a key, and gives it this lease or none. Returns whether it had a value before. If `memory`
-    /// contains the value, the store can keep it there.
+    /// Sets a key, and attaches it to `lease`, or to no lease for 0. Returns whether the key had a
+    /// value before. If `memory` contains the value, the store may share it instead of copying.
     fn set(&mut self, key: &[u8], value: &[u8], lease: i64, memory: Option<&Bytes>) -> bool {
         let kept = memory.and_then(|memory| shared(value, memory));
         // The map and the history share a long value.
         let kept = kept.or_else(|| History::shares(value).then(|| Bytes::copy_from_slice(value)));
-        let place = match Key::short(key) {
+        let existing = match Key::short(key) {
             Some(short) => self.pairs.get_mut(&short),
             None => self.pairs.get_mut(key),
         };
+
         let mut info = KeyInfo::FIRST;
         if self.rules > 1 {
-            let (revision, old) =
-                (self.base_revision + 1, place.as_ref().map(|(_, it)| it.version()));
+            let revision = self.base_revision + 1;
+            let old = existing.as_ref().map(|(_, entry)| entry.version());
             info = KeyInfo::after_put(old.map(|old| old.info), revision, lease);
             let value = kept.as_ref().map_or(Value::Copied(value), Value::Shared);
             self.history.push(&Change { revision, key, old, new: Some(Version { info, value }) });
             self.revision = revision;
         }
+
         self.bytes += (key.len() + value.len()) as u64;
-        let Some((stored, place)) = place else {
+        let Some((stored_key, entry)) = existing else {
             let value = kept.unwrap_or_else(|| Bytes::copy_from_slice(value));
             self.insert(Key::from_slice(key), Entry { value, info });
             return false;
         };
-        self.bytes -= (key.len() + place.value.len()) as u64;
-        let value = kept.unwrap_or_else(|| copied_over(std::mem::take(&mut place.value), value));
-        let former = std::mem::replace(place, Entry { value, info }).info.lease;
-        self.leases.reattach(stored, former, info.lease);
+        self.bytes -= (key.len() + entry.value.len()) as u64;
+        let value = kept.unwrap_or_else(|| copied_over(std::mem::take(&mut entry.value), value));
+        let former_lease = std::mem::replace(entry, Entry { value, info }).info.lease;
+        self.leases.reattach(stored_key, former_lease, info.lease);
         true
     }
 
@@ -362,7 +366,7 @@ impl Store {
         let mut size = 0;
         let range = match end {
             [] => KeyRange::new(start, KeyRange::ALL.range_end),
-            // No key lies before this end, which would mean the opposite in a `KeyRange`.
+            // No key lies before this end, but a `KeyRange` would read it as "no end".
             [0] => return Answer::Pairs { pairs, more: false },
             end => KeyRange::new(start, end),
         };
@@ -416,7 +420,8 @@ mod tests {
     use super::*;
 
     fn append(store: &mut Store, data: &[u8]) -> Reply {
-        let (key, data) = (Bytes::from_static(b"list"), Bytes::copy_from_slice(data));
+        let key = Bytes::from_static(b"list");
+        let data = Bytes::copy_from_slice(data);
         let command = Command::Append { key, data }.encode();
         Reply::decode(&store.apply_bytes(&command)).unwrap()
     }
@@ -424,7 +429,8 @@ mod tests {
     /// The predicted growth is the actual growth, except that a predicted growth is never negative.
     #[test]
     fn growth_is_predicted() {
-        let (key, mut store) = (Bytes::from_static(b"key"), Store::new());
+        let key = Bytes::from_static(b"key");
+        let mut store = Store::new();
         let value = |len: usize| Bytes::from(vec![7; len]);
         let put = |len| Command::Put { key: key.clone(), value: value(len) };
         let cas = |expected: Option<usize>, new: Option<usize>| Command::Cas {
@@ -458,7 +464,8 @@ mod tests {
     /// or an answer still needs the old value.
     #[test]
     fn an_overwritten_value_stays_in_images_and_answers() {
-        let (key, mut store) = (Bytes::from_static(b"key"), Store::new());
+        let key = Bytes::from_static(b"key");
+        let mut store = Store::new();
         let put = |store: &mut Store, value: u8| {
             let value = Bytes::from(vec![value; 100]);
             store.apply_bytes(&Command::Put { key: key.clone(), value }.encode());
@@ -466,7 +473,8 @@ mod tests {
         };
         let first = put(&mut store, 1);
         assert_eq!(put(&mut store, 2), first);
-        let (image, answer) = (store.image(), store.get(b"key").unwrap().clone());
+        let image = store.image();
+        let answer = store.get(b"key").unwrap().clone();
         assert_ne!(put(&mut store, 3), first);
         assert_eq!(answer, [2; 100][..]);
         assert_eq!(image.0.get(b"key"), Some(&answer));
@@ -478,7 +486,8 @@ mod tests {
     fn a_large_value_keeps_its_memory() {
         for (len, allowed, is_kept) in [(1000, true, true), (10, true, false), (1000, false, false)]
         {
-            let (key, value) = (Bytes::from_static(b"12345"), Bytes::from(vec![7; len]));
+            let key = Bytes::from_static(b"12345");
+            let value = Bytes::from(vec![7; len]);
             let command = Command::Put { key: key.clone(), value }.encode();
             let mut store = Store::new();
             store.apply_bytes(&command); // An old value of the same length changes nothing.

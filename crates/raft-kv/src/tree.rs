@@ -3,9 +3,11 @@
 //! It is a B+ tree whose clones share their nodes. A write copies the shared nodes on its path.
 //!
 //! * All leaves have the same depth. Only the last node of each level can be less than about half full.
-//! * A branch has the number of keys below each child, and a lower bound for them. The bound of a first child is that of
-//!   its branch; at the left edge of the tree, it means nothing.
-//! * A node has memory for few more items than it contains, so the memory of a key hardly depends on the order of the writes.
+//! * For each child, a branch stores the number of its keys and a lower bound for these keys. A
+//!   first child has the same bound as its branch. At the left edge of the tree, the bound is
+//!   meaningless.
+//! * A node has little spare capacity, so the memory per key hardly depends on the order of the
+//!   writes.
 
 #[cfg(test)]
 mod tests;
@@ -183,7 +185,8 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
         }
     }
 
-    /// Returns the former value, and the new right neighbour if the node has become too large.
+    /// Returns the former value, and the new right neighbour if the node was split. `is_last` says
+    /// whether the node is the last of its level.
     fn insert(&mut self, key: K, value: V, is_last: bool) -> (Option<V>, Option<Child<K, V>>) {
         let is_appended = match &mut self.node {
             Node::Leaf(items) => {
@@ -199,12 +202,14 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
                 let is_last = is_last && at + 1 == children.len();
                 match children[at].1.insert(key, value, is_last) {
                     (Some(former), _) => return (Some(former), None),
-                    (None, right) => right.is_some_and(|it| insert_at(children, at + 1, it)),
+                    (None, Some(right)) => insert_at(children, at + 1, right),
+                    (None, None) => false,
                 }
             }
         };
         self.count += 1;
-        // Ascending keys, as in an image, leave almost full nodes.
+        // Split the last node unevenly after an append, so that ascending keys, as in an image,
+        // leave almost full nodes.
         (None, self.split_if_too_large(is_last && is_appended))
     }
 
@@ -263,10 +268,13 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
     }
 }
 
-/// The search of the standard library has no branches, so the processor could not load the next key early.
+/// A binary search with conditional jumps, which the processor predicts, so it can load the next
+/// key early. The standard library's search uses conditional moves, which must wait for each
+/// comparison.
 #[inline]
 fn search<K: Borrow<Q>, Q: Ord + ?Sized, T>(items: &[(K, T)], key: &Q) -> Result<usize, usize> {
-    let (mut low, mut high) = (0, items.len());
+    let mut low = 0;
+    let mut high = items.len();
     while low < high {
         let middle = low.midpoint(high);
         match items[middle].0.borrow().cmp(key) {
@@ -285,7 +293,10 @@ fn place_in<K: Borrow<Q>, Q: Ord + ?Sized, T>(items: &[(K, T)], key: &Q) -> usiz
 
 #[inline]
 fn child_for<K: Borrow<Q>, Q: Ord + ?Sized, T>(children: &[(K, T)], key: &Q) -> usize {
-    search(&children[1..], key).map_or_else(|at| at, |at| at + 1)
+    match search(&children[1..], key) {
+        Ok(at) => at + 1,
+        Err(at) => at,
+    }
 }
 
 fn count_of<K, V>(children: &[Child<K, V>]) -> usize {
@@ -333,7 +344,10 @@ impl<'a, K, V> Iter<'a, K, V> {
     fn descend(&mut self, mut node: &'a Node<K, V>) {
         loop {
             match node {
-                Node::Leaf(items) => return self.leaf = items.iter(),
+                Node::Leaf(items) => {
+                    self.leaf = items.iter();
+                    return;
+                }
                 Node::Branch(children) => {
                     self.branches.push(children[1..].iter());
                     node = &children[0].1.node;

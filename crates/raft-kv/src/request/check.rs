@@ -38,8 +38,8 @@ pub fn check_range(range: &RangeRequest) -> Result<(), StoreError> {
     if is_known { Ok(()) } else { Err(StoreError::InvalidSortOption) }
 }
 
-/// Checks a transaction. Each of its lists may have `list_max` items, and a nested transaction may
-/// use what the longest list leaves.
+/// Checks a transaction. Each of its lists may have `list_max` items. For a nested transaction, the
+/// limit falls by the length of its parent's longest list.
 pub fn check_txn(txn: &TxnRequest, list_max: usize) -> Result<(), StoreError> {
     check_operations(txn, list_max)?;
     for branch in [&txn.success, &txn.failure] {
@@ -87,7 +87,7 @@ fn count_operations(txn: &[u8], depth: usize, count: &mut usize) -> Result<(), S
     })
 }
 
-/// Visits the number and the content of each field of a message that has a length.
+/// Visits the number and the content of each length-delimited field of a message.
 pub(super) fn fields(
     message: &[u8],
     mut visit: impl FnMut(u32, &[u8]) -> Result<(), StoreError>,
@@ -170,8 +170,11 @@ impl<'a> WrittenKeys<'a> {
             return;
         }
         let before = self.deletions.range::<&[u8], _>(..=range.key).next_back();
-        let first = before.filter(|(_, it)| it.contains(range.key)).map(|(key, _)| *key);
-        range.key = first.unwrap_or(range.key);
+        if let Some((&key, other)) = before
+            && other.contains(range.key)
+        {
+            range.key = key;
+        }
         while let Some((&key, &other)) = self.deletions.range::<&[u8], _>(range.key..).next()
             && range.contains(key)
         {
@@ -195,7 +198,8 @@ fn written_keys(branch: &[RequestOp]) -> Result<WrittenKeys<'_>, StoreError> {
     for op in ops() {
         let Op::RequestTxn(nested) = op else { continue };
         // Only one of the two branches runs.
-        let (success, failure) = (written_keys(&nested.success)?, written_keys(&nested.failure)?);
+        let success = written_keys(&nested.success)?;
+        let failure = written_keys(&nested.failure)?;
         success.puts.union(&failure.puts).try_for_each(|key| keys.put(key))?;
         for range in success.deletions.into_values().chain(failure.deletions.into_values()) {
             keys.delete(range);

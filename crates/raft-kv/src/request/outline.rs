@@ -1,4 +1,4 @@
-//! What a node must know about a request before it applies it. Decoding the request would cost much more.
+//! Estimates the cost of a request from its encoding, which is much faster than decoding it.
 //!
 //! The answers are exact for the encodings that Protobuf's libraries write. For a message with repeated fields or with
 //! explicit default values, they can be too high, but never too low.
@@ -44,7 +44,7 @@ impl Outline {
             Some((&REVOKE, _)) => Ok(Self { may_take_long: true, ..other }),
             _ => Ok(other),
         };
-        // The store cannot decode the command either.
+        // After an error, the store cannot decode the command either, so the command is cheap.
         outline.unwrap_or(other)
     }
 
@@ -52,9 +52,13 @@ impl Outline {
         if depth > DEPTH_MAX + 1 {
             return Err(StoreError::TooManyOperations);
         }
-        let (mut success, mut failure) = (Self::default(), Self::default());
+        let mut success = Self::default();
+        let mut failure = Self::default();
         fields(txn, |number, item| match number {
-            COMPARE => has_any(item, &[COMPARE_RANGE_END]).map(|it| success.may_take_long |= it),
+            COMPARE => {
+                success.may_take_long |= has_any(item, &[COMPARE_RANGE_END])?;
+                Ok(())
+            }
             SUCCESS => success.add_operation(item, depth),
             FAILURE => failure.add_operation(item, depth),
             _ => Ok(()),

@@ -12,7 +12,8 @@ use crate::request::{KeyUse, Request, StoreError};
 
 #[doc(hidden)]
 impl Store {
-    /// The users and roles. Each change replaces the pointer, as long as the caller keeps a clone.
+    /// The users and roles. A caller that keeps a clone of the `Arc` can detect a change by
+    /// comparing the pointers.
     pub fn auth(&self) -> &Arc<Auth> {
         &self.auth
     }
@@ -56,7 +57,8 @@ impl Store {
         } else if let Ok(command) = CommandRef::parse(rest) {
             rights.decide(command).is_ok()
         } else if let Ok(request) = Request::decode(&command) {
-            // Otherwise a client could keep the keys of others alive, delete them, or prevent their deletion.
+            // The client needs the right to write all keys of each lease. Otherwise it could keep
+            // the keys of others alive, delete them, or prevent their deletion.
             let is_own = |id| self.allows_lease(&rights, id, KeyUse::Write);
             rights.allows_request(&request) && request.leases().into_iter().all(is_own)
         } else {

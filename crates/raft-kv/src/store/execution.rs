@@ -26,13 +26,22 @@ impl Execution {
     /// Checks a request against the store, and evaluates its comparisons.
     pub(super) fn begin(store: &Store, request: Request) -> Result<Self, StoreError> {
         request.check(OPERATIONS_MAX)?;
-        let (mut budget, mut outcomes, mut ops) = (ReadBudget::COMMAND, Vec::new(), Vec::new());
+        let mut budget = ReadBudget::COMMAND;
+        let mut outcomes = Vec::new();
+        let mut ops = Vec::new();
         if let Request::Txn(txn) = &request {
             let plan = store.plan(txn, || store.window_start(), &mut budget)?;
-            (outcomes, ops) = (plan.outcomes, plan.ops.into_iter().cloned().collect());
+            outcomes = plan.outcomes;
+            ops = plan.ops.into_iter().cloned().collect();
         }
-        let (results, deletion) = Default::default();
-        Ok(Self { request, outcomes, ops, results, deletion, budget })
+        Ok(Self {
+            request,
+            outcomes,
+            ops,
+            results: Vec::new(),
+            deletion: DeleteRangeResponse::default(),
+            budget,
+        })
     }
 
     /// Runs the whole request. After an error, the store is unchanged.
@@ -90,10 +99,12 @@ impl Execution {
                     None => None,
                 };
                 results.extend(result);
-                (results.len() == ops.len()).then(|| {
-                    let (outcomes, results) = (std::mem::take(outcomes), std::mem::take(results));
-                    Response::Txn(store.txn_response(txn, outcomes, results))
-                })
+                if results.len() != ops.len() {
+                    return Ok(None);
+                }
+                let response =
+                    store.txn_response(txn, std::mem::take(outcomes), std::mem::take(results));
+                Some(Response::Txn(response))
             }
         })
     }

@@ -3,9 +3,10 @@
 //! Only the newest [`WINDOW_BYTES`] are replicated state: every node has them, so a command may depend
 //! on them. Older changes are a cache, which each node limits by itself.
 //!
-//! The changes are copied into blocks of bytes. This uses memory in order, and lets a put overwrite the
-//! old value in place. A block refers to large values instead of copying them. A deletion can concern the
-//! whole store, so it also refers to all keys and values that are longer than a reference.
+//! The changes are copied into blocks of bytes. So the history writes memory sequentially, and a
+//! put can overwrite the old value in the map in place. A block refers to large values instead of
+//! copying them. A deletion can cover the whole store, so for a deletion the block refers to all
+//! keys and values that are longer than a reference.
 //!
 //! ```text
 //! change   revision i64 · key length u32 · key · old version · new version
@@ -64,11 +65,11 @@ pub(crate) struct History {
 pub struct HistoryLimits {
     /// The size above which the oldest changes are dropped.
     pub bytes: u64,
-    /// The first revision that watchers have yet to read. These changes stay despite `bytes` and
-    /// compactions...
+    /// The first revision that watchers have yet to read. The changes from there on stay despite
+    /// `bytes` and compactions, up to `unread_bytes`.
     pub unread_from: i64,
-    /// ...unless the history would then exceed this size after a deletion of all keys. So a deletion itself
-    /// never makes the node drop them.
+    /// Unread changes are dropped if the history would exceed this size after a deletion of all
+    /// keys. The deletion is counted in advance, so a real deletion never causes the drop.
     pub unread_bytes: u64,
 }
 
@@ -100,11 +101,10 @@ impl Default for History {
 impl History {
     /// An empty history, which will get all changes from this revision on.
     pub(super) fn from_revision(complete_from: i64) -> Self {
-        let (closed, open, sections) = Default::default();
         Self {
-            closed,
-            open,
-            sections,
+            closed: Vector::new(),
+            open: Block::default(),
+            sections: Sections::default(),
             start: 0,
             complete_from,
             limits: HistoryLimits::of(LIMIT_DEFAULT),
@@ -157,7 +157,8 @@ impl History {
                 ..*open
             }));
             open.data.clear();
-            (open.start, open.count) = (open.end, 0);
+            open.start = open.end;
+            open.count = 0;
             self.sections.add_last(&self.closed);
         }
     }
@@ -166,7 +167,8 @@ impl History {
     /// no call causes a pause. The changes of the revision `newest` stay. A deletion of all keys would add
     /// `deletable` bytes.
     pub(super) fn trim(&mut self, compacted: i64, newest: i64, deletable: u64, bytes: u64) {
-        let (stop, limits) = (self.start + bytes + 2 * BLOCK_BYTES, self.limits);
+        let stop = self.start + bytes + 2 * BLOCK_BYTES;
+        let limits = self.limits;
         while (limits.bytes < self.bytes() || self.complete_from < compacted) && self.start < stop {
             let Some(first) = self.closed.front() else { return };
             let is_surplus = limits.bytes < self.bytes()
@@ -174,10 +176,11 @@ impl History {
                 && first.last_revision < newest;
             let is_unread = limits.unread_from <= first.last_revision
                 && self.bytes() + deletable <= limits.unread_bytes;
-            if is_unread || !is_surplus && compacted <= first.last_revision {
+            if is_unread || (!is_surplus && compacted <= first.last_revision) {
                 return;
             }
-            (self.start, self.complete_from) = (first.end, first.last_revision + 1);
+            self.start = first.end;
+            self.complete_from = first.last_revision + 1;
             self.sections.remove_first(first);
             self.closed.pop_front();
         }
@@ -228,7 +231,8 @@ impl History {
         let first = self.partition_point(|block| block.last_revision < revision);
         let closed = (first..self.closed.len()).map(|at| Arc::clone(&self.closed[at])).collect();
         let start = self.closed.get(first).map_or(self.open.start, |block| block.start);
-        let (open, sections) = (self.open.clone(), Sections::from_position(self.open.start));
+        let open = self.open.clone();
+        let sections = Sections::from_position(self.open.start);
         Self { closed, open, sections, start, complete_from: revision, ..*self }
     }
 
@@ -257,9 +261,11 @@ impl Block {
 
     fn put_version(&mut self, version: Option<Version<'_>>, copied_max: usize) {
         let Some(version) = version else {
-            return self.data.extend_from_slice(&ABSENT.to_le_bytes());
+            self.data.extend_from_slice(&ABSENT.to_le_bytes());
+            return;
         };
-        let (value, info) = (version.value(), version.info);
+        let value = version.value();
+        let info = version.info;
         let is_shared = copied_max < value.len();
         self.put_len(value, is_shared);
         let numbers = [info.create_revision, info.mod_revision, info.version, info.lease];
@@ -272,8 +278,11 @@ impl Block {
     }
 
     fn changes(&self) -> BlockReader<'_> {
-        let (keys, values) = (self.shared_keys.iter(), self.shared_values.iter());
-        BlockReader { data: &self.data, keys, values }
+        BlockReader {
+            data: &self.data,
+            keys: self.shared_keys.iter(),
+            values: self.shared_values.iter(),
+        }
     }
 }
 
@@ -297,7 +306,10 @@ impl<'a> BlockReader<'a> {
     }
 
     fn version(&mut self) -> Option<Version<'a>> {
-        let len = Some(self.data.get_u32_le()).filter(|&len| len != ABSENT)?;
+        let len = self.data.get_u32_le();
+        if len == ABSENT {
+            return None;
+        }
         let info = KeyInfo {
             create_revision: self.data.get_i64_le(),
             mod_revision: self.data.get_i64_le(),

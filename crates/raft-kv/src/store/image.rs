@@ -73,14 +73,17 @@ impl Store {
             }
             _ => return Err(damaged("does not begin like one")),
         };
-        let (proposals, proposals_hash) = (read_u64(input)?, read_u64(input)?);
+        let proposals = read_u64(input)?;
+        let proposals_hash = read_u64(input)?;
         let mut store = Self { proposals, proposals_hash, rules, ..Self::new() };
         let count = read_u64(input)?;
         if rules > 1 {
-            (store.revision, store.compacted) = (read_number(input)?, read_number(input)?);
+            store.revision = read_number(input)?;
+            store.compacted = read_number(input)?;
             store.base_revision = store.revision;
             store.read_leases(input)?;
         }
+
         let mut previous = Bytes::new(); // The empty key sorts before every other key.
         for _ in 0..count {
             let key = read_bytes(input, KEY_BYTES_MAX)?;
@@ -95,6 +98,7 @@ impl Store {
             store.insert(Key::from_slice(&key), entry);
             previous = key;
         }
+
         if rules > 1 {
             store.read_history(input)?;
         }
@@ -108,7 +112,9 @@ impl Store {
         self.leases.serial = read_varint(input)?;
         let mut previous = 0;
         for _ in 0..read_varint(input)? {
-            let (id, ttl, serial) = (read_number(input)?, read_number(input)?, read_varint(input)?);
+            let id = read_number(input)?;
+            let ttl = read_number(input)?;
+            let serial = read_varint(input)?;
             if serial <= previous || self.leases.serial < serial || self.lease(id).is_some() {
                 return Err(damaged("leases out of order"));
             }
@@ -123,7 +129,8 @@ impl Store {
         self.history = History::from_revision(previous);
         let mut latest = BTreeMap::new();
         for _ in 0..read_varint(input)? {
-            let (revision, key) = (read_number(input)?, read_bytes(input, KEY_BYTES_MAX)?);
+            let revision = read_number(input)?;
+            let key = read_bytes(input, KEY_BYTES_MAX)?;
             if !(previous..=self.revision).contains(&revision) {
                 return Err(damaged("changes out of order"));
             }
@@ -133,10 +140,15 @@ impl Store {
                 [REPEATED] => latest.remove(&key).ok_or_else(|| damaged("a version is missing")),
                 _ => Err(damaged("a version has an unknown flag")),
             };
-            let entries = (version()?, version()?);
-            let [old, new] = [&entries.0, &entries.1].map(|it| it.as_ref().map(Entry::version));
-            self.history.push(&Change { revision, key: &key, old, new });
-            latest.insert(key, entries.1);
+            let old = version()?;
+            let new = version()?;
+            self.history.push(&Change {
+                revision,
+                key: &key,
+                old: old.as_ref().map(Entry::version),
+                new: new.as_ref().map(Entry::version),
+            });
+            latest.insert(key, new);
             previous = revision;
         }
         Ok(())
@@ -159,6 +171,7 @@ impl StoreImage {
             }
             return out.flush();
         }
+
         write_numbers(out, [store.revision, store.compacted])?;
         write_varints(out, [store.leases.serial, store.lease_count() as u64])?;
         for Lease { id, ttl, serial } in store.leases_after(0) {
@@ -169,6 +182,7 @@ impl StoreImage {
             write_bytes(out, key.as_slice())?;
             write_version(out, entry.version())?;
         }
+
         let first = store.history.complete_from();
         write_numbers(out, [first])?;
         write_varints(out, [store.history.changes(first).count() as u64])?;
@@ -182,6 +196,7 @@ impl StoreImage {
             }
             write_optional(out, new)?;
         }
+
         if store.rules > 2 {
             write_auth(out, &store.auth)?;
         }
@@ -240,8 +255,9 @@ fn read_messages<M: Message + Default>(
 }
 
 fn write_optional(out: &mut impl Write, version: Option<Version<'_>>) -> io::Result<()> {
-    out.write_all(&[if version.is_some() { PRESENT } else { ABSENT }])?;
-    version.map_or(Ok(()), |version| write_version(out, version))
+    let Some(version) = version else { return out.write_all(&[ABSENT]) };
+    out.write_all(&[PRESENT])?;
+    write_version(out, version)
 }
 
 fn write_version(out: &mut impl Write, version: Version<'_>) -> io::Result<()> {

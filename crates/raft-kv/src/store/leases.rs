@@ -21,16 +21,17 @@ pub struct Lease {
     pub id: i64,
     /// The number of seconds that it lasts after its grant or renewal.
     pub ttl: i64,
-    /// The number of its grant or last renewal, among those of all leases. It begins at 1.
+    /// The number of its grant or last renewal. One counter, which begins at 1, numbers the grants
+    /// and renewals of all leases.
     pub serial: u64,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Leases {
     by_id: Tree<i64, Lease>,
-    /// The ids, after the serial numbers.
+    /// The id for each serial number.
     by_serial: Tree<u64, i64>,
-    /// The keys that have a lease, after the id of that lease.
+    /// The keys that have a lease, ordered by the id of that lease.
     keys: Tree<(i64, Key), ()>,
     /// The highest serial number so far.
     pub(super) serial: u64,

@@ -114,11 +114,13 @@ impl LongCommand {
             Ok(execution) => Progress::Running(execution),
             Err(error) => Progress::Ended(Err(error)),
         };
-        let (command, store) = (command.clone(), store.clone());
+        let command = command.clone();
+        let store = store.clone();
         Some(Box::new(Self { command, store, progress, maps: Vec::new() }))
     }
 
-    /// The comparison of addresses takes constant time. No other command has this memory while `self` keeps it.
+    /// Compares addresses, which takes constant time. No other command can have this address while
+    /// `self` keeps the buffer alive.
     fn is_for(&self, command: &Bytes) -> bool {
         std::ptr::eq(&raw const *self.command, &raw const **command)
     }
@@ -133,7 +135,8 @@ impl LongCommand {
     }
 
     fn run_part(&mut self, keys_max: usize) -> u64 {
-        let (keys_before, steps_before) = (self.store.len(), self.steps());
+        let keys_before = self.store.len();
+        let steps_before = self.steps();
         let Progress::Running(execution) = &mut self.progress else { return 0 };
         let ended = execution.run_part(&mut self.store, None, keys_max).transpose();
         let deleted = keys_before.saturating_sub(self.store.len());

@@ -143,7 +143,8 @@ impl Store {
     ) -> Result<RangeView<'_>, StoreError> {
         let mut selection = Selection::new(request);
         let range = KeyRange::new(&request.key, &request.range_end);
-        let (mut count, mut planned) = (0, *budget);
+        let mut count = 0;
+        let mut planned = *budget;
         let keys_max = budget.bytes / KEY_VALUE_OVERHEAD as u64 + UNSORTED_MIN as u64 + 2;
         let former = self.former(range, request.revision, budget)?;
         let is_whole = self.visit(range, &former, budget, |found, budget| {
@@ -162,6 +163,7 @@ impl Store {
             count =
                 i64::try_from(self.count(range)).expect("all keys are in memory") - former.added;
         }
+
         let (found, more) = selection.finish();
         for (key, version) in &found {
             budget.take_bytes(key, if request.keys_only { &[] } else { version.value() })?;
@@ -188,8 +190,9 @@ impl Store {
         end.saturating_sub(self.pairs.rank(range.key))
     }
 
-    /// Finds the first change of a key after this revision, by going back from each change to the one before. Gives up
-    /// at the creation of the key, and if many changes seem to remain: a search from the revision on then ends soon.
+    /// Finds the first change of a key after this revision, by going back from the key's last
+    /// change. Returns `None` at the creation of the key, or if the key seems to change often. For
+    /// such a busy key, a forward search from the revision soon finds a change.
     fn rare_change_after(
         &self,
         key: &[u8],
@@ -201,7 +204,7 @@ impl Store {
             budget.take_steps(SEARCH_STEPS)?;
             let mut changes = self.history.changes(at);
             let found = changes.find(|it| it.key == key || budget.take_steps(1).is_err());
-            // Without a budget, the caller's search fails at once.
+            // The search may have used up the budget. The caller's own search then fails at once.
             let Some(change) = found.filter(|it| it.key == key) else { return Ok(None) };
             match change.old.map(|old| old.info.mod_revision) {
                 Some(before) if before <= revision => return Ok(Some(change)),
@@ -220,22 +223,24 @@ impl Store {
         revision: i64,
         budget: &mut ReadBudget,
     ) -> Result<Former<'_>, StoreError> {
-        let (mut former, may_skip) = (Former::default(), !budget.is_of_command);
+        let mut former = Former::default();
+        let may_skip = !budget.is_of_command;
         let needs_one = may_skip && range.is_single();
         let is_unchanged =
             || self.entry(range.key).is_some_and(|it| it.info.mod_revision <= revision);
-        if revision <= 0 || self.revision <= revision || needs_one && is_unchanged() {
+        if revision <= 0 || self.revision <= revision || (needs_one && is_unchanged()) {
             return Ok(former);
         }
         if needs_one && let Some(change) = self.rare_change_after(range.key, revision, budget)? {
             former.versions.insert(change.key, change.old);
             return Ok(former);
         }
+
         budget.take_steps(SEARCH_STEPS)?;
         let mut from = revision + 1;
         'sections: loop {
-            let pay = |work| may_skip && budget.take_steps(work as u64).is_ok();
-            from = self.history.skip(from, &[range], pay);
+            let try_spend = |work| may_skip && budget.take_steps(work as u64).is_ok();
+            from = self.history.skip(from, &[range], try_spend);
             for (count, change) in self.history.changes(from).enumerate() {
                 let begins_revision = from < change.revision;
                 from = change.revision;
@@ -329,12 +334,13 @@ impl<'a, 'r> Selection<'a, 'r> {
 
     /// Whether no later key can be in the result.
     fn is_complete(&self) -> bool {
-        self.request.count_only || self.takes_first && self.found.len() == self.wanted
+        self.request.count_only || (self.takes_first && self.found.len() == self.wanted)
     }
 
     /// Returns whether the key may be in the result.
     fn offer(&mut self, found: Found<'a>) -> bool {
-        let (request, info) = (self.request, found.1.info);
+        let request = self.request;
+        let (_, Version { info, .. }) = found;
         let within = |revision: i64, min: i64, max: i64| {
             (min == 0 || min <= revision) && (max == 0 || revision <= max)
         };
@@ -356,15 +362,15 @@ impl<'a, 'r> Selection<'a, 'r> {
 
     /// Sorts the keys, and keeps the wanted ones. Keys that compare as equal stay in ascending order.
     fn sort(&mut self) {
-        let (order, target) = (self.request.sort_order(), self.request.sort_target());
-        let compare = |one: &Found<'_>, other: &Found<'_>| -> Ordering {
-            let (one_info, other_info) = (one.1.info, other.1.info);
+        let order = self.request.sort_order();
+        let target = self.request.sort_target();
+        let compare = |(one_key, one): &Found<'_>, (other_key, other): &Found<'_>| -> Ordering {
             match target {
-                SortTarget::Key => one.0.cmp(other.0),
-                SortTarget::Version => one_info.version.cmp(&other_info.version),
-                SortTarget::Create => one_info.create_revision.cmp(&other_info.create_revision),
-                SortTarget::Mod => one_info.mod_revision.cmp(&other_info.mod_revision),
-                SortTarget::Value => one.1.value().cmp(other.1.value()),
+                SortTarget::Key => one_key.cmp(other_key),
+                SortTarget::Version => one.info.version.cmp(&other.info.version),
+                SortTarget::Create => one.info.create_revision.cmp(&other.info.create_revision),
+                SortTarget::Mod => one.info.mod_revision.cmp(&other.info.mod_revision),
+                SortTarget::Value => one.value().cmp(other.value()),
             }
         };
         if order == SortOrder::Descend {

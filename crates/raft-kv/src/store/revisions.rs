@@ -41,7 +41,8 @@ impl Store {
     pub fn skip_revisions(&mut self, count: i64) {
         if self.rules > 1 && count > 0 {
             self.revision += count;
-            (self.base_revision, self.compacted) = (self.revision, self.revision);
+            self.base_revision = self.revision;
+            self.compacted = self.revision;
             let limits = self.history.limits;
             self.history = History::from_revision(self.revision);
             self.history.limits = limits;
@@ -129,8 +130,10 @@ impl Store {
     #[doc(hidden)]
     pub fn validate_bytes(&self, command: &Bytes) -> Result<(), String> {
         if AuthChange::has_tag(without_identity(command)) {
-            let is_supported = self.auth.is_supported();
-            return is_supported.then_some(()).ok_or_else(|| AuthError::NotUpgraded.to_string());
+            if !self.auth.is_supported() {
+                return Err(AuthError::NotUpgraded.to_string());
+            }
+            return Ok(());
         }
         let bare = self.bare(command);
         if !Request::has_tag(bare) {
@@ -165,9 +168,9 @@ impl Store {
         &self,
         from: i64,
         ranges: &[KeyRange<'_>],
-        pay: impl FnMut(usize) -> bool,
+        try_spend: impl FnMut(usize) -> bool,
     ) -> i64 {
-        self.history.skip(from, ranges, pay)
+        self.history.skip(from, ranges, try_spend)
     }
 
     /// The history from a revision on that the store keeps. It shares its memory with the store.
@@ -240,7 +243,7 @@ impl Store {
     }
 
     fn growth_of_txn(&self, txn: &TxnRequest, overhead: u64) -> u64 {
-        let growth = [&txn.success, &txn.failure].map(|branch| {
+        let [success, failure] = [&txn.success, &txn.failure].map(|branch| {
             let growth = branch.iter().map(|op| match &op.request {
                 Some(Op::RequestPut(put)) => self.growth_of_put(put, overhead),
                 Some(Op::RequestTxn(nested)) => self.growth_of_txn(nested, overhead),
@@ -248,7 +251,7 @@ impl Store {
             });
             growth.sum::<u64>()
         });
-        growth[0].max(growth[1])
+        success.max(failure)
     }
 
     fn growth_of_put(&self, put: &PutRequest, overhead: u64) -> u64 {

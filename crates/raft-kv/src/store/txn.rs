@@ -58,7 +58,9 @@ impl Store {
         budget: &mut ReadBudget,
     ) -> Result<PutResponse, StoreError> {
         self.check_lease(put)?;
-        let (mut value, mut lease, mut prev_kv) = (None, put.lease, None);
+        let mut kept_value = None;
+        let mut lease = put.lease;
+        let mut prev_kv = None;
         if put.prev_kv || put.ignore_value || put.ignore_lease {
             self.check_key_exists(put)?;
             if let Some(old) = self.entry(&put.key) {
@@ -66,11 +68,18 @@ impl Store {
                     budget.take_bytes(&put.key, &old.value)?;
                     prev_kv = Some(old.version().to_message(&put.key));
                 }
-                value = put.ignore_value.then(|| old.value.clone());
-                lease = if put.ignore_lease { old.info.lease } else { lease };
+                if put.ignore_value {
+                    kept_value = Some(old.value.clone());
+                }
+                if put.ignore_lease {
+                    lease = old.info.lease;
+                }
             }
         }
-        self.set(&put.key, value.as_ref().unwrap_or(&put.value), lease, value.as_ref().or(memory));
+        match &kept_value {
+            Some(value) => self.set(&put.key, value, lease, Some(value)),
+            None => self.set(&put.key, &put.value, lease, memory),
+        };
         Ok(PutResponse { header: ResponseHeader::at(self.revision), prev_kv })
     }
 
@@ -115,7 +124,8 @@ impl Store {
         oldest: impl FnOnce() -> i64,
         budget: &mut ReadBudget,
     ) -> Result<Plan<'t>, StoreError> {
-        let (mut plan, oldest) = (Plan::default(), LazyCell::new(oldest));
+        let mut plan = Plan::default();
+        let oldest = LazyCell::new(oldest);
         self.choose(txn, &mut plan, budget)?;
         for op in &plan.ops {
             if let Op::RequestPut(put) = op {

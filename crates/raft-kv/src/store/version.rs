@@ -5,7 +5,8 @@ use bytes::Bytes;
 use crate::messages::event::EventType;
 use crate::messages::{Event, KeyValue};
 
-/// More than the numbers of a change need in a block. The rules depend on this number.
+/// An upper bound for the size of a change in a block, without its key and values. The rules depend
+/// on this number.
 pub(super) const CHANGE_OVERHEAD: usize = 96;
 
 /// What the store knows of a key besides its value.
@@ -63,9 +64,10 @@ impl KeyInfo {
 
     /// The numbers of a key after a put at this revision.
     pub(super) fn after_put(old: Option<Self>, revision: i64, lease: i64) -> Self {
-        let (create_revision, version) =
-            old.map_or((revision, 1), |old| (old.create_revision, old.version + 1));
-        Self { create_revision, mod_revision: revision, version, lease }
+        match old {
+            Some(old) => Self { mod_revision: revision, version: old.version + 1, lease, ..old },
+            None => Self { create_revision: revision, mod_revision: revision, version: 1, lease },
+        }
     }
 }
 
@@ -97,8 +99,8 @@ impl<'a> Version<'a> {
 
     pub(super) fn without_value(self, key: &[u8]) -> KeyValue {
         let KeyInfo { create_revision, mod_revision, version, lease } = self.info;
-        let (key, value) = (Bytes::copy_from_slice(key), Bytes::new());
-        KeyValue { key, create_revision, mod_revision, version, value, lease }
+        let key = Bytes::copy_from_slice(key);
+        KeyValue { key, create_revision, mod_revision, version, value: Bytes::new(), lease }
     }
 }
 
@@ -116,11 +118,12 @@ impl Change<'_> {
         let (kind, kv) = match self.new {
             Some(new) => (EventType::Put, new.to_message(self.key)),
             None => {
-                let (key, mod_revision) = (Bytes::copy_from_slice(self.key), self.revision);
+                let key = Bytes::copy_from_slice(self.key);
+                let mod_revision = self.revision;
                 (EventType::Delete, KeyValue { key, mod_revision, ..KeyValue::default() })
             }
         };
-        let prev_kv = self.old.filter(|_| prev_kv).map(|old| old.to_message(self.key));
+        let prev_kv = if prev_kv { self.old.map(|old| old.to_message(self.key)) } else { None };
         Event { r#type: kind.into(), kv: Some(kv), prev_kv }
     }
 

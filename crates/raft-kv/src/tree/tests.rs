@@ -51,7 +51,9 @@ fn tree_and_its_clones_agree_with_a_model() {
     let mut depth_max = 0;
     for seed in 0..8 {
         let mut random = TestRng::from_seed(RngAlgorithm::ChaCha, &[seed; 32]);
-        let (mut tree, mut model, mut clones) = (Tree::default(), Model::new(), Vec::new());
+        let mut tree = Tree::default();
+        let mut model = Model::new();
+        let mut clones = Vec::new();
         for round in 0..16 {
             // Keys ascend, descend or are scattered, and the last rounds mostly remove them.
             let mut key = random.random_range(0..20_000);

@@ -1,7 +1,8 @@
 //! Lets a reader skip the parts of the history that have none of its keys.
 //!
-//! Consecutive blocks form a section. The first reader of a section sorts references to its keys, and each later reader
-//! needs one binary search. So writes pay nothing, and all watchers that resume together share one pass.
+//! Consecutive blocks form a section. The first reader of a section sorts references to its keys,
+//! and each later reader needs one binary search. So writes do no sorting, and all watchers that
+//! resume together share one pass.
 //!
 //! A reference has four bytes, which fit into the overhead that each change counts for.
 
@@ -24,8 +25,10 @@ const SEARCH_WORK: usize = 4;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sections {
     all: Vector<Arc<Section>>,
-    /// The number of closed blocks after the last section, and of their changes.
-    rest: (usize, usize),
+    /// The number of closed blocks after the last section.
+    pending_blocks: usize,
+    /// The number of changes in these blocks.
+    pending_changes: usize,
     /// The position after the last section.
     end: u64,
 }
@@ -38,12 +41,17 @@ struct Section {
     keys: OnceLock<Box<[KeyRef]>>,
 }
 
-/// The number of a block in its section, and the offset of a change in the block's bytes. With [`SHARED_KEY`], the
-/// second number is the index of a shared key instead.
+/// Where a key is in a section.
 #[derive(Clone, Copy, Debug)]
-struct KeyRef(u16, u16);
+struct KeyRef {
+    /// The number of the block in its section.
+    block: u16,
+    /// The offset of a change in the block's bytes, or [`SHARED_KEY`] plus the index of a shared
+    /// key.
+    at: u16,
+}
 
-/// No change begins at such an offset, because a block is closed before.
+/// Marks the index of a shared key. A block is closed before an offset can reach this number.
 const SHARED_KEY: u16 = 1 << 15;
 const _: () = assert!(super::BLOCK_BYTES <= SHARED_KEY as u64);
 
@@ -56,12 +64,17 @@ impl Sections {
     /// Notes that the last of these blocks is new.
     pub(super) fn add_last(&mut self, closed: &Vector<Arc<Block>>) {
         let last = closed.back().expect("the history has just closed a block");
-        self.rest = (self.rest.0 + 1, self.rest.1 + last.count);
-        if self.rest.1 >= SECTION_CHANGES {
-            let blocks = closed.len() - std::mem::take(&mut self.rest).0..closed.len();
-            let blocks = blocks.map(|at| Arc::clone(&closed[at])).collect();
-            let (last_revision, keys) = (last.last_revision, OnceLock::new());
-            self.all.push_back(Arc::new(Section { blocks, last_revision, keys }));
+        self.pending_blocks += 1;
+        self.pending_changes += last.count;
+        if self.pending_changes >= SECTION_CHANGES {
+            let first = closed.len() - self.pending_blocks;
+            self.all.push_back(Arc::new(Section {
+                blocks: (first..closed.len()).map(|at| Arc::clone(&closed[at])).collect(),
+                last_revision: last.last_revision,
+                keys: OnceLock::new(),
+            }));
+            self.pending_blocks = 0;
+            self.pending_changes = 0;
             self.end = last.end;
         }
     }
@@ -69,7 +82,8 @@ impl Sections {
     /// Notes that the history drops its first block. A section must not keep the block in memory.
     pub(super) fn remove_first(&mut self, first: &Block) {
         if self.end <= first.start {
-            self.rest = (self.rest.0 - 1, self.rest.1 - first.count);
+            self.pending_blocks -= 1;
+            self.pending_changes -= first.count;
         } else if self.all.front().is_some_and(|it| it.blocks[0].start == first.start) {
             self.all.pop_front();
         }
@@ -77,21 +91,25 @@ impl Sections {
 }
 
 impl History {
-    /// Returns a revision before which no change from the revision `from` on concerns these ranges. It skips a section
-    /// only if `pay` accepts the work for it, in changes.
+    /// Returns the revision at which a reader of these ranges can continue: no change from `from`
+    /// up to that revision, exclusive, lies in a range. Before each section, `try_spend` gets the
+    /// work for searching it, in changes, and can end the search by returning `false`.
     pub(crate) fn skip(
         &self,
         mut from: i64,
         ranges: &[KeyRange<'_>],
-        mut pay: impl FnMut(usize) -> bool,
+        mut try_spend: impl FnMut(usize) -> bool,
     ) -> i64 {
         let sections = &self.sections.all;
         let start = self.blocks(|block| block.last_revision < from).next().map_or(0, |it| it.start);
-        let found = sections.binary_search_by(|it| it.blocks[0].start.cmp(&start));
-        let Some(first) = found.map_or_else(|next| next.checked_sub(1), Some) else { return from };
+        let first = match sections.binary_search_by(|it| it.blocks[0].start.cmp(&start)) {
+            Ok(at) => at,
+            Err(0) => return from,
+            Err(next) => next - 1,
+        };
         for section in (first..sections.len()).map(|at| &sections[at]) {
             let sorting = if section.keys.get().is_none() { SECTION_CHANGES } else { 0 };
-            if section.last_revision < from || !pay(sorting + SEARCH_WORK * ranges.len()) {
+            if section.last_revision < from || !try_spend(sorting + SEARCH_WORK * ranges.len()) {
                 break;
             }
             let needed = ranges.iter().filter_map(|range| section.first_block(range, from)).min();
@@ -110,7 +128,7 @@ impl Section {
     /// The first block that may have a change of the range from this revision on. It is exact for a single key.
     fn first_block(&self, range: &KeyRange<'_>, from: i64) -> Option<usize> {
         let keys = self.keys.get_or_init(|| self.sorted_keys());
-        let is_too_old = |it: KeyRef| self.blocks[usize::from(it.0)].last_revision < from;
+        let is_too_old = |it: KeyRef| self.blocks[usize::from(it.block)].last_revision < from;
         let is_before = |&it: &KeyRef| {
             self.key(it)
                 .cmp(range.key)
@@ -120,7 +138,7 @@ impl Section {
         let first = keys
             .get(keys.partition_point(is_before))
             .filter(|&&it| range.contains(self.key(it)))?;
-        Some(if range.is_single() { first.0.into() } else { 0 })
+        Some(if range.is_single() { first.block.into() } else { 0 })
     }
 
     fn sorted_keys(&self) -> Box<[KeyRef]> {
@@ -133,18 +151,16 @@ impl Section {
                 let Some(change) = reader.next() else { break };
                 let is_shared = shared + reader.keys.len() < block.shared_keys.len();
                 let at = if is_shared { usize::from(SHARED_KEY) + shared } else { offset };
-                keys.push((
-                    change.key,
-                    KeyRef(number, u16::try_from(at).expect("blocks are small")),
-                ));
+                let at = u16::try_from(at).expect("blocks are small");
+                keys.push((change.key, KeyRef { block: number, at }));
             }
         }
-        keys.sort_unstable_by_key(|&(key, KeyRef(block, _))| (key, block));
-        keys.dedup_by_key(|&mut (key, KeyRef(block, _))| (key, block));
+        keys.sort_unstable_by_key(|&(key, reference)| (key, reference.block));
+        keys.dedup_by_key(|&mut (key, reference)| (key, reference.block));
         keys.iter().map(|&(_, reference)| reference).collect()
     }
 
-    fn key(&self, KeyRef(block, at): KeyRef) -> &[u8] {
+    fn key(&self, KeyRef { block, at }: KeyRef) -> &[u8] {
         let block = &self.blocks[usize::from(block)];
         if let Some(shared) = at.checked_sub(SHARED_KEY) {
             return &block.shared_keys[usize::from(shared)];
