@@ -2,8 +2,9 @@
 //!
 //! Every node has a clock, and starts a timer when it sees a new serial number of a lease. The client
 //! has sent its grant or renewal before that moment, so no timer ends too early. The leader proposes
-//! to revoke an overdue lease if it still has the same serial number. This condition makes an expiry
-//! harmless that is late, is repeated, or comes from a node that has not applied all entries.
+//! to revoke an overdue lease if it still has the same serial number. With this condition, an
+//! expiry is harmless even if it is late, repeated, or from a node that has not applied all
+//! entries.
 //!
 //! A client cannot renew its lease while there is no leader. So a node that sees a new leader extends
 //! its timers, but each timer only once: otherwise frequent elections could keep a lease for ever.
@@ -39,16 +40,16 @@ const SWEEPS_MAX: usize = 2 * STARTS_MAX;
 #[derive(Clone, Debug, Default)]
 pub struct LeaseClock {
     timers: Tree<i64, Timer>,
-    /// The ids of all timers, after their [`Timer::due`].
+    /// The ids of all timers, ordered by [`Timer::due`].
     queue: Tree<(Nanos, i64), ()>,
     /// The highest serial number that has got a timer.
     serial: u64,
     /// The id at which the search for revoked leases continues.
-    swept: i64,
+    sweep_from: i64,
     /// The term of the latest leader, and the time at which this node learned of that leader.
     election: Option<(u64, Duration)>,
     /// The time of the last tick.
-    ticked: Nanos,
+    last_tick: Nanos,
     /// The total time in which this node has known no leader.
     outages: Nanos,
     is_behind: bool,
@@ -92,9 +93,9 @@ impl LeaseClock {
         {
             self.election = Some((term, now));
         }
-        let ticked = std::mem::replace(&mut self.ticked, nanos(now));
+        let previous_tick = std::mem::replace(&mut self.last_tick, nanos(now));
         if leader_term.is_none() {
-            self.outages += self.ticked.saturating_sub(ticked);
+            self.outages += self.last_tick.saturating_sub(previous_tick);
         }
         self.start_timers(now, store);
         self.sweep(store);
@@ -138,9 +139,9 @@ impl LeaseClock {
             if !self.is_behind && self.timers.len() == store.lease_count() {
                 return;
             }
-            let next = self.timers.iter_from(&self.swept).next();
+            let next = self.timers.iter_from(&self.sweep_from).next();
             let Some(&(id, _)) = next.or_else(|| self.timers.iter().next()) else { return };
-            self.swept = id.wrapping_add(1);
+            self.sweep_from = id.wrapping_add(1);
             if store.lease(id).is_none() {
                 self.remove(id);
             }
@@ -150,11 +151,10 @@ impl LeaseClock {
     fn expire(&mut self, now: Nanos, store: &Store, room: usize) -> Vec<Revoke> {
         let mut expiries = Vec::new();
         for _ in 0..EXPIRIES_MAX {
-            let Some(&((_, id), ())) =
-                self.queue.iter().next().filter(|((due, _), ())| *due <= now)
-            else {
+            let Some(&((due, id), ())) = self.queue.iter().next() else { break };
+            if now < due {
                 break;
-            };
+            }
             let (_, mut timer) = *self.timers.get(&id).expect("the queue has only timers");
             // If the lease has a newer serial number, `start_timers` has yet to reach it.
             let Some(lease) = store.lease(id).filter(|lease| lease.serial == timer.serial) else {
@@ -178,7 +178,8 @@ impl LeaseClock {
         expiries
     }
 
-    /// An election changes no timer, because there may be millions. It counts when a timer is due.
+    /// The deadline of a timer with the extension for an election. The clock computes it on demand,
+    /// because an election would otherwise have to update all timers, and there may be millions.
     fn extended_deadline(&self, timer: &Timer, lease: Lease) -> Nanos {
         if timer.outages != NOT_EXTENDED {
             return timer.deadline.saturating_add(self.outages - timer.outages);

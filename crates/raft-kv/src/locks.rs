@@ -81,8 +81,12 @@ pub fn enqueue(name: &[u8], lease: i64, value: Option<Bytes>) -> TxnRequest {
             target_union: Some(TargetUnion::Value(value)),
             ..absent.guard()
         };
-        let (compare, success) = (vec![differs], txn.success.clone());
-        txn.failure.push(op(Op::RequestTxn(TxnRequest { compare, success, failure: Vec::new() })));
+        let replace_value = TxnRequest {
+            compare: vec![differs],
+            success: txn.success.clone(),
+            failure: Vec::new(),
+        };
+        txn.failure.push(op(Op::RequestTxn(replace_value)));
     }
     txn.success.push(first);
     txn
@@ -101,7 +105,7 @@ impl Claim {
         Some((Self { key: key(name, lease), revision }, holds))
     }
 
-    /// Holds as long as the key has not been deleted.
+    /// A comparison that holds as long as the key has not been deleted.
     pub fn guard(&self) -> Compare {
         Compare {
             result: CompareResult::Equal.into(),
@@ -193,7 +197,7 @@ mod tests {
         Claim::from_response(b"job", lease, &response).unwrap()
     }
 
-    fn standing(store: &Store, claim: &Claim) -> LockState {
+    fn state_of(store: &Store, claim: &Claim) -> LockState {
         let response = store.read_txn(&claim.check(b"job"), ReadBudget::SHORT).unwrap();
         LockState::from_response(&response).unwrap()
     }
@@ -212,12 +216,12 @@ mod tests {
         assert_eq!([first.1, second.1, third.1], [true, false, false]);
         assert_eq!(enter(store, 1, None), second);
         let behind = |key: &'static str, revision| LockState::Behind { key: key.into(), revision };
-        assert_eq!(standing(store, &third.0), behind("job/1", 4));
+        assert_eq!(state_of(store, &third.0), behind("job/1", 4));
         store.apply_bytes(&Request::Revoke(Revoke::new(1)).encode());
-        assert_eq!(standing(store, &third.0), behind("job/3", 5));
+        assert_eq!(state_of(store, &third.0), behind("job/3", 5));
         assert!(run(store, first.0.release()).succeeded);
-        assert_eq!(standing(store, &second.0), LockState::Lost);
-        assert_eq!(standing(store, &third.0), LockState::Holds);
+        assert_eq!(state_of(store, &second.0), LockState::Lost);
+        assert_eq!(state_of(store, &third.0), LockState::Holds);
     }
 
     #[test]
@@ -228,7 +232,7 @@ mod tests {
         let (new, _) = enter(store, 1, None);
         assert!(!run(store, old.release()).succeeded);
         assert!(!run(store, old.proclaim(1, "stale".into())).succeeded);
-        assert_eq!([&old, &new].map(|it| standing(store, it)), [LockState::Lost, LockState::Holds]);
+        assert_eq!([&old, &new].map(|it| state_of(store, it)), [LockState::Lost, LockState::Holds]);
     }
 
     #[test]

@@ -123,7 +123,8 @@ struct Memory {
 struct Round {
     /// The revision of the store when the round began.
     revision: i64,
-    /// The round answers only requests that are older than itself, so its revision is recent enough.
+    /// The number of jobs that the round has yet to run. A round runs only jobs that were queued
+    /// before it began, so its revision is recent enough for them.
     jobs: usize,
     may_catch_up: bool,
 }
@@ -135,7 +136,8 @@ struct Stream {
     next_id: i64,
     /// Responses that the driver has not taken. The flag allows fragments.
     responses: VecDeque<(EncodedResponse, bool)>,
-    /// The key and the end of each cancelled watcher whose last response is still among them.
+    /// The key and the range end of each cancelled watcher whose last response is still in
+    /// `responses`.
     cancelled: VecDeque<(Bytes, Bytes)>,
     /// The cost of unanswered requests, of batches, and of responses that have not been sent.
     unsent: usize,
@@ -243,11 +245,13 @@ impl Watchers {
 
     /// Opens a stream, unless there is no memory for it.
     pub fn open(&mut self) -> Option<StreamId> {
-        self.memory.reserve_for_watchers(STREAM_BYTES).then(|| {
-            self.opened += 1;
-            self.streams.insert(StreamId(self.opened), Stream::default());
-            StreamId(self.opened)
-        })
+        if !self.memory.reserve_for_watchers(STREAM_BYTES) {
+            return None;
+        }
+        self.opened += 1;
+        let id = StreamId(self.opened);
+        self.streams.insert(id, Stream::default());
+        Some(id)
     }
 
     /// Ends a stream with all its watchers and responses.
@@ -264,25 +268,30 @@ impl Watchers {
         self.streams.contains_key(&id)
     }
 
-    /// Tells the monotonic time, about every 100 ms. This causes progress notifications, and lets streams
-    /// continue that have waited for the memory of others. If more than half of the memory for responses
-    /// is in use, streams end whose clients read nothing.
+    /// The driver calls this method with the monotonic time, about every 100 ms. A tick queues
+    /// progress notifications, and resumes streams that have waited for memory. If more than half
+    /// of the memory for responses is in use, it ends stalled streams, the largest first.
     pub fn tick(&mut self, now: Duration) {
         if now < self.idle_until {
             return;
         }
-        let (mut stalled, mut quiet) = (Vec::new(), Vec::new());
+        let mut stalled = Vec::new();
+        let mut quiet = Vec::new();
         let next = now.saturating_add(self.memory.limits.progress_interval);
-        (self.oldest_behind, self.idle_until) = (i64::MAX, Duration::MAX);
+        self.oldest_behind = i64::MAX;
+        self.idle_until = Duration::MAX;
         for (&id, stream) in &mut self.streams {
             stream.queue_if_due(id, &self.memory, &mut self.catching_up);
             if stream.notifies && *stream.notify_at.get_or_insert(next) <= now {
                 stream.notify_at = Some(next);
-                quiet.extend(stream.has_space(&self.memory).then_some(id));
+                if stream.has_space(&self.memory) {
+                    quiet.push(id);
+                }
             }
             let due =
                 if stream.unsent > 0 || stream.is_behind { Some(now) } else { stream.notify_at };
             self.idle_until = self.idle_until.min(due.unwrap_or(Duration::MAX));
+
             if stream.taken == 0 && stream.responses.is_empty() {
                 stream.stalled_since = None;
             } else if *stream.stalled_since.get_or_insert(now) + STALL_MAX <= now {
@@ -297,6 +306,7 @@ impl Watchers {
                 self.oldest_behind = behind.map(|it| it.next).fold(self.oldest_behind, i64::min);
             }
         }
+
         for id in quiet {
             self.queue(id, Job::Notify);
         }
@@ -309,7 +319,8 @@ impl Watchers {
         }
     }
 
-    /// Ends all streams that were stalled at this time of the last tick, because the node needs their memory.
+    /// Ends all stalled streams, because the node needs their memory. `now` is the time of the last
+    /// tick.
     pub fn end_stalled(&mut self, now: Duration) {
         let is_stalled =
             |it: &Stream| it.stalled_since.is_some_and(|since| since + STALL_MAX <= now);
@@ -389,7 +400,8 @@ impl Watchers {
             stream.is_behind = true;
             stream.queue_if_due(id, &self.memory, &mut self.catching_up);
         }
-        (self.oldest_behind, self.work) = (self.oldest_behind.min(old), 0);
+        self.oldest_behind = self.oldest_behind.min(old);
+        self.work = 0;
     }
 
     /// The streams that have got responses or were ended since the last call.
@@ -401,7 +413,8 @@ impl Watchers {
     /// cancelled watchers with responses that the driver has not taken.
     pub fn ranges(&self, id: StreamId) -> impl Iterator<Item = KeyRange<'_>> {
         self.streams.get(&id).into_iter().flat_map(move |stream| {
-            // A request counts as unsent, so an idle stream need not search those of all streams.
+            // A queued request counts as unsent, so a stream without unsent bytes skips the search
+            // through the jobs of all streams.
             let jobs = self.jobs.iter().take_while(|_| stream.unsent != 0);
             let requested =
                 jobs.filter(move |(of, _)| *of == id).filter_map(|(_, job)| job.watcher());
@@ -419,7 +432,7 @@ impl Watchers {
         let fragment = if *allows_fragments { first.split_fragment(bytes) } else { None };
         let response = fragment.or_else(|| stream.responses.pop_front().map(|(whole, _)| whole))?;
         stream.taken += response.cost();
-        // The refusal of a watcher has both flags.
+        // A refusal is both `created` and `canceled`, and has no entry in `cancelled`.
         if response.head.canceled && !response.head.created {
             stream.cancelled.pop_front();
         }
@@ -435,7 +448,8 @@ impl Watchers {
     pub fn sent(&mut self, id: StreamId, cost: usize) {
         self.memory.unsent -= cost;
         let Some(stream) = self.streams.get_mut(&id) else { return };
-        (stream.unsent, stream.taken) = (stream.unsent - cost, stream.taken - cost);
+        stream.unsent -= cost;
+        stream.taken -= cost;
         stream.stalled_since = None;
         stream.queue_if_due(id, &self.memory, &mut self.catching_up);
     }
@@ -481,7 +495,9 @@ impl Watchers {
 impl Memory {
     fn reserve_for_watchers(&mut self, bytes: usize) -> bool {
         let fits = self.watchers + bytes <= self.limits.watchers_bytes_max;
-        self.watchers += if fits { bytes } else { 0 };
+        if fits {
+            self.watchers += bytes;
+        }
         fits
     }
 

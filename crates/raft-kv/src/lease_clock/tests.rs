@@ -33,7 +33,8 @@ fn apply(store: &mut Store, request: &Request) -> bool {
 
 /// A store with lease 1, and a clock that has seen it at time 0 in term 1.
 fn one_lease(ttl: i64) -> (Store, LeaseClock) {
-    let (mut store, mut clock) = (new_store(), LeaseClock::default());
+    let mut store = new_store();
+    let mut clock = LeaseClock::default();
     apply(&mut store, &grant(1, ttl));
     assert_eq!(clock.tick(ms(0), &store, Some(1), 1), []);
     (store, clock)
@@ -96,7 +97,8 @@ fn endless_elections_extend_a_lease_only_once() {
 
 #[test]
 fn flood_of_leases_expires_in_limited_steps() {
-    let (mut store, mut clock) = (new_store(), LeaseClock::default());
+    let mut store = new_store();
+    let mut clock = LeaseClock::default();
     assert!((1..=2500).all(|id| apply(&mut store, &grant(id, 1))));
     for timers in [1000, 2000, 2500] {
         clock.tick(ms(0), &store, Some(1), 0);
@@ -113,7 +115,8 @@ fn flood_of_leases_expires_in_limited_steps() {
 
 #[test]
 fn revoked_leases_keep_no_memory() {
-    let (mut store, mut clock) = (new_store(), LeaseClock::default());
+    let mut store = new_store();
+    let mut clock = LeaseClock::default();
     let ids = || (1..=900).chain([i64::MIN, -1, i64::MAX]);
     assert!(ids().all(|id| apply(&mut store, &grant(id, crate::request::TTL_MAX))));
     clock.tick(ms(0), &store, Some(1), 0);
@@ -122,14 +125,26 @@ fn revoked_leases_keep_no_memory() {
     assert_eq!((clock.timers.len(), clock.queue.len()), (1, 1));
 }
 
+struct Node {
+    store: Store,
+    /// The number of applied entries.
+    applied: usize,
+    clock: LeaseClock,
+}
+
+impl Node {
+    fn new() -> Self {
+        Self { store: new_store(), applied: 0, clock: LeaseClock::default() }
+    }
+}
+
 /// Three nodes that apply one log with delays, and the promises that clients have got.
 struct Cluster {
     random: u64,
     now: Duration,
     log: Vec<Bytes>,
     committed: Store,
-    /// The store, the number of applied entries and the clock of each node.
-    nodes: [(Store, usize, LeaseClock); 3],
+    nodes: [Node; 3],
     term: u64,
     /// Expiries on their way to the log.
     proposed: Vec<Revoke>,
@@ -149,7 +164,8 @@ impl Cluster {
     }
 
     fn send_request(&mut self) {
-        let (id, seconds) = (i64::from(1 + self.draw(8)), i64::from(1 + self.draw(3)));
+        let id = i64::from(1 + self.draw(8));
+        let seconds = i64::from(1 + self.draw(3));
         let request = if self.draw(2) == 0 { grant(id, seconds) } else { renew(id) };
         if self.commit(&request) {
             self.promised.insert(id, self.now + ttl(self.committed.lease(id).unwrap()));
@@ -164,28 +180,30 @@ impl Cluster {
     }
 
     fn catch_up(&mut self, node: usize) {
-        let (store, applied, _) = &mut self.nodes[node];
+        let Node { store, applied, .. } = &mut self.nodes[node];
         self.log[*applied..].iter().for_each(|command| drop(store.apply_bytes(command)));
         *applied = self.log.len();
     }
 
     /// The clocks of the nodes have different origins.
     fn tick(&mut self, node: u8, leads: bool) {
-        let (store, _, clock) = &mut self.nodes[usize::from(node)];
+        let Node { store, clock, .. } = &mut self.nodes[usize::from(node)];
         let now = self.now + ms(77_777) * node.into();
         self.proposed.extend(clock.tick(now, store, Some(self.term), usize::from(leads) * 8));
     }
 
     /// Any node may believe that it leads. Expiries are lost, delayed and repeated.
     fn step_with_faults(&mut self, seed: u64) {
-        let (node, delay) = (self.draw(3), self.draw(60));
+        let node = self.draw(3);
+        let delay = self.draw(60);
         self.now += ms(delay.into());
         match self.draw(100) {
-            0 => self.nodes[usize::from(node)] = (new_store(), 0, LeaseClock::default()),
+            0 => self.nodes[usize::from(node)] = Node::new(),
             1 => self.term += 1,
             2..5 => {
-                let (store, applied, _) = &mut self.nodes[usize::from(node)];
-                (*store, *applied) = (self.committed.clone(), self.log.len());
+                let Node { store, applied, .. } = &mut self.nodes[usize::from(node)];
+                *store = self.committed.clone();
+                *applied = self.log.len();
             }
             5..20 => self.send_request(),
             20..40 => self.catch_up(node.into()),
@@ -208,7 +226,7 @@ fn random_faults_end_no_lease_early_and_every_abandoned_lease() {
             now: Duration::ZERO,
             log: Vec::new(),
             committed: new_store(),
-            nodes: std::array::from_fn(|_| (new_store(), 0, LeaseClock::default())),
+            nodes: std::array::from_fn(|_| Node::new()),
             term: 1,
             proposed: Vec::new(),
             promised: BTreeMap::new(),
@@ -222,7 +240,8 @@ fn random_faults_end_no_lease_early_and_every_abandoned_lease() {
         let end = cluster.now + ms(6000) + 3 * TICK;
         while cluster.now < end {
             let leader = cluster.draw(3);
-            (cluster.now, cluster.term) = (cluster.now + TICK, cluster.term + 1);
+            cluster.now += TICK;
+            cluster.term += 1;
             for node in 0..3 {
                 cluster.catch_up(node.into());
                 cluster.tick(node, node == leader);
@@ -232,7 +251,7 @@ fn random_faults_end_no_lease_early_and_every_abandoned_lease() {
             }
         }
         assert_eq!(cluster.committed.lease_count(), 0, "seed {seed}");
-        assert!(cluster.nodes.iter().all(|(_, _, clock)| clock.is_empty()), "seed {seed}");
+        assert!(cluster.nodes.iter().all(|node| node.clock.is_empty()), "seed {seed}");
     }
     assert!(expired_under_faults > 200, "{expired_under_faults}");
 }

@@ -1,8 +1,9 @@
 //! Passes over the history, which turn changes into responses.
 //!
-//! The shared pass serves the watchers that are up to date. Any other pass serves the watchers of one
-//! stream that are behind, and first skips the history that has none of their keys. A pass collects the events of each watcher in a batch, and a batch becomes a
-//! response only with whole revisions.
+//! The shared pass serves the watchers that are up to date. Any other pass serves the watchers of
+//! one stream that are behind, and first skips the history that has none of their keys. A pass
+//! collects the events of each watcher in a batch, and a batch becomes a response only with whole
+//! revisions.
 
 use std::collections::VecDeque;
 
@@ -18,7 +19,8 @@ use crate::{Change, KeyRange, Store};
 /// A stream that catches up reads about this many changes, and then lets the others continue.
 const CATCH_UP_CHANGES: usize = 4_096;
 
-/// With more watchers of a stream behind, reading a section of the history is faster than searching it.
+/// If a stream has more watchers than this that are behind, reading a section of the history is
+/// faster than searching it for each watcher.
 const SKIPPING_WATCHERS_MAX: usize = 256;
 
 /// etcd sends this many past events to a new watcher in one response, and its tests expect that even of
@@ -63,7 +65,8 @@ pub(super) struct Batch {
     /// The revision of the last event, or 0 if the watcher is not in [`Pass::batched`].
     revision: i64,
     /// The number of events and the cost before this revision.
-    before: (usize, usize),
+    events_before: usize,
+    cost_before: usize,
     /// The length of all events of this revision, also of those that did not fit, and of the longest.
     revision_len: usize,
     event_len_max: usize,
@@ -83,8 +86,10 @@ impl Pass {
 impl Batch {
     /// Drops the events of the last revision, and returns their cost.
     fn drop_revision(&mut self) -> usize {
-        self.events.truncate(self.before.0);
-        std::mem::replace(&mut self.cost, self.before.1) - self.before.1
+        let dropped = self.cost - self.cost_before;
+        self.events.truncate(self.events_before);
+        self.cost = self.cost_before;
+        dropped
     }
 }
 
@@ -92,8 +97,10 @@ impl Watchers {
     /// Cancels the watchers of a stream whose events are gone, and begins a pass for the others.
     pub(super) fn begin_catch_up(&mut self, id: StreamId, store: &Store) -> Option<Pass> {
         let stream = self.streams.get_mut(&id)?;
-        (stream.is_queued, stream.needed) = (false, 0);
-        let (mut first, mut compacted) = (self.position, Vec::new());
+        stream.is_queued = false;
+        stream.needed = 0;
+        let mut first = self.position;
+        let mut compacted = Vec::new();
         let mut ranges = Vec::new();
         for (&watch_id, watcher) in &stream.watchers {
             if watcher.state == WatcherState::Behind && !store.keeps(watcher.next) {
@@ -103,16 +110,20 @@ impl Watchers {
                 ranges.push(KeyRange::new(&watcher.key, &watcher.range_end));
             }
         }
+
         let work = stream.watchers.len() / 16;
         if compacted.is_empty() {
             let mut left = self.work.saturating_sub(work);
-            let pay = |cost| {
+            let try_spend = |cost| {
                 let has_work = left > 0 && ranges.len() <= SKIPPING_WATCHERS_MAX;
-                left = left.saturating_sub(if has_work { cost } else { 0 });
+                if has_work {
+                    left = left.saturating_sub(cost);
+                }
                 has_work
             };
-            let next = store.skip_changes(first, &ranges, pay).min(self.position);
-            // A later pass may skip further.
+            let next = store.skip_changes(first, &ranges, try_spend).min(self.position);
+            // If skipping has used up the work, read nothing, because a later pass may skip
+            // further.
             let is_read = left == 0 && first < next;
             self.work = left;
             return Some(Pass {
@@ -121,6 +132,7 @@ impl Watchers {
                 ..Pass::shared(next, self.position - 1)
             });
         }
+
         for watch_id in compacted.into_iter().take(self.work.max(work).max(1)) {
             self.cancel((id, watch_id), WatchResponse::compacted(store.oldest_revision()));
         }
@@ -148,7 +160,8 @@ impl Watchers {
         }
         for change in store.kept_changes(pass.revision, pass.skipped) {
             if change.revision > pass.revision {
-                (pass.revision, pass.skipped) = (change.revision, 0);
+                pass.revision = change.revision;
+                pass.skipped = 0;
                 let pauses = match pass.stream {
                     Some(_) => pass.has_stopped_watcher || pass.changes >= CATCH_UP_CHANGES,
                     None => !self.flush(pass, store),
@@ -196,19 +209,26 @@ impl Watchers {
         if ![served, WatcherState::Oversized].contains(&watcher.state) || !watcher.wants(change) {
             return 0;
         }
-        let (memory, batch) = (&mut self.memory, &mut watcher.batch);
+
+        let memory = &mut self.memory;
+        let batch = &mut watcher.batch;
         if batch.revision == 0 {
             pass.batched.push_back((id, watch_id));
         }
         let mut fits = true;
         if batch.revision != change.revision {
-            (batch.revision, batch.before) = (change.revision, (batch.events.len(), batch.cost));
-            (batch.revision_len, batch.event_len_max) = (0, 0);
+            batch.revision = change.revision;
+            batch.events_before = batch.events.len();
+            batch.cost_before = batch.cost;
+            batch.revision_len = 0;
+            batch.event_len_max = 0;
             let is_first =
                 watcher.is_new && (1..FIRST_RESPONSE_EVENTS).contains(&batch.events.len());
             fits = *unsent <= memory.limit_of_stream(is_first);
         }
-        let (mut state, mut work) = (WatcherState::Stopped, 0);
+
+        let mut state = WatcherState::Stopped;
+        let mut work = 0;
         if fits {
             let prev_kv = watcher.options.prev_kv;
             let event = pass.events[usize::from(prev_kv)].get_or_insert_with(|| {
@@ -219,7 +239,7 @@ impl Watchers {
             batch.revision_len += event.len();
             batch.event_len_max = batch.event_len_max.max(event.len());
             let cost = cost_of_event(event) + if batch.cost == 0 { RESPONSE_BYTES } else { 0 };
-            let of_revision = batch.cost - batch.before.1 + cost;
+            let of_revision = batch.cost - batch.cost_before + cost;
             if watcher.state != served || of_revision > memory.limits.unsent_bytes_max / 2 {
                 state = WatcherState::Oversized;
             } else if cost > memory.free() {
@@ -227,12 +247,16 @@ impl Watchers {
             } else {
                 batch.events.push(event.clone());
                 batch.cost += cost;
-                (*unsent, memory.unsent) = (*unsent + cost, memory.unsent + cost);
+                *unsent += cost;
+                memory.unsent += cost;
                 return work;
             }
         }
+
+        // The event does not fit, and a batch must not keep a part of a revision.
         let dropped = batch.drop_revision();
-        (*unsent, memory.unsent) = (*unsent - dropped, memory.unsent - dropped);
+        *unsent -= dropped;
+        memory.unsent -= dropped;
         (watcher.next, watcher.state, pass.has_stopped_watcher) = (change.revision, state, true);
         work
     }
@@ -258,42 +282,51 @@ impl Watchers {
             stream.unsent -= dropped;
             self.memory.unsent -= dropped;
         }
-        let (state, next) = (watcher.state, watcher.next);
+
+        let state = watcher.state;
+        let next = watcher.next;
         let is_stopped = matches!(state, WatcherState::Stopped | WatcherState::Oversized);
         if !batch.events.is_empty() {
-            (watcher.is_new, watcher.is_quiet) = (false, false);
+            watcher.is_new = false;
+            watcher.is_quiet = false;
             let revision = if is_stopped { next } else { pass.revision } - 1;
             let head = WatchResponse { watch_id, ..WatchResponse::at(revision) };
             let response = EncodedResponse::new(head, batch.events.into(), batch.cost);
             stream.responses.push_back((response, watcher.options.fragment));
             self.ready.insert(id);
         }
+
         // The store may have been replaced since the pass has read the revision.
         let is_whole = next < pass.revision && next <= store.revision() && store.keeps(next);
         if state == WatcherState::Oversized && is_whole {
-            let (len, fragment) = (batch.revision_len, watcher.options.fragment);
+            let len = batch.revision_len;
+            let fragment = watcher.options.fragment;
             if MESSAGE_BYTES_MAX < len && !fragment {
-                let (cancel_reason, head) =
-                    (TOO_LARGE.to_owned(), WatchResponse::compacted(next + 1));
-                return self.cancel((id, watch_id), WatchResponse { cancel_reason, ..head });
+                let cancel_reason = TOO_LARGE.to_owned();
+                let head = WatchResponse::compacted(next + 1);
+                self.cancel((id, watch_id), WatchResponse { cancel_reason, ..head });
+                return;
             }
             let cost = self.memory.cost_of_large_revision(batch.event_len_max, fragment);
             if cost <= self.memory.free() {
                 let head = WatchResponse { watch_id, ..WatchResponse::at(next) };
-                let response =
-                    EncodedResponse::of_large_revision(head, (store, watcher), len, cost);
+                let response = EncodedResponse::of_large_revision(head, store, watcher, len, cost);
                 stream.responses.push_back((response, fragment));
                 stream.unsent += cost;
                 self.memory.unsent += cost;
                 self.ready.insert(id);
-                (watcher.next, watcher.state) = (next + 1, pass.served());
-                (watcher.is_new, watcher.is_quiet) = (false, false);
+                watcher.next = next + 1;
+                watcher.state = pass.served();
+                watcher.is_new = false;
+                watcher.is_quiet = false;
                 return;
             }
             stream.needed = cost;
         }
+
         if is_stopped && pass.stream.is_none() {
-            (watcher.state, stream.is_behind) = (WatcherState::Behind, true);
+            watcher.state = WatcherState::Behind;
+            stream.is_behind = true;
             self.oldest_behind = self.oldest_behind.min(next);
             stream.queue_if_due(id, &self.memory, &mut self.catching_up);
         }

@@ -66,7 +66,7 @@ impl Job {
             progress_notify: request.progress_notify,
         };
         let watcher = Watcher {
-            // Parts of the request would keep all its memory.
+            // Copy the keys, because slices would keep the whole request in memory.
             key: Bytes::copy_from_slice(key),
             range_end: Bytes::copy_from_slice(&request.range_end),
             options,
@@ -137,14 +137,18 @@ impl Watchers {
         let Some(stream) = self.streams.get_mut(&id) else { return };
         let head = WatchResponse::at(store.revision());
         if let Err(error) = store.check_upgraded() {
-            return self.respond(id, head.refusing(&error.to_string()));
+            self.respond(id, head.refusing(&error.to_string()));
+            return;
         }
         if watch_id != 0 && stream.watchers.contains_key(&watch_id) {
-            return self.respond(id, head.refusing(ID_IN_USE));
+            self.respond(id, head.refusing(ID_IN_USE));
+            return;
         }
         if self.index.len() >= WATCHERS_MAX || !self.memory.reserve_for_watchers(watcher.bytes()) {
-            return self.respond(id, head.refusing(TOO_MANY));
+            self.respond(id, head.refusing(TOO_MANY));
+            return;
         }
+
         if watch_id == 0 {
             while stream.watchers.contains_key(&stream.next_id) {
                 stream.next_id += 1;
@@ -157,9 +161,11 @@ impl Watchers {
         }
         let is_compacted = watcher.next < store.oldest_revision();
         if watcher.next < self.position && !is_compacted {
-            (watcher.state, stream.is_behind) = (WatcherState::Behind, true);
+            watcher.state = WatcherState::Behind;
+            stream.is_behind = true;
             self.oldest_behind = self.oldest_behind.min(watcher.next);
         }
+
         stream.notifies |= watcher.options.progress_notify;
         self.index.insert((id, watch_id), &watcher);
         stream.watchers.insert(watch_id, watcher);
@@ -175,7 +181,8 @@ impl Watchers {
         if stream.is_behind || !std::mem::take(&mut stream.owes_progress) {
             return;
         }
-        let (revision, count) = (self.position - 1, stream.watchers.len());
+        let revision = self.position - 1;
+        let count = stream.watchers.len();
         if count > 0 && stream.watchers.values().all(|watcher| watcher.has_reached(revision)) {
             self.respond(id, WatchResponse { watch_id: NO_WATCHER, ..WatchResponse::at(revision) });
         }
@@ -184,7 +191,8 @@ impl Watchers {
 
     fn notify(&mut self, id: StreamId) {
         let Some(stream) = self.streams.get_mut(&id) else { return };
-        let (revision, mut due) = (self.position - 1, Vec::new());
+        let revision = self.position - 1;
+        let mut due = Vec::new();
         for (&watch_id, watcher) in &mut stream.watchers {
             let was_quiet = std::mem::replace(&mut watcher.is_quiet, true);
             if was_quiet && watcher.options.progress_notify && watcher.has_reached(revision) {
@@ -200,8 +208,9 @@ impl Watchers {
 }
 
 impl Watcher {
-    /// Whether a progress response may name the revision before the shared position. The client resumes
-    /// after this revision, so it must lie neither after a missing event nor before the client's position.
+    /// Whether a progress response may report `revision`, the last one before the shared position.
+    /// The client resumes after the reported revision, so the watcher must have got all events up
+    /// to it, and must not be ahead of it.
     fn has_reached(&self, revision: i64) -> bool {
         self.state == WatcherState::UpToDate
             && self.options.start_revision <= revision

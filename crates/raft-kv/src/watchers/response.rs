@@ -59,7 +59,8 @@ impl EncodedResponse {
     /// The response with the events of the watcher's next revision, whose encoding has `len` bytes.
     pub(super) fn of_large_revision(
         head: WatchResponse,
-        (store, watcher): (&Store, &Watcher),
+        store: &Store,
+        watcher: &Watcher,
         len: usize,
         cost: usize,
     ) -> Self {
@@ -116,7 +117,8 @@ impl EncodedResponse {
     /// Takes the first events, at least one, as a fragment of less than `bytes`. Returns `None` if the
     /// whole response needs no more than that.
     pub(super) fn split_fragment(&mut self, bytes: usize) -> Option<Self> {
-        let (mut count, mut len) = (0, HEAD_BYTES_MAX);
+        let mut count = 0;
+        let mut len = HEAD_BYTES_MAX;
         loop {
             if count == self.events.len() {
                 self.encode_more();
@@ -129,8 +131,10 @@ impl EncodedResponse {
         }
         let events: VecDeque<Bytes> = self.events.drain(..count).collect();
         // The cost of a large revision lasts until its last fragment is sent.
-        let counted = events.iter().filter(|_| self.rest.is_none());
-        let cost = counted.map(|event| cost_of_event(event)).sum();
+        let cost = match self.rest {
+            Some(_) => 0,
+            None => events.iter().map(|event| cost_of_event(event)).sum(),
+        };
         self.cost -= cost;
         Some(Self::new(WatchResponse { fragment: true, ..self.head.clone() }, events, cost))
     }

@@ -35,7 +35,8 @@ fn put(store: &mut Store, key: &str, len: usize) {
 }
 
 fn delete_prefix(store: &mut Store, prefix: &str) {
-    let (key, range_end) = (prefix.to_owned().into(), prefix_end(prefix.as_bytes()));
+    let key = prefix.to_owned().into();
+    let range_end = prefix_end(prefix.as_bytes());
     let request = DeleteRangeRequest { key, range_end, ..Default::default() };
     store.apply_bytes(&Request::DeleteRange(request).encode());
 }
@@ -53,7 +54,8 @@ fn restored(store: &Store) -> Store {
 }
 
 fn prefix(prefix: &str, start_revision: i64) -> WatchCreateRequest {
-    let (key, range_end) = (prefix.to_owned().into(), prefix_end(prefix.as_bytes()));
+    let key = prefix.to_owned().into();
+    let range_end = prefix_end(prefix.as_bytes());
     WatchCreateRequest { key, range_end, start_revision, ..Default::default() }
 }
 
@@ -82,10 +84,11 @@ fn describe(response: &WatchResponse) -> String {
     words.extend((compacted != 0).then(|| format!("compacted={compacted}")));
     words.extend(response.fragment.then(|| "fragment".to_owned()));
     for event in &response.events {
-        let (kv, sign) = (event.kv.as_ref().unwrap(), event.r#type() == EventType::Put);
+        let kv = event.kv.as_ref().unwrap();
+        let sign = if event.r#type() == EventType::Put { '+' } else { '-' };
+        let key = kv.key.escape_ascii();
         let old = event.prev_kv.as_ref().map(|old| format!("<{}", old.mod_revision));
-        let (key, old) = (kv.key.escape_ascii(), old.unwrap_or_default());
-        words.push(format!("{}{key}{}{old}", if sign { '+' } else { '-' }, kv.mod_revision));
+        words.push(format!("{sign}{key}{}{}", kv.mod_revision, old.unwrap_or_default()));
     }
     words.join(" ")
 }
@@ -271,7 +274,9 @@ fn history_is_not_kept_for_a_late_stream_or_beyond_its_limit() {
         member.tick(0);
         member
     };
-    let (mut stalled, mut slow, mut flooded) = (started(), started(), started());
+    let mut stalled = started();
+    let mut slow = started();
+    let mut flooded = started();
     stalled.tick(1);
     slow.watchers.receive(slow.stream).unwrap();
     slow.tick(10);
@@ -317,14 +322,17 @@ fn progress_answer_waits_for_the_events_of_a_full_stream() {
 #[test]
 fn change_reaches_exactly_the_watchers_whose_ranges_contain_its_key() {
     let mut random = TestRng::from_seed(RngAlgorithm::ChaCha, &[1; 32]);
-    let (mut member, mut ranges) = (member(), BTreeMap::new());
+    let mut member = member();
+    let mut ranges = BTreeMap::new();
     for _ in 0..2000 {
-        let (watch_id, first) = (random.random_range(1..300), random.random_range(1000..1900));
+        let watch_id = random.random_range(1..300);
+        let first = random.random_range(1000..1900);
         if ranges.remove(&watch_id).is_some() {
             member.ask(cancel(watch_id));
         } else {
             let end = first + random.random_range(1..100);
-            let (key, range_end) = (first.to_string().into(), end.to_string().into());
+            let key = first.to_string().into();
+            let range_end = end.to_string().into();
             member.ask(create(WatchCreateRequest {
                 key,
                 range_end,

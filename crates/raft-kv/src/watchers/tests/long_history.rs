@@ -34,7 +34,8 @@ fn put_others(store: &mut Store, count: usize) {
 
 /// Returns the store, and some of its earlier states.
 fn written(random: &mut TestRng) -> (Store, Vec<Store>) {
-    let (mut store, mut states) = (upgraded(), Vec::new());
+    let mut store = upgraded();
+    let mut states = Vec::new();
     store.limit_history(HistoryLimits::of(random.random_range(1..4) << 20));
     for _ in 0..30 {
         match random.random_range(0..8) {
@@ -72,8 +73,8 @@ fn skipping_changes_no_read_and_no_event() {
             let mut watchers = Watchers::new(WatchLimits::default());
             for (key, end) in RANGES {
                 let stream = watchers.open().unwrap();
-                let (range, range_end) =
-                    (KeyRange::new(key.as_bytes(), end.as_bytes()), end.into());
+                let range = KeyRange::new(key.as_bytes(), end.as_bytes());
+                let range_end = end.into();
                 watchers
                     .request(stream, create(WatchCreateRequest { range_end, ..prefix(key, from) }));
                 while watchers.advance(&store, random.random_range(1..3 * WORK)) {}
@@ -128,7 +129,8 @@ fn read_at_an_old_revision_takes_steps_for_its_own_keys() {
     );
 }
 
-/// Only some nodes have sorted their sections, and older programs have none.
+/// A command must take the same steps on all nodes, although only some nodes have sorted their
+/// sections, and older programs have none.
 #[test]
 fn command_takes_a_step_for_each_later_change_and_each_counted_key() {
     let mut store = upgraded();

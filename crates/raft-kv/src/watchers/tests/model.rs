@@ -130,7 +130,8 @@ impl Run {
     }
 
     fn send(&mut self, at: usize) {
-        let (choice, request) = (self.below(6), self.create_request());
+        let choice = self.below(6);
+        let request = self.create_request();
         let client = &mut self.clients[at];
         if !self.watchers.accepts_requests(client.stream) {
             return;
@@ -153,20 +154,22 @@ impl Run {
     fn receive(&mut self, at: usize) -> bool {
         let client = &mut self.clients[at];
         let Some(response) = self.watchers.receive(client.stream) else { return false };
-        let (id, revision) = (response.watch_id, response.header.unwrap().revision);
+        let id = response.watch_id;
+        let revision = response.header.unwrap().revision;
         client.fragments.extend(response.events);
         let kind = if response.fragment {
             assert!(client.watches[&id].request.fragment);
             "fragment"
         } else if response.created {
             let request = client.creating.pop_front().unwrap();
-            let next = Some(request.start_revision).filter(|&it| it > 0).unwrap_or(revision + 1);
+            let next =
+                if request.start_revision > 0 { request.start_revision } else { revision + 1 };
             assert!(!response.canceled);
             assert!(client.watches.insert(id, Watch { request, next }).is_none());
             "created"
         } else if response.canceled {
-            let (watch, compacted) =
-                (client.watches.remove(&id).unwrap(), response.compact_revision);
+            let watch = client.watches.remove(&id).unwrap();
+            let compacted = response.compact_revision;
             if compacted == 0 {
                 assert!(client.cancelling.contains(&id));
                 "canceled"
@@ -204,7 +207,8 @@ impl Run {
                 progress: None,
             });
         }
-        let (at, few) = (self.below(3), self.below(5));
+        let at = self.below(3);
+        let few = self.below(5);
         match self.below(200) {
             0 => self.watchers.close(self.clients[at].stream),
             1..=3 => self.apply(self.applied.saturating_sub(few)),
