@@ -77,7 +77,8 @@ proptest! {
 /// proposals and their order.
 #[test]
 fn a_state_has_one_image() {
-    let (mut one, mut other) = (Store::new(), Store::new());
+    let mut one = Store::new();
+    let mut other = Store::new();
     put(&mut one, "a", "1");
     put(&mut one, "b", "2");
     put(&mut other, "b", "x");
@@ -100,7 +101,8 @@ fn a_state_has_one_image() {
     assert_ne!(image_of(&one), image_of(&other));
     assert_eq!(one.proposals(), other.proposals());
     // The padding of the hash must not hide a difference.
-    let (mut short, mut long) = (Store::new(), Store::new());
+    let mut short = Store::new();
+    let mut long = Store::new();
     short.apply(&propose("x"));
     long.apply(&propose("x\0"));
     assert_ne!(image_of(&short), image_of(&long));

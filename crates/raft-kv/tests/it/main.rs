@@ -28,7 +28,8 @@ pub(crate) fn values() -> impl Strategy<Value = Bytes> {
 
 /// Commands within the limits.
 pub(crate) fn commands() -> impl Strategy<Value = Command> {
-    let (expected, value) = (prop::option::of(values()), prop::option::of(values()));
+    let expected = prop::option::of(values());
+    let value = prop::option::of(values());
     prop_oneof![
         3 => (keys(), values()).prop_map(|(key, value)| Command::Put { key, value }),
         2 => keys().prop_map(|key| Command::Delete { key }),

@@ -77,7 +77,8 @@ proptest! {
         ranges in prop::collection::vec((bounds(), bounds(), 0..5_u32), 1..8),
         image_after: prop::sample::Index,
     ) {
-        let (mut store, mut model) = (Store::new(), Model::default());
+        let mut store = Store::new();
+        let mut model = Model::default();
         let image_after = image_after.index(commands.len().max(1));
         let mut then = None;
         for (position, command) in commands.iter().enumerate() {

@@ -26,7 +26,8 @@ pub(crate) fn put(key: &str, value: impl Into<Bytes>) -> PutRequest {
 }
 
 pub(crate) fn range(key: &str, range_end: &str) -> RangeRequest {
-    let (key, range_end) = (key.to_owned().into(), range_end.to_owned().into());
+    let key = key.to_owned().into();
+    let range_end = range_end.to_owned().into();
     RangeRequest { key, range_end, ..RangeRequest::default() }
 }
 
@@ -188,7 +189,8 @@ fn revoke_deletes_only_keys_that_still_have_the_lease_and_are_allowed() {
 fn transaction_with_too_large_a_response_changes_nothing() {
     let mut store = upgraded();
     run(&mut store, &Request::Put(put("large", vec![0; 8 << 20]))).unwrap();
-    let (before, read) = (store.clone(), Op::RequestRange(range("large", "")));
+    let before = store.clone();
+    let read = Op::RequestRange(range("large", ""));
     let ops = [Op::RequestPut(put("a", "1")), read.clone(), read, delete("large", "")];
     assert_eq!(run(&mut store, &Request::Txn(txn(ops))), Err(StoreError::ReadsTooMuch));
     assert_eq!((&store, store.bytes()), (&before, before.bytes()));

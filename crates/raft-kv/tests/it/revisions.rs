@@ -1,5 +1,5 @@
-//! Random commands under version 2 of the rules: the history tells the truth, and the part of it that a
-//! node happens to have changes no result.
+//! Random commands under version 2 of the rules: the history matches the earlier states, and no
+//! result depends on how much history a node has.
 
 use std::collections::BTreeMap;
 
@@ -119,7 +119,8 @@ proptest! {
 
     #[test]
     fn nodes_with_different_history_agree(steps in prop::collection::vec(steps(), 100..200)) {
-        let (mut full, mut short) = (upgraded(), upgraded());
+        let mut full = upgraded();
+        let mut short = upgraded();
         let mut states = BTreeMap::from([(1, Vec::new())]);
         for step in steps {
             short.limit_history(HistoryLimits::of(0));
@@ -140,7 +141,8 @@ proptest! {
                 }
             };
             let size = |store: &Store| store.bytes() + 100 * store.items() as u64;
-            let (size_max, before) = (size(&full) + full.growth_with(&command, 100), full.revision());
+            let size_max = size(&full) + full.growth_with(&command, 100);
+            let before = full.revision();
             prop_assert_eq!(full.apply_bytes(&command), apply_in_parts(&mut short, &command));
             prop_assert!(size(&full) <= size_max && full.revision() <= before + 1);
             let state = read(&full, 0).unwrap();
@@ -161,11 +163,12 @@ proptest! {
 /// A replica skips a repeated write, although it has prepared the write.
 #[test]
 fn skipped_long_command_changes_nothing() {
-    let (mut store, mut long) = (upgraded(), LongCommands::default());
+    let mut store = upgraded();
+    let mut long = LongCommands::default();
     run(&mut store, &Request::Put(put("a", "1"))).unwrap();
     let all = DeleteRangeRequest { key: "\0".into(), range_end: "\0".into(), prev_kv: false };
-    let (deletion, next) =
-        (Request::DeleteRange(all).encode(), Request::Put(put("b", "2")).encode());
+    let deletion = Request::DeleteRange(all).encode();
+    let next = Request::Put(put("b", "2")).encode();
     while long.prepare(&store, &deletion, 1) > 0 {}
     assert_eq!((long.prepare(&store, &next, 1), long.finish(&mut store, &next)), (0, None));
     store.apply_bytes(&next);
@@ -212,7 +215,8 @@ fn limit_applies_after_sorting_the_whole_range() {
     for number in 0..1000 {
         run(&mut store, &Request::Put(put(&format!("{:03}", number * 7 % 1000), ""))).unwrap();
     }
-    let (sort_order, sort_target) = (SortOrder::Descend.into(), SortTarget::Create.into());
+    let sort_order = SortOrder::Descend.into();
+    let sort_target = SortTarget::Create.into();
     let request =
         RangeRequest { limit: 3, sort_order, sort_target, max_create_revision: 500, ..all_at(0) };
     let response = store.range(&request, ReadBudget::UNLIMITED).unwrap();
