@@ -1,4 +1,5 @@
-//! The server.
+//! The server. It accepts connections, and starts a task for each. A [`Handler`] decides how the
+//! calls of a connection are served.
 
 mod completion_queue;
 mod connection;
@@ -276,6 +277,7 @@ pub async fn serve_with_changing_options<I, T, D>(
     let memory = Limit::new(move || present().unfinished_bytes_max);
     let budget = Budget::new(memory.clone());
     let response_budgets = ResponseBudgets::new(memory);
+
     while !stopping || !connections.is_empty() {
         tokio::select! {
             () = &mut stop, if !stopping => {
@@ -298,18 +300,31 @@ pub async fn serve_with_changing_options<I, T, D>(
                     Some(Ok(socket)) => {
                         let queue = Arc::new(CompletionQueue::default());
                         let handler = handlers(&socket);
-                        let (revocation, eviction) = (handler.revocation(), handler.eviction());
+                        let revocation = handler.revocation();
+                        let eviction = handler.eviction();
                         let thread = handler.thread();
-                        let connection = Connection::serve(socket, handler, routes.clone(), options(), budget.clone(), response_budgets.connection(), Arc::clone(&queue));
+                        let connection = Connection::serve(
+                            socket,
+                            handler,
+                            routes.clone(),
+                            options(),
+                            budget.clone(),
+                            response_budgets.connection(),
+                            Arc::clone(&queue),
+                        );
                         let connection = until_revoked(connection, revocation, Arc::clone(&queue));
                         let connection = until_evicted(connection, eviction);
                         let task = match thread {
-                            Some(it) => connections.spawn_on(with_batched_wakeups(Box::pin(connection)), it.runtime()),
+                            Some(thread) => {
+                                let connection = with_batched_wakeups(Box::pin(connection));
+                                connections.spawn_on(connection, thread.runtime())
+                            }
                             None => connections.spawn(connection),
                         };
                         queues.insert(task.id(), queue);
                     }
-                    Some(Err(_)) => (), // The error concerns a single connection, which was not established.
+                    // The error concerns a single connection, which was not established.
+                    Some(Err(_)) => (),
                     None => stopping = true,
                 }
             }

@@ -177,7 +177,8 @@ mod tests {
     #[test]
     fn a_call_can_end_before_its_connection() {
         let queue: Arc<CompletionQueue<()>> = Arc::new(CompletionQueue::default());
-        let (cancelled, other) = (queue.responder(3, None), queue.responder(4, None));
+        let cancelled = queue.responder(3, None);
+        let other = queue.responder(4, None);
         queue.cancel(3);
         assert!(cancelled.is_closed() && !other.is_closed());
         queue.free(3);

@@ -1,4 +1,7 @@
-//! A single connection. One task does all of its work.
+//! A single connection. One task does all of its work, in turns.
+//!
+//! A turn sends the answers that are ready, accepts new calls, and continues the calls that wait.
+//! Each turn has limits, so that a busy connection cannot occupy its thread.
 
 mod dispatch;
 
@@ -88,7 +91,8 @@ struct Call<D: Handler> {
     reservation: Option<Reservation>,
 }
 
-/// Work that takes several steps. Its call may have to go on afterwards.
+/// Work that can take several turns. It returns a [`Step`] if the connection must continue the
+/// call.
 type Slow<D> = Pin<Box<dyn Future<Output = Option<Step<D>>> + Send>>;
 
 /// The point that a call has reached.
@@ -164,21 +168,19 @@ where
                 Err(_broken) => return,
             },
         };
-        let (read_limit, cancelled) = (ReadLimit::default(), Cancelled::default());
+
+        let read_limit = ReadLimit::default();
+        let cancelled = Cancelled::default();
         read_limit.begin();
         let batching = BatchingSocket::new(socket);
         let socket = FrameFilter::new(batching.clone(), cancelled.clone());
-        let handshake = h2::server::Builder::new()
-            .initial_window_size(options.stream_window)
-            .initial_connection_window_size(options.connection_window)
-            .max_frame_size(options.frame_bytes_max)
-            .max_concurrent_streams(options.streams_max)
-            .max_local_error_reset_streams(Some(options.resets_max))
-            .max_pending_accept_reset_streams(options.pending_resets_max)
-            .max_header_list_size(HEADERS_MAX)
-            .handshake(Metered::new(socket, read_limit.clone()));
+        let handshake = h2_builder(&options).handshake(Metered::new(socket, read_limit.clone()));
         // An error is ignored: the client does not use HTTP/2, or has disconnected.
-        let Ok(mut http) = handshake.await else { return queue.close() };
+        let Ok(mut http) = handshake.await else {
+            queue.close();
+            return;
+        };
+
         let pinger = http
             .ping_pong()
             .map(|pings| Pinger::new(pings, options.keepalive, batching.progress()));
@@ -204,6 +206,7 @@ where
             out: BytesMut::new(),
             results: Vec::new(),
         };
+
         let mut ping_answer = PingAnswerDelay::new();
         let mut turn = |context: &mut Context<'_>| {
             let polled = connection.poll(context);
@@ -222,6 +225,7 @@ where
             self.leaving = Some(Instant::now());
             self.http.graceful_shutdown();
         }
+
         self.answer_results();
         self.poll_answering(context);
         for answered in self.answered.drain(..ANSWERED_MAX.min(self.answered.len())) {
@@ -230,6 +234,7 @@ where
                 self.slow.push(Box::pin(sending.map(|()| None)));
             }
         }
+
         // This call also reads the available data, up to a limit, and writes the answers.
         self.read_limit.begin();
         let mut accepted = 0;
@@ -247,6 +252,7 @@ where
         if has_more_calls || !self.answered.is_empty() || !self.results.is_empty() {
             step_back(context);
         }
+
         self.note_cancelled();
         while let Poll::Ready(done) = self.slow.poll_next(&mut self.slow_waker.unmute()) {
             match done {
@@ -270,7 +276,8 @@ where
         !self.calls.is_empty() || !self.answering.is_empty()
     }
 
-    /// Lets the calls of unary handlers continue. They must not use up the task's budget, which the socket needs.
+    /// Polls the calls of unary handlers. They are exempt from tokio's cooperative budget, because
+    /// the socket needs that budget.
     fn poll_answering(&mut self, context: &mut Context<'_>) {
         while let Poll::Ready(answered) =
             unconstrained(poll_fn(|context| self.answering.poll_next(context))).poll_unpin(context)
@@ -284,7 +291,8 @@ where
         let mut results = std::mem::take(&mut self.results);
         let earlier = results.len();
         self.queue.take(&mut results);
-        // Results must not pile up here, because no limit counts their memory.
+        // If new results have arrived, answer at least all earlier ones. Results must not pile up
+        // here, because no limit counts their memory.
         let due = if earlier < results.len() { earlier.max(ANSWERED_MAX) } else { ANSWERED_MAX };
         for (slot, ended) in results.drain(..due.min(results.len())) {
             let call = self.calls.remove(slot);
@@ -299,12 +307,17 @@ where
         drop(held);
         let Some(respond) = respond else { return };
         if ended.is_none() && deadline.is_some_and(|deadline| deadline <= Instant::now()) {
-            return refuse(respond, out_of_time());
+            refuse(respond, out_of_time());
+            return;
         }
-        let mut message = match self.put_together(method, ended) {
+        let mut message = match self.encode_answer(method, ended) {
             Ok(message) => message,
-            Err(status) => return refuse(respond, status),
+            Err(status) => {
+                refuse(respond, status);
+                return;
+            }
         };
+
         if Reservation::is_needed(message.len()) {
             let length = message.len();
             let reservation = reservation.filter(|reservation| reservation.fits(length));
@@ -312,18 +325,25 @@ where
             {
                 (Some(reservation), _) => reservation.hold(message),
                 (None, Some(request)) => {
-                    let (message, reservation) = (Ok(request), None);
-                    let read = Arrived { method, handler, message, respond, deadline, reservation };
-                    return self.slow.push(Box::pin(read_again(
-                        read,
-                        self.response_budget.clone(),
-                        length,
-                    )));
+                    let read = Arrived {
+                        method,
+                        handler,
+                        message: Ok(request),
+                        respond,
+                        deadline,
+                        reservation: None,
+                    };
+                    let budget = self.response_budget.clone();
+                    self.slow.push(Box::pin(read_again(read, budget, length)));
+                    return;
                 }
-                // The client does not learn the result of this call.
-                (None, None) => match self.put_together(method, None) {
+                // A write cannot run again, so the client gets the answer for an unknown result.
+                (None, None) => match self.encode_answer(method, None) {
                     Ok(message) => message,
-                    Err(status) => return refuse(respond, status),
+                    Err(status) => {
+                        refuse(respond, status);
+                        return;
+                    }
                 },
             };
         }
@@ -333,7 +353,7 @@ where
     }
 
     /// Returns the encoded answer of a call.
-    fn put_together(
+    fn encode_answer(
         &mut self,
         method: D::Method,
         ended: Option<D::Ended>,
@@ -360,22 +380,31 @@ where
         }
     }
 
+    /// Passes a call whose message has arrived to its handler.
     fn arrived(&mut self, arrived: Arrived<D>) {
         let Arrived { method, handler, message, respond, deadline, reservation } = arrived;
         let message = match message {
             Ok(_) if deadline.is_some_and(|deadline| deadline <= Instant::now()) => {
-                Err(out_of_time())
+                refuse(respond, out_of_time());
+                return;
             }
-            message => message,
-        };
-        let message = match message {
             Ok(message) => message,
-            Err(status) => return refuse(respond, status),
+            Err(status) => {
+                refuse(respond, status);
+                return;
+            }
         };
-        let again = self.handler.is_read(method).then(|| message.clone());
+        let kept_message = self.handler.is_read(method).then(|| message.clone());
         let respond = Some(respond);
-        let call =
-            Call { respond, method, handler, held: None, deadline, message: again, reservation };
+        let call = Call {
+            respond,
+            method,
+            handler,
+            held: None,
+            deadline,
+            message: kept_message,
+            reservation,
+        };
         let slot = self.calls.insert(call);
         let handler = self.calls[slot].handler.as_ref().unwrap_or(&self.handler);
         match handler.take_up(method, message, self.queue.responder(slot, deadline)) {
@@ -395,6 +424,19 @@ impl<T, D: Handler> Drop for Connection<T, D> {
     fn drop(&mut self) {
         self.queue.close();
     }
+}
+
+fn h2_builder(options: &Options) -> h2::server::Builder {
+    let mut builder = h2::server::Builder::new();
+    builder
+        .initial_window_size(options.stream_window)
+        .initial_connection_window_size(options.connection_window)
+        .max_frame_size(options.frame_bytes_max)
+        .max_concurrent_streams(options.streams_max)
+        .max_local_error_reset_streams(Some(options.resets_max))
+        .max_pending_accept_reset_streams(options.pending_resets_max)
+        .max_header_list_size(HEADERS_MAX);
+    builder
 }
 
 /// Serves a connection until it ends, or until shortly after the revocation of its client. The client

@@ -62,11 +62,17 @@ pub(super) async fn serve(
         biased;
         answer = call => answer,
         _reset = poll_fn(|context| respond.poll_reset(context)) => return,
-        () = expired(deadline) => return refuse(respond, out_of_time()),
+        () = expired(deadline) => {
+            refuse(respond, out_of_time());
+            return;
+        }
     };
     let (mut head, body) = match answer {
         Ok(answer) => answer.into_parts(),
-        Err(status) => return refuse(respond, status),
+        Err(status) => {
+            refuse(respond, status);
+            return;
+        }
     };
     // If the service reserved memory for the response, it stays reserved until the response is
     // sent.

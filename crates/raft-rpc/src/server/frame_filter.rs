@@ -66,15 +66,21 @@ enum Head<'a> {
     /// Some of the data is missing.
     Incomplete,
     /// The frames are invalid. They pass unchanged, so that h2 reports the error.
-    Strange,
+    Invalid,
     /// The first `length` bytes contain this header block.
     Complete { length: usize, block: Cow<'a, [u8]> },
 }
 
 impl<T> FrameFilter<T> {
     pub(super) fn new(socket: T, cancelled: Cancelled) -> Self {
-        let (held, ready) = (BytesMut::new(), BytesMut::new());
-        Self { socket, through: PREFACE, held, ready, cancelled, frame_count: 0 }
+        Self {
+            socket,
+            through: PREFACE,
+            held: BytesMut::new(),
+            ready: BytesMut::new(),
+            cancelled,
+            frame_count: 0,
+        }
     }
 
     /// The approximate number of frames since the last call.
@@ -93,7 +99,8 @@ impl<T> FrameFilter<T> {
         let mut at = 0;
         loop {
             let step = self.through.min(bytes.len() - at);
-            (at, self.through) = (at + step, self.through - step);
+            at += step;
+            self.through -= step;
             let Some(frame) = FrameHead::read(&bytes[at..]) else { return at };
             self.frame_count += 1;
             if frame.kind == HEADERS {
@@ -116,7 +123,7 @@ impl<T> FrameFilter<T> {
             let (length, repaired) = if frame.kind == HEADERS {
                 match read_head(&self.held) {
                     Head::Incomplete => return,
-                    Head::Strange => (FRAME_HEAD + frame.length, None),
+                    Head::Invalid => (FRAME_HEAD + frame.length, None),
                     Head::Complete { length, block } => (length, repair(&block)),
                 }
             } else {
@@ -128,9 +135,9 @@ impl<T> FrameFilter<T> {
                 frame.put(&block, &mut self.ready);
                 continue;
             }
-            let there = length.min(self.held.len());
-            self.ready.extend_from_slice(&self.held.split_to(there));
-            self.through = length - there;
+            let arrived = length.min(self.held.len());
+            self.ready.extend_from_slice(&self.held.split_to(arrived));
+            self.through = length - arrived;
         }
     }
 }
@@ -155,21 +162,21 @@ impl FrameHead {
 
 /// Reads the headers of a call that begin here.
 fn read_head(bytes: &[u8]) -> Head<'_> {
-    let (mut length, mut block, mut first) = (0, Vec::new(), None);
+    let mut length = 0;
+    let mut block = Vec::new();
+    let mut first = None;
     loop {
         let Some(frame) = FrameHead::read(&bytes[length..]) else { return Head::Incomplete };
         let stream = *first.get_or_insert(frame.stream);
-        let is_next = length == 0 || frame.kind == CONTINUATION && frame.stream == stream;
+        let is_first = length == 0;
+        let is_next = is_first || (frame.kind == CONTINUATION && frame.stream == stream);
         if !is_next || length + frame.length > HEAD_MAX {
-            return Head::Strange;
+            return Head::Invalid;
         }
         let begin = length + FRAME_HEAD;
         let Some(payload) = bytes.get(begin..begin + frame.length) else { return Head::Incomplete };
-        let Some(part) = (if length == 0 { unpadded(payload, frame.flags) } else { Some(payload) })
-        else {
-            return Head::Strange;
-        };
-        let is_first = length == 0;
+        let part = if is_first { unpadded(payload, frame.flags) } else { Some(payload) };
+        let Some(part) = part else { return Head::Invalid };
         length = begin + frame.length;
         if is_first && frame.flags & END_HEADERS != 0 {
             return Head::Complete { length, block: Cow::Borrowed(part) };
@@ -229,7 +236,7 @@ impl<T: AsyncRead + Unpin> AsyncRead for FrameFilter<T> {
                 this.held.extend_from_slice(&buffer.filled()[passed..]);
                 buffer.set_filled(passed);
                 this.release();
-                if before < passed || this.held.is_empty() && this.ready.is_empty() {
+                if before < passed || (this.held.is_empty() && this.ready.is_empty()) {
                     return Poll::Ready(Ok(()));
                 }
             } else {
@@ -271,7 +278,8 @@ mod tests {
             drop(client);
         };
         let reading = async {
-            let (mut all, mut part) = (Vec::new(), vec![0; buffer]);
+            let mut all = Vec::new();
+            let mut part = vec![0; buffer];
             loop {
                 match filter.read(&mut part).await.unwrap() {
                     0 => return all,
@@ -287,7 +295,8 @@ mod tests {
     #[tokio::test]
     async fn frames_go_through() {
         let preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
-        let (good, bad) = (b"\x83\x41\x03a:1\x86", b"\x83\x41\x02/x\x86");
+        let good = b"\x83\x41\x03a:1\x86";
+        let bad = b"\x83\x41\x02/x\x86";
         let repaired = frame(HEADERS, END_HEADERS, b"\x83\x41\x02-x\x86");
         let padded = [&[3, 0, 0, 0, 0, 9][..], bad, &[0; 3]].concat();
         let sent = [
@@ -307,9 +316,11 @@ mod tests {
         let mut expected = sent.clone();
         expected[4].clone_from(&repaired);
         expected[5] = frame(HEADERS, END_HEADERS | END_STREAM, b"\x83\x41\x02-x\x86");
-        (expected[6], expected[7]) = (Vec::new(), Vec::new());
+        expected[6] = Vec::new();
+        expected[7] = Vec::new();
         expected[9] = repaired;
-        let (sent, expected) = (sent.concat(), expected.concat());
+        let sent = sent.concat();
+        let expected = expected.concat();
         for piece in (1..80).chain([4096, 1 << 20]) {
             for buffer in [1, 7, 8192, 1 << 20] {
                 let (found, cancelled) = read(&sent, piece, buffer).await;

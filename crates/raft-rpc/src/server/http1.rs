@@ -27,9 +27,10 @@ use crate::read_ahead::ReadAhead;
 /// The beginning of HTTP/2's connection preface.
 const PREFACE: &[u8] = b"PRI ";
 
-/// After this time, the server assumes that a silent client uses HTTP/2 and waits for the server's settings.
-/// Pools and busy clients connect long before they send with HTTP/1.1, so this is only a little less than the time
-/// after which a node closes a silent connection.
+/// After this time, the server assumes that a silent client uses HTTP/2 and waits for the server's
+/// settings. HTTP/1.1 clients with connection pools, or under load, connect long before they send.
+/// So this time is only a little shorter than the time after which a node closes a silent
+/// connection.
 const SILENCE_MAX: Duration = Duration::from_secs(8);
 
 /// How long a connection may wait for the headers of its next request. It is longer than the usual intervals
@@ -45,7 +46,8 @@ pub(super) async fn detect<T: AsyncRead + Unpin>(
     if let Some(version) = version {
         return Ok((ReadAhead::new(socket), version < Version::HTTP_2));
     }
-    let (mut first, mut length) = ([0; PREFACE.len()], 0);
+    let mut first = [0; PREFACE.len()];
+    let mut length = 0;
     while length < PREFACE.len() && PREFACE.starts_with(&first[..length]) {
         let Ok(read) = timeout(SILENCE_MAX, socket.read(&mut first[length..])).await else { break };
         match read? {

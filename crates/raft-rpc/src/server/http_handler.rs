@@ -95,7 +95,8 @@ impl HttpBody {
                 let frame = frame.map_err(|_broken| {
                     Status::invalid_argument("the body of the request is broken or incomplete")
                 })?;
-                if let (Some(data), Ok(counted)) = (frame.data_ref(), &mut whole)
+                if let Some(data) = frame.data_ref()
+                    && let Ok(counted) = &mut whole
                     && let Err(status) = counted.add(data, bytes_max)
                 {
                     whole = Err(status);
@@ -134,7 +135,8 @@ impl HttpService {
     pub(super) fn respond(&self, request: Request<Body>) -> BoxFuture<'static, Response<Body>> {
         let (head, body) = request.into_parts();
         let body = HttpBody { body, share: self.budget.share() };
-        let (routes, budget) = (self.routes.clone(), self.response_budget.clone());
+        let routes = self.routes.clone();
+        let budget = self.response_budget.clone();
         (self.handler.respond)(HttpRequest { head, body, routes, budget })
     }
 

@@ -27,8 +27,8 @@ pub(super) struct ReadLimit(Arc<AtomicUsize>);
 /// The approximate number of bytes per turn.
 const READ_MAX: usize = 128 << 10;
 
-/// Each frame counts as so many more bytes. A turn with the smallest frames that cause work then takes
-/// a few milliseconds.
+/// Each frame counts as this many additional bytes. So even a turn that reads only the smallest
+/// frames that cause work ends after a few milliseconds.
 const FRAME_COST: usize = 40;
 
 impl<T> Metered<T> {

@@ -1,8 +1,9 @@
 //! Threads for connections. All items are internal to the project.
 //!
-//! Each thread has a runtime of its own, and a connection stays on one thread. Waking a task of another runtime
-//! costs a system call, and lets that task begin with the first of many requests or answers. So a thread collects
-//! such wake-ups while its ready tasks run, and then passes them on together.
+//! Each thread has a runtime of its own, and a connection stays on one thread. Waking a task of
+//! another runtime costs a system call, and the task would start while only the first of many
+//! requests or answers is ready. So a thread collects such wake-ups while its ready tasks run, and
+//! then passes them on together.
 
 use std::cell::OnceCell;
 use std::future::poll_fn;
@@ -25,7 +26,7 @@ pub struct ConnectionThreads {
     task: JoinSet<()>,
 }
 
-/// A thread for connections. Its clones count as its load.
+/// A thread for connections. The number of clones of this value counts as the thread's load.
 #[derive(Clone, Debug)]
 pub struct ConnectionThread(Arc<Handle>);
 
@@ -67,14 +68,20 @@ impl ConnectionThreads {
         F: Future<Output = ()> + Send + 'static,
         G: Send + 'static,
     {
-        let (mut all, from_others) = (Self::default(), Arc::new(WakeBatch::default()));
+        let mut all = Self::default();
+        let from_others = Arc::new(WakeBatch::default());
         for _ in 0..count {
-            let ((stop, stopped), (report, started)) = (oneshot::channel(), sync_channel(1));
-            let (work, guard) = (run(Arc::clone(&from_others), own_task(), stopped), guard());
+            let (stop, stopped) = oneshot::channel();
+            let (report, started) = sync_channel(1);
+            let work = run(Arc::clone(&from_others), own_task(), stopped);
+            let guard = guard();
             std::thread::Builder::new().name("connections".to_owned()).spawn(move || {
                 let runtime = match Builder::new_current_thread().enable_all().build() {
                     Ok(runtime) => runtime,
-                    Err(error) => return drop(report.send(Err(error))),
+                    Err(error) => {
+                        drop(report.send(Err(error)));
+                        return;
+                    }
                 };
                 drop(report.send(Ok(runtime.handle().clone())));
                 runtime.block_on(work);
@@ -109,7 +116,8 @@ async fn run(
     stopped: oneshot::Receiver<()>,
 ) {
     let wakeups = WAKEUPS.with(|it| Arc::clone(it.get_or_init(Arc::default)));
-    let (own, mut tasks) = (Arc::clone(&wakeups), JoinSet::new());
+    let own = Arc::clone(&wakeups);
+    let mut tasks = JoinSet::new();
     tasks.spawn(own_task);
     tasks.spawn(async move { own.outgoing.run().await });
     tasks.spawn(redirected(async move { wakeups.incoming.run().await }, move |task| {
@@ -118,7 +126,8 @@ async fn run(
     stopped.await.unwrap_or_default();
 }
 
-/// Runs the future of a task that the threads for connections wake often, or that runs on one of them.
+/// Runs the future of a task, and batches its wake-ups from other threads. This is for a task that
+/// runs on a thread for connections, or that such threads wake often.
 pub async fn with_batched_wakeups<F: Future>(future: F) -> F::Output {
     let home = WAKEUPS.with(|own| own.get().cloned());
     let redirect = move |task: &Waker| {
@@ -141,7 +150,8 @@ async fn redirected<F: Future>(
     future: F,
     redirect: impl Fn(&Waker) + Send + Sync + 'static,
 ) -> F::Output {
-    let (mut future, redirect) = (pin!(future), Arc::new(redirect));
+    let mut future = pin!(future);
+    let redirect = Arc::new(redirect);
     let mut wakers: Option<(Waker, Waker)> = None;
     poll_fn(|context| {
         let task = context.waker();
@@ -238,7 +248,8 @@ mod tests {
     #[tokio::test]
     async fn no_wakeup_between_threads_is_lost() {
         let threads = ConnectionThreads::start(2, pending, || ()).unwrap();
-        let ((first, mut last), mut tasks) = (mpsc::channel(1), JoinSet::new());
+        let (first, mut last) = mpsc::channel(1);
+        let mut tasks = JoinSet::new();
         for thread in [(); 3].map(|()| threads.choose().unwrap()) {
             let (sums, next) = mpsc::channel(1);
             let adding = add_one(std::mem::replace(&mut last, next), sums);
@@ -249,8 +260,8 @@ mod tests {
 
     #[tokio::test]
     async fn thread_drops_its_tasks_before_its_guard() {
-        let ((guard, mut guards), (held, mut holders)) =
-            (mpsc::channel::<()>(1), mpsc::channel::<()>(1));
+        let (guard, mut guards) = mpsc::channel::<()>(1);
+        let (held, mut holders) = mpsc::channel::<()>(1);
         let threads = ConnectionThreads::start(1, pending, || guard.clone()).unwrap();
         let mut tasks = JoinSet::new();
         tasks.spawn_on(async move { held.closed().await }, threads.choose().unwrap().runtime());

@@ -42,8 +42,8 @@ pub(super) struct Answered {
     deadline: Option<Instant>,
 }
 
-/// The time that a client has to read an answer: a minute, and a second for each MiB. The memory of the answer
-/// may be missing for other clients meanwhile.
+/// The time that a client has to read an answer: a minute, and a second for each MiB. Until then,
+/// the answer holds memory that other clients may need.
 pub(super) fn reading_max(bytes: usize) -> Duration {
     Duration::from_mins(1) + Duration::from_secs(bytes as u64 >> 20)
 }

@@ -59,8 +59,9 @@ impl Wake for Shared {
 
 /// Futures that run concurrently in one task.
 ///
-/// [`FuturesUnordered`] wakes its task again whenever it has polled all its futures, which is the usual case with a
-/// single future. So this set has a further future, which never wants to be polled.
+/// [`FuturesUnordered`] wakes its task again whenever it has polled all its futures, which is the
+/// usual case with a single future. To prevent that, the set contains a dummy future that never
+/// wakes.
 #[derive(Debug)]
 pub(super) struct FutureSet<T>(FuturesUnordered<BoxFuture<'static, T>>);
 

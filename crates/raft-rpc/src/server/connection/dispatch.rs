@@ -35,16 +35,20 @@ where
     ) {
         if self.leaving.is_some_and(|since| since.elapsed() >= LEAVING_MAX) {
             // This code tells the client that it can repeat the call on a new connection.
-            return respond.send_reset(h2::Reason::REFUSED_STREAM);
+            respond.send_reset(h2::Reason::REFUSED_STREAM);
+            return;
         }
         if let Some(answer) = no_call(&request) {
             if let Some(service) = &self.http_service {
                 let serving = service.serve_stream(request, respond);
-                return self.slow.push(Box::pin(serving.map(|()| None)));
+                self.slow.push(Box::pin(serving.map(|()| None)));
+                return;
             }
             // An error is ignored: the client has cancelled the request.
-            return drop(respond.send_response(answer, true));
+            drop(respond.send_response(answer, true));
+            return;
         }
+
         let timeout = timeout_of(request.headers());
         let deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
         match self.handler.admit(request.uri().path(), request.headers()) {
@@ -68,8 +72,9 @@ where
         }
     }
 
-    /// Begins a call with its own handler, or with that of the connection. Each of the four ways to serve a call
-    /// gets its messages only through the handler's check.
+    /// Begins a call with its own handler, or with that of the connection. A call is served in one
+    /// of four ways: as a stream, by a unary handler, by tonic's services, or by a method of the
+    /// handler. In each way, the messages must pass the handler's check.
     pub(super) fn begin(
         &mut self,
         context: &mut Context<'_>,
@@ -78,37 +83,53 @@ where
         respond: SendResponse<Bytes>,
         deadline: Option<Instant>,
     ) {
-        let (chosen, path) = (own.as_ref().unwrap_or(&self.handler), request.uri().path());
+        let chosen = own.as_ref().unwrap_or(&self.handler);
+        let path = request.uri().path();
         if let Err(status) = chosen.permit(path) {
-            return refuse(respond, status);
+            refuse(respond, status);
+            return;
         }
-        let (check, headers) = (chosen.message_check(path), request.headers());
+        let check = chosen.message_check(path);
+        let headers = request.headers();
         let encoding = Encoding::of(headers);
         if encoding == Encoding::Other && check.is_some() {
-            return refuse(respond, unknown_encoding());
+            refuse(respond, unknown_encoding());
+            return;
         }
+
         if encoding != Encoding::Other
             && let Some(handler) = chosen.talker(path)
         {
             let caller =
                 Caller { decompress: encoding.decompress(), is_ours: is_ours(headers), check };
-            return self.stream(handler, request, respond, caller, deadline);
+            self.stream(handler, request, respond, caller, deadline);
+            return;
         }
+
         if let Some(handler) = chosen.unary_handler(path, headers) {
             if encoding == Encoding::Other {
-                return refuse(respond, unknown_encoding());
+                refuse(respond, unknown_encoding());
+                return;
             }
             let (head, body) = request.into_parts();
             let bytes_max = handler.message_bytes_max;
             let unary = Unary::new(&head.headers, body, bytes_max, self.budget.share(), check);
             let call = UnaryCall { unary, respond, budget: self.response_budget.clone(), deadline };
-            return self.answering.push((handler.begin)(call));
+            self.answering.push((handler.begin)(call));
+            return;
         }
-        let method = chosen.method(path).filter(|_| !chosen.leaves_to_routes(headers));
-        let Some(method) = method.filter(|_| encoding != Encoding::Other) else {
-            chosen.describe(request.extensions_mut());
-            return self.route(request, respond, check, deadline);
+
+        let method = match chosen.method(path) {
+            Some(method) if !chosen.leaves_to_routes(headers) && encoding != Encoding::Other => {
+                method
+            }
+            _ => {
+                chosen.describe(request.extensions_mut());
+                self.route(request, respond, check, deadline);
+                return;
+            }
         };
+
         let (head, body) = request.into_parts();
         let mut unary = self.unary(&head.headers, body, check);
         let arrived = move |message| Arrived {
@@ -144,7 +165,8 @@ where
             None => ready(Ok(Incoming::new(body))).left_future(),
             Some(_) => self.unary(&head.headers, body, check).into_body().right_future(),
         };
-        let (routes, budget) = (self.routes.clone(), self.response_budget.clone());
+        let routes = self.routes.clone();
+        let budget = self.response_budget.clone();
         let serving = fallback::serve(routes, head, body, respond, budget, deadline);
         self.slow.push(Box::pin(serving.map(|()| None)));
     }
