@@ -48,7 +48,7 @@ const CHAIN_BYTES_MAX: usize = 0xffff;
 /// The certificates with which a process identifies itself and checks the other end.
 #[derive(Clone)]
 pub struct Credentials {
-    /// Why the authorities did not vouch for the certificate when it was read.
+    /// See [`Credentials::flaw`].
     flaw: Option<Arc<str>>,
     client: Arc<ClientConfig>,
     /// `None` for a client without a certificate.
@@ -100,11 +100,13 @@ impl Credentials {
         protocols: &Protocols,
     ) -> Result<Self, CredentialsError> {
         let Parts { chain, key, roots } = Parts::read(chain, key, roots)?;
-        let (own, between) = chain.split_first().expect("a chain is not empty");
+        let (own, intermediates) = chain.split_first().expect("a chain is not empty");
         let names = dns_names(own).map_err(CredentialsError::Certificate)?;
         let expires_at = expiry_of(own);
-        let (trusted, provider) = (trust(&roots)?, Arc::clone(&protocols.provider));
+        let trusted = trust(&roots)?;
+        let provider = Arc::clone(&protocols.provider);
         let client = client_config(&trusted, Some((&chain, &key)), protocols)?;
+
         let verifier = if roots.is_empty() {
             WebPkiClientVerifier::no_client_auth()
         } else {
@@ -113,7 +115,7 @@ impl Credentials {
         };
         let checked = verifier
             .offer_client_auth()
-            .then(|| verifier.verify_client_cert(own, between, UnixTime::now()));
+            .then(|| verifier.verify_client_cert(own, intermediates, UnixTime::now()));
         let flaw = match checked {
             None | Some(Ok(_)) => None,
             Some(Err(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer)))
@@ -124,6 +126,7 @@ impl Credentials {
             }
             Some(Err(error)) => Some(messages::of_handshake(&error).cause().into()),
         };
+
         let unusable = |error: rustls::Error| CredentialsError::Key(error.to_string());
         let mut server = ServerConfig::builder_with_provider(provider)
             .with_protocol_versions(&protocols.versions)
@@ -142,7 +145,7 @@ impl Credentials {
     pub fn anonymous(roots: &[u8], protocols: &Protocols) -> Result<Self, CredentialsError> {
         let roots = with_certificates(roots).map_err(CredentialsError::Authorities)?;
         if dns_names(&roots.certificates[0]).is_ok_and(|names| !names.is_empty()) {
-            // This is no authority, but a certificate whose key was forgotten.
+            // DNS names suggest a client's certificate whose key was forgotten, not an authority.
             roots.key().map_err(CredentialsError::Key)?;
         }
         let client = client_config(&trust(&roots.certificates)?, None, protocols)?;
@@ -173,14 +176,14 @@ impl Credentials {
         self.server.clone().ok_or_else(|| io::Error::other("a server needs a certificate"))
     }
 
-    /// Performs a handshake with itself, in memory, and returns why it fails. So the certificate passes
-    /// all checks for a client and for a server called `name`. Internal.
+    /// Performs a handshake in memory, with these credentials at both ends. If it succeeds, the
+    /// certificate passes all checks for a client and for a server called `name`. Internal.
     #[doc(hidden)]
     pub fn try_handshake(&self, name: &str) -> Result<(), String> {
         self.try_handshake_with(self, name)
     }
 
-    /// The same with other credentials for the server. Internal.
+    /// Like [`Credentials::try_handshake`], with other credentials for the server. Internal.
     #[doc(hidden)]
     pub fn try_handshake_with(&self, server: &Self, name: &str) -> Result<(), String> {
         let handshake = || -> io::Result<()> {
@@ -289,8 +292,11 @@ fn client_config(
 
 /// Reads a file that must contain a certificate.
 fn with_certificates(pem: &[u8]) -> Result<Blocks, String> {
-    let blocks = Some(Blocks::read(pem)?).filter(|blocks| !blocks.certificates.is_empty());
-    blocks.ok_or_else(|| "the file contains no certificate in PEM format".to_owned())
+    let blocks = Blocks::read(pem)?;
+    if blocks.certificates.is_empty() {
+        return Err("the file contains no certificate in PEM format".to_owned());
+    }
+    Ok(blocks)
 }
 
 /// The algorithms. X25519 and P-256 are the fastest ones, and AES-128 is faster than AES-256.
@@ -331,6 +337,7 @@ impl Parts {
         let signing_key = pem::signing_key(&key).map_err(Key)?;
         let roots = roots.map(with_certificates).transpose().map_err(Authorities)?;
         let roots = roots.unwrap_or_default();
+
         let fits = |certificate: &CertificateDer<'static>| {
             let pair = CertifiedKey::new(vec![certificate.clone()], Arc::clone(&signing_key));
             pair.keys_match().is_ok()
@@ -344,16 +351,18 @@ impl Parts {
                 )));
             }
             None => {
-                // The library finds no key in a certificate that it cannot read.
+                // No key matches an unreadable certificate, so report that error first.
                 dns_names(&chain.certificates[0]).map_err(Certificate)?;
                 return Err(Mismatch);
             }
         }
-        // The other end would close the connection before this process could read the reason.
+        // Check the size here. In a handshake, the other end would close the connection before this
+        // process could read the reason.
         if chain.certificates.iter().map(|it| it.len() + 5).sum::<usize>() > CHAIN_BYTES_MAX {
             let why = "a handshake cannot carry more than 64 KiB of certificates: keep only the needed ones";
             return Err(Certificate(why.to_owned()));
         }
+
         let check_keys = |file: &Blocks| match file.keys.iter().find(|other| **other != key) {
             Some(_) => Err("the file also contains a private key that has no use here".to_owned()),
             None => Ok(()),
@@ -376,22 +385,24 @@ fn dns_names(certificate: &CertificateDer<'_>) -> Result<Vec<String>, String> {
     Ok(parsed.valid_dns_names().map(str::to_ascii_lowercase).collect())
 }
 
-/// The Unix time at which a certificate expires. The library tells it only as the reason for a
-/// refusal, and a parser for X.509 would be a large dependency for every client.
+/// The Unix time at which a certificate expires. webpki reveals this time only in an error, so the
+/// function verifies the certificate for a time in the far future. A parser for X.509 would be a
+/// large dependency for every client.
 fn expiry_of(certificate: &CertificateDer<'_>) -> Option<i64> {
     let parsed = webpki::EndEntityCert::try_from(certificate).ok()?;
-    let (never, usage) =
-        (UnixTime::since_unix_epoch(Duration::MAX), webpki::KeyUsage::client_auth());
-    match parsed.verify_for_usage(&[], &[], &[], never, usage, None, None) {
+    let far_future = UnixTime::since_unix_epoch(Duration::MAX);
+    let usage = webpki::KeyUsage::client_auth();
+    match parsed.verify_for_usage(&[], &[], &[], far_future, usage, None, None) {
         Err(webpki::Error::CertExpired { not_after, .. }) => not_after.as_secs().try_into().ok(),
         _ => None,
     }
 }
 
-/// The whole days until this Unix time, if they are so few that a certificate deserves a warning.
-/// They are negative as soon as the time has passed. Internal.
+/// The whole days until this Unix time, if they are fewer than 30, so that an expiring certificate
+/// deserves a warning. The number is negative once the time has passed. Internal.
 #[doc(hidden)]
 pub fn few_days_until(time: i64) -> Option<i64> {
     let now = i64::try_from(UnixTime::now().as_secs()).ok()?;
-    Some((time - now).div_euclid(24 * 60 * 60)).filter(|&days| days < 30)
+    let days = (time - now).div_euclid(24 * 60 * 60);
+    (days < 30).then_some(days)
 }

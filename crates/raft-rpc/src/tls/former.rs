@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 const BEGIN: &str = "-----BEGIN CERTIFICATE-----";
 const END: &str = "-----END CERTIFICATE-----";
 
-/// Certificates in PEM format, each with the end of the trust in it. Internal.
+/// Certificates in PEM format, each with the time until which it is trusted. Internal.
 #[derive(Clone, Debug, Default)]
 pub struct FormerAuthorities(Vec<(String, Instant)>);
 
@@ -42,7 +42,8 @@ mod tests {
     #[test]
     fn removed_authority_is_trusted_until_its_own_end() {
         let file = |body: &str| format!("{BEGIN}\n{body}\n{END}\n").into_bytes();
-        let (start, overlap) = (Instant::now(), Duration::from_secs(10));
+        let start = Instant::now();
+        let overlap = Duration::from_secs(10);
         let at = |seconds| start + Duration::from_secs(seconds);
         let mut former = FormerAuthorities::default();
         former.keep(&[file("a"), b"a private key".to_vec()].concat(), at(0), overlap);

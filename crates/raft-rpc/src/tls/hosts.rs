@@ -25,7 +25,7 @@ impl ServerCertVerifier for AnyServer {
     fn verify_server_cert(
         &self,
         _own: &CertificateDer<'_>,
-        _between: &[CertificateDer<'_>],
+        _intermediates: &[CertificateDer<'_>],
         _name: &ServerName<'_>,
         _ocsp: &[u8],
         _now: UnixTime,
@@ -117,9 +117,9 @@ pub fn host_of(address: &str) -> &str {
 /// Whether the `subjectAltName` of a certificate covers this host name or IP address.
 pub fn is_valid_for(certificate: &[u8], host: &str) -> bool {
     let certificate = CertificateDer::from(certificate);
-    let parsed = webpki::EndEntityCert::try_from(&certificate).ok();
-    let both = parsed.zip(ServerName::try_from(host).ok());
-    both.is_some_and(|(parsed, host)| parsed.verify_is_valid_for_subject_name(&host).is_ok())
+    let Ok(parsed) = webpki::EndEntityCert::try_from(&certificate) else { return false };
+    let Ok(host) = ServerName::try_from(host) else { return false };
+    parsed.verify_is_valid_for_subject_name(&host).is_ok()
 }
 
 #[cfg(test)]

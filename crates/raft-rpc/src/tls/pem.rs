@@ -54,7 +54,8 @@ impl Blocks {
 
     /// Reads the rest of a block. An error continues a sentence whose subject is the block.
     fn add<'a>(&mut self, label: &str, lines: impl Iterator<Item = &'a str>) -> Result<(), String> {
-        let (mut body, mut last) = (String::new(), "");
+        let mut body = String::new();
+        let mut last = "";
         for line in lines {
             last = line;
             if line.contains("-----") {
