@@ -16,7 +16,8 @@ const AUTHORITY: usize = 1;
 /// stay unchanged, because its `:authority` is valid or because it is not a header block.
 pub(crate) fn repair(block: &[u8]) -> Option<Vec<u8>> {
     let mut reader = Reader { block, at: 0 };
-    let (mut repaired, mut copied) = (Vec::new(), 0);
+    let mut repaired = Vec::new();
+    let mut copied = 0;
     while let Some(&first) = block.get(reader.at) {
         let field = reader.at;
         if first & 0x80 != 0 {
@@ -67,12 +68,13 @@ fn valid(authority: &[u8]) -> Option<Vec<u8>> {
 
 /// Appends a string without compression.
 fn put_text(text: &[u8], out: &mut Vec<u8>) {
-    let (first_max, mut length) = (0x7f, text.len());
-    if length < first_max {
+    let prefix_max = 0x7f;
+    let mut length = text.len();
+    if length < prefix_max {
         out.push(u8::try_from(length).expect("it has seven bits"));
     } else {
         out.push(0x7f);
-        length -= first_max;
+        length -= prefix_max;
         while length >= 0x80 {
             out.push(0x80 | u8::try_from(length & 0x7f).expect("it has seven bits"));
             length >>= 7;
@@ -159,12 +161,17 @@ const END_OF_TEXT: usize = 256;
 /// 0xff.
 fn decompress(bytes: &[u8]) -> Option<Vec<u8>> {
     let mut decoded = Vec::with_capacity(bytes.len() * 8 / 5);
-    // The code read so far, its length, the first code of that length, and the number of symbols
-    // with shorter codes.
-    let (mut code, mut length, mut first, mut shorter) = (0_u32, 0, 0_u32, 0_u32);
+    // The bits of the current code so far, and their number.
+    let mut code = 0_u32;
+    let mut length = 0;
+    // The first code of this length, and the number of symbols with shorter codes.
+    let mut first = 0_u32;
+    let mut shorter = 0_u32;
     let mut is_padding = true;
     for bit in bytes.iter().flat_map(|byte| (0..8).rev().map(move |shift| byte >> shift & 1)) {
-        (code, first, length) = (code << 1 | u32::from(bit), first << 1, length + 1);
+        code = code << 1 | u32::from(bit);
+        first <<= 1;
+        length += 1;
         is_padding &= bit == 1;
         let count = *CODES.get(length)?;
         if code < first + count {
@@ -173,9 +180,14 @@ fn decompress(bytes: &[u8]) -> Option<Vec<u8>> {
                 return None;
             }
             decoded.push(SYMBOLS.get(symbol).copied().unwrap_or(0xff));
-            (code, length, first, shorter, is_padding) = (0, 0, 0, 0, true);
+            code = 0;
+            length = 0;
+            first = 0;
+            shorter = 0;
+            is_padding = true;
         } else {
-            (first, shorter) = (first + count, shorter + count);
+            first += count;
+            shorter += count;
         }
     }
     (length < 8 && is_padding).then_some(decoded)

@@ -58,7 +58,7 @@ impl<T> BatchingSocket<T> {
         Self(Arc::new(Mutex::new(batch)))
     }
 
-    /// Tells whether the other end sends or takes data.
+    /// Returns the flag that this socket sets whenever the other end sends or reads data.
     pub(crate) fn progress(&self) -> Progress {
         self.batch().progress.clone()
     }
@@ -109,7 +109,8 @@ impl<T: AsyncWrite + Unpin> WriteBatch<T> {
         Poll::Ready(Ok(()))
     }
 
-    /// A socket takes data without the other end, but only the other end can make room in a full socket.
+    /// Counts a write as progress only if the socket was full before. The socket's buffer accepts
+    /// data even on a dead connection, but only the other end can make room in a full buffer.
     fn note_write(&mut self, is_full: bool) {
         if std::mem::replace(&mut self.is_full, is_full) && !is_full {
             self.progress.note();

@@ -101,12 +101,16 @@ pub(crate) async fn pump<B>(
         };
         // Errors are ignored: if sending fails, the stream has ended, and there is no receiver.
         match next.map(|frame| frame.map(Frame::into_data)) {
-            None => return drop(stream.send_data(Bytes::new(), true)),
+            None => {
+                drop(stream.send_data(Bytes::new(), true));
+                return;
+            }
             Some(Ok(Ok(data))) => {
                 let Some(data) = reserved(data, response_budget) else {
                     let full = "the client has not read its earlier responses";
                     let trailers = frame::end(Err(Status::resource_exhausted(full)));
-                    return drop(stream.send_trailers(trailers));
+                    drop(stream.send_trailers(trailers));
+                    return;
                 };
                 if send(data, stream).await.is_err() {
                     return;
@@ -114,20 +118,24 @@ pub(crate) async fn pump<B>(
             }
             Some(Ok(Err(frame))) => {
                 let trailers = frame.into_trailers().unwrap_or_else(|_| HeaderMap::new());
-                return drop(stream.send_trailers(trailers));
+                drop(stream.send_trailers(trailers));
+                return;
             }
-            Some(Err(_)) => return stream.send_reset(Reason::INTERNAL_ERROR),
+            Some(Err(_)) => {
+                stream.send_reset(Reason::INTERNAL_ERROR);
+                return;
+            }
         }
     }
 }
 
 /// Reserves memory for a chunk if it needs any. Returns `None` if there is not enough.
 fn reserved(data: Bytes, response_budget: Option<&ResponseBudget>) -> Option<Bytes> {
-    match response_budget.filter(|_| Reservation::is_needed(data.len())) {
-        Some(response_budget) => {
-            response_budget.try_take(data.len()).map(|reservation| reservation.hold(data))
+    match response_budget {
+        Some(budget) if Reservation::is_needed(data.len()) => {
+            budget.try_take(data.len()).map(|reservation| reservation.hold(data))
         }
-        None => Some(data),
+        _ => Some(data),
     }
 }
 

@@ -42,7 +42,10 @@ impl Budget {
 impl Share {
     /// Changes the memory of this message to `bytes`.
     pub fn hold(&mut self, bytes: usize) -> Result<(), Status> {
-        let Some(pool) = self.pool.as_ref().filter(|_| bytes != self.held) else { return Ok(()) };
+        let Some(pool) = &self.pool else { return Ok(()) };
+        if bytes == self.held {
+            return Ok(());
+        }
         let change = |held: usize| held.checked_sub(self.held)?.checked_add(bytes);
         let allowed =
             |held: usize| change(held).filter(|new| bytes < self.held || *new <= pool.max.get());
@@ -70,7 +73,8 @@ mod tests {
     #[test]
     fn freed_memory_serves_other_messages() {
         let budget = Budget::new(100.into());
-        let (mut one, mut other) = (budget.share(), budget.share());
+        let mut one = budget.share();
+        let mut other = budget.share();
         one.hold(60).unwrap();
         other.hold(40).unwrap();
         assert_eq!(other.hold(41).unwrap_err().code(), tonic::Code::ResourceExhausted);

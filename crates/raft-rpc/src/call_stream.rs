@@ -1,7 +1,8 @@
 //! Calls that share a stream, and so share frames and system calls.
 //!
-//! The server answers in the order of the requests, so answers carry no id. No call waits for others:
-//! the stream sends all requests that are there when its task runs. The calls also share the timer of this task.
+//! The server answers in the order of the requests, so answers carry no id. No request is held back
+//! to fill a batch: the stream's task sends all queued requests whenever it runs. One timer in this
+//! task serves the deadlines of all calls.
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
@@ -24,8 +25,9 @@ use crate::{BidiStream, Disconnected};
 /// queue.
 const UNSENT_MAX: usize = 64 << 10;
 
-/// Many answers reach their callers in groups. So the server works on the next requests of one group
-/// while the client still works on the answers of the others. Each group costs the server a sync.
+/// If many answers arrive together, the task passes them to their callers in groups. So the server
+/// works on the next requests of one group while the client still works on the answers of the
+/// others. Each group costs the server a disk sync.
 const GROUPS: usize = 3;
 const GROUP_MIN: usize = 64;
 
@@ -59,7 +61,7 @@ pub enum Loss {
 #[derive(Debug)]
 enum Notice {
     Answer(Result<Bytes, Loss>),
-    /// The time limit has passed. The answer will arrive in this channel.
+    /// The deadline has passed. The answer will arrive in this channel.
     Late(oneshot::Receiver<Notice>),
 }
 
@@ -67,7 +69,7 @@ enum Notice {
 #[derive(Debug)]
 struct Caller {
     notices: oneshot::Sender<Notice>,
-    limit: Option<Instant>,
+    deadline: Option<Instant>,
 }
 
 /// What the calls share with the task of their stream.
@@ -82,8 +84,8 @@ struct Queue<M> {
 struct QueueState<M> {
     /// The requests that have not been sent. Each belongs to a caller, so the callers limit their size.
     unsent: VecDeque<(M, Caller)>,
-    /// No call has an earlier time limit.
-    first_limit: Option<Instant>,
+    /// No call has an earlier deadline.
+    first_deadline: Option<Instant>,
     /// The number of calls whose callers still wait.
     callers: usize,
     /// Whether the stream takes no further calls. It ends with its last caller.
@@ -96,7 +98,7 @@ struct Sender<M> {
     queue: Arc<Queue<M>>,
     /// The callers of the requests that were sent, in the same order.
     waiting: VecDeque<Caller>,
-    /// Fires at [`QueueState::first_limit`].
+    /// Fires at [`QueueState::first_deadline`].
     timer: Pin<Box<Sleep>>,
 }
 
@@ -115,39 +117,41 @@ impl<M: Message + 'static> CallStream<M> {
         self.begin(request, None)
     }
 
-    /// Makes a call, and waits for its answer until `limit`. After this time, the error is the call, which continues.
+    /// Makes a call, and waits for its answer until `deadline`. After the deadline, returns the
+    /// call as the error; the call continues.
     pub async fn call_until(
         &self,
         request: M,
-        limit: Instant,
+        deadline: Instant,
     ) -> Result<Result<Bytes, Loss>, StreamedCall<M>> {
-        let mut call = self.begin(request, Some(limit));
+        let mut call = self.begin(request, Some(deadline));
         let answer = if call.queue.runtime == Handle::current().id() {
             poll_fn(|context| call.poll_notice(context)).await
         } else {
-            // Perhaps no thread drives the runtime of the stream's task.
-            Box::pin(timeout_at(limit, &mut call)).await.ok()
+            // The stream's timer belongs to another runtime, which may not be running.
+            Box::pin(timeout_at(deadline, &mut call)).await.ok()
         };
         answer.ok_or(call)
     }
 
-    fn begin(&self, request: M, limit: Option<Instant>) -> StreamedCall<M> {
+    fn begin(&self, request: M, deadline: Option<Instant>) -> StreamedCall<M> {
         let (notices, notice) = oneshot::channel();
-        let caller = Caller { notices, limit };
+        let caller = Caller { notices, deadline };
         let mut current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(queue) = &*current
             && let mut state = queue.lock()
             && !state.is_closed
         {
             state.unsent.push_back((request, caller));
-            state.first_limit = state.first_limit.into_iter().chain(limit).min();
+            state.first_deadline = state.first_deadline.into_iter().chain(deadline).min();
             state.callers += 1;
             state.wake();
             return StreamedCall { queue: Arc::clone(queue), notice };
         }
+
         let state = QueueState {
             unsent: VecDeque::from([(request, caller)]),
-            first_limit: limit,
+            first_deadline: deadline,
             callers: 1,
             is_closed: false,
             task: None,
@@ -172,7 +176,7 @@ impl<M> Drop for CallStream<M> {
 }
 
 impl<M> StreamedCall<M> {
-    /// Returns the answer, or `None` when the time limit has passed.
+    /// Returns the answer, or `None` when the deadline has passed.
     fn poll_notice(&mut self, context: &mut Context<'_>) -> Poll<Option<Result<Bytes, Loss>>> {
         Poll::Ready(match ready!(Pin::new(&mut self.notice).poll(context)) {
             Ok(Notice::Answer(answer)) => Some(answer),
@@ -217,13 +221,13 @@ impl Caller {
         drop(self.notices.send(Notice::Answer(answer)));
     }
 
-    /// Tells the caller if its time limit has passed. Otherwise returns this limit.
-    fn check_limit(&mut self, now: Instant) -> Option<Instant> {
-        if self.limit.take_if(|limit| *limit <= now).is_some() {
+    /// Notifies the caller if its deadline has passed. Otherwise returns the deadline.
+    fn check_deadline(&mut self, now: Instant) -> Option<Instant> {
+        if self.deadline.take_if(|deadline| *deadline <= now).is_some() {
             let (notices, next) = oneshot::channel();
             drop(std::mem::replace(&mut self.notices, notices).send(Notice::Late(next)));
         }
-        self.limit
+        self.deadline
     }
 }
 
@@ -249,7 +253,7 @@ impl<M: Message> Sender<M> {
     async fn run(mut self, channel: Channel, path: PathAndQuery, bytes_max: usize) {
         let mut opening = pin!(channel.open_stream(path, bytes_max));
         let opened = poll_fn(|context| {
-            self.check_limits(context);
+            self.check_deadlines(context);
             opening.as_mut().poll(context)
         });
         let loss = match opened.await {
@@ -264,13 +268,14 @@ impl<M: Message> Sender<M> {
         self.end(&loss);
     }
 
-    /// Tells the callers whose time limits have passed. The task wakes at the next limit, and at the next call.
-    fn check_limits(&mut self, context: &mut Context<'_>) {
+    /// Notifies the callers whose deadlines have passed. The task wakes at the next deadline, and
+    /// at the next call.
+    fn check_deadlines(&mut self, context: &mut Context<'_>) {
         let mut state = self.queue.lock();
         state.task = Some(context.waker().clone());
-        while let Some(limit) = state.first_limit {
-            if self.timer.deadline() != limit {
-                self.timer.as_mut().reset(limit);
+        while let Some(deadline) = state.first_deadline {
+            if self.timer.deadline() != deadline {
+                self.timer.as_mut().reset(deadline);
             }
             if self.timer.as_mut().poll(context).is_pending() {
                 return;
@@ -278,14 +283,14 @@ impl<M: Message> Sender<M> {
             let now = Instant::now();
             let unsent = state.unsent.iter_mut().map(|(_, caller)| caller);
             let callers = unsent.chain(&mut self.waiting);
-            state.first_limit = callers.filter_map(|caller| caller.check_limit(now)).min();
+            state.first_deadline = callers.filter_map(|caller| caller.check_deadline(now)).min();
         }
     }
 
     /// Sends requests and passes on their answers until the stream ends. Returns the outcome of the
     /// requests that have no answer by then.
     fn poll(&mut self, stream: &mut BidiStream, context: &mut Context<'_>) -> Poll<Loss> {
-        self.check_limits(context);
+        self.check_deadlines(context);
         for _ in 0..(self.waiting.len() / GROUPS).max(GROUP_MIN) {
             let Poll::Ready(message) = stream.poll_message(context) else {
                 return self.send(stream, context);
@@ -318,7 +323,7 @@ impl<M: Message> Sender<M> {
             drop(state);
             match stream.poll_flush(context) {
                 Poll::Ready(Ok(())) if has_more => (),
-                // The server reads no more. Its last message, which `poll_message` returns, says why.
+                // After `Disconnected`, `poll_message` returns the server's reason.
                 Poll::Ready(Ok(()) | Err(Disconnected)) | Poll::Pending => return Poll::Pending,
             }
         }
@@ -328,7 +333,8 @@ impl<M: Message> Sender<M> {
     fn answer(&mut self, message: Option<Result<Bytes, Status>>) -> Result<(), Loss> {
         let broken = |why: &str| Loss::Broken(Status::internal(why));
         let message = message.ok_or(Loss::NotSent)?.map_err(|status| match status.code() {
-            // One answer is too large. To the other calls, this code would say that they had no effect.
+            // One answer is too large. All waiting calls get this error, and `OutOfRange` would
+            // wrongly tell them that they had no effect.
             Code::OutOfRange => broken(status.message()),
             _ => Loss::Broken(status),
         })?;

@@ -1,4 +1,5 @@
-//! The client.
+//! The client: one HTTP/2 connection, with unary calls, streams, and the calls of tonic's generated
+//! clients.
 
 use std::fmt;
 use std::future::poll_fn;
@@ -175,6 +176,7 @@ impl Channel {
                  {bytes_max} bytes"
             )));
         }
+
         let mut body = BytesMut::new();
         frame::put(message, &mut body);
         let mut requests = self.ready().await?;
@@ -182,6 +184,7 @@ impl Channel {
         let (answer, mut stream) =
             requests.send_request(request, false).map_err(|error| self.lost(error))?;
         stream.send_data(body.freeze(), true).map_err(|error| self.lost(error))?;
+
         let (head, mut body) = answer.await.map_err(|error| self.lost(error))?.into_parts();
         check_head(&head)?;
         let mut assembly = Assembly::default();

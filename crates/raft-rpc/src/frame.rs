@@ -57,7 +57,7 @@ impl Assembly {
             self.first = piece;
         } else {
             if self.rest.is_empty() {
-                self.rest = begun(&self.first, piece.len());
+                self.rest = message_buffer(&self.first, piece.len());
             }
             self.rest.extend_from_slice(&piece);
         }
@@ -117,7 +117,7 @@ impl StreamDecoder {
             return;
         }
         if self.several.is_empty() {
-            self.several = begun(&std::mem::take(&mut self.one), piece.len());
+            self.several = message_buffer(&std::mem::take(&mut self.one), piece.len());
         }
         self.several.extend_from_slice(&piece);
     }
@@ -154,7 +154,7 @@ impl StreamDecoder {
 /// Copies the first chunk of a message into a buffer. If a good part of the message has arrived, the
 /// buffer has room for all of it, so that the following chunks cause no further copies. A sender
 /// cannot reserve much memory for data that it does not send.
-fn begun(first: &[u8], more: usize) -> BytesMut {
+fn message_buffer(first: &[u8], more: usize) -> BytesMut {
     let length = first.get(1..PREFIX).map_or(0, |mut length| length.get_u32() as usize);
     let arrived = first.len() + more;
     let capacity = (PREFIX + length).clamp(arrived, 4 * arrived);
@@ -246,7 +246,8 @@ mod tests {
     }
 
     fn streamed(pieces: &[&[u8]], max: usize) -> Result<(Vec<Bytes>, bool), Code> {
-        let (mut stream, mut messages) = (StreamDecoder::default(), Vec::new());
+        let mut stream = StreamDecoder::default();
+        let mut messages = Vec::new();
         for piece in pieces {
             stream.add(Bytes::copy_from_slice(piece));
             while let Some(message) = stream.next(max).map_err(|status| status.code())? {

@@ -21,7 +21,7 @@ pub struct KeepAlive {
     pub patience: Duration,
 }
 
-/// Whether the other end has sent or taken data since the last look.
+/// Whether the other end has sent or read data since the last call of [`Progress::take`].
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Progress(Arc<AtomicBool>);
 
@@ -39,30 +39,30 @@ impl Progress {
 #[derive(Debug)]
 pub(crate) struct Pinger {
     pings: PingPong,
-    rule: KeepAlive,
+    settings: KeepAlive,
     /// The time of the next ping, or the time limit for the current answer.
     next: Pin<Box<Sleep>>,
-    asked: bool,
+    awaits_pong: bool,
     progress: Progress,
 }
 
 impl Pinger {
-    pub(crate) fn new(pings: PingPong, rule: KeepAlive, progress: Progress) -> Self {
-        let next = Box::pin(tokio::time::sleep(rule.interval));
-        Self { pings, rule, next, asked: false, progress }
+    pub(crate) fn new(pings: PingPong, settings: KeepAlive, progress: Progress) -> Self {
+        let next = Box::pin(tokio::time::sleep(settings.interval));
+        Self { pings, settings, next, awaits_pong: false, progress }
     }
 
     /// Ready when an answer takes too long, or when the connection has ended.
     pub(crate) fn poll_silence(&mut self, context: &mut Context<'_>) -> Poll<()> {
         loop {
-            if self.asked {
+            if self.awaits_pong {
                 match self.pings.poll_pong(context) {
                     Poll::Ready(Ok(_pong)) => {
-                        self.asked = false;
-                        self.next.as_mut().reset(Instant::now() + self.rule.interval);
+                        self.awaits_pong = false;
+                        self.next.as_mut().reset(Instant::now() + self.settings.interval);
                     }
                     Poll::Ready(Err(_)) => return Poll::Ready(()),
-                    Poll::Pending => return self.poll_patience(context),
+                    Poll::Pending => return self.poll_pong_timeout(context),
                 }
             }
             if self.next.as_mut().poll(context).is_pending() {
@@ -71,21 +71,21 @@ impl Pinger {
             if self.pings.send_ping(Ping::opaque()).is_err() {
                 return Poll::Ready(());
             }
-            self.asked = true;
+            self.awaits_pong = true;
             // Earlier progress says nothing about the time after this ping.
             self.progress.take();
-            self.next.as_mut().reset(Instant::now() + self.rule.patience);
+            self.next.as_mut().reset(Instant::now() + self.settings.patience);
         }
     }
 
     /// Ready when the time for an answer has passed without progress.
-    fn poll_patience(&mut self, context: &mut Context<'_>) -> Poll<()> {
+    fn poll_pong_timeout(&mut self, context: &mut Context<'_>) -> Poll<()> {
         loop {
             ready!(self.next.as_mut().poll(context));
             if !self.progress.take() {
                 return Poll::Ready(());
             }
-            self.next.as_mut().reset(Instant::now() + self.rule.patience);
+            self.next.as_mut().reset(Instant::now() + self.settings.patience);
         }
     }
 }
@@ -108,9 +108,9 @@ mod tests {
         let (near, _far) = tokio::io::duplex(1024);
         let (_requests, mut connection) = h2::client::handshake(near).await.unwrap();
         let hour = Duration::from_hours(1);
-        let rule = KeepAlive { interval: hour, patience: hour };
+        let settings = KeepAlive { interval: hour, patience: hour };
         let progress = Progress::default();
-        let mut pinger = Pinger::new(connection.ping_pong().unwrap(), rule, progress.clone());
+        let mut pinger = Pinger::new(connection.ping_pong().unwrap(), settings, progress.clone());
         assert!(!is_silent_at_time_limit(&mut pinger).await, "it sends its ping");
         for _ in 0..3 {
             progress.note();

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use tokio::sync::Semaphore;
 
-/// A maximum that may be another one at each use. It is cheap to clone, and internal to the project.
+/// A maximum that can change between uses. It is cheap to clone, and internal to the project.
 #[derive(Clone)]
 pub struct Limit(Arc<dyn Fn() -> usize + Send + Sync>);
 

@@ -21,7 +21,10 @@ impl MessageCheck {
     /// Returns the message if it passes the check, or if there is no check. Internal.
     #[doc(hidden)]
     pub fn apply(check: Option<&Self>, message: Bytes) -> Result<Bytes, Status> {
-        check.map_or(Ok(()), |check| (check.0)(&message)).map(|()| message)
+        if let Some(Self(check)) = check {
+            check(&message)?;
+        }
+        Ok(message)
     }
 }
 

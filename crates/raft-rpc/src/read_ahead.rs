@@ -104,7 +104,8 @@ mod tests {
             drop(near);
         };
         let reading = async {
-            let (mut stream, mut received) = (ReadAhead::new(far), Vec::new());
+            let mut stream = ReadAhead::new(far);
+            let mut received = Vec::new();
             let mut buffer = [0; 4096];
             loop {
                 match stream.read(&mut buffer).await.unwrap() {

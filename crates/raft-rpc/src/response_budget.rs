@@ -39,8 +39,9 @@ const SMALL_MAX: usize = 1 << 10;
 /// The number of connections whose responses can use up the memory for all connections.
 const CONNECTIONS: usize = 8;
 
-/// The semaphores count parts of the memory for all connections, and not bytes. So a response that waits still gets
-/// its turn when the limit falls below its size.
+/// The semaphores count fractions of the limit for all connections, and not bytes; the whole limit
+/// has this many parts. So a waiting response still gets its turn if the limit falls below its
+/// size.
 const PARTS: usize = 1 << 30;
 
 /// The memory for all connections, and the limit for each of them.
@@ -147,7 +148,8 @@ mod tests {
     #[test]
     fn budget_limits_each_connection_and_their_sum() {
         let response_budgets = ResponseBudgets::new(800_000.into());
-        let (one, other) = (response_budgets.connection(), response_budgets.connection());
+        let one = response_budgets.connection();
+        let other = response_budgets.connection();
         let reservation = one.try_take(60_000).unwrap();
         assert!(reservation.fits(60_000) && !reservation.fits(60_001));
         assert!(one.try_take(60_000).is_none());

@@ -23,7 +23,7 @@ use crate::message_check::MessageCheck;
 #[derive(Debug)]
 pub struct BidiStream {
     inward: Inward,
-    pieces: StreamDecoder,
+    decoder: StreamDecoder,
     /// The maximum size of a received message.
     bytes_max: usize,
     outward: SendStream<Bytes>,
@@ -104,10 +104,15 @@ impl BidiStream {
         (share, response_budget): (Share, ResponseBudget),
         caller: Caller,
     ) -> Self {
-        let pieces = StreamDecoder::new(share, caller.decompress);
+        let decoder = StreamDecoder::new(share, caller.decompress);
         let stream = Self::new(Inward::Body(body), outward, bytes_max, None);
-        let (has_own_codes, response_budget) = (caller.is_ours, Some(response_budget));
-        Self { pieces, has_own_codes, check: caller.check, response_budget, ..stream }
+        Self {
+            decoder,
+            has_own_codes: caller.is_ours,
+            check: caller.check,
+            response_budget: Some(response_budget),
+            ..stream
+        }
     }
 
     fn new(
@@ -116,17 +121,15 @@ impl BidiStream {
         bytes_max: usize,
         channel: Option<Channel>,
     ) -> Self {
-        let (buffer, sending) = (BytesMut::new(), Bytes::new());
-        let (pieces, has_own_codes) = (StreamDecoder::default(), true);
         Self {
             inward,
-            pieces,
+            decoder: StreamDecoder::default(),
             bytes_max,
             outward,
-            buffer,
-            sending,
+            buffer: BytesMut::new(),
+            sending: Bytes::new(),
             channel,
-            has_own_codes,
+            has_own_codes: true,
             check: None,
             response_budget: None,
         }
@@ -139,7 +142,7 @@ impl BidiStream {
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Bytes, Status>>> {
         loop {
-            match self.pieces.next(self.bytes_max) {
+            match self.decoder.next(self.bytes_max) {
                 Ok(None) => (),
                 Ok(Some(message)) => {
                     return Poll::Ready(Some(MessageCheck::apply(self.check.as_ref(), message)));
@@ -159,9 +162,9 @@ impl BidiStream {
                     }
                 },
                 Inward::Body(body) => match ready!(poll_data(body, context)) {
-                    Some(Ok(piece)) => self.pieces.add(piece),
+                    Some(Ok(piece)) => self.decoder.add(piece),
                     Some(Err(error)) => return self.break_off(error),
-                    None if !self.pieces.is_empty() => return self.fail(frame::cut_short()),
+                    None if !self.decoder.is_empty() => return self.fail(frame::cut_short()),
                     None => {
                         self.inward = match std::mem::replace(&mut self.inward, Inward::Over) {
                             Inward::Body(body) if self.channel.is_some() => Inward::Trailers(body),
@@ -190,7 +193,7 @@ impl BidiStream {
 
     fn fail<T>(&mut self, status: Status) -> Poll<Option<Result<T, Status>>> {
         self.inward = Inward::Over;
-        self.pieces = StreamDecoder::default();
+        self.decoder = StreamDecoder::default();
         Poll::Ready(Some(Err(if self.has_own_codes { status } else { frame::standard(status) })))
     }
 
