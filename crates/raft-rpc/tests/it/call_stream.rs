@@ -33,7 +33,7 @@ async fn each_concurrent_call_gets_its_own_answer() {
     let answers = join_all(sent.iter().map(|it| call(&calls, it.clone()))).await;
     assert_eq!(answers.into_iter().map(Result::unwrap).collect::<Vec<_>>(), sent);
     drop(calls);
-    rig.until_nobody_talks().await;
+    rig.until_streams_end().await;
 }
 
 /// The server would end the stream if it received the cancelled request.
@@ -41,10 +41,11 @@ async fn each_concurrent_call_gets_its_own_answer() {
 async fn cancelled_call_is_not_sent_and_its_stream_ends_with_the_last_caller() {
     let rig = Rig::start();
     let calls = calls(&rig).await;
-    let (cancelled, other) = (calls.call(text("refuse")), calls.call(text("other")));
+    let cancelled = calls.call(text("refuse"));
+    let other = calls.call(text("other"));
     assert!(cancelled.now_or_never().is_none());
     assert_eq!(Text::decode(other.await.unwrap()).unwrap(), text("other"));
-    rig.until_nobody_talks().await;
+    rig.until_streams_end().await;
     assert_eq!(call(&calls, text("next")).await.unwrap(), text("next"));
 }
 

@@ -121,7 +121,7 @@ async fn stopping_server_answers_open_calls() {
     rig.until_ended().await;
 }
 
-/// The owner of a teller can detect that the client has disconnected.
+/// The owner of a responder can detect that the client has disconnected.
 #[tokio::test]
 async fn a_client_that_goes_is_not_waited_for() {
     let rig = Rig::start();
@@ -132,7 +132,7 @@ async fn a_client_that_goes_is_not_waited_for() {
     rig.until_held(1).await;
     call.shutdown().await;
     drop(channel);
-    rig.until_nobody_listens().await;
+    rig.until_responders_close().await;
 }
 
 /// The error of a broken connection says whether the request was sent.

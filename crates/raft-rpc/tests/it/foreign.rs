@@ -106,7 +106,8 @@ async fn a_client_that_ignores_the_end_of_its_connection_is_refused() {
         let (kind, payload) = next_frame(&mut socket).await;
         assert_ne!(kind, HEADERS, "the call was served");
         if kind == RESET {
-            return assert_eq!(payload, u32::from(h2::Reason::REFUSED_STREAM).to_be_bytes());
+            assert_eq!(payload, u32::from(h2::Reason::REFUSED_STREAM).to_be_bytes());
+            return;
         }
     }
 }
@@ -169,7 +170,7 @@ async fn request_that_is_not_grpc_is_refused() {
     }
 }
 
-/// If a caller stops waiting, the owner of its teller can detect that, and the connection stays
+/// If a caller stops waiting, the owner of its responder can detect that, and the connection stays
 /// open.
 #[tokio::test]
 async fn a_caller_can_give_up() {
@@ -183,7 +184,7 @@ async fn a_caller_can_give_up() {
     stream.send_data(message.clone().freeze(), true).unwrap();
     rig.until_held(1).await;
     stream.send_reset(h2::Reason::CANCEL);
-    rig.until_nobody_listens().await;
+    rig.until_responders_close().await;
     rig.release();
     drop(answer);
 
@@ -195,7 +196,7 @@ async fn a_caller_can_give_up() {
     let (next, mut stream) = requests.send_request(head_of(&ECHO, &[kind]), false).unwrap();
     stream.send_data(message.clone().freeze(), true).unwrap();
     assert_eq!(next.await.unwrap().status().as_u16(), 200);
-    rig.until_nobody_listens().await;
+    rig.until_responders_close().await;
     rig.release();
     drop(answer);
 

@@ -53,7 +53,7 @@ async fn unfinished_messages_stay_within_the_budget() {
     assert_eq!(refused["grpc-status"], "8", "the resources are exhausted");
     assert!(ends.next().now_or_never().is_none(), "five of six fit into 20 MiB");
     drop(ends);
-    rig.until_nobody_talks().await;
+    rig.until_streams_end().await;
     let channel = rig.connect().await;
     let message = text(vec![1; 4_000_000]);
     let echoed: Text = channel.unary(ECHO, &message, 4 << 20).await.unwrap();
@@ -136,7 +136,8 @@ async fn unread_responses_stay_within_the_budget() {
     tasks.spawn(async move { drop(connection.await) });
     let mut requests = requests.ready().await.unwrap();
     let bytes = Bytes::from(vec![7; 1_000_000]);
-    let (mut held, mut reads) = (Vec::new(), Vec::new());
+    let mut held = Vec::new();
+    let mut reads = Vec::new();
     for _ in 0..CALLS {
         held.push(ask(&mut requests, HOLD.path(), &bytes).await);
     }
@@ -151,9 +152,9 @@ async fn unread_responses_stay_within_the_budget() {
     assert_eq!(echoed.bytes, bytes);
 
     let held = futures_util::future::join_all(held.into_iter().map(read)).await;
-    let told = held.iter().filter(|(status, _)| status == "0").count();
-    let untold = held.iter().filter(|(status, length)| status == "10" && *length == 0).count();
-    assert_eq!((told, untold), (2, CALLS - 2), "a connection has an eighth of 20 MiB");
+    let answered = held.iter().filter(|(status, _)| status == "0").count();
+    let unknown = held.iter().filter(|(status, length)| status == "10" && *length == 0).count();
+    assert_eq!((answered, unknown), (2, CALLS - 2), "a connection has an eighth of 20 MiB");
     for (status, length) in futures_util::future::join_all(reads.into_iter().map(read)).await {
         assert!(status == "0" && bytes.len() < length, "{status}, {length} bytes");
     }

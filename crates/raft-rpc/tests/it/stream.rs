@@ -39,7 +39,8 @@ async fn messages_come_back_in_their_order() {
     let mut stream = begin(&rig.connect().await).await;
     let sizes = [0, 1, 300, 20_000, 70_000, 3_000_000].into_iter().cycle().take(60);
     let sent: Vec<Text> = (0..).zip(sizes).map(|(number, size)| text(vec![number; size])).collect();
-    let (mut next, mut back) = (sent.iter(), Vec::new());
+    let mut next = sent.iter();
+    let mut back = Vec::new();
     poll_fn(|context| {
         while stream.unsent() < 100_000
             && let Some(message) = next.next()
@@ -64,7 +65,7 @@ async fn messages_come_back_in_their_order() {
     let (more, ended) = rest(stream).await;
     assert_eq!(more, []);
     ended.unwrap();
-    rig.until_nobody_talks().await;
+    rig.until_streams_end().await;
 }
 
 /// All messages that were sent together arrive, and the status arrives after them.
@@ -92,7 +93,7 @@ async fn status_follows_all_messages() {
     assert_eq!(back, [text("first")]);
     let refused = ended.unwrap_err();
     assert_eq!((refused.code(), refused.message()), (Code::PermissionDenied, "no, ö\n"));
-    rig.until_nobody_talks().await;
+    rig.until_streams_end().await;
 }
 
 /// Invalid calls are refused: with messages that are too large or incomplete, or for an unknown
@@ -120,7 +121,7 @@ async fn invalid_stream_is_refused() {
     let answer = stream.message().await.unwrap().unwrap();
     assert_eq!(Text::decode(answer).unwrap(), text("still there"));
     drop(stream);
-    rig.until_nobody_talks().await;
+    rig.until_streams_end().await;
 }
 
 /// A client that does not read receives a limited amount of data, and does not affect other calls.
@@ -143,7 +144,7 @@ async fn a_client_that_does_not_read_waits_alone() {
     let answer = other.message().await.unwrap().unwrap();
     assert_eq!(Text::decode(answer).unwrap(), text("hello"));
     drop((deaf, other));
-    rig.until_nobody_talks().await;
+    rig.until_streams_end().await;
 }
 
 /// When a connection breaks, its calls end with an error that says so.

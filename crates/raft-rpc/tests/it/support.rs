@@ -45,7 +45,7 @@ type Held = (Responder<Bytes>, Bytes);
 struct Echo {
     held: Arc<Mutex<Vec<Held>>>,
     /// The number of open bidirectional streams.
-    talks: Arc<AtomicUsize>,
+    open_streams: Arc<AtomicUsize>,
 }
 
 #[derive(Clone, Copy)]
@@ -60,9 +60,9 @@ impl Handler for Echo {
     type Held = ();
 
     fn talker(&self, path: &str) -> Option<StreamHandler> {
-        let talks = Arc::clone(&self.talks);
+        let open_streams = Arc::clone(&self.open_streams);
         (path == TALK.path())
-            .then(|| StreamHandler::new(|stream| echo(stream, UnderWay::begin(talks))))
+            .then(|| StreamHandler::new(|stream| echo(stream, UnderWay::begin(open_streams))))
     }
 
     fn method(&self, path: &str) -> Option<Method> {
@@ -258,13 +258,13 @@ impl Rig {
         self.until(|held| held.len() == count).await;
     }
 
-    pub(crate) async fn until_nobody_listens(&self) {
+    pub(crate) async fn until_responders_close(&self) {
         self.until(|held| held.iter().all(|(responder, _)| responder.is_closed())).await;
     }
 
     /// Waits until no bidirectional stream is open.
-    pub(crate) async fn until_nobody_talks(&self) {
-        self.until(|_| self.handler.talks.load(Ordering::SeqCst) == 0).await;
+    pub(crate) async fn until_streams_end(&self) {
+        self.until(|_| self.handler.open_streams.load(Ordering::SeqCst) == 0).await;
     }
 
     async fn until(&self, is_so: impl Fn(&[Held]) -> bool) {
