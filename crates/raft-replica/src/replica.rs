@@ -11,6 +11,7 @@ mod catch_up;
 mod founding;
 mod leading;
 mod memory;
+mod quota;
 mod repetitions;
 mod results;
 mod rights;
@@ -34,6 +35,7 @@ pub use self::founding::{Reachability, is_founding_question};
 use self::leading::Ahead;
 use self::memory::Memory;
 pub use self::memory::{MemoryUse, Relief};
+use self::quota::Quota;
 use self::rights::RightsChanges;
 use self::snapshots::{FailedSnapshots, NextSnapshot};
 use self::space::Space;
@@ -123,6 +125,7 @@ pub struct Replica<S: StateMachine> {
     /// Committed entries that the state machine has not applied, and snapshots to install, in order.
     backlog: VecDeque<Apply>,
     memory: Memory<S>,
+    quota: Quota,
     catch_up: CatchUp,
     next_snapshot: NextSnapshot<S>,
     backups: Backups,
@@ -178,6 +181,7 @@ impl<S: StateMachine> Replica<S> {
             loading: None,
             backlog: VecDeque::new(),
             memory: Memory::default(),
+            quota: Quota::unlimited(),
             catch_up: CatchUp::default(),
             next_snapshot: NextSnapshot::NotDue,
             backups: Backups::default(),

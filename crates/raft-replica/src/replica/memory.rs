@@ -10,8 +10,6 @@
 //!
 //! All these numbers are estimates. If the driver measures more, it asks for [`Relief`].
 
-use std::collections::VecDeque;
-
 use bytes::Bytes;
 use raft_core::{Apply, Entry, Index};
 
@@ -68,17 +66,11 @@ pub enum Relief {
 #[derive(Debug)]
 pub(super) struct Memory<S> {
     budget: u64,
-    quota: u64,
     /// The limits of the history in memory and in snapshots.
     history: u64,
     history_saved: u64,
     /// The first revision that the node's watchers have yet to read.
     unread_from: i64,
-    /// The most bytes by which all entries that this node has had as a leader can enlarge any state.
-    growth_sum: u64,
-    /// For each batch of a leader's entries that is not applied yet: its last index, and `growth_sum`
-    /// before it.
-    unapplied: VecDeque<(Index, u64)>,
     frozen: Option<Frozen>,
     /// The largest size of the state since the newest snapshot. A restart reaches it again, with the whole log
     /// in memory.
@@ -128,25 +120,15 @@ impl<S> Default for Memory<S> {
     fn default() -> Self {
         Self {
             budget: u64::MAX,
-            quota: u64::MAX,
             history: HISTORY_DEFAULT,
             history_saved: 0,
             unread_from: i64::MAX,
-            growth_sum: 0,
-            unapplied: VecDeque::new(),
             frozen: None,
             state_peak: 0,
             relief: Relief::None,
             has_reloaded: false,
             empty: None,
         }
-    }
-}
-
-impl<S> Memory<S> {
-    fn note_batch(&mut self, last: Index, growth_max: u64) {
-        self.unapplied.push_back((last, self.growth_sum));
-        self.growth_sum += growth_max;
     }
 }
 
@@ -161,7 +143,7 @@ impl<S: StateMachine> Replica<S> {
     /// space. A new leader first applies the entries of earlier terms. If the state may exceed the quota
     /// meanwhile, it refuses any command with [`crate::Refused::Overloaded`]. There is no limit by default.
     pub fn set_quota(&mut self, bytes: u64) {
-        self.memory.quota = bytes;
+        self.quota.set_limit(bytes);
     }
 
     /// Sets the most bytes of history in memory and in snapshots. The history in memory also gives way
@@ -387,11 +369,10 @@ impl<S: StateMachine> Replica<S> {
 
     /// Notes that a leader's entries after `before` can enlarge the state by this many bytes.
     pub(super) fn note_appended(&mut self, before: Index, growth_max: u64) {
-        let (applied, last) = (self.state.applied.index, self.node.last().index);
-        let batches = &mut self.memory.unapplied;
-        while batches.pop_front_if(|(last, _)| *last <= applied).is_some() {}
+        self.quota.forget_applied(self.state.applied.index);
+        let last = self.node.last().index;
         if before < last {
-            self.memory.note_batch(last, growth_max);
+            self.quota.record_batch(last, growth_max);
         }
     }
 
@@ -401,10 +382,7 @@ impl<S: StateMachine> Replica<S> {
         let batch =
             |(index, command): (Index, Bytes)| (index, self.growth_max_of_command(&command));
         let batches: Vec<_> = self.unapplied_commands().map(batch).collect();
-        self.memory.unapplied.clear();
-        for (last, growth_max) in batches {
-            self.memory.note_batch(last, growth_max);
-        }
+        self.quota.replace_batches(batches);
     }
 
     /// The growth through the log, if requests with this [`Replica::growth_max`] could exceed the quota
@@ -419,7 +397,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     fn surely_fits(&self, growth_max: u64) -> bool {
-        self.state_bytes() + self.growth_max_of_log() + growth_max <= self.memory.quota
+        self.quota.allows(self.state_bytes() + self.growth_max_of_log() + growth_max)
     }
 
     /// Whether a command would exceed the quota after the state has grown by `growth`. Otherwise,
@@ -428,7 +406,7 @@ impl<S: StateMachine> Replica<S> {
         let own = self.state.machine.growth(command);
         // An old state may contain a key that the log deletes, and whose space other keys have taken.
         let may_grow = own != 0 || self.has_old_state();
-        let exceeds = may_grow && self.memory.quota < self.state_bytes() + *growth + own;
+        let exceeds = may_grow && !self.quota.allows(self.state_bytes() + *growth + own);
         if !exceeds {
             *growth += own;
         }
@@ -448,9 +426,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     fn growth_max_of_log(&self) -> u64 {
-        let Memory { growth_sum, unapplied, .. } = &self.memory;
-        let first = unapplied.partition_point(|(last, _)| *last <= self.state.applied.index);
-        unapplied.get(first).map_or(0, |(_, before)| growth_sum - before)
+        self.quota.growth_max_after(self.state.applied.index)
     }
 
     fn unapplied_commands(&self) -> impl Iterator<Item = (Index, Bytes)> {
