@@ -17,6 +17,7 @@ mod results;
 mod rights;
 mod snapshots;
 mod space;
+mod writes;
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -25,7 +26,7 @@ use raft_core::pack::BytesArena;
 use raft_core::record::Recorded;
 use raft_core::{
     Apply, CommitAnnouncer, Effects, Event, Index, Input, Instant, MembershipChange, Message, Node,
-    NodeId, Persist, Proposal, Refusal, SnapshotMeta, Term, Token,
+    NodeId, Persist, Refusal, SnapshotMeta, Term, Token,
 };
 
 use self::backups::Backups;
@@ -41,15 +42,14 @@ use self::snapshots::{FailedSnapshots, NextSnapshot};
 use self::space::Space;
 use crate::backup::BackupRequest;
 use crate::check::{CheckPolicy, Checks, Divergence};
-use crate::envelope::{Content, Envelope};
+use crate::envelope::Envelope;
 use crate::jobs::{Done, Job, SnapshotDone, SnapshotJob};
 use crate::log_time::LogTime;
 use crate::random::Random;
 use crate::recording::RecordSink;
-use crate::request::{Answer, Consistency, Outcome, Refused, Request, RequestKind};
-use crate::sessions::Owner;
-use crate::state::{LEVEL_OF_NAMES, LEVEL_OF_RULES, State};
-use crate::state_machine::{Invalid, StateMachine};
+use crate::request::{Answer, Consistency, Outcome, Refused};
+use crate::state::{LEVEL_OF_RULES, State};
+use crate::state_machine::StateMachine;
 use crate::status::Status;
 
 /// Settings for snapshots, sessions and checks.
@@ -208,105 +208,6 @@ impl<S: StateMachine> Replica<S> {
     /// Tells the node the time, so that it can handle timeouts.
     pub fn tick(&mut self, now: Instant) {
         self.node.step(now, Input::Tick);
-    }
-
-    /// Appends the requests of clients to the log. `clock_ms` is the wall clock in milliseconds. It
-    /// is used only while no entry of the log contains a time. After that, the log's time advances
-    /// with `now`.
-    pub fn propose(&mut self, now: Instant, clock_ms: u64, requests: Vec<Request>) {
-        let anonymous = requests.into_iter().map(|request| (Owner::ANONYMOUS, request));
-        self.propose_for(now, clock_ms, anonymous.collect());
-    }
-
-    /// Like [`Replica::propose`], with the client that the driver has authenticated for each request.
-    /// This method is internal to the programs of this workspace.
-    #[doc(hidden)]
-    pub fn propose_for(&mut self, now: Instant, clock_ms: u64, requests: Vec<(Owner, Request)>) {
-        // Without its state, a leader can check neither the commands nor the quota.
-        let is_busy = (self.is_loading() && self.is_leader()).then_some(Refused::Overloaded);
-        if let Some(refused) = self.refuses_for_space().then_some(Refused::DiskFull).or(is_busy) {
-            for (client, request) in requests {
-                self.refuse_write(&client, &request, refused.clone());
-            }
-            return;
-        }
-        self.begin_to_lead(now);
-        let clock_ms = self.time_of_log(now, clock_ms);
-        let (mut proposals, mut refused) = (Vec::with_capacity(requests.len()), Vec::new());
-        let mut growth_max = requests.iter().map(|(_, it)| self.growth_max(&it.kind)).sum();
-        let mut growth = self.growth_before(growth_max);
-        for (client, request) in requests {
-            match self.objection(&request.kind, growth.as_mut()) {
-                None => proposals.push(self.proposal(clock_ms, client, request)),
-                Some(why) => {
-                    growth_max -= self.growth_max(&request.kind);
-                    refused.push((client, request, why));
-                }
-            }
-        }
-        let before = self.node.last().index;
-        self.node.step(now, Input::Propose(proposals));
-        self.note_appended(before, growth_max);
-        self.refuse_new_writes(now, clock_ms, refused);
-    }
-
-    /// Checks a command by the rules that are in use.
-    fn validate(&self, command: &Bytes) -> Result<(), Invalid> {
-        self.state.machine.validate_by_rules(command, self.state.rules)
-    }
-
-    /// Whether a leader has yet to apply the entries of earlier terms, or newer rules. Its state may
-    /// then refuse a command that is valid and fits, so it refuses only as overloaded. Internal.
-    #[doc(hidden)]
-    pub fn has_old_state(&self) -> bool {
-        self.state.applied.term < self.node.term() || self.awaits_rules()
-    }
-
-    /// Whether a leader may refuse this command as invalid, or because of the quota. Internal.
-    #[doc(hidden)]
-    pub fn may_refuse(&self, command: &Bytes) -> bool {
-        self.validate(command).is_err() || self.may_exceed_quota(command)
-    }
-
-    /// The reason why a request must not enter the log, unless it repeats a write.
-    fn objection(&self, kind: &RequestKind, growth: Option<&mut u64>) -> Option<Refused> {
-        let RequestKind::Command { command, .. } = kind else { return None };
-        // The state of another node may be too old to judge the command. The core refers to the leader.
-        if !self.is_leader() {
-            return None;
-        }
-        let why = if let Err(Invalid(text)) = self.validate(command) {
-            Refused::Invalid(text)
-        } else if self.exceeds_memory(command) {
-            Refused::Overloaded
-        } else if growth.is_some_and(|growth| self.exceeds_quota(command, growth)) {
-            Refused::DiskFull
-        } else {
-            return None;
-        };
-        Some(if self.has_old_state() { Refused::Overloaded } else { why })
-    }
-
-    /// Encodes a request in the format of the log's level.
-    fn proposal(
-        &mut self,
-        clock_ms: u64,
-        client: Owner,
-        Request { token, kind }: Request,
-    ) -> Proposal {
-        let level = self.level_of_log();
-        let client = if level >= LEVEL_OF_NAMES { client } else { Owner::ANONYMOUS };
-        let content = match kind {
-            RequestKind::OpenSession => {
-                let id = (level >= 2).then(|| self.random.next());
-                Content::OpenSession { ttl_ms: self.policy.session_ttl_ms, id, client }
-            }
-            RequestKind::Command { session, command } => {
-                Content::Command { session, client, command }
-            }
-        };
-        let data = Envelope { clock_ms, content }.encode(&mut self.packer);
-        Proposal { token, data }
     }
 
     /// Starts a query of a client.

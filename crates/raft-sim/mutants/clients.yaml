@@ -20,7 +20,7 @@
   found_by:
     - simulation
   places:
-    - file: crates/raft-replica/src/replica.rs
+    - file: crates/raft-replica/src/replica/writes.rs
       find: let data = Envelope { clock_ms, content }.encode(&mut self.packer);
       replace: |
         // A put of the store in raft-kv, with the result that it would get. Other writes have other results.
@@ -29,8 +29,8 @@
         if is_put && self.is_leader() {
             let id = raft_core::LogId::new(self.node.term(), self.node.last().index.next());
             let result = Bytes::from_static(&[1, 0]);
-            self.answer(token, Outcome::Applied { id, result, duplicate: false });
-            token = OWN_TOKEN; // The client already has its answer.
+            self.answer(token, crate::Outcome::Applied { id, result, duplicate: false });
+            token = super::OWN_TOKEN; // The client already has its answer.
         }
         let data = Envelope { clock_ms, content }.encode(&mut self.packer);
 

@@ -16,7 +16,6 @@ use raft_core::{Apply, Entry, Index};
 use super::Replica;
 use crate::envelope::Content;
 use crate::jobs::{Job, SnapshotJob};
-use crate::request::RequestKind;
 use crate::state_machine::{MachineLimits, StateMachine};
 
 /// The memory that a replica uses, in bytes. The parts are estimates: they contain the data and a
@@ -113,9 +112,6 @@ const HISTORY_PART: u64 = 4;
 /// The limit of the history in memory, unless the driver sets another limit.
 const HISTORY_DEFAULT: u64 = 64 << 20;
 
-/// If more entries than this are not applied yet, the replica does not compare them with the state.
-const COUNTED_MAX: u64 = 4096;
-
 impl<S> Default for Memory<S> {
     fn default() -> Self {
         Self {
@@ -136,14 +132,6 @@ impl<S: StateMachine> Replica<S> {
     /// Sets the number of bytes that the replica should not exceed. There is no limit by default.
     pub fn set_memory_budget(&mut self, bytes: u64) {
         self.memory.budget = bytes;
-    }
-
-    /// Sets the maximum number of bytes of [`MemoryUse::state`]. A leader refuses a command that
-    /// would exceed it with [`crate::Refused::DiskFull`], and accepts every command that frees
-    /// space. A new leader first applies the entries of earlier terms. If the state may exceed the quota
-    /// meanwhile, it refuses any command with [`crate::Refused::Overloaded`]. There is no limit by default.
-    pub fn set_quota(&mut self, bytes: u64) {
-        self.quota.set_limit(bytes);
     }
 
     /// Sets the most bytes of history in memory and in snapshots. The history in memory also gives way
@@ -220,7 +208,7 @@ impl<S: StateMachine> Replica<S> {
         ENTRY_OVERHEAD + copies * self.state.machine.item_overhead()
     }
 
-    fn state_bytes(&self) -> u64 {
+    pub(super) fn state_bytes(&self) -> u64 {
         let machine = &self.state.machine;
         machine.bytes() + machine.item_overhead() * machine.items_in_memory()
     }
@@ -353,89 +341,9 @@ impl<S: StateMachine> Replica<S> {
     pub(super) fn must_shorten_log(&self) -> bool {
         self.log_memory_max() < self.log_bytes_with(Index(0), ENTRY_OVERHEAD)
     }
-
-    /// The most bytes by which a request can enlarge any state.
-    pub(super) fn growth_max(&self, request: &RequestKind) -> u64 {
-        match request {
-            RequestKind::Command { command, .. } => self.growth_max_of_command(command),
-            RequestKind::OpenSession => 0,
-        }
-    }
-
-    fn growth_max_of_command(&self, command: &Bytes) -> u64 {
-        let machine = &self.state.machine;
-        command.len() as u64 + machine.item_overhead() * machine.items_written_max(command)
-    }
-
-    /// Notes that a leader's entries after `before` can enlarge the state by this many bytes.
-    pub(super) fn note_appended(&mut self, before: Index, growth_max: u64) {
-        self.quota.forget_applied(self.state.applied.index);
-        let last = self.node.last().index;
-        if before < last {
-            self.quota.record_batch(last, growth_max);
-        }
-    }
-
-    /// Notes the entries that a new leader has not applied. Each is a batch of its own, because the
-    /// replica may apply them in many steps.
-    pub(super) fn note_inherited_entries(&mut self) {
-        let batch =
-            |(index, command): (Index, Bytes)| (index, self.growth_max_of_command(&command));
-        let batches: Vec<_> = self.unapplied_commands().map(batch).collect();
-        self.quota.replace_batches(batches);
-    }
-
-    /// The growth through the log, if requests with this [`Replica::growth_max`] could exceed the quota
-    /// of a leader. Other nodes refer the client to the leader instead.
-    pub(super) fn growth_before(&self, requests: u64) -> Option<u64> {
-        (self.is_leader() && !self.surely_fits(requests)).then(|| self.growth_of_log())
-    }
-
-    /// Whether [`Replica::exceeds_quota`] can be true for this command alone. This does not read the log.
-    pub(super) fn may_exceed_quota(&self, command: &Bytes) -> bool {
-        !self.surely_fits(self.growth_max_of_command(command))
-    }
-
-    fn surely_fits(&self, growth_max: u64) -> bool {
-        self.quota.allows(self.state_bytes() + self.growth_max_of_log() + growth_max)
-    }
-
-    /// Whether a command would exceed the quota after the state has grown by `growth`. Otherwise,
-    /// adds its own growth.
-    pub(super) fn exceeds_quota(&self, command: &[u8], growth: &mut u64) -> bool {
-        let own = self.state.machine.growth(command);
-        // An old state may contain a key that the log deletes, and whose space other keys have taken.
-        let may_grow = own != 0 || self.has_old_state();
-        let exceeds = may_grow && !self.quota.allows(self.state_bytes() + *growth + own);
-        if !exceeds {
-            *growth += own;
-        }
-        exceeds
-    }
-
-    /// The number of bytes by which the entries that are not applied yet can enlarge the state. All
-    /// of them are compared with the present state. So the sum is no less than the growth after any
-    /// of the entries, even if some of them first make a value shorter.
-    fn growth_of_log(&self) -> u64 {
-        let (applied, last) = (self.state.applied.index, self.node.last().index);
-        // Under the old rules, the state machine cannot tell the growth through a new command.
-        if last.0.saturating_sub(applied.0) > COUNTED_MAX || self.awaits_rules() {
-            return self.growth_max_of_log();
-        }
-        self.unapplied_commands().map(|(_, command)| self.state.machine.growth(&command)).sum()
-    }
-
-    fn growth_max_of_log(&self) -> u64 {
-        self.quota.growth_max_after(self.state.applied.index)
-    }
-
-    fn unapplied_commands(&self) -> impl Iterator<Item = (Index, Bytes)> {
-        let indexes = (self.state.applied.index.next().0..=self.node.last().index.0).map(Index);
-        indexes.filter_map(|index| Some((index, command_of(self.node.entry(index)?)?)))
-    }
 }
 
-fn command_of(entry: &Entry) -> Option<Bytes> {
+pub(super) fn command_of(entry: &Entry) -> Option<Bytes> {
     let Content::Command { command, .. } = Content::of(entry)? else { return None };
     Some(command)
 }
