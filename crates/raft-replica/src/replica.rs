@@ -11,6 +11,7 @@ mod catch_up;
 mod founding;
 mod leading;
 mod memory;
+mod pending_reads;
 mod quota;
 mod repetitions;
 mod results;
@@ -19,7 +20,7 @@ mod snapshots;
 mod space;
 mod writes;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use bytes::Bytes;
 use raft_core::pack::BytesArena;
@@ -36,11 +37,11 @@ pub use self::founding::{Reachability, is_founding_question};
 use self::leading::Ahead;
 use self::memory::Memory;
 pub use self::memory::{MemoryUse, Relief};
+use self::pending_reads::{PendingReads, Reading};
 use self::quota::Quota;
 use self::rights::RightsChanges;
 use self::snapshots::{FailedSnapshots, NextSnapshot};
 use self::space::Space;
-use crate::backup::BackupRequest;
 use crate::check::{CheckPolicy, Checks, Divergence};
 use crate::envelope::Envelope;
 use crate::jobs::{Done, Job, SnapshotDone, SnapshotJob};
@@ -85,17 +86,6 @@ pub struct Turn<S: StateMachine> {
     pub events: Vec<Event>,
 }
 
-/// What waits for a recent state.
-#[derive(Debug)]
-enum Reading {
-    Query(Bytes),
-    Backup(BackupRequest),
-    /// The driver reads the state machine itself.
-    Machine,
-    /// The answer has only the applied index.
-    Applied,
-}
-
 /// One member of the cluster.
 #[derive(Debug)]
 pub struct Replica<S: StateMachine> {
@@ -114,12 +104,7 @@ pub struct Replica<S: StateMachine> {
     /// The leader's knowledge of log entries that are not applied yet.
     ahead: Ahead,
     announcer: CommitAnnouncer,
-    /// Queries and backups that wait until the state is recent enough.
-    queries: BTreeMap<Token, Reading>,
-    /// Queries to answer as soon as the state machine has applied the index.
-    ready: VecDeque<(Index, Token)>,
-    /// Queries that can be answered now.
-    due: VecDeque<Token>,
+    reads: PendingReads,
     /// The snapshot that is being loaded. Meanwhile, committed entries wait in `backlog`.
     loading: Option<SnapshotMeta>,
     /// Committed entries that the state machine has not applied, and snapshots to install, in order.
@@ -175,9 +160,7 @@ impl<S: StateMachine> Replica<S> {
             log_time,
             ahead: Ahead::default(),
             announcer: CommitAnnouncer::default(),
-            queries: BTreeMap::new(),
-            ready: VecDeque::new(),
-            due: VecDeque::new(),
+            reads: PendingReads::default(),
             loading: None,
             backlog: VecDeque::new(),
             memory: Memory::default(),
@@ -231,10 +214,12 @@ impl<S: StateMachine> Replica<S> {
     }
 
     fn read(&mut self, now: Instant, token: Token, reading: Reading, consistency: Consistency) {
-        self.queries.insert(token, reading);
         match consistency {
-            Consistency::Stale => self.due.push_back(token),
-            Consistency::Linearizable => self.node.step(now, Input::Read(token)),
+            Consistency::Stale => self.reads.add_stale(token, reading),
+            Consistency::Linearizable => {
+                self.reads.add_linearizable(token, reading);
+                self.node.step(now, Input::Read(token));
+            }
         }
     }
 
@@ -337,7 +322,7 @@ impl<S: StateMachine> Replica<S> {
         self.limit_history();
         // The driver reads the state when it takes an answer, so a turn that drops the state must answer no read.
         self.reload_if_due();
-        self.ready.extend(reads.into_iter().map(|read| (read.index, read.token)));
+        self.reads.note_read_indexes(reads);
         self.answer_ready();
         self.refuse_stranded();
         for token in done.into_iter().filter(|token| *token != OWN_TOKEN) {
@@ -345,7 +330,7 @@ impl<S: StateMachine> Replica<S> {
         }
         // No client waits for what the replica itself requested. It tries that again later.
         for (token, refusal) in refused.into_iter().filter(|(token, _)| *token != OWN_TOKEN) {
-            self.queries.remove(&token);
+            self.reads.remove(token);
             self.answer(token, Outcome::Refused(refusal.into()));
         }
         self.turn.snapshots.extend(snapshots.into_iter().map(|job| SnapshotJob(Job::Core(job))));
@@ -474,16 +459,11 @@ impl<S: StateMachine> Replica<S> {
     /// Refuses reads that wait for an uncommitted index while no leader is known. A partitioned
     /// node or a removed member may never learn that this index is committed.
     fn refuse_stranded(&mut self) {
-        let commit = self.node.commit_index();
-        if self.node.leader().is_some() || self.ready.is_empty() {
+        if self.node.leader().is_some() {
             return;
         }
-        for (index, token) in std::mem::take(&mut self.ready) {
-            if index <= commit {
-                self.ready.push_back((index, token));
-            } else if self.queries.remove(&token).is_some() {
-                self.answer(token, Outcome::Refused(Refused::NotLeader { leader: None }));
-            }
+        for token in self.reads.remove_uncommitted(self.node.commit_index()) {
+            self.answer(token, Outcome::Refused(Refused::NotLeader { leader: None }));
         }
     }
 }

@@ -22,7 +22,7 @@
   found_by:
     - simulation
   places:
-    - file: crates/raft-replica/src/replica/results.rs
+    - file: crates/raft-replica/src/replica/pending_reads.rs
       find: self.ready.pop_front_if(|(index, _)| *index <= applied)
       replace: self.ready.pop_front()
 

@@ -44,7 +44,7 @@ impl<S: StateMachine> Replica<S> {
     /// acknowledged before this call. After [`Outcome::Done`], [`Backup::into_file`] returns the
     /// file. If the disk has no space for the snapshot, the outcome is [`Refused::DiskFull`].
     pub fn back_up(&mut self, now: Instant, token: Token, backup: &Backup) {
-        self.queries.insert(token, super::Reading::Backup(backup.request()));
+        self.reads.add_linearizable(token, super::Reading::Backup(backup.request()));
         self.node.step(now, Input::Read(token));
     }
 

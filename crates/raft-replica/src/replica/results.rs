@@ -30,7 +30,7 @@ impl<S: StateMachine> Replica<S> {
     /// driver should send the results that it has.
     pub fn has_more_results(&self) -> bool {
         let can_apply = !self.backlog.is_empty() && !self.backlog_awaits_disk();
-        self.loading.is_none() && (can_apply || !self.due.is_empty())
+        self.loading.is_none() && (can_apply || self.reads.has_due())
     }
 
     /// Sets the limit in bytes for the results of a turn. The default is 8 MiB.
@@ -85,24 +85,21 @@ impl<S: StateMachine> Replica<S> {
     /// Answers queries whose index is applied until the turn is full. They wait while a snapshot is being loaded.
     pub(super) fn answer_ready(&mut self) {
         let applied = self.state.applied.index;
-        while let Some((_, token)) = self.ready.pop_front_if(|(index, _)| *index <= applied) {
-            self.due.push_back(token);
-        }
+        self.reads.note_applied(applied);
         while self.loading.is_none()
             && !self.is_full()
-            && let Some(token) = self.due.pop_front()
+            && let Some((token, reading)) = self.reads.pop_due()
         {
-            match self.queries.remove(&token) {
-                Some(Reading::Query(query)) => self.answer_query(token, &query),
-                Some(Reading::Backup(request)) => self.await_snapshot(token, request),
-                Some(Reading::Machine) => {
+            match reading {
+                Reading::Query(query) => self.answer_query(token, &query),
+                Reading::Backup(request) => self.await_snapshot(token, request),
+                Reading::Machine => {
                     self.result_bytes += self.result_bytes_max / MACHINE_READS_MAX;
                     self.answer(token, Outcome::Read { applied, result: Bytes::new() });
                 }
-                Some(Reading::Applied) => {
+                Reading::Applied => {
                     self.answer(token, Outcome::Read { applied, result: Bytes::new() });
                 }
-                None => (),
             }
         }
     }

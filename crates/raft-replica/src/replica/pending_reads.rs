@@ -1,0 +1,136 @@
+//! The reads that a replica has not answered yet.
+//!
+//! A linearizable read passes three stages. A stale read begins at the last stage.
+//!
+//! 1. The read waits until the core reports its read index.
+//! 2. The read is *ready*: it waits until the state machine has applied this index.
+//! 3. The read is *due*: it waits for a turn that has room for its result.
+//!
+//! # Invariants
+//!
+//! * A linearizable read becomes due only when its read index is applied.
+//! * Each read is handed out at most once, so it gets at most one answer. The queues hold only
+//!   tokens, and a token whose read has been removed is skipped.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use bytes::Bytes;
+use raft_core::{Index, ReadReady, Token};
+
+use crate::backup::BackupRequest;
+
+/// What a read does once the state is recent enough.
+#[derive(Debug)]
+pub(super) enum Reading {
+    Query(Bytes),
+    Backup(BackupRequest),
+    /// The driver reads the state machine itself.
+    Machine,
+    /// The answer has only the applied index.
+    Applied,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct PendingReads {
+    /// The reads of all stages.
+    all: BTreeMap<Token, Reading>,
+    /// The ready reads with their read indexes, in the order in which the core reported them.
+    ready: VecDeque<(Index, Token)>,
+    due: VecDeque<Token>,
+}
+
+impl PendingReads {
+    /// Adds a read that waits for its read index. The caller must ask the core for this index.
+    pub(super) fn add_linearizable(&mut self, token: Token, reading: Reading) {
+        self.all.insert(token, reading);
+    }
+
+    /// Adds a read that is due at once.
+    pub(super) fn add_stale(&mut self, token: Token, reading: Reading) {
+        self.all.insert(token, reading);
+        self.due.push_back(token);
+    }
+
+    pub(super) fn note_read_indexes(&mut self, reads: Vec<ReadReady>) {
+        self.ready.extend(reads.into_iter().map(|read| (read.index, read.token)));
+    }
+
+    /// Makes the ready reads due, up to the first read whose index is not applied.
+    pub(super) fn note_applied(&mut self, applied: Index) {
+        while let Some((_, token)) = self.ready.pop_front_if(|(index, _)| *index <= applied) {
+            self.due.push_back(token);
+        }
+    }
+
+    pub(super) fn has_due(&self) -> bool {
+        !self.due.is_empty()
+    }
+
+    /// Removes and returns the read that has been due longest.
+    pub(super) fn pop_due(&mut self) -> Option<(Token, Reading)> {
+        while let Some(token) = self.due.pop_front() {
+            if let Some(reading) = self.all.remove(&token) {
+                return Some((token, reading));
+            }
+        }
+        None
+    }
+
+    /// Removes the read with this token, if there is one.
+    pub(super) fn remove(&mut self, token: Token) {
+        self.all.remove(&token);
+    }
+
+    /// Removes the ready reads whose read index is after `commit`, and returns their tokens.
+    pub(super) fn remove_uncommitted(&mut self, commit: Index) -> Vec<Token> {
+        let mut removed = Vec::new();
+        self.ready.retain(|&(index, token)| {
+            let is_committed = index <= commit;
+            if !is_committed && self.all.remove(&token).is_some() {
+                removed.push(token);
+            }
+            is_committed
+        });
+        removed
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Ready reads whose tokens equal their read indexes.
+    fn ready_at(indexes: &[u64]) -> PendingReads {
+        let mut reads = PendingReads::default();
+        for &index in indexes {
+            let token = Token(index);
+            reads.add_linearizable(token, Reading::Applied);
+            reads.note_read_indexes(vec![ReadReady { token, index: Index(index) }]);
+        }
+        reads
+    }
+
+    fn due_after(reads: &mut PendingReads, applied: u64) -> Vec<u64> {
+        reads.note_applied(Index(applied));
+        std::iter::from_fn(|| reads.pop_due()).map(|(token, _)| token.0).collect()
+    }
+
+    #[test]
+    fn only_a_stale_read_is_due_without_an_applied_read_index() {
+        let mut reads = ready_at(&[5, 6]);
+        reads.add_linearizable(Token(1), Reading::Applied);
+        reads.add_stale(Token(2), Reading::Applied);
+        assert_eq!(due_after(&mut reads, 4), [2]);
+        assert_eq!(due_after(&mut reads, 5), [5]);
+        assert_eq!(due_after(&mut reads, 9), [6]);
+    }
+
+    #[test]
+    fn removed_read_is_not_handed_out_again() {
+        let mut reads = ready_at(&[4, 5, 6, 7]);
+        reads.remove(Token(4));
+        reads.remove(Token(7));
+        assert_eq!(reads.remove_uncommitted(Index(5)), [Token(6)]);
+        assert_eq!(due_after(&mut reads, 9), [5]);
+    }
+}
