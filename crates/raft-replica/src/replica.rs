@@ -18,6 +18,7 @@ mod results;
 mod rights;
 mod snapshots;
 mod space;
+mod turn_limits;
 mod writes;
 
 use std::collections::VecDeque;
@@ -42,6 +43,7 @@ use self::quota::Quota;
 use self::rights::RightsChanges;
 use self::snapshots::{FailedSnapshots, NextSnapshot};
 use self::space::Space;
+use self::turn_limits::TurnLimits;
 use crate::check::{CheckPolicy, Checks, Divergence};
 use crate::envelope::Envelope;
 use crate::jobs::{Done, Job, SnapshotDone, SnapshotJob};
@@ -126,11 +128,7 @@ pub struct Replica<S: StateMachine> {
     /// Memory for the commands that this replica proposes.
     packer: BytesArena,
     turn: Turn<S>,
-    /// Bytes of results in this turn.
-    result_bytes: usize,
-    result_bytes_max: usize,
-    /// The cost of long commands that counts for this turn.
-    cost: u64,
+    turn_limits: TurnLimits,
 }
 
 impl<S: StateMachine> Replica<S> {
@@ -176,9 +174,7 @@ impl<S: StateMachine> Replica<S> {
             duplicates: 0,
             packer: BytesArena::default(),
             turn: Turn::default(),
-            result_bytes: 0,
-            result_bytes_max: results::TURN_BYTES_MAX,
-            cost: 0,
+            turn_limits: TurnLimits::default(),
         }
     }
 
@@ -339,7 +335,7 @@ impl<S: StateMachine> Replica<S> {
         self.follow_transfer();
         self.build_snapshot_if_due();
         let turn = std::mem::take(&mut self.turn);
-        self.end_turn();
+        self.turn_limits.end_turn();
         self.rights_changes.end_turn();
         // After a divergence, all messages and writes may come from a wrong state.
         if self.divergence().is_some() { Turn::default() } else { turn }
