@@ -16,6 +16,7 @@ mod quota;
 mod repetitions;
 mod results;
 mod rights;
+mod snapshot_markers;
 mod snapshots;
 mod space;
 mod turn_limits;
@@ -41,6 +42,7 @@ pub use self::memory::{MemoryUse, Relief};
 use self::pending_reads::{PendingReads, Reading};
 use self::quota::Quota;
 use self::rights::RightsChanges;
+use self::snapshot_markers::SnapshotMarkers;
 use self::snapshots::{FailedSnapshots, NextSnapshot};
 use self::space::Space;
 use self::turn_limits::TurnLimits;
@@ -116,11 +118,7 @@ pub struct Replica<S: StateMachine> {
     catch_up: CatchUp,
     next_snapshot: NextSnapshot<S>,
     backups: Backups,
-    /// The newest snapshot, and the number of the persist that writes its marker to the log. The
-    /// snapshot before it is needed until the marker is durable.
-    marking: Option<(u64, SnapshotMeta)>,
-    /// The newest snapshot whose marker in the log is durable.
-    marked: Option<SnapshotMeta>,
+    markers: SnapshotMarkers,
     space: Space,
     failed_snapshots: FailedSnapshots,
     rights_changes: RightsChanges,
@@ -144,7 +142,7 @@ impl<S: StateMachine> Replica<S> {
         state.checks.restart(state.applied, state.fingerprint());
         let mut log_time = LogTime::default();
         log_time.follow(node.now(), state.sessions.clock_ms());
-        let marked = node.snapshot().cloned();
+        let markers = SnapshotMarkers::new(node.snapshot().cloned());
         let founds = founded_at >= LEVEL_OF_RULES && !leading::has_data(&node);
         let founds_with = if founds { state.machine.version() } else { 1 };
         Self {
@@ -166,8 +164,7 @@ impl<S: StateMachine> Replica<S> {
             catch_up: CatchUp::default(),
             next_snapshot: NextSnapshot::NotDue,
             backups: Backups::default(),
-            marking: None,
-            marked,
+            markers,
             space: Space::default(),
             failed_snapshots: FailedSnapshots::default(),
             rights_changes: RightsChanges::default(),
@@ -240,11 +237,11 @@ impl<S: StateMachine> Replica<S> {
 
     /// Tells the replica that all persists up to `seq` are durable.
     pub fn persisted(&mut self, now: Instant, seq: u64) {
-        if let Some((_, marked)) = self.marking.take_if(|(marker, _)| *marker <= seq) {
+        let previous = self.markers.durable().map(|meta| meta.last);
+        if let Some(newest) = self.markers.note_persisted(seq).cloned() {
             // The second newest snapshot stays for a transfer that may start now, and as the file
             // for the next snapshot.
-            let previous = self.marked.replace(marked.clone()).map(|previous| previous.last);
-            let mut retained = self.retained(marked);
+            let mut retained = self.retained(newest);
             retained.needed.extend(previous);
             self.turn.snapshots.push(SnapshotJob(Job::Forget(retained)));
         }
@@ -306,7 +303,7 @@ impl<S: StateMachine> Replica<S> {
         self.turn.send = send;
         self.turn.send.extend(questions);
         if let Some(persist) = &persist {
-            self.note_marker(persist);
+            self.markers.note_write(persist);
         }
         self.turn.persist = persist;
         self.warn_leaders();

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft_core::{Apply, Index, Instant, Membership, Persist, SnapshotMeta};
+use raft_core::{Apply, Index, Instant, Membership, SnapshotMeta};
 
 use super::Replica;
 use crate::jobs::{Job, Retained, SnapshotJob};
@@ -97,16 +97,9 @@ impl<S: StateMachine> Replica<S> {
     /// Removes all snapshots that are not needed, because the disk had no space for a new one. The
     /// replica usually keeps the second newest for the next transfer.
     pub(super) fn make_space_for_snapshot(&mut self) {
-        if let Some(newest) = self.marked.clone() {
+        if let Some(newest) = self.markers.durable().cloned() {
             let retained = self.retained(newest);
             self.turn.snapshots.push(SnapshotJob(Job::Forget(retained)));
-        }
-    }
-
-    pub(super) fn note_marker(&mut self, persist: &Persist) {
-        let compacted = persist.compact.as_ref().map(|compact| &compact.snapshot);
-        if let Some(meta) = compacted.or(persist.install.as_ref()) {
-            self.marking = Some((persist.seq, meta.clone()));
         }
     }
 
@@ -189,7 +182,7 @@ impl<S: StateMachine> Replica<S> {
             NextSnapshot::Frozen(membership, image)
                 if image.applied().index <= self.node.durable_index() =>
             {
-                let retained = self.marked.clone().map(|newest| self.retained(newest));
+                let retained = self.markers.durable().cloned().map(|newest| self.retained(newest));
                 self.turn.snapshots.push(SnapshotJob(Job::Build { membership, image, retained }));
             }
             waiting => self.next_snapshot = waiting,
