@@ -28,8 +28,8 @@ use bytes::Bytes;
 use raft_core::pack::BytesArena;
 use raft_core::record::Recorded;
 use raft_core::{
-    Apply, CommitAnnouncer, Effects, Event, Index, Input, Instant, MembershipChange, Message, Node,
-    NodeId, Persist, Refusal, SnapshotMeta, Term, Token,
+    Apply, CommitAnnouncer, Committed, Effects, Event, Index, Input, Instant, MembershipChange,
+    Message, Node, NodeId, Persist, Refusal, SnapshotMeta, Term, Token,
 };
 
 use self::backups::Backups;
@@ -122,6 +122,7 @@ pub struct Replica<S: StateMachine> {
     space: Space,
     failed_snapshots: FailedSnapshots,
     rights_changes: RightsChanges,
+    /// The number of repeated writes that were not applied again.
     duplicates: u64,
     /// Memory for the commands that this replica proposes.
     packer: BytesArena,
@@ -219,7 +220,8 @@ impl<S: StateMachine> Replica<S> {
     /// Starts a change of membership that an operator requested.
     pub fn change_membership(&mut self, now: Instant, change: MembershipChange) {
         if self.refuses_for_space() {
-            return self.answer(change.token, Outcome::Refused(Refused::DiskFull));
+            self.answer(change.token, Outcome::Refused(Refused::DiskFull));
+            return;
         }
         self.begin_to_lead(now);
         self.node.step(now, Input::ChangeMembership(change));
@@ -269,13 +271,7 @@ impl<S: StateMachine> Replica<S> {
             }
             Done::Loaded(meta, state) => {
                 assert_eq!(self.loading.take(), Some(meta), "loaded what was not asked for");
-                let checks = std::mem::take(&mut self.state.checks);
-                let old = std::mem::replace(&mut self.state, State { checks, ..*state });
-                self.discard(old.machine);
-                self.note_new_snapshot();
-                self.limit_history();
-                self.state.checks.restart(self.state.applied, self.state.fingerprint());
-                self.log_time.follow(self.node.now(), self.state.sessions.clock_ms());
+                self.replace_state(*state);
                 self.apply_backlog();
                 self.note_applied();
             }
@@ -290,15 +286,29 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
+    /// Continues with a state that was loaded from a snapshot.
+    fn replace_state(&mut self, loaded: State<S>) {
+        let checks = std::mem::take(&mut self.state.checks);
+        let old = std::mem::replace(&mut self.state, State { checks, ..loaded });
+        self.discard(old.machine);
+        self.note_new_snapshot();
+        self.limit_history();
+        self.state.checks.restart(self.state.applied, self.state.fingerprint());
+        self.log_time.follow(self.node.now(), self.state.sessions.clock_ms());
+    }
+
     /// Takes the work that has accumulated since the last call. Returns an empty turn after the
     /// state has diverged.
     pub fn take(&mut self) -> Turn<S> {
+        // The replica's own inputs come first, so that this turn contains their effects.
         let questions = self.advance_founding();
         self.begin_to_lead(self.node.now());
         self.propose_check();
-        self.make_way();
+        self.hand_over_if_disk_unfit();
         let Effects { send, persist, apply, reads, done, refused, snapshots, events } =
             self.node.take_effects();
+
+        // Pass on the messages and the write.
         self.announcer.note_sent(&send);
         self.turn.send = send;
         self.turn.send.extend(questions);
@@ -306,31 +316,38 @@ impl<S: StateMachine> Replica<S> {
             self.markers.note_write(persist);
         }
         self.turn.persist = persist;
-        self.warn_leaders();
+        self.report_unfit_disk();
+
+        // Apply the committed entries.
         self.backlog.extend(apply);
         if !self.backlog.is_empty() {
             self.apply_backlog();
             self.note_applied();
         }
         self.limit_history();
-        // The driver reads the state when it takes an answer, so a turn that drops the state must answer no read.
+        // A reload drops the state, and the driver reads the state when it takes an answer. So the
+        // reload must begin before this turn answers any read. The reads then wait for its end.
         self.reload_if_due();
+
+        // Answer the reads, and the requests that the core has completed or refused.
         self.reads.note_read_indexes(reads);
         self.answer_ready();
         self.refuse_stranded();
         for token in done.into_iter().filter(|token| *token != OWN_TOKEN) {
             self.answer(token, Outcome::Done);
         }
-        // No client waits for what the replica itself requested. It tries that again later.
+        // No client waits for the replica's own requests. The replica repeats them later.
         for (token, refusal) in refused.into_iter().filter(|(token, _)| *token != OWN_TOKEN) {
             self.reads.remove(token);
             self.answer(token, Outcome::Refused(refusal.into()));
         }
+
         self.turn.snapshots.extend(snapshots.into_iter().map(|job| SnapshotJob(Job::Core(job))));
         self.turn.events = events;
         self.open_backups();
-        self.follow_transfer();
+        self.pace_log_by_transfer();
         self.build_snapshot_if_due();
+
         let turn = std::mem::take(&mut self.turn);
         self.turn_limits.end_turn();
         self.rights_changes.end_turn();
@@ -383,7 +400,7 @@ impl<S: StateMachine> Replica<S> {
     /// while a snapshot replaces the state. This method is internal to the programs of this workspace.
     #[doc(hidden)]
     pub fn digest(&self) -> Option<u64> {
-        self.state.machine.digest().filter(|_| self.loading.is_none())
+        if self.is_loading() { None } else { self.state.machine.digest() }
     }
 
     /// The consensus node, read-only.
@@ -408,34 +425,37 @@ impl<S: StateMachine> Replica<S> {
                 self.turn.snapshots.push(SnapshotJob(Job::Load(meta.clone())));
                 self.loading = Some(meta);
             }
-            Apply::Entries(committed) => {
-                let clock_ms = self.state.sessions.clock_ms();
-                for (at, (entry, token)) in committed.iter().enumerate() {
-                    if self.divergence().is_some() {
-                        return;
-                    }
-                    let envelope = Envelope::of(entry);
-                    if self.awaits_disk(entry, envelope.as_ref())
-                        || !self.prepare(envelope.as_ref())
-                    {
-                        self.postpone(&committed, at);
-                        break;
-                    }
-                    let outcome = self.state.apply_decoded(entry, envelope.as_ref());
-                    self.note_copies(entry);
-                    self.rights_changes.note::<S>(envelope.as_ref(), &outcome);
-                    if let Outcome::Applied { duplicate: true, .. } = &outcome {
-                        self.duplicates += 1;
-                    }
-                    match token.filter(|token| *token != OWN_TOKEN) {
-                        Some(token) => self.answer(token, outcome),
-                        None => self.count_result(&outcome),
-                    }
-                }
-                if self.state.sessions.clock_ms() != clock_ms {
-                    self.note_time();
-                }
+            Apply::Entries(committed) => self.apply_entries(&committed),
+        }
+    }
+
+    /// Applies entries and answers their clients. If an entry must wait for the disk or for the
+    /// next turn, it returns to the backlog together with the entries after it.
+    fn apply_entries(&mut self, committed: &Committed) {
+        let clock_ms = self.state.sessions.clock_ms();
+        for (at, (entry, token)) in committed.iter().enumerate() {
+            if self.divergence().is_some() {
+                return;
             }
+            let envelope = Envelope::of(entry);
+            if self.awaits_disk(entry, envelope.as_ref()) || !self.prepare(envelope.as_ref()) {
+                self.postpone(committed, at);
+                break;
+            }
+
+            let outcome = self.state.apply_decoded(entry, envelope.as_ref());
+            self.note_copies(entry);
+            self.rights_changes.note::<S>(envelope.as_ref(), &outcome);
+            if let Outcome::Applied { duplicate: true, .. } = &outcome {
+                self.duplicates += 1;
+            }
+            match token.filter(|token| *token != OWN_TOKEN) {
+                Some(token) => self.answer(token, outcome),
+                None => self.count_result(&outcome),
+            }
+        }
+        if self.state.sessions.clock_ms() != clock_ms {
+            self.note_time();
         }
     }
 

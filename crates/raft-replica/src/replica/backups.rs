@@ -68,8 +68,8 @@ impl<S: StateMachine> Replica<S> {
                 self.answer(token, Outcome::Done);
             } else if let Some(meta) = newest.as_ref().filter(|meta| index <= meta.last.index) {
                 self.backups.copied.push((meta.last, request.clone()));
-                let (meta, request) = (meta.clone(), request.clone());
-                self.turn.snapshots.push(SnapshotJob(Job::Open { meta, token, request }));
+                let job = Job::Open { meta: meta.clone(), token, request: request.clone() };
+                self.turn.snapshots.push(SnapshotJob(job));
             } else {
                 self.backups.waiting.push(waiting);
             }

@@ -16,15 +16,15 @@ use crate::state_machine::StateMachine;
 /// The slowest transfer for which the leader waits, in bytes per millisecond: about 16 MiB/s.
 const RATE_MIN: u64 = 16 << 10;
 
-/// After a transfer that was too slow, the leader waits for no peer for this multiple of the time
-/// that it has waited.
-const REST_FACTOR: u32 = 4;
+/// After the leader has given up on a slow transfer, it helps no peer for a while: for the time
+/// that it has waited, multiplied by this factor.
+const BACKOFF_FACTOR: u32 = 4;
 
 /// The leader's help for a peer that receives a snapshot.
 #[derive(Debug, Default)]
 pub(super) struct CatchUp {
     awaited: Option<Awaited>,
-    rests_until: Instant,
+    backoff_until: Instant,
 }
 
 /// The transfer for which the leader waits.
@@ -46,35 +46,41 @@ impl CatchUp {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// Follows the oldest transfer that the log continues. The log may use a quarter of its remaining
-    /// memory at once, and the rest in step with the transfer.
-    pub(super) fn follow_transfer(&mut self) {
-        let (now, base) = (self.node.now(), self.node.first_index().prev());
+    /// Sets how much memory the log may use during a transfer. The leader waits for the transfer of
+    /// the oldest snapshot whose following entries are still in the log. The log may use a quarter
+    /// of its remaining memory at once, and the rest in step with the transfer.
+    pub(super) fn pace_log_by_transfer(&mut self) {
+        let now = self.node.now();
+        let base = self.node.first_index().prev();
         let useful = self.node.live_transfers().filter(|(meta, _)| base <= meta.last.index);
         let oldest = useful.min_by_key(|(meta, offset)| (meta.last.index, *offset));
         let earlier = self.catch_up.awaited.take();
         let Some((meta, offset)) = oldest else { return };
-        let (used, most) = (self.memory_use().log, self.log_memory_max());
-        if self.is_frozen() || now < self.catch_up.rests_until || most < used {
+        let used = self.memory_use().log;
+        let limit = self.log_memory_max();
+        if self.is_frozen() || now < self.catch_up.backoff_until || limit < used {
             return;
         }
+
         let new = Awaited { last: meta.last, since: now, before: used, allowed: used };
         let awaited = earlier.filter(|awaited| awaited.last == meta.last).unwrap_or(new);
         let waited = now.since(awaited.since);
         let expected = millis(waited).saturating_mul(RATE_MIN);
         if meta.size < expected {
-            self.catch_up.rests_until = now.after(waited.saturating_mul(REST_FACTOR));
+            self.catch_up.backoff_until = now.after(waited.saturating_mul(BACKOFF_FACTOR));
             return;
         }
-        let rest = most.saturating_sub(awaited.before) / 4 * 3;
+
+        // A transfer that is behind the minimum rate counts as if it had kept this rate.
+        let rest = limit.saturating_sub(awaited.before) / 4 * 3;
         let missing = meta.size.saturating_sub(offset.max(expected));
         let withheld = u128::from(rest) * u128::from(missing) / u128::from(meta.size.max(1));
-        let allowed = most - u64::try_from(withheld).unwrap_or(rest);
+        let allowed = limit - u64::try_from(withheld).unwrap_or(rest);
         self.catch_up.awaited = Some(Awaited { allowed, ..awaited });
     }
 
-    /// Begins again with the newest snapshot, if a transfer has waited for this snapshot to be
-    /// written, and the log no longer continues the older snapshot.
+    /// Restarts outdated transfers with the snapshot that was just built. A transfer is outdated if
+    /// its peer has no bytes yet, and the log no longer has the entries after its snapshot.
     pub(super) fn renew_transfers(&mut self, now: Instant) {
         let base = self.node.first_index().prev();
         let transfers = self.node.live_transfers();

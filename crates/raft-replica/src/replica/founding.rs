@@ -70,7 +70,8 @@ struct Founder {
 
 impl Founder {
     fn note_running(&mut self) {
-        (self.has_run, self.unanswered) = (true, 0);
+        self.has_run = true;
+        self.unanswered = 0;
     }
 
     fn is_not_started(&self) -> bool {
@@ -97,8 +98,8 @@ impl Founding {
         node.last() != LogId::ZERO || !node.is_own_member() || self.founders.is_empty()
     }
 
-    /// Whether the node may take part in the first election. A peer that takes it for a removed
-    /// member belongs to another cluster, even if that peer is absent by now.
+    /// Whether the node may take part in the first election. If a peer has told the node that it
+    /// was removed, a cluster exists already, even if that peer is absent by now.
     fn may_elect(&self, node: &Node) -> bool {
         !node.is_removed() && self.founders.values().all(Founder::is_absent)
     }
@@ -109,12 +110,17 @@ impl Founding {
             return Vec::new();
         }
         self.ask_at = node.now().after(ASK_EVERY);
-        let asked = self.founders.iter_mut().filter(|(_, it)| !it.is_not_started());
-        let ask = |(&to, founder): (&NodeId, &mut Founder)| {
-            founder.unanswered = founder.unanswered.saturating_add(1);
-            question(node, to)
-        };
-        asked.filter(|_| !node.is_removed()).map(ask).collect()
+        if node.is_removed() {
+            return Vec::new();
+        }
+        let mut questions = Vec::new();
+        for (&to, founder) in &mut self.founders {
+            if !founder.is_not_started() {
+                founder.unanswered = founder.unanswered.saturating_add(1);
+                questions.push(question(node, to));
+            }
+        }
+        questions
     }
 }
 
@@ -128,8 +134,10 @@ impl<S: StateMachine> Replica<S> {
     /// The initial members for which the first election waits. Internal.
     #[doc(hidden)]
     pub fn awaited_founders(&self) -> Vec<NodeId> {
-        let founding = self.founding.iter().filter(|_| !self.node.is_removed());
-        let founders = founding.flat_map(|it| &it.founders);
+        if self.node.is_removed() {
+            return Vec::new();
+        }
+        let founders = self.founding.iter().flat_map(|it| &it.founders);
         founders.filter(|(_, founder)| !founder.is_absent()).map(|(&id, _)| id).collect()
     }
 
@@ -145,7 +153,8 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Returns the message if the core may have it now.
+    /// Returns the message if the core may have it now. Consumes the answers to this module's
+    /// questions, and holds back the messages that would advance the first election too early.
     pub(super) fn screen(&mut self, message: Message) -> Option<Message> {
         let answer = match &message.body {
             Body::PreVoteReply(reply) if reply.asked.0 >= QUESTION_TERM_MIN => Some(reply),
@@ -153,10 +162,14 @@ impl<S: StateMachine> Replica<S> {
         };
         let node = &*self.node;
         let is_ours = message.cluster == node.cluster() && message.to == node.id();
-        let Some(founding) = self.founding.as_mut().filter(|_| is_ours) else {
-            return answer.is_none().then_some(message);
+        let founding = match &mut self.founding {
+            Some(founding) if is_ours => founding,
+            _ if answer.is_some() => return None,
+            _ => return Some(message),
         };
-        // A peer with an empty log may be unable to hear the questions, and must not block for ever.
+
+        // A vote request with an empty log does not count as a sign of life. Its sender may be
+        // unable to hear the questions, and would then block the election for ever.
         if !is_from_empty_log(&message.body)
             && let Some(founder) = founding.founders.get_mut(&message.from)
         {
@@ -168,6 +181,7 @@ impl<S: StateMachine> Replica<S> {
             }
             return None;
         }
+
         let advances = match &message.body {
             Body::PreVoteReply(reply) => reply.granted,
             Body::Vote(request) => request.last == LogId::ZERO,
@@ -214,14 +228,19 @@ pub fn is_founding_question(message: &Message) -> bool {
 }
 
 fn question(node: &Node, to: NodeId) -> Message {
-    let (last, since) = (LogId::ZERO, LogId::ZERO);
+    let request = VoteRequest {
+        last: LogId::ZERO,
+        since: LogId::ZERO,
+        yours: EVERY_DISK,
+        handed_over: false,
+    };
     Message {
         cluster: node.cluster(),
         from: node.id(),
         incarnation: node.incarnation(),
         to,
         term: question_term(node),
-        body: Body::PreVote(VoteRequest { last, since, yours: EVERY_DISK, handed_over: false }),
+        body: Body::PreVote(request),
     }
 }
 

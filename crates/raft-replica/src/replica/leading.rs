@@ -63,7 +63,7 @@ impl<S: StateMachine> Replica<S> {
         self.divergence().is_none() && self.announcer.is_due(&self.node)
     }
 
-    /// Returns the messages that tell such peers of the commit, if they are `wanted`. Internal.
+    /// Returns a message with the commit index for each `wanted` peer that lacks it. Internal.
     #[doc(hidden)]
     pub fn announce_commit(&mut self, wanted: impl Fn(NodeId) -> bool) -> Vec<Message> {
         if self.divergence().is_some() {
@@ -124,8 +124,8 @@ impl<S: StateMachine> Replica<S> {
     /// The random number of the cluster according to this node's log, even if the node does not know
     /// yet whether the entry with the number is committed. 0 if the log contains none.
     pub fn cluster_id_in_log(&self) -> u64 {
-        let (first, last) = (self.node.first_index(), self.node.last().index);
-        let entries = (first.0..=last.0).filter_map(|index| self.node.entry(Index(index)));
+        let indexes = self.node.first_index().0..=self.node.last().index.0;
+        let entries = indexes.filter_map(|index| self.node.entry(Index(index)));
         let mut ids = entries.filter_map(EntryInspection::upgrade).map(|(_level, id)| id);
         ids.find(|&id| id != 0).unwrap_or_default()
     }
@@ -136,17 +136,21 @@ impl<S: StateMachine> Replica<S> {
     pub fn upgrade(&mut self, now: Instant, token: Token, level: u32) {
         if !self.is_leader() {
             let leader = self.node.leader();
-            return self.answer(token, Outcome::Refused(Refused::NotLeader { leader }));
+            self.answer(token, Outcome::Refused(Refused::NotLeader { leader }));
+            return;
         }
         if level <= self.state.level && !self.has_new_rules(self.state.level, self.state.rules) {
-            return self.answer(token, Outcome::Done);
+            self.answer(token, Outcome::Done);
+            return;
         }
         if level > LEVEL_MAX {
             let text = format!("this program understands levels up to {LEVEL_MAX}, not {level}");
-            return self.answer(token, Outcome::Refused(Refused::Invalid(text)));
+            self.answer(token, Outcome::Refused(Refused::Invalid(text)));
+            return;
         }
         if self.refuses_for_space() {
-            return self.answer(token, Outcome::Refused(Refused::DiskFull));
+            self.answer(token, Outcome::Refused(Refused::DiskFull));
+            return;
         }
         self.begin_to_lead(now);
         self.propose_level(now, token, level);
@@ -199,7 +203,8 @@ impl<S: StateMachine> Replica<S> {
         let before = self.node.last();
         self.node.step(now, Input::Propose(vec![Proposal { token, data }]));
         if self.node.last() != before {
-            (self.ahead.level, self.ahead.has_begun) = (level, true);
+            self.ahead.level = level;
+            self.ahead.has_begun = true;
             if rules.is_some() {
                 self.ahead.rules = self.newest_rules();
             }
@@ -222,7 +227,8 @@ impl<S: StateMachine> Replica<S> {
 
     /// Updates the log's time after an entry has been applied.
     pub(super) fn note_time(&mut self) {
-        let (now, ms) = (self.node.now(), self.state.sessions.clock_ms());
+        let now = self.node.now();
+        let ms = self.state.sessions.clock_ms();
         if self.is_leader() {
             self.log_time.reach(now, ms);
         } else {

@@ -4,9 +4,10 @@
 //! budget is free, and the history may have a quarter of it. What remains is the spare memory. It holds the
 //! log, and the old data that a running snapshot still needs:
 //!
-//! * The replica takes a snapshot when new entries have a third of it, or the log has two thirds.
-//! * After a snapshot, at most a third of it holds older entries for peers.
-//! * When it is used up, the driver must add no entries, see [`Replica::room`].
+//! * The replica takes a snapshot when the entries since the last snapshot fill a third of the
+//!   spare memory, or when the whole log fills two thirds.
+//! * After a snapshot, older entries that stay for peers fill at most a third.
+//! * When the spare memory is used up, the driver must add no entries, see [`Replica::room`].
 //!
 //! All these numbers are estimates. If the driver measures more, it asks for [`Relief`].
 
@@ -49,15 +50,17 @@ impl MemoryUse {
 pub enum Relief {
     #[default]
     None,
-    /// It keeps only the history that all nodes share, or that watchers have yet to read.
+    /// The replica keeps only the history that all nodes share, or that watchers have yet to read.
     DropHistory,
-    /// It keeps the log short.
+    /// The replica keeps the log short.
     ShortenLog,
-    /// It keeps no history for watchers, and as the leader it refuses commands that enlarge the state.
+    /// The replica keeps no history for watchers, and as the leader it refuses commands that
+    /// enlarge the state.
     RefuseGrowth,
-    /// It has no [`Replica::room`]. The driver must end this step by itself.
+    /// The replica has no [`Replica::room`]. The driver must end this step by itself.
     StopWrites,
-    /// It takes a snapshot and loads it, once. The new state has no gaps between its allocations.
+    /// The replica takes a snapshot and loads it, once. The new state has no gaps between its
+    /// allocations.
     Reload,
 }
 
@@ -80,15 +83,18 @@ pub(super) struct Memory<S> {
     empty: Option<fn() -> S>,
 }
 
+/// The state of which a snapshot is being written. The snapshot keeps the data of this state in
+/// memory, even if later commands overwrite or delete that data.
 #[derive(Clone, Copy, Debug)]
 struct Frozen {
     applied: Index,
     bytes: u64,
-    /// The largest size of the state since then.
+    /// The largest size of the live state since the freeze.
     state_peak: u64,
     /// The history in the image.
     history: u64,
-    /// The number of items that the commands since then have written, beyond one for each command.
+    /// The number of items that the commands since the freeze have written, beyond one for each
+    /// command.
     further_items: u64,
 }
 
@@ -99,14 +105,14 @@ const ENTRY_OVERHEAD: u64 = 64;
 /// This part has the overhead of about this many items.
 const COPIED_ITEMS: u64 = 16;
 
-/// The spare memory is at least one part in this many of the budget, however large the state is.
+/// The spare memory is at least the budget divided by this number, however large the state is.
 /// Otherwise no client could delete anything.
 const SPARE_PART_MIN: u64 = 4;
 
-/// The same part for [`Relief::ShortenLog`].
+/// From [`Relief::ShortenLog`] on, the spare memory is the budget divided by this number.
 const SHORT_SPARE_PART: u64 = 16;
 
-/// The history may have one part in this many of the memory that the state leaves.
+/// The history may have the memory that the state leaves, divided by this number.
 const HISTORY_PART: u64 = 4;
 
 /// The limit of the history in memory, unless the driver sets another limit.
@@ -138,12 +144,13 @@ impl<S: StateMachine> Replica<S> {
     /// to the state. Internal.
     #[doc(hidden)]
     pub fn set_history_limits(&mut self, bytes: u64, saved_bytes: u64) {
-        (self.memory.history, self.memory.history_saved) = (bytes, saved_bytes);
+        self.memory.history = bytes;
+        self.memory.history_saved = saved_bytes;
         self.limit_history();
     }
 
-    /// Keeps the history from this revision on for the node's watchers, as long as the log has its least
-    /// memory. Internal.
+    /// Keeps the history from this revision on for the node's watchers, as long as that leaves the
+    /// minimum of spare memory for the log. Internal.
     #[doc(hidden)]
     pub fn keep_history_from(&mut self, revision: i64) {
         if std::mem::replace(&mut self.memory.unread_from, revision) != revision {
@@ -173,9 +180,11 @@ impl<S: StateMachine> Replica<S> {
 
     /// The memory that the replica uses now.
     pub fn memory_use(&self) -> MemoryUse {
-        let (data, state) = (self.state.machine.bytes(), self.state_bytes());
+        let data = self.state.machine.bytes();
+        let state = self.state_bytes();
         let snapshot = self.memory.frozen.map_or(0, |frozen| {
-            // What was added since is either in the state, or has replaced other data.
+            // Each byte written since the freeze has either enlarged the state, or replaced old
+            // data that only the snapshot still needs.
             let copied = COPIED_ITEMS * self.state.machine.item_overhead();
             let added = self.log_bytes_with(frozen.applied, copied) + frozen.further_items * copied;
             (frozen.bytes + added).saturating_sub(state).min(frozen.bytes) + frozen.history
@@ -186,7 +195,8 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// The number of bytes by which the memory may grow through new entries. Without room, the driver
-    /// must delay writes, and appends from the leader. There will be room again without them. Internal.
+    /// must delay writes, and appends from the leader. Room returns without any new entry.
+    /// Internal.
     #[doc(hidden)]
     pub fn room(&self) -> u64 {
         if Relief::StopWrites <= self.memory.relief {
@@ -195,13 +205,15 @@ impl<S: StateMachine> Replica<S> {
         let MemoryUse { log, snapshot, .. } = self.memory_use();
         let allowed = self.catch_up.allowed().unwrap_or_else(|| self.spare_memory());
         match allowed.saturating_sub(log + snapshot) {
-            // The log may be full of entries that only a further entry can commit or replace.
-            0 => u64::from(!self.will_shorten_log()),
+            // If no snapshot can shorten the log, it may be full of entries that only a further
+            // entry can commit or replace. So one byte of room remains.
+            0 if !self.will_shorten_log() => 1,
             room => room,
         }
     }
 
-    /// The most memory that an entry with one item needs besides twice its size. Internal.
+    /// The most memory that an entry with one item needs besides the two copies of its data, in the
+    /// log and in the state. Internal.
     #[doc(hidden)]
     pub fn entry_overhead_max(&self) -> u64 {
         let copies = if self.is_frozen() { COPIED_ITEMS } else { 1 };
@@ -233,7 +245,8 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Notes that a restart would begin with the frozen state, or else with the present state.
+    /// Measures the state's peak size from a new snapshot on. That snapshot has the frozen state if
+    /// this node built it, or the present state if this node has just loaded it.
     pub(super) fn note_new_snapshot(&mut self) {
         let frozen = self.memory.frozen.map(|frozen| frozen.state_peak);
         self.memory.state_peak = frozen.unwrap_or_else(|| self.state_bytes());
@@ -273,9 +286,10 @@ impl<S: StateMachine> Replica<S> {
         if Relief::ShortenLog <= self.memory.relief {
             return self.memory.budget / SHORT_SPARE_PART;
         }
-        let state = self.state_bytes() + self.state.machine.history_bytes();
-        let state = if self.is_loading() { u64::MAX } else { state.max(self.memory.state_peak) };
-        self.memory.budget.saturating_sub(state).max(self.memory.budget / SPARE_PART_MIN)
+        let present = self.state_bytes() + self.state.machine.history_bytes();
+        let reserved =
+            if self.is_loading() { u64::MAX } else { present.max(self.memory.state_peak) };
+        self.memory.budget.saturating_sub(reserved).max(self.memory.budget / SPARE_PART_MIN)
     }
 
     /// The memory that the log may use before a snapshot begins.
@@ -311,7 +325,8 @@ impl<S: StateMachine> Replica<S> {
 
     /// Notes that a snapshot of the current state is being written.
     pub(super) fn freeze(&mut self) {
-        let (applied, bytes) = (self.state.applied.index, self.state_bytes());
+        let applied = self.state.applied.index;
+        let bytes = self.state_bytes();
         let history = self.state.machine.history_bytes().min(self.memory.history_saved);
         let frozen = Frozen { applied, bytes, state_peak: bytes, history, further_items: 0 };
         self.memory.frozen = Some(frozen);

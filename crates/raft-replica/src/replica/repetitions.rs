@@ -24,7 +24,9 @@ impl<S: StateMachine> Replica<S> {
         clock_ms: u64,
         refused: Vec<(Owner, Request, Refused)>,
     ) {
-        let (mut unapplied, mut repetitions) = (None, Vec::new());
+        // The log is read only if a refused request has a session, and then only once.
+        let mut unapplied = None;
+        let mut repetitions = Vec::new();
         for (client, request, why) in refused {
             if let RequestKind::Command { session: Some(header), command } = &request.kind
                 && let unapplied = unapplied.get_or_insert_with(|| self.unapplied_writes())

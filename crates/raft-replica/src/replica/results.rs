@@ -89,7 +89,8 @@ impl<S: StateMachine> Replica<S> {
         self.turn.answers.push(Answer { token, outcome });
     }
 
-    /// Counts a result. A follower needs as much time for it as the leader.
+    /// Counts a result against the limit of this turn. Results without a client count too, because
+    /// a follower needs as much time to compute them as the leader.
     pub(super) fn count_result(&mut self, outcome: &Outcome) {
         if let Outcome::Applied { result, .. } | Outcome::Read { result, .. } = outcome {
             self.turn_limits.count_result(result.len());

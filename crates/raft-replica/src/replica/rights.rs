@@ -40,8 +40,9 @@ impl<S: StateMachine> Replica<S> {
         &self.rights_changes.of_last_turn
     }
 
-    /// Whether the log has a change of rights that the state lacks. If that holds at the start, the driver must not decide
-    /// by the rights in the state before a linearizable read has succeeded. It reads the whole log. Internal.
+    /// Whether the log has a change of rights that is not applied yet. If so at the start of the
+    /// node, the driver must not use the rights in the state before a linearizable read has
+    /// succeeded. This method reads all unapplied entries. Internal.
     #[doc(hidden)]
     pub fn has_unapplied_rights(&self) -> bool {
         let unapplied = self.applied().next().0..=self.node.last().index.0;

@@ -18,8 +18,9 @@ const DOUBLED_MAX: u32 = 6;
 /// The longest pause while a backup or writes wait for the snapshot.
 const AWAITED_PAUSE: Duration = Duration::from_secs(2);
 
-/// A restart should replay the log in no more time than it needs to load the snapshot. By measurements, each byte of
-/// both takes about a nanosecond, and an item of the state and an entry take these times in addition.
+/// A restart should replay the log in no more time than it needs to load the snapshot. In
+/// measurements, each byte of the log or the snapshot took about a nanosecond. Each loaded item and
+/// each replayed entry took the following times in addition.
 const ITEM_LOAD_NS: u64 = 500;
 const ENTRY_REPLAY_NS: u64 = 2000;
 
@@ -108,13 +109,12 @@ impl<S: StateMachine> Replica<S> {
     fn distance_of_snapshots(&self, last: Index, size: u64) -> (u64, u64) {
         let voters = &self.node.membership().voters;
         let rank = voters.iter().take_while(|&&voter| voter < self.node.id()).count();
-        let (rank, members) = (rank as u64, voters.len() as u64);
         let bytes = self.log_bytes_between_snapshots(size);
         let sample = self.node.last().index.0.saturating_sub(last.0);
         let entries =
             snapshot_schedule::entries_within(bytes, sample, self.node.log_bytes_after(last));
         let entries = entries.min(self.policy.snapshot_entries);
-        (snapshot_schedule::distance(entries, last, rank, members), bytes)
+        (snapshot_schedule::distance(entries, last, rank as u64, voters.len() as u64), bytes)
     }
 
     /// The number of bytes of entries after which the replica takes a snapshot: twice the size of the
@@ -152,10 +152,11 @@ impl<S: StateMachine> Replica<S> {
         // Reading and sending a snapshot competes with writing the next one. The peer also needs the
         // log since its snapshot, so a new snapshot would not make the log shorter yet.
         let factor = if self.node.sends_snapshot() { 2 } else { 1 };
-        let (distance, bytes) = (distance.saturating_mul(factor), bytes.saturating_mul(factor));
-        self.catch_up.allowed().is_none()
-            && (distance <= self.state.applied.index.0.saturating_sub(last.0)
-                || bytes <= self.node.log_bytes_after(last)
+        let new_entries = self.state.applied.index.0.saturating_sub(last.0);
+        let waits_for_transfer = self.catch_up.allowed().is_some();
+        !waits_for_transfer
+            && (distance.saturating_mul(factor) <= new_entries
+                || bytes.saturating_mul(factor) <= self.node.log_bytes_after(last)
                 || self.must_shorten_log())
     }
 

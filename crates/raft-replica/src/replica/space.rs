@@ -1,5 +1,6 @@
-//! What a replica does while its disk is full. The rest of the log is reserved for votes and other
-//! hard state. A replica whose snapshots stall gives up its leadership in the same way.
+//! What a replica does while its disk is full. A leader refuses new entries and transfers its
+//! leadership, because the remaining space in the log is reserved for votes and other hard state. A
+//! leader whose snapshots stall transfers its leadership too.
 
 use std::time::Duration;
 
@@ -55,8 +56,8 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Transfers leadership if this replica's disk prevents it from leading, and a voter has reported
-    /// in this term that its disk is better.
-    pub(super) fn make_way(&mut self) {
+    /// in this term that its own disk is neither slow nor full.
+    pub(super) fn hand_over_if_disk_unfit(&mut self) {
         let now = self.node.now();
         if self.space.prevents_leading()
             && self.node.successor().is_none()
@@ -68,9 +69,9 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Reports such a disk to the leader in the same way as a slow disk, so that the leader does
-    /// not transfer leadership to this node.
-    pub(super) fn warn_leaders(&mut self) {
+    /// Reports a full disk or stalled snapshots to the leader in the same way as a slow disk, so
+    /// that the leader does not transfer leadership to this node.
+    pub(super) fn report_unfit_disk(&mut self) {
         if !self.space.prevents_leading() {
             return;
         }

@@ -16,7 +16,8 @@ use crate::sessions::Owner;
 use crate::state::LEVEL_OF_NAMES;
 use crate::state_machine::{Invalid, StateMachine};
 
-/// If more entries than this are not applied yet, the replica does not compare them with the state.
+/// The most unapplied entries that the leader compares with the state to find their growth. With
+/// more entries, it uses the upper bound of their growth.
 const COUNTED_MAX: u64 = 4096;
 
 impl<S: StateMachine> Replica<S> {
@@ -32,9 +33,7 @@ impl<S: StateMachine> Replica<S> {
     /// This method is internal to the programs of this workspace.
     #[doc(hidden)]
     pub fn propose_for(&mut self, now: Instant, clock_ms: u64, requests: Vec<(Owner, Request)>) {
-        // Without its state, a leader can check neither the commands nor the quota.
-        let is_busy = (self.is_loading() && self.is_leader()).then_some(Refused::Overloaded);
-        if let Some(refused) = self.refuses_for_space().then_some(Refused::DiskFull).or(is_busy) {
+        if let Some(refused) = self.reason_to_refuse_all() {
             for (client, request) in requests {
                 self.refuse_write(&client, &request, refused.clone());
             }
@@ -42,11 +41,13 @@ impl<S: StateMachine> Replica<S> {
         }
         self.begin_to_lead(now);
         let clock_ms = self.time_of_log(now, clock_ms);
-        let (mut proposals, mut refused) = (Vec::with_capacity(requests.len()), Vec::new());
+
+        let mut proposals = Vec::with_capacity(requests.len());
+        let mut refused = Vec::new();
         let mut growth_max = requests.iter().map(|(_, it)| self.growth_max(&it.kind)).sum();
-        let mut growth = self.growth_before(growth_max);
+        let mut growth = self.growth_of_log_if_near_quota(growth_max);
         for (client, request) in requests {
-            match self.objection(&request.kind, growth.as_mut()) {
+            match self.reason_to_refuse(&request.kind, growth.as_mut()) {
                 None => proposals.push(self.proposal(clock_ms, client, request)),
                 Some(why) => {
                     growth_max -= self.growth_max(&request.kind);
@@ -54,10 +55,23 @@ impl<S: StateMachine> Replica<S> {
                 }
             }
         }
+
         let before = self.node.last().index;
         self.node.step(now, Input::Propose(proposals));
         self.note_appended(before, growth_max);
         self.refuse_new_writes(now, clock_ms, refused);
+    }
+
+    /// The reason why this leader can append no request at all.
+    fn reason_to_refuse_all(&self) -> Option<Refused> {
+        if self.refuses_for_space() {
+            Some(Refused::DiskFull)
+        } else if self.is_loading() && self.is_leader() {
+            // Without its state, a leader can check neither the commands nor the quota.
+            Some(Refused::Overloaded)
+        } else {
+            None
+        }
     }
 
     /// Checks a command by the rules that are in use.
@@ -65,8 +79,9 @@ impl<S: StateMachine> Replica<S> {
         self.state.machine.validate_by_rules(command, self.state.rules)
     }
 
-    /// Whether a leader has yet to apply the entries of earlier terms, or newer rules. Its state may
-    /// then refuse a command that is valid and fits, so it refuses only as overloaded. Internal.
+    /// Whether a leader has yet to apply entries of earlier terms, or an upgrade of the rules. A
+    /// good command may then look invalid or too large. So the leader reports such a refusal as an
+    /// overload, after which the client tries again. Internal.
     #[doc(hidden)]
     pub fn has_old_state(&self) -> bool {
         self.state.applied.term < self.node.term() || self.awaits_rules()
@@ -78,10 +93,13 @@ impl<S: StateMachine> Replica<S> {
         self.validate(command).is_err() || self.may_exceed_quota(command)
     }
 
-    /// The reason why a request must not enter the log, unless it repeats a write.
-    fn objection(&self, kind: &RequestKind, growth: Option<&mut u64>) -> Option<Refused> {
+    /// The reason why a request must not enter the log, unless it repeats a write. `growth` is the
+    /// growth through the log and the requests accepted so far, or `None` if all requests surely
+    /// fit into the quota.
+    fn reason_to_refuse(&self, kind: &RequestKind, growth: Option<&mut u64>) -> Option<Refused> {
         let RequestKind::Command { command, .. } = kind else { return None };
-        // The state of another node may be too old to judge the command. The core refers to the leader.
+        // A follower's state may be too old to judge the command. The core will refuse the request
+        // and name the leader.
         if !self.is_leader() {
             return None;
         }
@@ -161,10 +179,10 @@ impl<S: StateMachine> Replica<S> {
         self.quota.replace_batches(batches);
     }
 
-    /// The growth through the log, if requests with this [`Replica::growth_max`] could exceed the quota
-    /// of a leader. Other nodes refer the client to the leader instead.
-    fn growth_before(&self, requests: u64) -> Option<u64> {
-        (self.is_leader() && !self.surely_fits(requests)).then(|| self.growth_of_log())
+    /// The growth through the unapplied entries, if this node leads and a further `growth_max`
+    /// bytes could exceed the quota. `None` if the requests need no check against the quota.
+    fn growth_of_log_if_near_quota(&self, growth_max: u64) -> Option<u64> {
+        (self.is_leader() && !self.surely_fits(growth_max)).then(|| self.growth_of_log())
     }
 
     /// Whether [`Replica::exceeds_quota`] can be true for this command alone. This does not read the log.
@@ -176,11 +194,12 @@ impl<S: StateMachine> Replica<S> {
         self.quota.allows(self.state_bytes() + self.growth_max_of_log() + growth_max)
     }
 
-    /// Whether a command would exceed the quota after the state has grown by `growth`. Otherwise,
-    /// adds its own growth.
+    /// Whether a command would exceed the quota after the state has grown by `growth`. If the
+    /// command fits, adds the command's growth to `growth`.
     fn exceeds_quota(&self, command: &[u8], growth: &mut u64) -> bool {
         let own = self.state.machine.growth(command);
-        // An old state may contain a key that the log deletes, and whose space other keys have taken.
+        // In an old state, a command may seem to overwrite a key without growth, although the log
+        // deletes this key and gives its space to other keys.
         let may_grow = own != 0 || self.has_old_state();
         let exceeds = may_grow && !self.quota.allows(self.state_bytes() + *growth + own);
         if !exceeds {
@@ -193,9 +212,9 @@ impl<S: StateMachine> Replica<S> {
     /// of them are compared with the present state. So the sum is no less than the growth after any
     /// of the entries, even if some of them first make a value shorter.
     fn growth_of_log(&self) -> u64 {
-        let (applied, last) = (self.state.applied.index, self.node.last().index);
+        let unapplied = self.node.last().index.0.saturating_sub(self.state.applied.index.0);
         // Under the old rules, the state machine cannot tell the growth through a new command.
-        if last.0.saturating_sub(applied.0) > COUNTED_MAX || self.awaits_rules() {
+        if unapplied > COUNTED_MAX || self.awaits_rules() {
             return self.growth_max_of_log();
         }
         self.unapplied_commands().map(|(_, command)| self.state.machine.growth(&command)).sum()
