@@ -167,7 +167,7 @@ impl StorageError {
 
     /// Adds the last intact entry to a damage report that does not name an entry yet.
     #[must_use]
-    pub(crate) fn vouching(self, last_good: LogId) -> Self {
+    pub(crate) fn with_last_good(self, last_good: LogId) -> Self {
         match self {
             Self::Damaged(damage) if damage.last_good.is_none() => {
                 Self::Damaged(Box::new(Damage { last_good: Some(last_good), ..*damage }))

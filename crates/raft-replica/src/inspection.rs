@@ -292,7 +292,7 @@ fn look_at_snapshots(
     if let Some(meta) = wanted
         && let Err(error) = store.reader(&meta)
     {
-        inspection.problems.push(error.vouching(last));
+        inspection.problems.push(error.with_last_good(last));
     }
     Ok(())
 }

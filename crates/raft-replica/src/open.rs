@@ -256,7 +256,7 @@ fn read<S: StateMachine>(
         machine_name::check_log::<S>(&recovered.entries, dir)?;
         let last = recovered.entries.last().map_or(recovered.base, |entry| entry.id);
         let state = match &recovered.snapshot {
-            Some(meta) => snapshots.load(meta).map_err(|error| error.vouching(last))?,
+            Some(meta) => snapshots.load(meta).map_err(|error| error.with_last_good(last))?,
             None => State::new(empty()),
         };
         Ok(Contents { log, snapshots, state })

@@ -46,9 +46,11 @@ const QUICK_SEGMENT_BYTES: u64 = 4 << 20;
 /// segments superfluous at once, and the log needs about as many until the next snapshot. The log
 /// keeps up to twice as many, because the distance between snapshots varies, and removing a segment
 /// can delay its syncs. It keeps the newest, because the numbers must not have gaps.
-const RETIRED_KEPT: (u64, u64) = (2, 32);
+const RETIRED_KEPT_MIN: u64 = 2;
+const RETIRED_KEPT_MAX: u64 = 32;
 
-/// If the last frame has at least this length, the frames are large.
+/// After a frame of at least this length, the log expects more large frames. A new spare then only
+/// reserves its space, see [`spare`].
 const LARGE_FRAME: usize = 256 << 10;
 
 /// The identity of a log, and the length of its segments.
@@ -139,9 +141,9 @@ pub struct Wal {
     sealed: VecDeque<SegmentInfo>,
     /// Segments that are no longer needed, with the oldest first.
     retired: Vec<Retired>,
-    /// The number of segments begun between the last two times when segments became superfluous.
+    /// The number of segments begun between the last two times that the log retired segments.
     rolls_between: u64,
-    /// [`WalStats::rolls`] at the last of these times.
+    /// The value of [`WalStats::rolls`] when the log last retired segments.
     rolls_before: u64,
     spare: Option<Spare>,
     /// Whether another thread has a [`PrepareJob`].
@@ -149,8 +151,8 @@ pub struct Wal {
     /// Whether the disk had no space for a spare. The log does not try again before
     /// [`Wal::try_again`].
     full: bool,
-    /// Whether the next [`Wal::prepare`] tries again.
-    look_again: bool,
+    /// Whether the next [`Wal::prepare`] tries to create a spare although the disk was full.
+    should_retry: bool,
     spares_named: u64,
     /// The last durable persist.
     seq: u64,
@@ -201,10 +203,9 @@ impl Wal {
         root: &Path,
         options: &WalOptions,
     ) -> Result<(Self, Recovered, RecoveryReport), StorageError> {
-        let opened = Self::open_synced(disk, root, options)?;
-        let Self { disk, dir, .. } = &opened.0;
-        disk.sync_dir(dir).during("sync", dir)?;
-        Ok(opened)
+        let (wal, recovered, report) = Self::open_synced(disk, root, options)?;
+        wal.disk.sync_dir(&wal.dir).during("sync", &wal.dir)?;
+        Ok((wal, recovered, report))
     }
 
     /// Like [`Wal::open`], but the caller must sync the names of the segments.
@@ -229,7 +230,7 @@ impl Wal {
             spare: None,
             preparing: false,
             full: false,
-            look_again: false,
+            should_retry: false,
             spares_named: 0,
             seq: 0,
             poisoned: None,
@@ -283,19 +284,19 @@ impl Wal {
     /// There is never more than one job at a time.
     pub fn prepare(&mut self) -> Option<PrepareJob> {
         // An old segment needs no further space to become a spare, and its removal makes space.
-        let hopeless = self.full && self.retired.is_empty() && !self.look_again;
-        let wanted = self.spare.is_none() && !hopeless && self.is_spare_due();
-        let (min, max) = RETIRED_KEPT;
-        let kept = if self.full { 0 } else { (2 * self.rolls_between).clamp(min, max) };
-        let kept = usize::try_from(kept).unwrap_or(usize::MAX);
-        let surplus = self.retired.len().saturating_sub(kept);
-        if self.preparing || (!wanted && surplus == 0) {
+        let lacks_space = self.full && self.retired.is_empty() && !self.should_retry;
+        let needs_spare = self.spare.is_none() && !lacks_space && self.is_spare_due();
+        let surplus = self.retired.len().saturating_sub(self.retired_to_keep());
+        if self.preparing || (!needs_spare && surplus == 0) {
             return None;
         }
-        (self.preparing, self.look_again) = (true, false);
-        let given = surplus.max(usize::from(wanted)).min(self.retired.len());
+
+        self.preparing = true;
+        self.should_retry = false;
+        // The job gets the surplus segments, and at least one to reuse if the log needs a spare.
+        let given = surplus.max(usize::from(needs_spare)).min(self.retired.len());
         let retired = self.retired.drain(..given).collect();
-        let spare = wanted.then(|| self.name_spare());
+        let spare = needs_spare.then(|| self.name_spare());
         Some(PrepareJob {
             disk: Arc::clone(&self.disk),
             retired,
@@ -306,14 +307,23 @@ impl Wal {
         })
     }
 
+    /// The number of old segments that the log keeps for reuse.
+    fn retired_to_keep(&self) -> usize {
+        if self.full {
+            return 0;
+        }
+        let kept = (2 * self.rolls_between).clamp(RETIRED_KEPT_MIN, RETIRED_KEPT_MAX);
+        usize::try_from(kept).unwrap_or(usize::MAX)
+    }
+
     /// Whether the log should prepare a spare now. Reusing an old segment costs nothing, but
     /// filling a new file costs as much disk and CPU time as the log itself. So the log waits for
     /// an old segment while the current segment has enough space. A short segment is full too soon
     /// for that.
     fn is_spare_due(&self) -> bool {
         let SegmentInfo { len, .. } = self.active.segment_info;
-        let no_time = self.full || len < self.segment_bytes || len / 2 <= self.active.end;
-        no_time || !self.retired.is_empty()
+        let is_urgent = self.full || len < self.segment_bytes || len / 2 <= self.active.end;
+        is_urgent || !self.retired.is_empty()
     }
 
     fn writes_large_frames(&self) -> bool {
@@ -347,15 +357,16 @@ impl Wal {
         written: &mut dyn FnMut(),
     ) -> Result<(), DiskError> {
         let end = self.active.end.saturating_add(padded(self.frame.len() as u64));
-        let before = (self.active.segment_info.len < end).then(|| self.log_metadata.clone());
-        self.note(jobs);
-        match before {
-            None => self.append(records, written)?,
-            Some(before) => {
-                written();
-                self.roll(&before, records)?;
-            }
+        if end <= self.active.segment_info.len {
+            self.update_metadata(jobs);
+            self.append(records, written)?;
+        } else {
+            let before = self.log_metadata.clone();
+            self.update_metadata(jobs);
+            written();
+            self.roll(&before, records)?;
         }
+
         let entries: u64 = jobs.iter().map(|job| job.entries.len() as u64).sum();
         if entries != 0 {
             self.active.segment_info.last = self.log_metadata.last.index;
@@ -369,7 +380,7 @@ impl Wal {
 
     /// Applies the jobs to the summary before they are written, so that contradictory records never
     /// reach the disk.
-    fn note(&mut self, jobs: &[Persist]) {
+    fn update_metadata(&mut self, jobs: &[Persist]) {
         let Self { log_metadata, sealed, active, .. } = self;
         for job in jobs {
             let noted = log_metadata.persist(job, |from| {

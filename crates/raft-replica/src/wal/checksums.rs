@@ -20,7 +20,8 @@ impl Checksums {
     pub(super) fn read(file: &dyn DiskFile, start: u64, end: u64) -> io::Result<Self> {
         const PIECE: usize = 256 << 10;
         let mut buffer = vec![0; PIECE];
-        let (mut sums, mut at) = (vec![0], start);
+        let mut sums = vec![0];
+        let mut at = start;
         while at < end {
             let count = usize::try_from(end - at).map_or(PIECE, |rest| rest.min(PIECE));
             read_exactly(file, at, &mut buffer[..count])?;
@@ -51,7 +52,8 @@ impl Checksums {
     /// The checksum of the bytes from `start` to `offset`.
     fn up_to(&self, file: &dyn DiskFile, offset: u64) -> io::Result<u32> {
         let distance = usize::try_from(offset - self.start).expect("a segment fits into memory");
-        let (sector, rest) = (distance / SECTOR, distance % SECTOR);
+        let sector = distance / SECTOR;
+        let rest = distance % SECTOR;
         let mut bytes = [0; SECTOR];
         read_exactly(file, offset - rest as u64, &mut bytes[..rest])?;
         Ok(crc32c::crc32c_append(self.sums[sector], &bytes[..rest]))

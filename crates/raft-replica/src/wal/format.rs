@@ -156,7 +156,7 @@ impl FrameHeader {
         bytes
     }
 
-    /// Decodes the fields. [`FrameHeader::holds`] checks them.
+    /// Decodes the fields. [`FrameHeader::has_valid_checksum`] checks them.
     pub(super) fn decode(bytes: &[u8]) -> Option<Self> {
         Self::fields(bytes).filter(|header| header.len != 0)
     }
@@ -174,12 +174,12 @@ impl FrameHeader {
     }
 
     /// Whether the checksum is right for this payload and the segment's seed.
-    pub(super) fn holds(&self, seed: u32, payload: &[u8]) -> bool {
+    pub(super) fn has_valid_checksum(&self, seed: u32, payload: &[u8]) -> bool {
         self.check == self.checksum(seed, payload)
     }
 
     /// Length of the frame in the file, including the padding.
-    pub(super) fn segment_info(&self) -> u64 {
+    pub(super) fn padded_len(&self) -> u64 {
         padded(u64::from(self.len).saturating_add(FRAME_HEADER as u64))
     }
 
@@ -215,8 +215,14 @@ mod tests {
     fn header() -> SegmentHeader {
         let owner =
             LogOwner { cluster: ClusterId(1), node: NodeId(2), incarnation: Incarnation(u64::MAX) };
-        let (first_frame, previous_end, previous_check) = (5, 6, 7);
-        SegmentHeader { owner, number: 4, len: 8, first_frame, previous_end, previous_check }
+        SegmentHeader {
+            owner,
+            number: 4,
+            len: 8,
+            first_frame: 5,
+            previous_end: 6,
+            previous_check: 7,
+        }
     }
 
     #[test]
@@ -237,8 +243,8 @@ mod tests {
         let check = FrameHeader::seal(&mut frame, header().seed(), 9, 3, 1);
         let read = FrameHeader::decode(&frame).unwrap();
         assert_eq!(read, FrameHeader { len: 7, check, number: 9, previous: 3, records: 1 });
-        assert!(read.holds(header().seed(), b"payload"));
+        assert!(read.has_valid_checksum(header().seed(), b"payload"));
         let other = SegmentHeader { number: 5, ..header() };
-        assert!(!read.holds(other.seed(), b"payload"));
+        assert!(!read.has_valid_checksum(other.seed(), b"payload"));
     }
 }

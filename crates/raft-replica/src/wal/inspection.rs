@@ -96,7 +96,8 @@ fn look(
 ) -> Result<(), StorageError> {
     let spares = recover::names(disk, dir)?.into_iter().filter(|name| is_temporary(name));
     inspection.spares = spares.map(|name| dir.join(name)).collect();
-    let (mut segments, mut replay) = (Vec::new(), Replay::default());
+    let mut segments = Vec::new();
+    let mut replay = Replay::default();
     let read = recover::read(disk, dir, owner, &mut segments, &mut replay);
     inspection.segments = segments
         .iter()
@@ -117,7 +118,7 @@ fn look(
     read?;
     inspection.entries = replay.finish(dir)?.entries;
     if let Some(last) = segments.last_mut() {
-        inspection.cut = last.behind()?;
+        inspection.cut = last.find_cut()?;
     }
     Ok(())
 }

@@ -58,7 +58,8 @@ impl LogMetadata {
             self.advance_base(meta.last);
             return Ok(None);
         }
-        (self.base, self.last) = (meta.last, meta.last);
+        self.base = meta.last;
+        self.last = meta.last;
         self.runs.clear();
         Ok(Some(Index(0)))
     }

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! record      kind u8 · body
-//! 1 head      outline: only at the beginning of a segment's first frame
+//! 1 head      summary of the log: only at the beginning of a segment's first frame
 //! 2 install   snapshot
 //! 3 compact   snapshot · first kept u64
 //! 4 truncate  from u64
@@ -83,8 +83,7 @@ fn put_all_but_entries(out: &mut Vec<u8>, persist: &Persist) -> u32 {
 
 /// The maximum length on the disk of a frame with these persists.
 pub(super) fn len_at_most(persists: &[Persist]) -> u64 {
-    // More than the encoding of an entry needs besides its data, and more than the list of entries
-    // needs.
+    // An upper bound of an entry's overhead. It also covers the head of the list of entries.
     const ENTRY: u64 = 64;
     let entry = |entry: &Entry| match &entry.payload {
         Payload::Noop => ENTRY,
@@ -155,7 +154,7 @@ mod tests {
     use super::*;
 
     /// This number of members, each with an address of this length.
-    fn membership((count, contact): (u64, usize)) -> Membership {
+    fn membership(count: u64, contact: usize) -> Membership {
         let ids = (1..=count).map(NodeId);
         let member = Member { since: LogId::ZERO, contact: vec![b'a'; contact].into() };
         let seats = ids.clone().map(|id| (id, member.clone())).collect();
@@ -164,7 +163,8 @@ mod tests {
 
     fn any_membership() -> impl Strategy<Value = Box<Membership>> {
         let contact = prop_oneof![0_usize..100, 0_usize..5_000];
-        (0..=MEMBERS_MAX as u64, contact).prop_map(|drawn| Box::new(membership(drawn)))
+        (0..=MEMBERS_MAX as u64, contact)
+            .prop_map(|(count, contact)| Box::new(membership(count, contact)))
     }
 
     fn any_entry() -> impl Strategy<Value = Entry> {
@@ -227,7 +227,8 @@ mod tests {
                 put_persist(&mut frame, persist);
             }
             let entries: usize = persists.iter().map(|persist| persist.entries.len()).sum();
-            let (written, estimate) = (padded(frame.len() as u64), len_at_most(&persists));
+            let written = padded(frame.len() as u64);
+            let estimate = len_at_most(&persists);
             let slack = padded(64 * (entries + 1) as u64);
             prop_assert!((written..=written + slack).contains(&estimate), "{written} {estimate}");
         }

@@ -36,7 +36,8 @@ pub(super) fn recover(
     dir: &Path,
     owner: &LogOwner,
 ) -> Result<RecoveredLog, StorageError> {
-    let (mut segments, mut replay) = (Vec::new(), Replay::default());
+    let mut segments = Vec::new();
+    let mut replay = Replay::default();
     read(disk, dir, owner, &mut segments, &mut replay)?;
     let cut = segments.last_mut().expect("there is at least one segment").rewrite_end()?;
     sync(disk, &mut segments)?;
@@ -90,9 +91,9 @@ pub(super) fn read(
             None if opened.is_ok() => segment.read_last(replay),
             None => segment.read_frames(replay),
         };
-        read.map_err(|error| replay.vouch(error))?;
+        read.map_err(|error| replay.add_last_good(error))?;
     }
-    opened.map_err(|error| replay.vouch(error))
+    opened.map_err(|error| replay.add_last_good(error))
 }
 
 /// The names in a directory. Empty if the directory does not exist.
@@ -150,7 +151,7 @@ pub(super) fn is_untouched(disk: &dyn Disk, path: &Path) -> Result<bool, DiskErr
     let Some(frame) = bytes.get(SECTOR..).and_then(FrameHeader::decode) else {
         return Ok(false);
     };
-    let end = usize::try_from(SECTOR as u64 + frame.segment_info()).unwrap_or(usize::MAX);
+    let end = usize::try_from(SECTOR as u64 + frame.padded_len()).unwrap_or(usize::MAX);
     let rest = bytes.get(end..).unwrap_or_default();
     Ok(frame.records == 1 && rest.iter().all(|&byte| byte == 0))
 }
@@ -173,9 +174,13 @@ pub(super) struct Replay {
 
 impl Replay {
     pub(super) fn begin(&mut self, segment: &Segment) {
-        let (number, path) = (segment.header.number, segment.path.clone());
         self.spans.push(None);
-        self.extents.push_back(SegmentInfo { number, path, len: segment.len, last: Index(0) });
+        self.extents.push_back(SegmentInfo {
+            number: segment.header.number,
+            path: segment.path.clone(),
+            len: segment.len,
+            last: Index(0),
+        });
     }
 
     pub(super) fn frame(&mut self, records: Vec<Record>, first: bool) -> Result<(), String> {
@@ -231,7 +236,8 @@ impl Replay {
             segment_info.last = entry.id.index;
         }
         if let Some(span) = self.spans.last_mut() {
-            span.get_or_insert((entry.id, entry.id)).1 = entry.id;
+            let (_first, last) = span.get_or_insert((entry.id, entry.id));
+            *last = entry.id;
         }
         self.entries.push(entry);
         Ok(())
@@ -252,7 +258,8 @@ impl Replay {
     /// Removes entries that are no longer needed, and checks that the others are complete.
     pub(super) fn finish(mut self, dir: &Path) -> Result<Self, StorageError> {
         self.forget_compacted();
-        let (base, last) = (self.log_metadata.base.index, self.log_metadata.last.index);
+        let base = self.log_metadata.base.index;
+        let last = self.log_metadata.last.index;
         let first = self.entries.first().map_or(last.next(), |entry| entry.id.index);
         if first != base.next() {
             let what = format!(
@@ -266,7 +273,7 @@ impl Replay {
     }
 
     /// Adds the last valid entry to an error.
-    fn vouch(&self, error: StorageError) -> StorageError {
-        if self.frames == 0 { error } else { error.vouching(self.log_metadata.last) }
+    fn add_last_good(&self, error: StorageError) -> StorageError {
+        if self.frames == 0 { error } else { error.with_last_good(self.log_metadata.last) }
     }
 }

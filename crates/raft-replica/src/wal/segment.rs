@@ -48,17 +48,25 @@ impl Segment {
         let sector = window.get(&*file, 0, SECTOR).during("read", &path)?;
         let header = SegmentHeader::decode(sector).map_err(|what| what.in_file(&path, 0))?;
         if header.owner != *owner {
-            let (found, expected) = (header.owner.to_string(), owner.to_string());
+            let found = header.owner.to_string();
+            let expected = owner.to_string();
             return Err(StorageError::Foreign { path, found, expected });
         }
         if header.number != number {
             let what = format!("it is segment {} under another name", header.number);
             return Err(StorageError::damaged(&path, Some(0), what));
         }
-        let seed = header.seed();
-        let next_frame = header.first_frame;
-        let (last_frame, end) = (FIRST_FRAME, FIRST_FRAME);
-        Ok(Self { path, file, len, header, window, last_frame, end, next_frame, check: seed })
+        Ok(Self {
+            path,
+            file,
+            len,
+            header,
+            window,
+            last_frame: FIRST_FRAME,
+            end: FIRST_FRAME,
+            next_frame: header.first_frame,
+            check: header.seed(),
+        })
     }
 
     /// Reads a segment that has a successor: all frames up to the end that the next segment names.
@@ -108,7 +116,8 @@ impl Segment {
     /// would hide this. Call it after reading the frames, so that the error can name the last valid
     /// entry.
     fn check_len(&self) -> Result<(), StorageError> {
-        let (found, expected) = (self.len, self.header.len);
+        let found = self.len;
+        let expected = self.header.len;
         if found == expected {
             return Ok(());
         }
@@ -123,13 +132,13 @@ impl Segment {
             return Ok(false);
         }
         let payload = Bytes::copy_from_slice(payload);
-        let what = match record::take_all(payload, header.records) {
+        let replayed = match record::take_all(payload, header.records) {
             Some(records) => replay.frame(records, self.end == FIRST_FRAME),
             None => Err("a frame holds what this program does not write".to_owned()),
         };
-        what.map_err(|what| self.damaged(&what))?;
+        replayed.map_err(|what| self.damaged(&what))?;
         self.last_frame = self.end;
-        self.end += header.segment_info();
+        self.end += header.padded_len();
         self.next_frame += 1;
         self.check = header.check;
         Ok(true)
@@ -142,7 +151,7 @@ impl Segment {
         let count = usize::try_from(header.len).expect("a frame fits into memory");
         let payload =
             window.get(&**file, offset + FRAME_HEADER as u64, count).during("read", path)?;
-        Ok(header.holds(segment.seed(), payload).then_some((header, payload)))
+        Ok(header.has_valid_checksum(segment.seed(), payload).then_some((header, payload)))
     }
 
     /// The header of a frame at `offset`, unless its fields show that there is no frame.
@@ -154,7 +163,7 @@ impl Segment {
         let numbers = *next_frame..=*next_frame + (offset - *end) / SECTOR as u64;
         let header = FrameHeader::decode(head)
             .filter(|header| numbers.contains(&header.number))
-            .filter(|header| header.segment_info() <= len.saturating_sub(offset));
+            .filter(|header| header.padded_len() <= len.saturating_sub(offset));
         Ok(header)
     }
 
@@ -196,7 +205,7 @@ impl Segment {
         let Self { window, file, path, .. } = self;
         let frame = window.get(&**file, self.last_frame, count).during("read", path)?.to_vec();
         file.write_at(self.last_frame, &frame).during("write", path)?;
-        let cut = self.behind()?;
+        let cut = self.find_cut()?;
         if cut.is_some() {
             spare::zero(&mut *self.file, self.end, self.len).during("cut", &self.path)?;
         }
@@ -204,7 +213,7 @@ impl Segment {
     }
 
     /// Describes the bytes after the last frame, unless all are zero.
-    pub(super) fn behind(&mut self) -> Result<Option<Cut>, StorageError> {
+    pub(super) fn find_cut(&mut self) -> Result<Option<Cut>, StorageError> {
         if self.rest_is_zero()? {
             return Ok(None);
         }

@@ -38,7 +38,7 @@ impl Wal {
         if self.spare.as_ref().is_some_and(|spare| needed <= spare.len) {
             return Ok(());
         }
-        // The removal of old segments takes time, so all of them are removed only for their space.
+        // Removing old segments takes time, so the writer removes all of them only on a full disk.
         let mut prepared = self.prepare_inline(needed, 1).run()?;
         if prepared.full.is_some() && !self.retired.is_empty() {
             prepared = self.prepare_inline(needed, usize::MAX).run()?;
@@ -79,7 +79,7 @@ impl Wal {
 
     /// Allows the next [`Wal::prepare`] to try again whether the disk has space.
     pub fn try_again(&mut self) {
-        self.look_again = true;
+        self.should_retry = true;
     }
 
     /// Keeps a spare. If there are two, the shorter spare is removed like an old segment.

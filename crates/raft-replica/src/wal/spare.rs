@@ -64,10 +64,11 @@ impl PrepareJob {
     /// Like [`PrepareJob::run`], but calls `pause` after each removal of a segment. `pause` may
     /// block, so that the log's writer can use the disk.
     pub fn run_slowly(self, pause: impl FnMut()) -> Result<Prepared, DiskError> {
-        let (disk, path) = (Arc::clone(&self.disk), self.spare.clone());
+        let disk = Arc::clone(&self.disk);
+        let path = self.spare.clone();
         match self.make(pause) {
             Ok(spare) => Ok(Prepared { spare, full: None }),
-            // Only if the spare itself found no space. A failed removal is an error.
+            // A full disk is harmless only for the spare itself. A failed removal is an error.
             Err(error) if error.is_full() && path.as_ref() == Some(&error.path) => {
                 // Remove the unfinished spare: its space may be the last that is left for the log.
                 remove_if_there(&*disk, &error.path)?;
@@ -86,7 +87,7 @@ impl PrepareJob {
         // numbers, and recovery would report a lost segment.
         for old in retired {
             let fits = spare.is_none() && len <= old.len && old.len <= len_max;
-            if let Some(path) = wanted.as_ref().filter(|_| fits) {
+            if fits && let Some(path) = &wanted {
                 spare = recycle(&*disk, &old, path)?;
                 if spare.is_some() {
                     continue;
@@ -96,8 +97,12 @@ impl PrepareJob {
             sync_parent(&*disk, &old.path)?;
             pause();
         }
-        if let (None, Some(path)) = (&spare, &wanted) {
-            spare = if is_for_large { reserve(&*disk, path, len.max(len_max))? } else { None };
+        if spare.is_none()
+            && let Some(path) = &wanted
+        {
+            if is_for_large {
+                spare = reserve(&*disk, path, len.max(len_max))?;
+            }
             if spare.is_none() {
                 spare = Some(create(&*disk, path, len)?);
             }
@@ -126,14 +131,16 @@ impl Wal {
         Ok(())
     }
 
-    /// Whether the spare was an earlier segment. Only then is its length known to be durable, because a sync of
-    /// a new spare may have failed, and only then are its frames invalid in all later segments.
+    /// Whether a spare from an earlier process can be reused. The file must have been an earlier
+    /// segment, for two reasons. Its length is then durable, while the sync of a new spare may have
+    /// failed. And its frames are then invalid in all later segments.
     fn can_reuse(&self, path: &Path) -> io::Result<bool> {
-        let (file, mut sector) = (self.disk.open(path)?, [0; SECTOR]);
+        let file = self.disk.open(path)?;
+        let mut sector = [0; SECTOR];
         file.read_at(0, &mut sector)?;
         let Ok(header) = SegmentHeader::decode(&sector) else { return Ok(false) };
         let is_earlier = header.number < self.active.segment_info.number;
-        Ok(is_earlier && [header.len, file.len()?] == [self.segment_bytes; 2])
+        Ok(is_earlier && file.len()? == self.segment_bytes && header.len == self.segment_bytes)
     }
 }
 
