@@ -60,8 +60,8 @@ impl Backup {
     /// The file. `None` if the replica has not answered the request with [`crate::Outcome::Done`].
     pub fn into_file(self) -> Option<Result<BackupFile, StorageError>> {
         let opened = lock(&self.0).opened.take()?;
-        let (position, payload, checksum) = (0, 0, 0);
-        let read = |opened| BackupFile { opened, position, payload, checksum, _backup: self };
+        let read =
+            |opened| BackupFile { opened, position: 0, payload: 0, checksum: 0, _backup: self };
         Some(opened.map(read))
     }
 
@@ -116,7 +116,8 @@ impl BackupFile {
         let OpenedSnapshot { path, file, head, meta } = &self.opened;
         let rest = usize::try_from(self.bytes() - self.position).unwrap_or(usize::MAX);
         if rest == 0 && self.payload != meta.checksum {
-            let (start, what) = (head.len() as u64, "the checksum of what begins here is wrong");
+            let start = head.len() as u64;
+            let what = "the checksum of what begins here is wrong";
             return Err(StorageError::damaged(path, Some(start), what));
         }
         let is_head = self.position == 0;

@@ -55,7 +55,8 @@ pub struct Divergence {
 impl Divergence {
     /// Advice for the operator of node `me`.
     pub fn hint(&self, me: NodeId) -> String {
-        let (me, by) = (me.0, self.by.0);
+        let me = me.0;
+        let by = self.by.0;
         format!(
             "if the other nodes continue, the state of this node is wrong: remove it (`raft-client set-config \
              --remove {me}`), move its data directory away, start it with --join, and add it again. If most \
@@ -136,13 +137,19 @@ impl Checks {
         }
         let known = self.own.iter().find(|(point, _)| *point == index);
         let Some((_, own)) = known else { return };
-        // Older programs may have no digest.
-        let digests = own.digest.zip(digest);
-        let mut compared = [Some((own.hash, hash)), digests].into_iter().flatten();
-        match compared.find(|(own, theirs)| own != theirs) {
-            Some((own, theirs)) => self.divergence = Some(Divergence { index, own, theirs, by }),
-            None => self.agreed = self.agreed.max(index),
+        if own.hash != hash {
+            self.divergence = Some(Divergence { index, own: own.hash, theirs: hash, by });
+            return;
         }
+        // Older programs may have no digest.
+        if let Some(own) = own.digest
+            && let Some(theirs) = digest
+            && own != theirs
+        {
+            self.divergence = Some(Divergence { index, own, theirs, by });
+            return;
+        }
+        self.agreed = self.agreed.max(index);
     }
 
     /// Takes the check that this replica must append if it is the leader. Returns each check only

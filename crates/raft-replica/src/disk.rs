@@ -213,8 +213,8 @@ impl Disk for RealDisk {
     fn lock(&self, dir: &Path) -> Result<Box<dyn DirLock>, LockError> {
         let lock = ReadOnlyDisk::hold(dir)?;
         let path = dir.join(LOCK_FILE);
-        let (file, pid) =
-            (private_file().create(true).truncate(true).open(&path), std::process::id());
+        let file = private_file().create(true).truncate(true).open(&path);
+        let pid = std::process::id();
         match file.and_then(|mut file| file.write_all(format!("{pid}\n").as_bytes())) {
             // The pid is only information for people, so a full disk does not keep the node from
             // starting.

@@ -92,7 +92,6 @@ impl Envelope {
 
     /// Encodes the envelope into memory that it shares with other small entries.
     pub(crate) fn encode(&self, packer: &mut BytesArena) -> Bytes {
-        let mut head = [0; HEAD_MAX];
         let (kind, numbers, name, command): (_, &[u64], &[u8], &[u8]) = match &self.content {
             Content::Command { session: None, command, .. } => (COMMAND, &[], &[], command),
             Content::Command { session: Some(it), client, command } if client.is_anonymous() => {
@@ -121,12 +120,16 @@ impl Envelope {
                 (CHECK, &[index.0, *hash, by.0, *digest], &[], &[])
             }
         };
+
+        let mut head = [0; HEAD_MAX];
         head[0] = kind;
-        let (places, _) = head[1..].as_chunks_mut();
-        let numbers = [self.clock_ms].into_iter().chain(numbers.iter().copied());
-        let count =
-            numbers.zip(places).map(|(number, place)| *place = number.to_le_bytes()).count();
-        packer.pack(&[&head[..=8 * count], name, command])
+        let (slots, _) = head[1..].as_chunks_mut();
+        slots[0] = self.clock_ms.to_le_bytes();
+        for (slot, number) in slots[1..].iter_mut().zip(numbers) {
+            *slot = number.to_le_bytes();
+        }
+        let head_len = 1 + 8 + 8 * numbers.len(); // The kind, the time and the numbers.
+        packer.pack(&[&head[..head_len], name, command])
     }
 
     /// Decodes an envelope. Returns `None` for bytes that [`Envelope::encode`] cannot have written:
@@ -227,7 +230,8 @@ mod tests {
             for more in [None, Some(clock_ms ^ 7)] {
                 let machine = name_if(more.is_some());
                 let upgrade = Upgrade { level: clock_ms, cluster_id: !clock_ms, rules: more, machine };
-                let (index, by) = (Index(clock_ms), NodeId(clock_ms ^ 5));
+                let index = Index(clock_ms);
+                let by = NodeId(clock_ms ^ 5);
                 let check = Check { index, hash: !clock_ms, by, digest: more };
                 for content in [Content::Upgrade(upgrade), Content::Check(check)] {
                     let envelope = Envelope { clock_ms: 0, content };

@@ -199,15 +199,11 @@ impl Unreadable {
     /// the file. If the checksum fits only with the version `reads`, then the version field itself
     /// is damaged. So a flipped bit in this field is reported as damage, and not as an unknown
     /// version.
-    pub(crate) fn judge(bytes: &[u8], check: u32, reads: u32) -> Result<(), Self> {
-        let (Some(before), Some(field), Some(rest)) = (
-            bytes.get(..VERSION_AT),
-            bytes.get(VERSION_AT..VERSION_AT + 4),
-            bytes.get(VERSION_AT + 4..),
-        ) else {
-            return Err(Self::Wrong("it is cut short"));
-        };
-        let found = u32::from_le_bytes(field.try_into().expect("four bytes are four bytes"));
+    pub(crate) fn verify(bytes: &[u8], check: u32, reads: u32) -> Result<(), Self> {
+        const SHORT: Unreadable = Unreadable::Wrong("it is cut short");
+        let (before, from_version) = bytes.split_at_checked(VERSION_AT).ok_or(SHORT)?;
+        let (version, rest) = from_version.split_first_chunk().ok_or(SHORT)?;
+        let found = u32::from_le_bytes(*version);
         let as_ours = crc32c::crc32c_append(crc32c::crc32c(before), &reads.to_le_bytes());
         let fits = crc32c::crc32c_append(as_ours, rest) == check;
         match (found == reads, fits) {

@@ -100,12 +100,12 @@ pub fn force_new_cluster<S: StateMachine>(
 ) -> Result<ForcedNewCluster, ForceNewClusterError> {
     let old = read_old(looking, from)?;
     let identity = old.identity.as_ref().expect("it has been read");
-    let (node, name) = (identity.node, &identity.cluster_name);
     if identity.cluster == new.cluster {
-        return Err(ForceNewClusterError::SameCluster { dir: from.into(), name: name.clone() });
+        let name = identity.cluster_name.clone();
+        return Err(ForceNewClusterError::SameCluster { dir: from.into(), name });
     }
     machine_name::check_log::<S>(&old.log.entries, from)?;
-    let store = SnapshotStore::look(Arc::clone(looking), from, identity.cluster);
+    let store = SnapshotStore::read_only(Arc::clone(looking), from, identity.cluster);
     let mut state = match &old.log.snapshot {
         Some(meta) => store.load(meta)?,
         None => State::new(empty()),
@@ -119,15 +119,17 @@ pub fn force_new_cluster<S: StateMachine>(
         return Err(ForceNewClusterError::Nothing { dir: from.into() });
     }
     let term = old.log.hard_state.term;
-    found_cluster(state, (disk, into), (node, new), BTreeMap::new(), term)
+    found_cluster(state, disk, into, identity.node, new, BTreeMap::new(), term)
 }
 
 /// Creates the data directory `into` of a new cluster with this state, whose only voter is `node`.
 /// `learners` has the contacts of its other members. The terms of the new cluster are later than `term`.
 pub(crate) fn found_cluster<S: StateMachine>(
     mut state: State<S>,
-    (disk, into): (&Arc<dyn Disk>, &Path),
-    (node, new): (NodeId, NewCluster),
+    disk: &Arc<dyn Disk>,
+    into: &Path,
+    node: NodeId,
+    new: NewCluster,
     learners: BTreeMap<NodeId, Bytes>,
     term: Term,
 ) -> Result<ForcedNewCluster, ForceNewClusterError> {
@@ -136,9 +138,10 @@ pub(crate) fn found_cluster<S: StateMachine>(
     state.cluster_id = 0;
     state.set_level(LEVEL_MAX, mix(new.incarnation.0).max(1));
     state.machine.on_new_cluster(state.cluster_id);
+
     let member = Member { contact: new.contact.clone(), ..Member::default() };
-    // The entry binds the member to this data directory. Older directories with the same id do not
-    // count.
+    // The recorded incarnation binds the member to this data directory. Older directories with the
+    // same id do not count.
     let peers = [(MemberId { node, since: member.since }, new.incarnation)].into();
     let mut membership =
         Membership { seats: [(node, member)].into(), ..Membership::of_voters([node]) };
@@ -147,6 +150,7 @@ pub(crate) fn found_cluster<S: StateMachine>(
         // An empty directory can join only as a member that an entry has added.
         membership.seats.insert(id, Member { since: state.applied, contact });
     }
+
     let term = term.max(state.applied.term);
     let hard_state = HardState { term, vote: None, peers };
     write_new(disk, into, node, new, |store, wal| {

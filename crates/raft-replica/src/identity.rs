@@ -85,8 +85,9 @@ impl Identity {
                 Err(what) => Err(what.in_file(&path, 0)),
             };
         }
-        let unfinished = disk::temporary(Path::new(FILE));
-        let unfinished = names.iter().any(|name| Path::new(name) == unfinished);
+
+        let temporary = disk::temporary(Path::new(FILE));
+        let unfinished = names.iter().any(|name| Path::new(name) == temporary);
         let is_empty =
             |name: &str| disk::list_ours(disk, &dir.join(name)).is_ok_and(|names| names.is_empty());
         let ours = |name: &str| match name {
@@ -167,7 +168,7 @@ impl Identity {
 
     /// The options to open this node's log.
     pub fn wal_options(&self, segment_bytes: u64) -> WalOptions {
-        let (cluster, node, incarnation) = (self.cluster, self.node, self.incarnation);
+        let Self { cluster, node, incarnation, .. } = *self;
         WalOptions { cluster, node, incarnation, segment_bytes }
     }
 
@@ -193,19 +194,19 @@ impl Identity {
 
     fn decode(bytes: &Bytes) -> Result<(Self, u32), Unreadable> {
         const SHORT: Unreadable = Unreadable::Wrong("it is cut short");
-        let (mut input, check) = bytes
-            .len()
-            .checked_sub(4)
-            .map(|at| (bytes.slice(..at), bytes.slice(at..)))
-            .ok_or(SHORT)?;
+        let checksum_at = bytes.len().checked_sub(4).ok_or(SHORT)?;
+        let checksum = bytes.slice(checksum_at..).get_u32_le();
+        let mut input = bytes.slice(..checksum_at);
         if !input.starts_with(&MAGIC) {
             return Err(Unreadable::Wrong("it does not begin like an identity"));
         }
-        let version = judge(&input, { check }.get_u32_le())?;
+        let version = verify(&input, checksum)?;
+
         input.advance(MAGIC.len() + 4);
         let mut number = || input.try_get_u64_le().ok().ok_or(SHORT);
-        let (cluster, node, incarnation) =
-            (ClusterId(number()?), NodeId(number()?), Incarnation(number()?));
+        let cluster = ClusterId(number()?);
+        let node = NodeId(number()?);
+        let incarnation = Incarnation(number()?);
         let len = input.try_get_u32_le().ok().and_then(|len| usize::try_from(len).ok());
         let len = len.filter(|&len| len <= input.len()).ok_or(SHORT)?;
         let cluster_name = String::from_utf8_lossy(&input.split_to(len)).into_owned();
@@ -219,15 +220,16 @@ impl Identity {
 }
 
 /// Verifies the checksum of an identity, and returns its version if this program knows it.
-fn judge(bytes: &[u8], check: u32) -> Result<u32, Unreadable> {
-    match Unreadable::judge(bytes, check, VERSION_WITH_LEVEL) {
+fn verify(bytes: &[u8], check: u32) -> Result<u32, Unreadable> {
+    match Unreadable::verify(bytes, check, VERSION_WITH_LEVEL) {
         Ok(()) => Ok(VERSION_WITH_LEVEL),
-        Err(unknown @ Unreadable::Version { .. }) => match Unreadable::judge(bytes, check, VERSION)
-        {
-            Ok(()) => Ok(VERSION),
-            Err(Unreadable::Version { .. }) => Err(unknown),
-            Err(damaged) => Err(damaged),
-        },
+        Err(unknown @ Unreadable::Version { .. }) => {
+            match Unreadable::verify(bytes, check, VERSION) {
+                Ok(()) => Ok(VERSION),
+                Err(Unreadable::Version { .. }) => Err(unknown),
+                Err(damaged) => Err(damaged),
+            }
+        }
         Err(damaged) => Err(damaged),
     }
 }

@@ -100,7 +100,8 @@ impl Inspection {
 
     /// The beginnings of the payloads of the intact snapshots, newest first.
     fn heads(&self, disk: &Arc<dyn Disk>, root: &Path) -> Option<Vec<Vec<u8>>> {
-        let store = SnapshotStore::look(Arc::clone(disk), root, self.identity.as_ref()?.cluster);
+        let store =
+            SnapshotStore::read_only(Arc::clone(disk), root, self.identity.as_ref()?.cluster);
         let whole = self.snapshots.iter().rev().filter(|snapshot| snapshot.state_hash.is_some());
         let heads = whole.filter_map(|snapshot| {
             let mut head = Vec::new();
@@ -116,10 +117,11 @@ impl Inspection {
     /// programs of this workspace.
     #[doc(hidden)]
     pub fn check_state<S: StateMachine>(&mut self, disk: &Arc<dyn Disk>, root: &Path) {
-        let Some(identity) = self.identity.as_ref().filter(|_| self.problems.is_empty()) else {
+        let Some(identity) = &self.identity else { return };
+        if !self.problems.is_empty() {
             return;
-        };
-        let store = SnapshotStore::look(Arc::clone(disk), root, identity.cluster);
+        }
+        let store = SnapshotStore::read_only(Arc::clone(disk), root, identity.cluster);
         let load = |meta| store.load::<S>(meta).map(drop);
         let checked = machine_name::check_log::<S>(&self.log.entries, root)
             .and_then(|()| self.log.snapshot.as_ref().map_or(Ok(()), load));
@@ -272,7 +274,7 @@ fn look_at_snapshots(
     cluster: ClusterId,
     inspection: &mut Inspection,
 ) -> Result<(), StorageError> {
-    let store = SnapshotStore::look(Arc::clone(disk), root, cluster);
+    let store = SnapshotStore::read_only(Arc::clone(disk), root, cluster);
     let last = inspection.log.last();
     let wanted = named_snapshot(inspection);
     let dir = root.join("snapshots");
@@ -300,7 +302,7 @@ fn look_at_snapshots(
 /// The snapshot that the node needs to start. Returns `None` if the log is damaged, because a later
 /// entry may have named a newer snapshot.
 fn named_snapshot(inspection: &Inspection) -> Option<SnapshotMeta> {
-    inspection.log.snapshot.clone().filter(|_| !inspection.log.broken)
+    if inspection.log.broken { None } else { inspection.log.snapshot.clone() }
 }
 
 /// Adds a snapshot to the result. Damage in the snapshot that the log names is reported by the
@@ -310,24 +312,34 @@ fn look_at_snapshot(store: &SnapshotStore, last: LogId, inspection: &mut Inspect
         Ok(header) => header,
         Err(error) => {
             let is_named = named_snapshot(inspection).is_some_and(|meta| meta.last == last);
-            inspection.flaws.extend((!is_named).then_some(error));
+            if !is_named {
+                inspection.flaws.push(error);
+            }
             return;
         }
     };
     let named = named_snapshot(inspection).as_ref() == Some(&meta);
-    let state_hash = match store.reader(&meta).and_then(|mut reader| {
-        let mut head = Vec::new();
-        let path = store.path(last);
-        reader.by_ref().take(state::HEAD).read_to_end(&mut head).during("read", &path)?;
-        Ok(state::hash_in(&head))
-    }) {
+    let state_hash = match read_state_hash(store, &meta) {
         Ok(hash) => hash,
         Err(error) => {
-            inspection.flaws.extend((!named).then_some(error));
+            if !named {
+                inspection.flaws.push(error);
+            }
             None
         }
     };
     let path = store.path(last);
     let named = (!inspection.log.broken).then_some(named);
     inspection.snapshots.push(SnapshotInspection { path, meta, bytes, named, state_hash });
+}
+
+/// Verifies a snapshot, and reads the hash of its state. `None` if the state's format is unknown.
+fn read_state_hash(
+    store: &SnapshotStore,
+    meta: &SnapshotMeta,
+) -> Result<Option<u64>, StorageError> {
+    let path = store.path(meta.last);
+    let mut head = Vec::new();
+    store.reader(meta)?.take(state::HEAD).read_to_end(&mut head).during("read", &path)?;
+    Ok(state::hash_in(&head))
 }

@@ -98,8 +98,9 @@ impl SnapshotStore {
         self.run_and_keep(job, &mut None)
     }
 
-    /// Like [`SnapshotStore::run`], but moves an image that the job has written to `kept`. Freeing the
-    /// old data of a large state takes a second, and writes may wait for the result. Internal.
+    /// Like [`SnapshotStore::run`], but moves an image that the job has written to `kept`. So the
+    /// caller can report the result before it frees the image: freeing the old data of a large
+    /// state takes a second, and writes may be waiting for the result. Internal.
     #[doc(hidden)]
     pub fn run_and_keep<S: StateMachine>(
         &mut self,

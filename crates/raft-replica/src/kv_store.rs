@@ -17,7 +17,8 @@ pub struct KvStore {
     long_commands: LongCommands,
     /// The size of the history in an image, if it is larger than the window that all nodes share.
     history_saved: u64,
-    /// Whether long commands run at once. In parts, they would keep the old tree until their end.
+    /// While memory is short, a long command runs in one step. A command that runs in parts keeps
+    /// the old tree in memory until its last part.
     is_short_of_memory: bool,
 }
 
@@ -140,7 +141,8 @@ impl StateMachine for KvStore {
         let MachineLimits { history: bytes, unread_from, unread_bytes, .. } = limits;
         self.store.limit_history(HistoryLimits { bytes, unread_from, unread_bytes });
         self.long_commands.free_some();
-        (self.history_saved, self.is_short_of_memory) = (limits.history_saved, limits.is_short);
+        self.history_saved = limits.history_saved;
+        self.is_short_of_memory = limits.is_short;
     }
 
     fn on_new_cluster(&mut self, cluster_id: u64) {

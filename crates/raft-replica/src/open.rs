@@ -174,7 +174,7 @@ pub fn open_at_level<S: StateMachine>(
     create_dir_all(&**disk, dir).map_err(StorageError::Disk)?;
     let lock = disk.lock(dir)?;
     let (identity, founded_at, created) = identify(&**disk, dir, &options, level)?;
-    let Contents { log: (wal, recovered, log), snapshots, state } =
+    let Contents { wal, recovered, recovery_report, snapshots, state } =
         read(disk, dir, &identity, options.segment_bytes, empty)?;
     let last = recovered.entries.last().map_or(recovered.base, |entry| entry.id);
     let report = OpenReport {
@@ -182,11 +182,13 @@ pub fn open_at_level<S: StateMachine>(
         incarnation: identity.incarnation,
         last: last.index,
         snapshot: state.applied.index,
-        log,
+        log: recovery_report,
     };
+
     let mut core = options.core;
-    (core.cluster, core.id, core.incarnation) =
-        (identity.cluster, identity.node, identity.incarnation);
+    core.cluster = identity.cluster;
+    core.id = identity.node;
+    core.incarnation = identity.incarnation;
     let restored = Restored {
         hard_state: recovered.hard_state,
         bootstrap: identity.bootstrap,
@@ -233,7 +235,9 @@ pub fn set_initial_members(
 
 /// The content of a data directory, except for its identity.
 struct Contents<S> {
-    log: (Wal, Recovered, RecoveryReport),
+    wal: Wal,
+    recovered: Recovered,
+    recovery_report: RecoveryReport,
     snapshots: SnapshotStore,
     state: State<S>,
 }
@@ -250,20 +254,21 @@ fn read<S: StateMachine>(
 ) -> Result<Contents<S>, StorageError> {
     let read = || {
         let options = identity.wal_options(segment_bytes);
-        let log = Wal::open_synced(Arc::clone(disk), dir, &options)?;
+        let (wal, recovered, recovery_report) = Wal::open_synced(Arc::clone(disk), dir, &options)?;
         let snapshots = SnapshotStore::open_synced(Arc::clone(disk), dir, identity.cluster)?;
-        let (_, recovered, _) = &log;
         machine_name::check_log::<S>(&recovered.entries, dir)?;
         let last = recovered.entries.last().map_or(recovered.base, |entry| entry.id);
         let state = match &recovered.snapshot {
             Some(meta) => snapshots.load(meta).map_err(|error| error.with_last_good(last))?,
             None => State::new(empty()),
         };
-        Ok(Contents { log, snapshots, state })
+        Ok(Contents { wal, recovered, recovery_report, snapshots, state })
     };
     let dirs = [dir.to_owned(), dir.join("wal"), dir.join("snapshots")];
     let dirs: Vec<PathBuf> = dirs.into_iter().filter(|dir| disk.list(dir).is_ok()).collect();
-    let (mut read, mut done) = (Some(read), None);
+    // The disk takes an `FnMut` without a result, but `read` can run only once and has a result.
+    let mut read = Some(read);
+    let mut done = None;
     let mut work = || done = read.take().map(|read| read());
     disk.sync_dirs_beside(&dirs, &mut work).during("sync", dir)?;
     done.expect("the disk has done the work")
@@ -299,8 +304,11 @@ fn identify(
         });
     }
     if found.node != options.id {
-        let (found, expected) = (found.node.0, options.id.0);
-        return Err(OpenError::WrongNode { dir: dir.into(), found, expected });
+        return Err(OpenError::WrongNode {
+            dir: dir.into(),
+            found: found.node.0,
+            expected: options.id.0,
+        });
     }
     Ok((found, founded_at, false))
 }

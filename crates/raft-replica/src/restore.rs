@@ -92,7 +92,7 @@ pub fn restore_backup<S: StateMachine>(
     if cluster == new.cluster {
         return Err(BackupError::SameCluster { path: backup.into(), name: new.name });
     }
-    Ok(found_cluster(state, (disk, into), (node, new), BTreeMap::new(), meta.last.term)?)
+    Ok(found_cluster(state, disk, into, node, new, BTreeMap::new(), meta.last.term)?)
 }
 
 /// Like [`restore_backup`], for a store that comes from no log. The cluster also has `learners`, with
@@ -108,7 +108,7 @@ pub fn restore_store(
     let applied = raft_core::LogId { term: raft_core::Term(1), index: raft_core::Index(1) };
     let rules = store.rules();
     let state = State { applied, rules, ..State::new(crate::KvStore::with_store(store)) };
-    found_cluster(state, (disk, into), (node, new), learners, applied.term)
+    found_cluster(state, disk, into, node, new, learners, applied.term)
 }
 
 fn read<S: StateMachine>(

@@ -50,8 +50,8 @@ pub(crate) struct Sessions {
     table: Table,
     /// Totals of the answers in all sessions. They follow from the table.
     kept: Kept,
-    /// Whether a session has room for the results that a node awaits for many clients. `true` from
-    /// level 4 on.
+    /// Whether each session has the higher limit for its results, which a node needs to write for
+    /// many clients in one session. `true` from level 4 on.
     is_roomy: bool,
 }
 
@@ -151,9 +151,13 @@ impl Sessions {
         while id == 0 || table.open.contains_key(&id) {
             id = mix(id);
         }
-        let (used_ms, used_at) = (table.clock_ms, if table.is_limited { index } else { 0 });
-        let session =
-            Session { owner: owner.detached(), ttl_ms, used_ms, used_at, ..Session::default() };
+        let session = Session {
+            owner: owner.detached(),
+            ttl_ms,
+            used_ms: table.clock_ms,
+            used_at: if table.is_limited { index } else { 0 },
+            ..Session::default()
+        };
         table.open.insert(id, Arc::new(session));
         id
     }
@@ -262,7 +266,8 @@ impl Table {
             let used = (session.used_at, session.used_ms, id);
             let new = usize::from(session.owner == *client);
             let (count, idle) = owners.entry(&session.owner).or_insert((new, used));
-            (*count, *idle) = (*count + 1, used.min(*idle));
+            *count += 1;
+            *idle = used.min(*idle);
         }
         let largest = owners.into_values().min_by_key(|&(count, idle)| (Reverse(count), idle));
         largest.map(|(_, (_, _, id))| id)
@@ -301,8 +306,10 @@ impl Table {
 impl Sessions {
     /// Reads the sessions that [`Table::write_to`] has written, in the format of this level.
     pub(crate) fn read_from(source: &mut dyn Read, level: u32) -> io::Result<Self> {
-        let (is_limited, has_owners) = (level > 1, level >= LEVEL_OF_NAMES);
-        let (clock_ms, swept_ms) = (get_u64(source)?, get_u64(source)?);
+        let is_limited = level > 1;
+        let has_owners = level >= LEVEL_OF_NAMES;
+        let clock_ms = get_u64(source)?;
+        let swept_ms = get_u64(source)?;
         let mut sessions = Self::default();
         let mut open = BTreeMap::new();
         for _ in 0..get_u64(source)? {

@@ -99,13 +99,20 @@ impl SnapshotStore {
     }
 
     /// Opens the snapshots in the data directory `root` for reading. Changes nothing.
-    pub(crate) fn look(disk: Arc<dyn Disk>, root: &Path, cluster: ClusterId) -> Self {
+    pub(crate) fn read_only(disk: Arc<dyn Disk>, root: &Path, cluster: ClusterId) -> Self {
         Self::new(disk, root.join("snapshots"), cluster)
     }
 
     fn new(disk: Arc<dyn Disk>, dir: PathBuf, cluster: ClusterId) -> Self {
-        let (reading, staging, pace) = (Vec::new(), None, Pace::default());
-        Self { disk, dir, cluster, reading, staging, resumed: 0, pace }
+        Self {
+            disk,
+            dir,
+            cluster,
+            reading: Vec::new(),
+            staging: None,
+            resumed: 0,
+            pace: Pace::default(),
+        }
     }
 
     /// Sets a function that is called after every step of an operation on the whole state. Such a
@@ -141,20 +148,27 @@ impl SnapshotStore {
         let path = self.path(last);
         let temporary = disk::temporary(&path);
         disk::remove_if_there(&*self.disk, &temporary)?;
-        let reused = old.map(|old| self.retire(old, &temporary, 0)).transpose()?.flatten();
+        let reused = match old {
+            Some(old) => self.retire(old, &temporary, 0)?,
+            None => None,
+        };
         let file = match reused {
             Some(file) => file,
             None => self.disk.create_new(&temporary).during("create", &temporary)?,
         };
+
+        // The payload is written first, because the header contains its size and its checksum.
         let start = header::encode(self.cluster, &meta).len() as u64;
         let mut writer = SnapshotWriter::new(file, start, &mut self.pace);
         write(&mut writer).during("write", &temporary)?;
         let (mut file, size, checksum) = writer.finish().during("write", &temporary)?;
-        (meta.size, meta.checksum) = (size, checksum);
+        meta.size = size;
+        meta.checksum = checksum;
         if old.is_some() {
             self.shorten(&mut *file, &temporary, start + size)?;
         }
         file.write_at(0, &header::encode(self.cluster, &meta)).during("write", &temporary)?;
+
         file.sync_data().during("sync", &temporary)?;
         self.disk.rename(&temporary, &path).during("rename", &temporary)?;
         sync_parent(&*self.disk, &path)?;
@@ -366,7 +380,8 @@ impl SnapshotStore {
     /// Opens the file of a snapshot if its header equals `meta`.
     fn open_exactly(&self, meta: &SnapshotMeta) -> Result<Box<dyn DiskFile>, StorageError> {
         let path = self.path(meta.last);
-        if self.header(meta.last)?.0 != *meta {
+        let (found, _len) = self.header(meta.last)?;
+        if found != *meta {
             let what = "it is another snapshot than the one the log names";
             return Err(StorageError::damaged(&path, Some(0), what));
         }
@@ -381,8 +396,8 @@ impl SnapshotStore {
         let (cluster, meta) =
             header::read(&*file).during("read", &path)?.map_err(|what| what.in_file(&path, 0))?;
         if cluster != self.cluster {
-            let (found, expected) =
-                (format!("cluster {cluster}"), format!("cluster {}", self.cluster));
+            let found = format!("cluster {cluster}");
+            let expected = format!("cluster {}", self.cluster);
             return Err(StorageError::Foreign { path, found, expected });
         }
         if meta.last != last {
@@ -399,7 +414,8 @@ impl SnapshotStore {
 
     /// Opens the whole file of a snapshot for a copy. Its reader verifies the payload.
     pub(crate) fn open_whole(&self, meta: &SnapshotMeta) -> Result<OpenedSnapshot, StorageError> {
-        let (path, file) = (self.path(meta.last), self.open_exactly(meta)?);
+        let path = self.path(meta.last);
+        let file = self.open_exactly(meta)?;
         let head = header::encode(self.cluster, meta);
         Ok(OpenedSnapshot { path, file, head, meta: meta.clone() })
     }

@@ -32,9 +32,9 @@ pub(crate) fn distance(policy: u64, last: Index, rank: u64, members: u64) -> u64
     }
 }
 
-/// The number of entries that have between two thirds of `bytes` and all of them, if `sample` entries
-/// have `sample_bytes`. It is 2 or 3 times a power of two, so that it rarely changes, and members with
-/// slightly different logs get the same number.
+/// Estimates how many entries fit into `bytes`, given that `sample` entries have `sample_bytes`.
+/// The result is rounded down, by at most a third, to 2 or 3 times a power of two. So it rarely
+/// changes, and members with slightly different logs get the same number.
 pub(crate) fn entries_within(bytes: u64, sample: u64, sample_bytes: u64) -> u64 {
     let entries = (u128::from(bytes) * u128::from(sample)).checked_div(sample_bytes.into());
     let entries =

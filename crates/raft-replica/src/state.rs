@@ -132,9 +132,8 @@ impl<S: StateMachine> State<S> {
             }
         };
         self.hash = roll(self.hash, entry.id, command, &outcome);
-        let (hash, machine) = (self.hash, &self.machine);
-        let state = || StateFingerprint { hash, digest: machine.digest() };
-        self.checks.note(entry.id.index, state, check);
+        let fingerprint = || StateFingerprint { hash: self.hash, digest: self.machine.digest() };
+        self.checks.note(entry.id.index, fingerprint, check);
         outcome
     }
 
@@ -248,7 +247,8 @@ impl<S: StateMachine> State<S> {
             );
             return Err(io::Error::new(io::ErrorKind::Unsupported, text));
         };
-        let (applied, hash) = (get_log_id(source)?, get_u64(source)?);
+        let applied = get_log_id(source)?;
+        let hash = get_u64(source)?;
         let cluster_id = if format > 1 { get_u64(source)? } else { 0 };
         let rules = if format >= LEVEL_OF_RULES { get_u64(source)? } else { 1 };
         if format >= LEVEL_OF_NAMES {
@@ -291,7 +291,7 @@ pub(crate) fn hash_in(mut head: &[u8]) -> Option<u64> {
 pub(crate) fn cluster_id_in(head: &[u8]) -> Option<u64> {
     let format = get_u64(&mut &*head).ok()?;
     let mut rest = head.get(usize::try_from(HEAD).ok()?..)?;
-    (2..=u64::from(LEVEL_MAX)).contains(&format).then(|| get_u64(&mut rest).ok())?
+    if (2..=u64::from(LEVEL_MAX)).contains(&format) { get_u64(&mut rest).ok() } else { None }
 }
 
 /// Reads the version of the rules from the first [`LONG_HEAD`] bytes of a snapshot's payload. `None` if
@@ -299,7 +299,7 @@ pub(crate) fn cluster_id_in(head: &[u8]) -> Option<u64> {
 pub(crate) fn rules_in(head: &[u8]) -> Option<u64> {
     let format = u32::try_from(get_u64(&mut &*head).ok()?).ok()?;
     let mut rest = head.get(usize::try_from(HEAD + 8).ok()?..)?;
-    (LEVEL_OF_RULES..=LEVEL_MAX).contains(&format).then(|| get_u64(&mut rest).ok())?
+    if (LEVEL_OF_RULES..=LEVEL_MAX).contains(&format) { get_u64(&mut rest).ok() } else { None }
 }
 
 impl<I: Image> StateImage<I> {

@@ -205,7 +205,7 @@ pub struct MachineLimits {
     /// together with the data.
     pub unread_from: i64,
     pub unread_bytes: u64,
-    /// Whether the state machine must rather delay heartbeats than need more memory.
+    /// Whether the state machine must save memory, even if that delays heartbeats.
     pub is_short: bool,
 }
 

@@ -19,11 +19,14 @@ impl<T: Typed> Image for TypedImage<T> {
         // Inside flattened and tagged types, serde can read only the form for people.
         let mut encoder =
             rmp_serde::Serializer::new(&mut sink).with_struct_map().with_human_readable();
-        match self.0.serialize(&mut encoder) {
+        let written = match self.0.serialize(&mut encoder) {
             Ok(()) => sink.flush(),
             Err(error) => Err(io::Error::new(io::ErrorKind::InvalidData, error)),
-        }
-        .map_err(|error| sink.into_parts().0.error.unwrap_or(error))
+        };
+        written.map_err(|error| {
+            let (writer, _unwritten) = sink.into_parts();
+            writer.error.unwrap_or(error)
+        })
     }
 }
 
@@ -69,30 +72,34 @@ fn find_loss(old: &Value, new: &Value) -> Option<String> {
             old.iter().enumerate().find_map(|(at, (key, old))| {
                 // Most keys keep their place.
                 let found = new.get(at).into_iter().chain(new).find(|it| it.0 == *key);
-                let rest = found.map_or(Some(String::new()), |(_, new)| find_loss(old, new))?;
-                Some(
-                    key.as_str()
-                        .map_or_else(|| format!("[{key}]{rest}"), |name| format!(".{name}{rest}")),
-                )
+                let rest = match found {
+                    Some((_, new)) => find_loss(old, new)?,
+                    None => String::new(),
+                };
+                match key.as_str() {
+                    Some(name) => Some(format!(".{name}{rest}")),
+                    None => Some(format!("[{key}]{rest}")),
+                }
             })
         }
         (Value::Array(old), Value::Array(new)) if old.len() == new.len() => {
             let mut pairs = old.iter().zip(new).enumerate();
             pairs.find_map(|(at, (old, new))| Some(format!("[{at}]{}", find_loss(old, new)?)))
         }
-        // Not a number differs from itself, but its text does not.
+        // NaN differs from itself, but its text does not.
         _ => (old != new && old.to_string() != new.to_string()).then(String::new),
     }
 }
 
 fn decode_and_apply<T: Typed>(state: &mut T, command: &Bytes, version: u32) -> Bytes {
-    // The leader has decoded the command, so its program differs. A node that skipped the command would
-    // continue with another state.
+    // The leader could decode this command, so a failure means that the leader runs another
+    // program. A node that skipped the command would continue with another state.
     let command = message::decode(command).unwrap_or_else(|why| {
         panic!("this program cannot decode a command that another program has accepted: {why}")
     });
     let reply = message::encode(&Typed::apply(state, command, version));
-    // A panic would stop all nodes. The text of the error could differ between their programs.
+    // A reply without an encoding becomes a fixed text. A panic would stop all nodes, and the text
+    // of the error could differ between their programs.
     reply.map_or(Bytes::from_static(message::UNENCODABLE_REPLY), Bytes::from)
 }
 
@@ -152,8 +159,9 @@ impl<T: Typed> StateMachine for T {
     fn check_older_image(image: &[u8]) -> io::Result<()> {
         let mut again = Vec::new();
         TypedImage(Self::restore(&mut &image[..])?).write_to(&mut again)?;
-        let [old, new] = [image, &again].map(|mut bytes| rmpv::decode::read_value(&mut bytes));
-        match find_loss(&old?, &new?) {
+        let old = rmpv::decode::read_value(&mut &image[..])?;
+        let new = rmpv::decode::read_value(&mut &again[..])?;
+        match find_loss(&old, &new) {
             Some(path) => Err(io::Error::other(format!("it loses or changes `state{path}`"))),
             None => Ok(()),
         }

@@ -61,9 +61,13 @@ impl BlockWriter {
     /// Prepares to append at `end`.
     pub(super) fn at(file: &TwoModeFile, end: u64) -> io::Result<Self> {
         let file = file.cached()?;
-        let (buffer, file_len) = (vec![0; PIECE + BLOCK], file.metadata()?.len());
+        let buffer = vec![0; PIECE + BLOCK];
+        let file_len = file.metadata()?.len();
         let mut writer = Self { buffer, end, file_len, is_direct: true };
-        file.read_exact_at(&mut aligned(&mut writer.buffer)[..begun(end)], block_start(end))?;
+        file.read_exact_at(
+            &mut aligned(&mut writer.buffer)[..offset_in_block(end)],
+            block_start(end),
+        )?;
         Ok(writer)
     }
 
@@ -76,7 +80,8 @@ impl BlockWriter {
     pub(super) fn append(&mut self, file: &TwoModeFile, mut data: &[u8]) -> io::Result<()> {
         let piece = aligned(&mut self.buffer);
         while !data.is_empty() {
-            let (start, kept) = (block_start(self.end), begun(self.end));
+            let start = block_start(self.end);
+            let kept = offset_in_block(self.end);
             let (new, rest) = data.split_at(data.len().min(PIECE - kept));
             let used = kept + new.len();
             let room = usize::try_from(self.file_len.saturating_sub(start)).unwrap_or(usize::MAX);
@@ -87,8 +92,9 @@ impl BlockWriter {
             if !self.is_direct {
                 file.cached()?.write_all_at(blocks, start)?;
             }
-            (self.end, data) = (start + used as u64, rest);
-            piece.copy_within(used - begun(self.end)..used, 0);
+            self.end = start + used as u64;
+            data = rest;
+            piece.copy_within(used - offset_in_block(self.end)..used, 0);
         }
         Ok(())
     }
@@ -109,7 +115,7 @@ fn aligned(buffer: &mut [u8]) -> &mut [u8] {
 }
 
 /// The number of bytes before this position in its block.
-fn begun(position: u64) -> usize {
+fn offset_in_block(position: u64) -> usize {
     usize::try_from(position % BLOCK as u64).expect("less than a block")
 }
 

@@ -127,8 +127,13 @@ const NO_SPACE: i32 = 28;
 impl VolatileDisk {
     /// Creates a disk on top of `below`, with faults for everything in `root`.
     pub fn new(below: Arc<dyn Disk>, root: &Path, injector: Arc<dyn FaultInjector>) -> Self {
-        let (names, unsynced) = (Mutex::default(), Gauge::default());
-        Self(Arc::new(Shared { below, root: root.to_owned(), injector, names, unsynced }))
+        Self(Arc::new(Shared {
+            below,
+            root: root.to_owned(),
+            injector,
+            names: Mutex::default(),
+            unsynced: Gauge::default(),
+        }))
     }
 
     /// The amount of data that a power loss would destroy now.
@@ -171,7 +176,8 @@ impl Inode {
 
     fn moved(&self, home: PathBuf) {
         let mut location = guard(&self.location);
-        (location.home, location.nameless) = (home, false);
+        location.home = home;
+        location.nameless = false;
     }
 
     /// Runs `work` on the content, and updates the count of unsynced bytes.
@@ -211,7 +217,8 @@ impl DiskFile for OpenFile {
     }
 
     fn write_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()> {
-        let (inode, disk) = (&self.0, &self.0.disk);
+        let inode = &self.0;
+        let disk = &self.0.disk;
         inode.with(|bytes| {
             if bytes.len() < offset.saturating_add(data.len() as u64) {
                 disk.room()?;
@@ -251,7 +258,8 @@ impl DiskFile for OpenFile {
     }
 
     fn set_len(&mut self, len: u64) -> io::Result<()> {
-        let (inode, disk) = (&self.0, &self.0.disk);
+        let inode = &self.0;
+        let disk = &self.0.disk;
         inode.with(|bytes| {
             if bytes.len() < len {
                 disk.room()?;

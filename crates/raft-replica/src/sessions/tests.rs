@@ -194,7 +194,8 @@ fn the_session_that_was_idle_longest_makes_room() {
 /// Another client gets no answer from a session, and changes nothing in it.
 #[test]
 fn a_session_is_unknown_to_other_clients() {
-    let (admin, web) = (client("admin"), client("web"));
+    let admin = client("admin");
+    let web = client("web");
     let mut sessions = Sessions::default();
     sessions.limit();
     sessions.open(&admin, 7, 1, 5_000);
@@ -225,7 +226,9 @@ fn an_anonymous_session_belongs_to_the_first_client_with_a_name() {
 /// longer. The others can still open sessions without losing any.
 #[test]
 fn the_client_with_the_most_sessions_makes_room() {
-    let (admin, web, new) = (client("admin"), client("web"), client("new"));
+    let admin = client("admin");
+    let web = client("web");
+    let new = client("new");
     let mut sessions = Sessions::default();
     sessions.limit();
     let mut ids = 1..;
@@ -244,7 +247,8 @@ fn the_client_with_the_most_sessions_makes_room() {
 
 #[test]
 fn among_equals_a_client_displaces_its_own_session() {
-    let (admin, web) = (client("admin"), client("web"));
+    let admin = client("admin");
+    let web = client("web");
     let mut sessions = Sessions::default();
     sessions.limit();
     for (id, owner) in (1..).zip([&admin, &admin, &web, &web]) {
@@ -319,7 +323,8 @@ mod random {
         /// the totals match the answers that are kept.
         #[test]
         fn a_snapshot_changes_no_answer(steps in proptest::collection::vec(step(), 0..120)) {
-            let (mut one, mut two) = (Sessions::default(), Sessions::default());
+            let mut one = Sessions::default();
+            let mut two = Sessions::default();
             for (index, step) in (1_u64..).zip(steps) {
                 let names = if one.table.is_limited { ["", "a", "a", "b"] } else { [""; 4] };
                 let who = &client(names[usize::try_from(index % 4).unwrap()]);

@@ -59,7 +59,7 @@ fn decode(mut bytes: Vec<u8>) -> Result<(ClusterId, SnapshotMeta), Unreadable> {
         return Err(Unreadable::Wrong("it is cut short"));
     };
     bytes.truncate(bytes.len().saturating_sub(check.len()));
-    Unreadable::judge(&bytes, u32::from_le_bytes(check), VERSION)?;
+    Unreadable::verify(&bytes, u32::from_le_bytes(check), VERSION)?;
     if bytes.len() < FIXED {
         return Err(Unreadable::Wrong("it is cut short"));
     }

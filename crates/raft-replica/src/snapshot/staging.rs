@@ -66,10 +66,11 @@ impl Staging {
         let head = header::encode(cluster, meta);
         let mut file = disk.create_new(&path).during("create", &path)?;
         file.write_at(0, &head).during("write", &path)?;
-        let pieces = dir.join(PIECES);
-        let pieces = disk.create_new(&pieces).during("create", &pieces)?;
+        let pieces_path = dir.join(PIECES);
+        let pieces = disk.create_new(&pieces_path).during("create", &pieces_path)?;
         sync_parent(disk, &path)?;
-        let (start, known) = (head.len() as u64, Known::nothing(&head));
+        let start = head.len() as u64;
+        let known = Known::nothing(&head);
         Ok(Self { meta: meta.clone(), path, file, pieces, start, known })
     }
 
@@ -165,9 +166,9 @@ pub(super) fn look(
 ) -> Result<Option<(SnapshotMeta, u64)>, DiskError> {
     let Some(meta) = find(disk, dir, cluster)? else { return Ok(None) };
     let path = dir.join(INCOMING);
-    let (Some(file), Some(pieces)) = (open(disk, &path)?, open(disk, &dir.join(PIECES))?) else {
-        return Ok(Some((meta, 0)));
-    };
+    let file = open(disk, &path)?;
+    let pieces = open(disk, &dir.join(PIECES))?;
+    let Some((file, pieces)) = file.zip(pieces) else { return Ok(Some((meta, 0))) };
     let head = header::encode(cluster, &meta);
     let known = Known::read(&*file, &*pieces, &head, meta.size).during("read", &path)?;
     Ok(Some((meta, known.end)))
@@ -199,14 +200,17 @@ impl Known {
         head: &[u8],
         size: u64,
     ) -> io::Result<Self> {
-        let (mut known, start) = (Self::nothing(head), head.len() as u64);
+        let mut known = Self::nothing(head);
+        let start = head.len() as u64;
         let mut record = [0; RECORD];
         loop {
             if pieces.read_at(known.count * RECORD as u64, &mut record)? < RECORD {
                 return Ok(known);
             }
-            let [end, piece, durable, chain] =
-                [0..8, 8..12, 12..20, 20..24].map(|field| number(&record[field]));
+            let end = number(&record[..8]);
+            let piece = number(&record[8..12]);
+            let durable = number(&record[12..20]);
+            let chain = number(&record[20..]);
             let sound = u64::from(crc32c::crc32c_append(known.chain, &record[..20])) == chain
                 && known.end < end
                 && end <= size

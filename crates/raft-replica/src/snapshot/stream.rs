@@ -138,7 +138,8 @@ pub(super) fn verify(
     start: u64,
     meta: &SnapshotMeta,
 ) -> io::Result<Result<(), (u64, &'static str)>> {
-    let (end, len) = (start.saturating_add(meta.size), file.len()?);
+    let end = start.saturating_add(meta.size);
+    let len = file.len()?;
     Ok(match (end == len, checksum(file, start, end)? == meta.checksum) {
         (false, _) => Err((len.min(end), "it is shorter or longer than its header says")),
         (true, false) => Err((start, "the checksum of what begins here is wrong")),
@@ -149,7 +150,8 @@ pub(super) fn verify(
 /// Computes the checksum of a part of a file. Stops at the end of the file.
 pub(super) fn checksum(file: &dyn DiskFile, start: u64, end: u64) -> io::Result<u32> {
     let mut buffer = vec![0; BUFFER];
-    let (mut position, mut checksum) = (start, 0);
+    let mut position = start;
+    let mut checksum = 0;
     loop {
         let count = read_piece(file, position, end, &mut buffer)?;
         if count == 0 {

@@ -106,7 +106,7 @@ impl SegmentHeader {
         if !bytes.starts_with(&MAGIC) {
             return Err(Unreadable::Wrong("it does not begin like a log segment"));
         }
-        Unreadable::judge(&bytes[..HEADER - 4], u32_at(bytes, HEADER - 4), VERSION)?;
+        Unreadable::verify(&bytes[..HEADER - 4], u32_at(bytes, HEADER - 4), VERSION)?;
         let header = Self {
             owner: LogOwner {
                 cluster: ClusterId(u64_at(bytes, 16)),

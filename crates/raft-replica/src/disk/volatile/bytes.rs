@@ -30,8 +30,14 @@ pub(super) struct Bytes {
 impl Bytes {
     pub(super) fn new(below: Box<dyn DiskFile>) -> io::Result<Self> {
         let len = below.len()?;
-        let (unsynced, forgotten) = (Sectors::new(), Sectors::new());
-        Ok(Self { below, unsynced, forgotten, len, valid: len, len_changed: false })
+        Ok(Self {
+            below,
+            unsynced: Sectors::new(),
+            forgotten: Sectors::new(),
+            len,
+            valid: len,
+            len_changed: false,
+        })
     }
 
     pub(super) fn len(&self) -> u64 {
@@ -66,7 +72,7 @@ impl Bytes {
         for sectors in [&self.forgotten, &self.unsynced] {
             let last = offset.saturating_add(count as u64).div_ceil(SECTOR);
             for (number, sector) in sectors.range(offset / SECTOR..last) {
-                lay(buffer, offset, &**sector, number * SECTOR);
+                copy_overlap(buffer, offset, &**sector, number * SECTOR);
             }
         }
         Ok(count)
@@ -82,11 +88,12 @@ impl Bytes {
                 None if offset <= start && start + SECTOR <= end => Box::new([0; SECTOR_BYTES]),
                 None => self.sector(number)?,
             };
-            lay(&mut *sector, start, data, offset);
+            copy_overlap(&mut *sector, start, data, offset);
             self.unsynced.insert(number, sector);
         }
         if self.len < end {
-            (self.len, self.len_changed) = (end, true);
+            self.len = end;
+            self.len_changed = true;
         }
         Ok(())
     }
@@ -94,7 +101,8 @@ impl Bytes {
     pub(super) fn set_len(&mut self, len: u64) -> io::Result<()> {
         if len < self.len {
             // The rest of the last sector must read as zeros after a later extension.
-            let (number, kept) = (len / SECTOR, usize::try_from(len % SECTOR).unwrap_or(0));
+            let number = len / SECTOR;
+            let kept = usize::try_from(len % SECTOR).unwrap_or(0);
             if kept != 0
                 && (self.unsynced.contains_key(&number) || self.forgotten.contains_key(&number))
             {
@@ -131,7 +139,8 @@ impl Bytes {
             if self.below.len()? < self.len {
                 self.below.set_len(self.len)?;
             }
-            (self.valid, self.len_changed) = (self.len, false);
+            self.valid = self.len;
+            self.len_changed = false;
         }
         self.below.sync_data()
     }
@@ -156,8 +165,9 @@ impl Bytes {
         let whole = pattern != 0 && injector.writes_back();
         let end = if pattern == 1 { sectors.start + injector.draw(count + 1) } else { sectors.end };
         for number in sectors {
-            let goes = if pattern == 0 { injector.writes_back() } else { whole && number < end };
-            if goes && let Some(sector) = self.unsynced.remove(&number) {
+            let is_written =
+                if pattern == 0 { injector.writes_back() } else { whole && number < end };
+            if is_written && let Some(sector) = self.unsynced.remove(&number) {
                 self.put(number * SECTOR, &*sector)?;
             }
         }
@@ -196,7 +206,7 @@ impl Bytes {
 const RUN_MAX: usize = 1 << 20;
 
 /// Copies the overlap of `data` into `target`. `from` and `at` are their positions in the file.
-fn lay(target: &mut [u8], at: u64, data: &[u8], from: u64) {
+fn copy_overlap(target: &mut [u8], at: u64, data: &[u8], from: u64) {
     let skip = |ahead: u64| usize::try_from(ahead).unwrap_or(usize::MAX);
     let target = target.get_mut(skip(from.saturating_sub(at))..).unwrap_or_default();
     let data = data.get(skip(at.saturating_sub(from))..).unwrap_or_default();

@@ -92,17 +92,18 @@ impl Directory {
     fn write_back(&mut self, shared: &Shared, dir: &Path) -> io::Result<()> {
         let count = self.unsynced.len();
         let chosen = usize::try_from(shared.injector.draw(count as u64)).unwrap_or(0);
-        let (mut touched, mut goes) = (Vec::new(), vec![false; count]);
+        let mut touched = Vec::new();
+        let mut is_written = vec![false; count];
         for (at, change) in self.unsynced.iter().enumerate().take(chosen + 1).rev() {
             let names = change.names();
             if at == chosen || names.iter().any(|name| touched.contains(name)) {
                 touched.extend(names);
-                goes[at] = true;
+                is_written[at] = true;
             }
         }
         let mut left = Vec::new();
-        for (change, goes) in std::mem::take(&mut self.unsynced).into_iter().zip(goes) {
-            if goes {
+        for (change, is_written) in std::mem::take(&mut self.unsynced).into_iter().zip(is_written) {
+            if is_written {
                 change.execute(&*shared.below, dir)?;
             } else {
                 left.push(change);
@@ -179,8 +180,9 @@ pub(super) fn create(shared: &Arc<Shared>, path: &Path) -> io::Result<Arc<Inode>
 }
 
 pub(super) fn rename(shared: &Arc<Shared>, from: &Path, to: &Path) -> io::Result<()> {
-    let ((dir, from_name), (same, to_name)) = (split(from)?, split(to)?);
-    assert_eq!(dir, same, "renamed from one directory into another");
+    let (dir, from_name) = split(from)?;
+    let (to_dir, to_name) = split(to)?;
+    assert_eq!(dir, to_dir, "renamed from one directory into another");
     let mut names = shared.names();
     let inode = find_in(&mut names, shared, from)?;
     let directory = names.dirs.entry(dir.to_owned()).or_default();
@@ -223,7 +225,7 @@ pub(super) fn sync(shared: &Shared, dir: &Path) -> io::Result<()> {
     shared.below.sync_dir(dir)
 }
 
-/// Marks all changes of names as durable after a failed sync.
+/// Drops the unsynced changes after a failed sync. They stay visible, but never become durable.
 pub(super) fn forget(shared: &Shared, dir: &Path) {
     let mut names = shared.names();
     if let Some(directory) = names.dirs.get_mut(dir) {
@@ -249,8 +251,11 @@ pub(super) fn sweep(below: &dyn Disk, dir: &Path) {
 }
 
 fn inode(shared: &Arc<Shared>, bytes: Bytes, location: FileLocation) -> Arc<Inode> {
-    let (bytes, location) = (Mutex::new(bytes), Mutex::new(location));
-    Arc::new(Inode { disk: Arc::clone(shared), bytes, location })
+    Arc::new(Inode {
+        disk: Arc::clone(shared),
+        bytes: Mutex::new(bytes),
+        location: Mutex::new(location),
+    })
 }
 
 /// Creates a file on the disk below under a temporary name, which `list` does not show.
