@@ -12,7 +12,7 @@
     - simulation
     - script replication/a_write_from_beginning_to_end
   places:
-    - file: crates/raft-core/src/replication.rs
+    - file: crates/raft-core/src/replication/outcomes.rs
       find: self.log.last_within(self.applying, self.commit, bytes_max)
       replace: self.log.last_within(self.applying, self.log.last().index, bytes_max)
 
@@ -39,7 +39,7 @@
     - simulation
     - script replication/every_request_ends_once
   places:
-    - file: crates/raft-core/src/replication.rs
+    - file: crates/raft-core/src/replication/outcomes.rs
       find: |
         for token in tokens.into_iter().map(|(_, token)| token).chain(change) {
             self.refuse(token, Refusal::Unknown);

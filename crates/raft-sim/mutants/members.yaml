@@ -22,7 +22,7 @@
     - simulation
     - script membership/overwritten_change_is_undone
   places:
-    - file: crates/raft-core/src/replication.rs
+    - file: crates/raft-core/src/replication/follower.rs
       find: |
         if self.members.truncate_from(index) {
             self.verified_senders = self.compute_verified_senders();
@@ -128,7 +128,7 @@
   found_by:
     - script restart/older_copy_of_the_disk
   places:
-    - file: crates/raft-core/src/replication.rs
+    - file: crates/raft-core/src/replication/follower.rs
       find: self.lost_commit = self.lost_commit.max(heartbeat.commit);
       replace: ''
 

@@ -3,7 +3,7 @@
     - simulation
     - script replication/conflicting_suffix_is_replaced
   places:
-    - file: crates/raft-core/src/replication.rs
+    - file: crates/raft-core/src/replication/follower.rs
       find: self.log.contains(prev)
       replace: 'true'
 
@@ -12,7 +12,7 @@
     - simulation
     - script replication/conflicting_suffix_is_replaced
   places:
-    - file: crates/raft-core/src/replication.rs
+    - file: crates/raft-core/src/replication/follower.rs
       find: self.log.contains(prev)
       replace: self.log.contains(prev) || prev.index <= self.log.last().index
 
@@ -22,7 +22,7 @@
     - script replication/old_append_does_not_cut
     - explore --terms 2 --entries 1 --hints 0 --timeouts 2 --crashes 0 --append-entries 1
   places:
-    - file: crates/raft-core/src/replication.rs
+    - file: crates/raft-core/src/replication/follower.rs
       find: if let Some(first) = entries.first()
       replace: |
         if entries.is_empty() && end < self.log.last().index {
@@ -36,7 +36,7 @@
     - script replication/conflicting_suffix_is_replaced
     - explore --terms 2 --entries 0 --hints 0 --timeouts 2 --crashes 1
   places:
-    - file: crates/raft-core/src/replication.rs
+    - file: crates/raft-core/src/replication/follower.rs
       find: 'let is_here = |entry: &&Entry| self.log.contains(entry.id);'
       replace: 'let is_here = |entry: &&Entry| self.log.contains(entry.id) || self.log.get(entry.id.index).is_some();'
 
@@ -161,7 +161,7 @@
   found_by:
     - script replication/commits_no_more_than_agrees
   places:
-    - file: crates/raft-core/src/replication.rs
+    - file: crates/raft-core/src/replication/follower.rs
       find: commit.min(received)
       replace: commit.min(self.log.last().index)
 

@@ -1,0 +1,221 @@
+//! The follower's part of replication: it accepts appends and heartbeats, and replaces entries that
+//! conflict with the leader's log. The [parent module](super) has the rules.
+
+use crate::effects::{DropReason, Event};
+use crate::entries::Entries;
+use crate::message::{Append, AppendReply, Body, Heartbeat};
+use crate::node::Node;
+use crate::role::Role;
+use crate::types::{Entry, Index, LogId, NodeId};
+
+impl Node {
+    pub(crate) fn on_append(&mut self, from: NodeId, append: Append) {
+        if !self.check_incarnations(from, &append.met) || !self.accept_leader(from) {
+            return;
+        }
+        let Append { prev, entries, commit, met } = append;
+        if !is_chain(prev, &entries, self.hard_state.term) {
+            return self.drop_message(from, DropReason::Malformed);
+        }
+        let Some(fresh) = self.truncate_conflict(from, prev, entries) else { return };
+        let agreed = fresh.end;
+        if !fresh.entries.is_empty() {
+            self.append_batch(fresh.entries);
+            self.merge_incarnations(&met);
+        }
+        let received = self.note_received(agreed);
+        self.commit = self.commit.max(commit.min(received));
+        self.send_after_persist(from, Body::AppendReply(AppendReply::Matched { index: received }));
+    }
+
+    /// Finds the entries of an append that are new here, and truncates entries that conflict with
+    /// them. Returns `None` if the append does not fit.
+    fn truncate_conflict(
+        &mut self,
+        from: NodeId,
+        prev: LogId,
+        mut entries: Entries,
+    ) -> Option<Fresh> {
+        if prev == self.log.last() {
+            let end = entries.last().map_or(prev.index, |entry| entry.id.index);
+            return Some(Fresh { entries, end }); // Fast path.
+        }
+        // Committed entries match the log of every later leader (leader completeness, §5.4.3). So
+        // they need not be compared, and may no longer be in memory. But the append must not
+        // contradict committed entries that are in memory.
+        if prev.index < self.commit {
+            let known = entries.iter().filter(|entry| entry.id.index <= self.commit).count();
+            for entry in &entries.part(0..known) {
+                if self.log.term_at(entry.id.index).is_some_and(|term| term != entry.id.term) {
+                    self.drop_message(from, DropReason::Contradiction);
+                    return None;
+                }
+            }
+            entries = entries.part(known..usize::MAX);
+            if entries.is_empty() {
+                let end = Index(prev.index.0.saturating_add(u64::try_from(known).unwrap_or(0)));
+                return Some(Fresh { entries, end });
+            }
+        } else if !self.has_before(prev) {
+            self.refuse_append(from, prev);
+            return None;
+        }
+        let end = entries.last().map_or(prev.index, |entry| entry.id.index);
+        // Entries that match stay, and so do the entries after them, because the append may be an
+        // old message. Only a conflict truncates the log.
+        let is_here = |entry: &&Entry| self.log.contains(entry.id);
+        let same = entries.iter().take_while(is_here).count();
+        if same > 0 {
+            entries = entries.part(same..usize::MAX);
+        }
+        if let Some(first) = entries.first()
+            && first.id.index <= self.log.last().index
+        {
+            // A leader only appends to its log (§5.3). So it cannot replace entries that it has
+            // already sent in this term, and no leader can replace committed entries.
+            if first.id.index <= self.commit.max(self.received()) {
+                self.drop_message(from, DropReason::Contradiction);
+                return None;
+            }
+            self.truncate_from(first.id.index);
+        }
+        Some(Fresh { entries, end })
+    }
+
+    /// Whether the log contains the entry just before the entries of an append (§5.3).
+    fn has_before(&self, prev: LogId) -> bool {
+        self.log.contains(prev)
+    }
+
+    fn refuse_append(&mut self, to: NodeId, rejected: LogId) {
+        let hint = self.log.last_at_most(rejected.term, rejected.index.prev());
+        // If all entries in memory have a later term, the hint is the base of the log. The base is
+        // committed, so it matches the leader's log.
+        let hint = hint.unwrap_or_else(|| self.log.base());
+        let reply = Body::AppendReply(AppendReply::Conflict { rejected, hint });
+        // The rejection promises nothing, except that this node has reached the term. If the term
+        // is durable, the leader learns at once which entries are missing.
+        if self.disk.term() == self.hard_state.term {
+            self.send(to, reply);
+        } else {
+            self.send_after_persist(to, reply);
+        }
+    }
+
+    pub(crate) fn on_heartbeat(&mut self, from: NodeId, heartbeat: &Heartbeat) {
+        if !self.check_incarnations(from, &heartbeat.met) || !self.accept_leader(from) {
+            return;
+        }
+        if self.log.last().index < heartbeat.commit {
+            // The leader knows that this node held entries up to this index durably, but the node
+            // no longer has them. The reply confirms nothing. It only lets the leader check this
+            // node's incarnation.
+            let none = Index(0);
+            let reply = self.heartbeat_reply(0, none, none);
+            self.send_after_persist(from, Body::HeartbeatReply(reply));
+            self.lost_commit = self.lost_commit.max(heartbeat.commit);
+            return self.drop_message(from, DropReason::Forgotten);
+        }
+        // The current leader does not expect entries that are missing here, whatever an earlier
+        // leader expected.
+        self.lost_commit = Index(0);
+        // The commit index in a heartbeat is never beyond the entries that this node has
+        // acknowledged in this term, perhaps before a restart. So the logs match up to it.
+        let received = self.note_received(heartbeat.commit);
+        self.commit = self.commit.max(heartbeat.commit);
+        let matched = received.min(self.disk.durable());
+        let reply = self.heartbeat_reply(heartbeat.round, received, matched);
+        self.ask_again(from);
+        // The reply does not wait for the disk. The entries up to `matched` are durable already.
+        // The reply also says that this node has not left the term, which stays true even if a
+        // crash makes the node forget the term.
+        self.send(from, Body::HeartbeatReply(reply));
+    }
+
+    /// Accepts the sender as the leader of this term. Returns false if it cannot be the leader.
+    pub(crate) fn accept_leader(&mut self, from: NodeId) -> bool {
+        let now = self.now;
+        let deadline = self.draw_silence_deadline(from);
+        match &mut self.role {
+            Role::Follower(follower) if follower.leader == Some(from) => {
+                follower.heard = now;
+                follower.deadline = deadline;
+            }
+            Role::Leader(_) => {
+                self.drop_message(from, DropReason::Contradiction);
+                return false;
+            }
+            Role::Follower(follower) if follower.leader.is_some() => {
+                self.drop_message(from, DropReason::Contradiction);
+                return false;
+            }
+            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(..) => {
+                let was_follower = matches!(self.role, Role::Follower(_));
+                self.follow(Some(from));
+                self.note_successor(from);
+                if !was_follower {
+                    self.announce_role();
+                }
+                let event = Event::LeaderChanged { leader: Some(from), term: self.hard_state.term };
+                self.effects.events.push(event);
+            }
+        }
+        // The leader is alive, and considers this node a member.
+        (self.failed_leader, self.undecided) = (None, 0);
+        self.removed = None;
+        true
+    }
+
+    /// The last index up to which the log is known to match the leader's log.
+    fn received(&self) -> Index {
+        match &self.role {
+            Role::Follower(follower) => follower.received,
+            Role::PreCandidate(_) | Role::Candidate(..) | Role::Leader(_) => Index(0),
+        }
+    }
+
+    /// Notes that the log matches the leader's log up to `index`. Returns the last index up to
+    /// which this is known.
+    pub(crate) fn note_received(&mut self, index: Index) -> Index {
+        let Role::Follower(follower) = &mut self.role else { return Index(0) };
+        follower.received = follower.received.max(index);
+        follower.received
+    }
+
+    fn truncate_from(&mut self, index: Index) {
+        self.log.truncate_from(index);
+        self.disk.clamp(index.prev());
+        for stretch in &mut self.entries_to_persist {
+            *stretch = stretch.upto(index.prev());
+        }
+        let persist = self.next_persist();
+        persist.truncate_from = Some(persist.truncate_from.map_or(index, |from| from.min(index)));
+        self.effects.events.push(Event::Truncated { from: index });
+        if self.members.truncate_from(index) {
+            self.verified_senders = self.compute_verified_senders();
+            let membership = self.members.active().clone();
+            self.effects.events.push(Event::MembershipChanged { membership });
+        }
+    }
+}
+
+/// The result of comparing an append with the log.
+struct Fresh {
+    /// The entries that the log does not contain yet.
+    entries: Entries,
+    /// With these entries, the log matches the leader's log up to this index.
+    end: Index,
+}
+
+/// Whether the entries follow `prev` without a gap, and their terms neither decrease nor exceed the
+/// leader's term.
+fn is_chain(prev: LogId, entries: &[Entry], term: crate::types::Term) -> bool {
+    let mut last = prev;
+    for entry in entries {
+        if entry.id.index != last.index.next() || entry.id.term < last.term {
+            return false;
+        }
+        last = entry.id;
+    }
+    last.term <= term && last.index.0 < u64::MAX
+}

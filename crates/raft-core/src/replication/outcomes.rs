@@ -1,0 +1,114 @@
+//! The outcomes of requests. A node delivers each committed entry to the state machine, together
+//! with the request that waits for the entry. It refuses the requests that it can no longer serve.
+
+use crate::effects::{Apply, Committed, Refusal};
+use crate::input::{Input, MembershipChange};
+use crate::node::Node;
+use crate::role::{Reader, Role};
+use crate::types::{Index, Token};
+
+impl Node {
+    /// Delivers committed entries to the state machine, each with the request that it answers, up
+    /// to the limit for a turn. Applying a long backlog at once, for example after a restart, would
+    /// delay heartbeats, and the leader would lose its quorum.
+    pub(crate) fn deliver_committed(&mut self) {
+        if self.applying < self.commit && self.may_deliver() {
+            self.deliver_at_most(self.config.apply_bytes_max);
+        }
+    }
+
+    /// Whether the state machine keeps up with the entries that it has received.
+    pub(crate) fn may_deliver(&self) -> bool {
+        let bound = u64::try_from(self.config.apply_bytes_max).unwrap_or(u64::MAX);
+        self.log.bytes_between(self.applied, self.applying) < bound
+    }
+
+    fn deliver_at_most(&mut self, bytes_max: usize) {
+        if self.commit <= self.applying {
+            return;
+        }
+        let upto = self.log.last_within(self.applying, self.commit, bytes_max);
+        while self.applying < upto {
+            let entries = self.log.stretch(self.applying, upto);
+            let last = entries.last().map_or(upto, |entry| entry.id.index);
+            let mut tokens = core::mem::take(&mut self.spare.tokens);
+            if let Role::Leader(leader) = &mut self.role {
+                let is_asked = |(index, _): &mut (Index, Token)| *index <= last;
+                while let Some(asked) = leader.tokens.pop_front_if(is_asked) {
+                    tokens.push(asked);
+                }
+            }
+            self.effects.apply.push(Apply::Entries(Committed { entries, tokens }));
+            self.applying = last;
+        }
+    }
+
+    pub(crate) fn refuse(&mut self, token: Token, refusal: Refusal) {
+        self.effects.refused.push((token, refusal));
+    }
+
+    /// Ends every request that waits for the current leadership, each with its single outcome.
+    /// Another leader may still commit the appended entries, and this node will not know.
+    pub(crate) fn refuse_pending(&mut self) {
+        // Committed entries have a result, so this node delivers them before it refuses the
+        // remaining requests. The backlog is short, because a leader has requests only since it
+        // became leader.
+        if let Role::Leader(leader) = &self.role
+            && leader.tokens.front().is_some_and(|(index, _)| *index <= self.commit)
+        {
+            self.deliver_at_most(usize::MAX);
+        }
+        self.await_successor();
+        let nobody = Refusal::NotLeader { leader: None };
+        match &mut self.role {
+            Role::Leader(leader) => {
+                let tokens = core::mem::take(&mut leader.tokens);
+                let reads = core::mem::take(&mut leader.reads);
+                let change = leader.change.take().map(|change| change.token);
+                for token in tokens.into_iter().map(|(_, token)| token).chain(change) {
+                    self.refuse(token, Refusal::Unknown);
+                }
+                for (_, reader) in reads {
+                    if let Reader::Here(token) = reader {
+                        self.refuse(token, nobody);
+                    }
+                }
+            }
+            Role::Follower(follower) => {
+                let asked = core::mem::take(&mut follower.asked);
+                let reads = core::mem::take(&mut follower.reads);
+                for token in asked.into_iter().flat_map(|asked| asked.tokens).chain(reads) {
+                    self.refuse(token, nobody);
+                }
+            }
+            Role::PreCandidate(_) | Role::Candidate(..) => (),
+        }
+    }
+
+    /// Refuses every request, because the disk has failed.
+    pub(crate) fn refuse_all(&mut self, input: Input) {
+        let not_here = Refusal::NotLeader { leader: None };
+        match input {
+            Input::Propose(proposals) => {
+                for proposal in proposals {
+                    self.refuse(proposal.token, not_here);
+                }
+            }
+            Input::Read(token)
+            | Input::Transfer { token, .. }
+            | Input::ChangeMembership(MembershipChange { token, .. }) => {
+                self.refuse(token, not_here);
+            }
+            Input::Tick
+            | Input::Message(_)
+            | Input::Applied { .. }
+            | Input::PeerDown { .. }
+            | Input::Persisted { .. }
+            | Input::PersistFailed
+            | Input::SnapshotBuilt(_)
+            | Input::SnapshotRead { .. }
+            | Input::SnapshotStaged { .. }
+            | Input::SnapshotFailed { .. } => (),
+        }
+    }
+}
