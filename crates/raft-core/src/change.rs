@@ -57,7 +57,7 @@ const SILENCE_MAX: u32 = 10;
 
 /// The number of election timeouts for which a node believes that it was removed. After that, it
 /// asks again.
-const BELIEVED: u32 = 10;
+const REMOVAL_TRUSTED_TIMEOUTS: u32 = 10;
 
 /// Accepting a request for a change.
 impl Node {
@@ -107,14 +107,14 @@ impl Node {
     /// Takes the next step of a change, if the previous step is committed.
     pub(crate) fn drive_change(&mut self) {
         let Role::Leader(leader) = &self.role else { return };
-        let opened = leader.term_start_index <= self.commit;
+        let has_committed_in_term = leader.term_start_index <= self.commit;
         let settled = self.members.since().index <= self.commit;
-        if !opened || !settled {
+        if !has_committed_in_term || !settled {
             return;
         }
         let active = self.members.active();
         if active.is_joint() {
-            let plain = active.left();
+            let plain = active.leave_joint();
             return self.append_own(Payload::Config(plain.into()));
         }
         self.notify_removed();
@@ -235,7 +235,7 @@ impl Node {
         let mut others = members.clone();
         others.remove(&own);
         let round = leader.round;
-        let gone = leader.peers.become_those(&others, || Peer::new(next, now, round));
+        let gone = leader.peers.set_members(&others, || Peer::new(next, now, round));
         leader.removed_peers.extend(gone);
         leader.removed_peers.retain(|id| !members.contains(id));
         // New members need to know the leader and the incarnations of the other members.
@@ -309,7 +309,9 @@ impl Node {
             || self.members.since() == as_of && !active.contains(self.config.id);
         if active.contains(from) && is_news {
             let is_known = self.removed.is_some();
-            let doubt = self.now.after(self.config.election_timeout.saturating_mul(BELIEVED));
+            let doubt = self
+                .now
+                .after(self.config.election_timeout.saturating_mul(REMOVAL_TRUSTED_TIMEOUTS));
             self.removed = Some((as_of, doubt));
             if !is_known {
                 self.effects.events.push(Event::Removed { by: from, as_of });

@@ -30,7 +30,7 @@ use crate::types::{Instant, LogId, NodeId, Payload, Term};
 /// The number of election timeouts for which a node that is not a voter may campaign, after it had
 /// to refuse a vote because its own log is more complete. The candidate asks again after a timeout
 /// or two, and this node's own campaign begins as late.
-const STANDS_IN: u32 = 4;
+const NON_VOTER_CAMPAIGN_TIMEOUTS: u32 = 4;
 
 /// The number of disk writes for which an election has time: the writes under way, the candidate's
 /// vote, and the votes of the other nodes.
@@ -66,7 +66,7 @@ impl Node {
             let vote_request = self.vote_request(to, false);
             self.send_in(to, asked, Body::PreVote(vote_request));
         }
-        self.campaign_if_encouraged();
+        self.campaign_if_pre_vote_won();
     }
 
     /// Asks for votes, once the term, the node's own vote and the log that the requests describe
@@ -80,7 +80,7 @@ impl Node {
         self.persist_hard_state();
         let vote_seq = self.next_persist().seq;
         let deadline = self.draw_decision_deadline();
-        self.role = Role::Candidate(Campaign { votes: self.own_voice(), deadline }, vote_seq);
+        self.role = Role::Candidate(Campaign { votes: self.own_vote(), deadline }, vote_seq);
         self.announce_role();
         for to in self.other_voters() {
             let vote_request = Body::Vote(self.vote_request(to, handed_over));
@@ -106,7 +106,7 @@ impl Node {
         let later = self.hard_state.term < asked;
         let complete = self.is_up_to_date(request.last);
         let wanted = later
-            && self.is_meant(request.yours)
+            && self.is_meant_for_this_disk(request.yours)
             && !self.hears_other_leader(from)
             && !self.awaits_other_winner(from);
         if wanted && complete {
@@ -136,7 +136,7 @@ impl Node {
             && (self.leader().is_none() || self.config.fast_failover)
             && soon < *deadline
         {
-            self.role.postpone(soon);
+            self.role.set_deadline(soon);
         }
     }
 
@@ -150,9 +150,9 @@ impl Node {
             return;
         }
         let timeout = self.config.election_timeout;
-        self.promotable_until = self.now.after(timeout.saturating_mul(STANDS_IN));
+        self.promotable_until = self.now.after(timeout.saturating_mul(NON_VOTER_CAMPAIGN_TIMEOUTS));
         let deadline = self.draw_campaign_deadline();
-        self.role.postpone(deadline);
+        self.role.set_deadline(deadline);
     }
 
     pub(crate) fn refuse_pre_vote(&mut self, to: NodeId, asked: Term) {
@@ -176,7 +176,7 @@ impl Node {
         let Role::PreCandidate(campaign) = &mut self.role else { return };
         if reply.asked == asked {
             campaign.votes.insert(from, reply.granted);
-            self.campaign_if_encouraged();
+            self.campaign_if_pre_vote_won();
         }
     }
 
@@ -185,12 +185,12 @@ impl Node {
     /// per term, and never a leader without a committed entry.
     pub(crate) fn on_vote(&mut self, from: NodeId, request: &VoteRequest) {
         let asked = self.hard_state.term;
-        let unpledged = self.hard_state.vote.is_none_or(|vote| vote == from);
+        let can_vote = self.hard_state.vote.is_none_or(|vote| vote == from);
         let complete = self.is_up_to_date(request.last);
         // Only a follower without a leader may still have its vote, because a candidate has voted
         // for itself.
         let leaderless = matches!(&self.role, Role::Follower(Follower { leader: None, .. }));
-        if !(unpledged && complete && leaderless && self.is_meant(request.yours)) {
+        if !(can_vote && complete && leaderless && self.is_meant_for_this_disk(request.yours)) {
             self.refuse_vote(from, asked);
             return;
         }
@@ -201,7 +201,7 @@ impl Node {
         }
         // The candidate may soon be leader, so this node gives it time.
         let deadline = self.draw_decision_deadline();
-        self.role.postpone(deadline);
+        self.role.set_deadline(deadline);
         self.send_after_persist(from, Body::VoteReply(VoteReply { granted: true, asked }));
     }
 
@@ -229,7 +229,7 @@ impl Node {
             ("voted_for_other", has_voted),
             ("campaigns", is_own_term && matches!(self.role, Role::PreCandidate(_))),
             ("later_term", is_late),
-            ("other_member", !self.is_meant(request.yours)),
+            ("other_member", !self.is_meant_for_this_disk(request.yours)),
         ];
         reasons.into_iter().find(|(_, applies)| *applies).map(|(name, _)| name)
     }
@@ -253,7 +253,7 @@ impl Node {
         }
     }
 
-    fn campaign_if_encouraged(&mut self) {
+    fn campaign_if_pre_vote_won(&mut self) {
         let Role::PreCandidate(campaign) = &self.role else { return };
         match quorum::tally(self.members.active(), &campaign.votes) {
             Tally::Won => self.campaign(false),
@@ -268,7 +268,7 @@ impl Node {
         self.follow(None);
         if self.leader_is_lost() {
             let deadline = self.draw_campaign_deadline();
-            self.role.postpone(deadline);
+            self.role.set_deadline(deadline);
         }
         self.announce_role();
     }
@@ -344,7 +344,7 @@ impl Node {
             }
             Role::Follower(_) | Role::PreCandidate(_) | Role::Leader(_) => return,
         };
-        self.role.postpone(deadline.after(self.time_for_writes()));
+        self.role.set_deadline(deadline.after(self.time_for_writes()));
     }
 
     fn vote_request(&self, to: NodeId, handed_over: bool) -> VoteRequest {
@@ -354,7 +354,7 @@ impl Node {
     }
 
     fn new_campaign(&mut self) -> Campaign {
-        Campaign { votes: self.own_voice(), deadline: self.draw_campaign_deadline() }
+        Campaign { votes: self.own_vote(), deadline: self.draw_campaign_deadline() }
     }
 
     fn other_voters(&self) -> alloc::vec::Vec<NodeId> {

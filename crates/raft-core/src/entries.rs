@@ -49,13 +49,13 @@ impl Entries {
 
     /// Takes all ranges out of the list and joins them. The entries are copied, unless the list
     /// contains a single range.
-    pub(crate) fn concat(stretches: &mut Vec<Self>) -> Self {
-        if stretches.len() < 2 {
-            return stretches.pop().unwrap_or_default();
+    pub(crate) fn concat(batches: &mut Vec<Self>) -> Self {
+        if batches.len() < 2 {
+            return batches.pop().unwrap_or_default();
         }
-        let mut all = Vec::with_capacity(stretches.iter().map(|stretch| stretch.len()).sum());
-        for stretch in stretches.drain(..) {
-            all.extend_from_slice(&stretch);
+        let mut all = Vec::with_capacity(batches.iter().map(|batch| batch.len()).sum());
+        for batch in batches.drain(..) {
+            all.extend_from_slice(&batch);
         }
         all.into()
     }

@@ -46,10 +46,10 @@ impl Node {
         // would end the campaign. A single refusal does not end it, so the first of two remaining
         // voters need not wait.
         if self.members.active().voters.len() <= 3 && self.turn(leader) == 0 {
-            let delay = deadline.since(self.now).checked_div(HURRY).unwrap_or_default();
+            let delay = deadline.since(self.now).checked_div(NO_WAIT_DIVISOR).unwrap_or_default();
             deadline = self.now.after(delay);
         }
-        self.role.postpone(deadline);
+        self.role.set_deadline(deadline);
         let term = self.hard_state.term;
         self.effects.events.push(Event::LeaderLost { leader, term });
         self.effects.events.push(Event::LeaderChanged { leader: None, term });
@@ -113,7 +113,7 @@ impl Node {
     /// begins.
     pub(crate) fn in_turn(&mut self, from: Instant, lost: NodeId) -> Instant {
         let (turn, stagger) = (self.turn(lost), self.stagger());
-        let jitter = micros(stagger.checked_div(JITTER).unwrap_or_default());
+        let jitter = micros(stagger.checked_div(JITTER_PARTS).unwrap_or_default());
         let late = self.rng.up_to(jitter);
         Instant(from.after(stagger.saturating_mul(turn)).0.saturating_add(late))
     }
@@ -136,14 +136,14 @@ const STAGGERS_MAX: u32 = 2;
 const LATENCY_PARTS: u32 = 4;
 
 /// The maximum random delay is a turn divided by this number.
-const JITTER: u32 = 4;
+const JITTER_PARTS: u32 = 4;
 
 /// After a timeout, a voter lets one to two of so many parts of the timeout's range pass in its turn.
 const MARGIN_PARTS: u32 = 32;
 
 /// A node that need not wait divides its delay by this number, which leaves nothing with usual
 /// settings. With the very long turns of an exploration, other events can still come first.
-const HURRY: u32 = 10_000;
+const NO_WAIT_DIVISOR: u32 = 10_000;
 
 fn micros(duration: Duration) -> u64 {
     u64::try_from(duration.as_micros()).unwrap_or(u64::MAX)

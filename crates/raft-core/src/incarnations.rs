@@ -337,7 +337,7 @@ impl Node {
     /// Deletes the incarnations of members that are in no configuration any more, because they can
     /// never return with the same membership entry. Reports about configurations that have not
     /// arrived here yet stay.
-    pub(crate) fn forget_the_gone(&mut self) {
+    pub(crate) fn forget_removed_members(&mut self) {
         let (members, last) = (&self.members, self.log.last());
         let held =
             |member: &MemberId| members.all().any(|it| it.member_id(member.node) == Some(*member));
@@ -389,7 +389,7 @@ impl Node {
     /// as far as the candidate knows. A new member must not answer for an earlier member with the
     /// same id, which may have made other promises. But this node may have been added with a later
     /// membership entry without having heard of it.
-    pub(crate) fn is_meant(&self, since: LogId) -> bool {
+    pub(crate) fn is_meant_for_this_disk(&self, since: LogId) -> bool {
         match self.hard_state.peers.get(&MemberId { node: self.config.id, since }) {
             Some(holder) => *holder == self.config.incarnation,
             None if since == LogId::ZERO => self.is_bootstrap_member,
@@ -398,7 +398,7 @@ impl Node {
     }
 
     /// This node's own vote, if it counts in the active configuration.
-    pub(crate) fn own_voice(&self) -> BTreeMap<NodeId, bool> {
+    pub(crate) fn own_vote(&self) -> BTreeMap<NodeId, bool> {
         let counts = self.is_member_in(self.members.active());
         counts.then_some((self.config.id, true)).into_iter().collect()
     }
@@ -431,7 +431,7 @@ pub(crate) fn is_bootstrap_member(disk: &Restored, own: &Config) -> bool {
 /// Whether a message comes from the disk of an initial member. No other disk had this membership
 /// before. But after the initial member has left, an empty disk may wait under the same id to be
 /// added again, and may answer a node that does not know yet that the initial member has left. Such
-/// a disk grants no vote (see [`Node::is_meant`]) and does not lead, and its answers to heartbeats
+/// a disk grants no vote (see [`Node::is_meant_for_this_disk`]) and does not lead, and its answers to heartbeats
 /// say that it is not an initial member.
 fn is_from_bootstrap_member(member: MemberId, message: &Message) -> bool {
     match &message.body {

@@ -28,7 +28,7 @@ use crate::types::{Entry, Index, LogId, Term};
 /// The log after `base`.
 ///
 /// Invariants: indexes are contiguous from `base.index + 1`; terms never decrease; `marks` has a
-/// mark for each entry in `stretches`; and no stretch is empty.
+/// mark for each entry in `batches`; and no batch is empty.
 #[derive(Clone, Debug)]
 pub(crate) struct Log {
     base: LogId,
@@ -38,7 +38,7 @@ pub(crate) struct Log {
     base_bytes: u64,
     marks: VecDeque<Mark>,
     /// The entries, in the batches in which they were appended.
-    stretches: VecDeque<Batch>,
+    batches: VecDeque<Batch>,
 }
 
 /// Entries that were appended together.
@@ -62,8 +62,8 @@ struct Mark {
 impl Log {
     /// An empty log after `base`.
     pub(crate) fn new(base: LogId) -> Self {
-        let (marks, stretches) = (VecDeque::new(), VecDeque::new());
-        Self { base, last: base, base_bytes: 0, marks, stretches }
+        let (marks, batches) = (VecDeque::new(), VecDeque::new());
+        Self { base, last: base, base_bytes: 0, marks, batches }
     }
 
     /// The entry just before the first entry in memory.
@@ -96,8 +96,8 @@ impl Log {
 
     /// The entry at `index`, if it is in memory.
     pub(crate) fn get(&self, index: Index) -> Option<&Entry> {
-        let stretch = self.stretches.get(self.stretch_of(index)?)?;
-        stretch.entries.get(stretch.place(index))
+        let batch = self.batches.get(self.batch_of(index)?)?;
+        batch.entries.get(batch.place(index))
     }
 
     /// The entries from `from` on, up to both limits, but at least a single entry if there is any.
@@ -119,7 +119,7 @@ impl Log {
         }
         let more = u64::try_from(low.saturating_sub(start)).unwrap_or(0);
         let last = Index(from.0.saturating_add(more)).prev();
-        let first = self.stretch(from.prev(), last);
+        let first = self.first_batch_between(from.prev(), last);
         match first.last() {
             Some(entry) if entry.id.index < last => {
                 let rest = self.batches_between(entry.id.index, last);
@@ -132,11 +132,11 @@ impl Log {
     /// The entries in memory with an index in `(after, upto]`.
     pub(crate) fn between(&self, after: Index, upto: Index) -> impl Iterator<Item = &Entry> {
         let first = after.max(self.base.index).next();
-        let start = self.stretch_of(first).unwrap_or(self.stretches.len());
+        let start = self.batch_of(first).unwrap_or(self.batches.len());
         let wanted = move |entry: &&Entry| first <= entry.id.index;
-        self.stretches
+        self.batches
             .range(start..)
-            .flat_map(|stretch| stretch.entries.iter())
+            .flat_map(|batch| batch.entries.iter())
             .skip_while(move |entry| !wanted(entry))
             .take_while(move |entry| entry.id.index <= upto)
     }
@@ -149,25 +149,25 @@ impl Log {
         upto: Index,
     ) -> impl Iterator<Item = Entries> {
         core::iter::from_fn(move || {
-            let stretch = self.stretch(after, upto);
-            after = stretch.last()?.id.index;
-            Some(stretch)
+            let batch = self.first_batch_between(after, upto);
+            after = batch.last()?.id.index;
+            Some(batch)
         })
     }
 
     /// The first batch of the entries in memory with an index in `(after, upto]`.
-    pub(crate) fn stretch(&self, after: Index, upto: Index) -> Entries {
+    pub(crate) fn first_batch_between(&self, after: Index, upto: Index) -> Entries {
         let first = after.max(self.base.index).next();
-        let place = if first <= upto { self.stretch_of(first) } else { None };
-        let Some(stretch) = place.and_then(|place| self.stretches.get(place)) else {
+        let place = if first <= upto { self.batch_of(first) } else { None };
+        let Some(batch) = place.and_then(|place| self.batches.get(place)) else {
             return Entries::default();
         };
-        let part = stretch.place(first)..stretch.place(upto.next());
+        let part = batch.place(first)..batch.place(upto.next());
         // Fast path: the whole batch.
-        if part.start == 0 && stretch.entries.count() <= part.end {
-            stretch.entries.clone()
+        if part.start == 0 && batch.entries.count() <= part.end {
+            batch.entries.clone()
         } else {
-            stretch.entries.part(part)
+            batch.entries.part(part)
         }
     }
 
@@ -256,7 +256,7 @@ impl Log {
         }
         self.last = last;
         if first <= last.index {
-            self.stretches.push_back(Batch { first, entries });
+            self.batches.push_back(Batch { first, entries });
         }
     }
 
@@ -270,9 +270,9 @@ impl Log {
         if let Some(position) = self.position(index) {
             self.last = self.id_at(index.prev()).expect("held, or the base");
             self.marks.truncate(position);
-            while self.stretches.pop_back_if(|stretch| index <= stretch.first).is_some() {}
-            if let Some(stretch) = self.stretches.back_mut() {
-                stretch.entries = stretch.entries.part(0..stretch.place(index));
+            while self.batches.pop_back_if(|batch| index <= batch.first).is_some() {}
+            if let Some(batch) = self.batches.back_mut() {
+                batch.entries = batch.entries.part(0..batch.place(index));
             }
         }
     }
@@ -288,20 +288,20 @@ impl Log {
         // The batches are counted and not read, because old entries have left the processor's
         // cache.
         let mut gone = position.saturating_add(1);
-        let is_gone = |stretch: &mut Batch, gone: usize| stretch.entries.count() <= gone;
-        while let Some(stretch) = self.stretches.pop_front_if(|it| is_gone(it, gone)) {
-            gone = gone.saturating_sub(stretch.entries.count());
+        let is_gone = |batch: &mut Batch, gone: usize| batch.entries.count() <= gone;
+        while let Some(batch) = self.batches.pop_front_if(|it| is_gone(it, gone)) {
+            gone = gone.saturating_sub(batch.entries.count());
         }
-        if let Some(stretch) = self.stretches.front_mut() {
-            stretch.entries = stretch.entries.part(gone..usize::MAX);
-            stretch.first = base.index.next();
+        if let Some(batch) = self.batches.front_mut() {
+            batch.entries = batch.entries.part(gone..usize::MAX);
+            batch.first = base.index.next();
         }
     }
 
     /// Removes all entries. The log now begins after `base`.
     pub(crate) fn reset(&mut self, base: LogId) {
         self.marks.clear();
-        self.stretches.clear();
+        self.batches.clear();
         self.base = base;
         self.last = base;
     }
@@ -322,17 +322,17 @@ impl Log {
     }
 
     /// The position of the batch with the entry at `index`, if the entry is in memory.
-    fn stretch_of(&self, index: Index) -> Option<usize> {
+    fn batch_of(&self, index: Index) -> Option<usize> {
         let before = self.position(index)?;
         // No batch is empty. So from either end of the log, there are at most as many batches as
         // entries before the wanted entry. Usually this determines the batch without a search,
         // because the entry is close to the end.
         let behind = self.marks.len().saturating_sub(before);
-        let mut low = self.stretches.len().saturating_sub(behind);
-        let mut high = self.stretches.len().min(before.saturating_add(1));
+        let mut low = self.batches.len().saturating_sub(behind);
+        let mut high = self.batches.len().min(before.saturating_add(1));
         while low.saturating_add(1) < high {
             let middle = low.midpoint(high);
-            if self.stretches.get(middle).is_some_and(|stretch| stretch.first <= index) {
+            if self.batches.get(middle).is_some_and(|batch| batch.first <= index) {
                 low = middle;
             } else {
                 high = middle;

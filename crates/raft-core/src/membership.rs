@@ -157,7 +157,7 @@ impl Membership {
 
     /// The configuration that follows this joint configuration. It has no old voters, except those
     /// that stay as learners.
-    pub(crate) fn left(&self) -> Self {
+    pub(crate) fn leave_joint(&self) -> Self {
         let mut plain = self.clone();
         plain.outgoing.clear();
         let members = plain.members();

@@ -46,7 +46,7 @@ pub(crate) const TERM_MAX: Term = Term(1 << 62);
 const TERMS_AHEAD_MAX: u64 = 1 << 32;
 
 /// The maximum number of restored entries that share a piece of memory.
-const RESTORED_STRETCH: usize = 1024;
+const RESTORED_BATCH_MAX: usize = 1024;
 
 /// The consensus state of a member. Only [`Node::step`] changes it. The node collects the resulting
 /// work until [`Node::take_effects`].
@@ -139,7 +139,7 @@ impl Node {
         // Each batch of entries has memory of its own, which can be freed separately.
         let mut entries = restored.entries.into_iter().peekable();
         while entries.peek().is_some() {
-            log.append(entries.by_ref().take(RESTORED_STRETCH).collect());
+            log.append(entries.by_ref().take(RESTORED_BATCH_MAX).collect());
         }
         if covered.unwrap_or_default().index < restored.base.index
             || covered.is_some_and(|covered| !log.contains(covered))
@@ -312,7 +312,7 @@ impl Node {
                     // It could not lead before its vote is durable. Let the others try.
                     self.give_up_leader();
                     let later = self.draw_deadline();
-                    self.role.postpone(later);
+                    self.role.set_deadline(later);
                 } else if self.is_promotable() {
                     self.start_pre_vote();
                 } else {
@@ -578,7 +578,7 @@ impl Node {
     }
 
     fn is_only_voter(&self) -> bool {
-        let alone = crate::quorum::tally(self.members.active(), &self.own_voice());
+        let alone = crate::quorum::tally(self.members.active(), &self.own_vote());
         self.is_promotable() && alone == crate::quorum::Tally::Won
     }
 

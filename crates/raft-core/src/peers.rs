@@ -38,7 +38,7 @@ impl Peers {
 
     /// Keeps the peers in `ids`, adds the missing peers, and removes all other peers. Returns the
     /// ids of the removed peers.
-    pub(crate) fn become_those(
+    pub(crate) fn set_members(
         &mut self,
         ids: &BTreeSet<NodeId>,
         fresh: impl Fn() -> Peer,

@@ -77,10 +77,10 @@ mod tests {
     use proptest::prelude::*;
 
     /// Whether these nodes contain a majority of each half.
-    fn is_quorum(membership: &Membership, truncate_conflict: &BTreeSet<NodeId>) -> bool {
+    fn is_quorum(membership: &Membership, nodes: &BTreeSet<NodeId>) -> bool {
         [&membership.voters, &membership.outgoing].into_iter().all(|half| {
             half.is_empty() && !membership.voters.is_empty()
-                || 2 * half.intersection(truncate_conflict).count() > half.len()
+                || 2 * half.intersection(nodes).count() > half.len()
         })
     }
 

@@ -117,7 +117,7 @@ impl Node {
         let last = self.log.last().index;
         let Role::Leader(leader) = &self.role else { return false };
         let Some(peer) = leader.peers.get(to) else { return false };
-        let (next, looking) = match &peer.progress {
+        let (next, is_probe) = match &peer.progress {
             Progress::Probe { next, waiting: None } => (*next, true),
             Progress::Replicate { next, inflight } => {
                 if last < *next || self.config.inflight_messages_max <= inflight.len() {
@@ -143,12 +143,12 @@ impl Node {
         // A peer that learns of new members needs their incarnations to recognise them. This
         // includes a new member that learns of itself.
         let sends_incarnations =
-            looking || entries.iter().any(|it| matches!(it.payload, Payload::Config(_)));
+            is_probe || entries.iter().any(|it| matches!(it.payload, Payload::Config(_)));
         let met = if sends_incarnations { self.known_incarnations() } else { BTreeMap::new() };
         let sent = entries.last().map_or(prev.index, |entry| entry.id.index);
         self.note_sent(to, prev.index, sent);
         self.send(to, Body::Append(Append { prev, entries, commit: self.commit, met }));
-        !looking && sent < last
+        !is_probe && sent < last
     }
 
     fn note_sent(&mut self, to: NodeId, prev: Index, last: Index) {

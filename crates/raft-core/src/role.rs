@@ -121,11 +121,11 @@ impl Follower {
 
 impl Role {
     /// Changes the time of the next campaign.
-    pub(crate) fn postpone(&mut self, until: Instant) {
+    pub(crate) fn set_deadline(&mut self, deadline: Instant) {
         match self {
-            Role::Follower(follower) => follower.deadline = until,
+            Role::Follower(follower) => follower.deadline = deadline,
             Role::PreCandidate(campaign) | Role::Candidate(campaign, _) => {
-                campaign.deadline = until;
+                campaign.deadline = deadline;
             }
             Role::Leader(_) => (),
         }

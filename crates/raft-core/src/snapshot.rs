@@ -45,7 +45,7 @@ impl Node {
         let first_kept = trailing.min(self.first_pinned(&meta));
         let first_kept = first_kept.max(self.log.base().index.next());
         self.members.compact(meta.last.index);
-        self.forget_the_gone();
+        self.forget_removed_members();
         self.log.compact(first_kept);
         self.drop_stale_transfers();
         self.snapshot = Some(meta.clone());
@@ -342,8 +342,8 @@ impl Node {
     /// caller has checked that the snapshot ends after it.
     fn install(&mut self, meta: &SnapshotMeta) {
         // Entries that the snapshot covers need not be written any more.
-        for stretch in &mut self.entries_to_persist {
-            *stretch = stretch.after(meta.last.index);
+        for batch in &mut self.entries_to_persist {
+            *batch = batch.after(meta.last.index);
         }
         let persist = self.next_persist();
         persist.truncate_from = persist.truncate_from.filter(|&from| meta.last.index < from);

@@ -33,8 +33,8 @@
     - explore --terms 2 --entries 0 --hints 0 --timeouts 2 --crashes 1
   places:
     - file: crates/raft-core/src/election.rs
-      find: let unpledged = self.hard_state.vote.is_none_or(|vote| vote == from);
-      replace: let unpledged = true;
+      find: let can_vote = self.hard_state.vote.is_none_or(|vote| vote == from);
+      replace: let can_vote = true;
 
 - name: a node votes for any log
   found_by:
@@ -154,7 +154,7 @@
     - file: crates/raft-core/src/election.rs
       find: |
         let deadline = self.draw_decision_deadline();
-        self.role.postpone(deadline);
+        self.role.set_deadline(deadline);
       replace: ''
 
 - name: all election timeouts are equal
@@ -185,7 +185,7 @@
       find: let none = Index(0);
       replace: |
         let deadline = self.draw_deadline();
-        self.role.postpone(deadline);
+        self.role.set_deadline(deadline);
         let none = Index(0);
 
 - name: the term of a heartbeat is ignored

@@ -43,8 +43,8 @@
         }
       replace: ''
     - file: crates/raft-core/src/change.rs
-      find: let opened = leader.term_start_index <= self.commit;
-      replace: let opened = true;
+      find: let has_committed_in_term = leader.term_start_index <= self.commit;
+      replace: let has_committed_in_term = true;
 
 - name: a joint configuration is left before it is committed
   found_by:

@@ -81,9 +81,9 @@ fn acts() -> impl Strategy<Value = Vec<Act>> {
 
 fn perform(log: &mut Log, naive: &mut Naive, act: &Act) {
     match act {
-        Act::Append(stretch) => {
+        Act::Append(batch) => {
             let held = naive.entries.len();
-            for (step, len) in stretch {
+            for (step, len) in batch {
                 let id = LogId::new(Term(naive.last().term.0 + step), naive.last().index.next());
                 let payload = Payload::Data(Bytes::from(alloc::vec![b'x'; *len]));
                 naive.entries.push(Entry { id, payload });
@@ -138,8 +138,8 @@ fn compare(log: &Log, naive: &Naive) -> Result<(), TestCaseError> {
         for upto in places.clone().map(Index) {
             let between: Vec<Entry> = log.between(index, upto).cloned().collect();
             prop_assert_eq!(&between, &naive.between(index, upto));
-            let mut stretches = log.batches_between(index, upto).collect();
-            prop_assert_eq!(&*Entries::concat(&mut stretches), &*between);
+            let mut batches = log.batches_between(index, upto).collect();
+            prop_assert_eq!(&*Entries::concat(&mut batches), &*between);
             prop_assert_eq!(log.bytes_between(index, upto), naive.bytes_between(index, upto));
         }
         // The core uses these functions only for entries in memory, because snapshots end there.
@@ -173,7 +173,7 @@ proptest! {
 }
 
 #[test]
-fn a_stretch_is_never_empty_where_there_is_an_entry() {
+fn a_slice_is_never_empty_where_there_is_an_entry() {
     let mut log = Log::new(LogId::ZERO);
     let id = LogId::new(Term(1), Index(1));
     log.append(Vec::from([Entry { id, payload: Payload::Noop }]).into());

@@ -7,7 +7,7 @@ use super::*;
 use crate::types::{Index, LogId, Term};
 
 /// Entries whose data share a piece of memory, and the place of that memory.
-fn came(lens: &[usize]) -> (Vec<Entry>, core::ops::Range<*const u8>) {
+fn entries_in_one_frame(lens: &[usize]) -> (Vec<Entry>, core::ops::Range<*const u8>) {
     let bytes = lens.iter().sum();
     let mut frame: Bytes = (0..bytes).map(|at| at.to_le_bytes()[0]).collect();
     let place = frame.as_ptr_range();
@@ -56,7 +56,7 @@ fn large_value_gets_its_own_block() {
 #[test]
 fn packed_commands_release_their_frame() {
     for lens in [vec![300; 100], vec![3000; 20], vec![100, 60_000]] {
-        let (mut entries, frame) = came(&lens);
+        let (mut entries, frame) = entries_in_one_frame(&lens);
         entries.push(Entry { id: LogId::ZERO, payload: Payload::Noop });
         let before = entries.clone();
         BytesArena::default().take_out(&mut entries);
@@ -73,7 +73,7 @@ fn commands_of_separate_messages_share_a_block() {
     let mut packer = BytesArena::default();
     let mut ends = Vec::new();
     for _ in 0..20 {
-        let (mut entries, _frame) = came(&[300]);
+        let (mut entries, _frame) = entries_in_one_frame(&[300]);
         packer.take_out(&mut entries);
         ends.extend(places(&entries));
     }

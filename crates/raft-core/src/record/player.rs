@@ -162,12 +162,12 @@ impl Player {
                 NextFrame::Frame { kind, body, len } => {
                     self.play(kind, body, watch)?;
                     self.frames = self.frames.wrapping_add(1);
-                    self.offset = self.offset.saturating_add(long(len));
+                    self.offset = self.offset.saturating_add(to_u64(len));
                     rest = rest.get(len..).unwrap_or_default();
                 }
                 NextFrame::Part => break,
                 NextFrame::Bad { len } => {
-                    let mut bad = Bad { claimed: len.map(long), bytes: 0, used: 0 };
+                    let mut bad = Bad { claimed: len.map(to_u64), bytes: 0, used: 0 };
                     bad.add(rest);
                     self.bad = Some(bad);
                     return Ok(());
@@ -183,7 +183,7 @@ impl Player {
     /// Ends the replay. An incomplete frame at the end is ignored.
     pub fn finish(self) -> Result<Summary, ReplayError> {
         let torn_bytes = match &self.bad {
-            None => long(self.pending.len()),
+            None => to_u64(self.pending.len()),
             Some(bad) if bad.is_tail() => bad.bytes,
             Some(_) => return Err(self.damaged()),
         };
@@ -298,9 +298,9 @@ impl Player {
 impl Bad {
     fn add(&mut self, bytes: &[u8]) {
         if let Some(last) = bytes.iter().rposition(|byte| *byte != 0) {
-            self.used = self.bytes.saturating_add(long(last)).saturating_add(1);
+            self.used = self.bytes.saturating_add(to_u64(last)).saturating_add(1);
         }
-        self.bytes = self.bytes.saturating_add(long(bytes.len()));
+        self.bytes = self.bytes.saturating_add(to_u64(bytes.len()));
     }
 
     /// Whether a crash can have left these bytes: at most a single incomplete frame, for which the
@@ -317,7 +317,7 @@ pub fn replay(recording: &[u8], mut watch: impl FnMut(Moment<'_>)) -> Result<Sum
     player.finish()
 }
 
-fn long(len: usize) -> u64 {
+fn to_u64(len: usize) -> u64 {
     u64::try_from(len).unwrap_or(u64::MAX)
 }
 

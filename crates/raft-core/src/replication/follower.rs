@@ -185,8 +185,8 @@ impl Node {
     fn truncate_from(&mut self, index: Index) {
         self.log.truncate_from(index);
         self.disk.clamp(index.prev());
-        for stretch in &mut self.entries_to_persist {
-            *stretch = stretch.upto(index.prev());
+        for batch in &mut self.entries_to_persist {
+            *batch = batch.upto(index.prev());
         }
         let persist = self.next_persist();
         persist.truncate_from = Some(persist.truncate_from.map_or(index, |from| from.min(index)));

@@ -29,7 +29,7 @@ impl Node {
         }
         let upto = self.log.last_within(self.applying, self.commit, bytes_max);
         while self.applying < upto {
-            let entries = self.log.stretch(self.applying, upto);
+            let entries = self.log.first_batch_between(self.applying, upto);
             let last = entries.last().map_or(upto, |entry| entry.id.index);
             let mut tokens = core::mem::take(&mut self.spare.tokens);
             if let Role::Leader(leader) = &mut self.role {
