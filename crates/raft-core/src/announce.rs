@@ -41,7 +41,7 @@ impl CommitAnnouncer {
         self.unannounced(node).next().is_some()
     }
 
-    /// Returns the announcements for those of these peers that are `wanted`.
+    /// Returns the announcements for the `wanted` peers that lack the commit index.
     pub fn announce(&mut self, node: &Node, wanted: impl Fn(NodeId) -> bool) -> Vec<Message> {
         let due = self.unannounced(node).filter(|&(to, ..)| wanted(to));
         let messages: Vec<Message> = due
@@ -70,7 +70,7 @@ impl CommitAnnouncer {
 }
 
 impl Node {
-    /// Takes the word of a node in `term` that the log is committed up to `index`.
+    /// Advances the commit index, because a node in `term` reports that `index` is committed.
     ///
     /// The leaders of that term and of all later terms have these entries (leader completeness, §5.4.3). A log that
     /// ends with an entry of such a leader is a part of this leader's log (log matching, §5.3). Any other log may

@@ -64,7 +64,8 @@ impl Node {
     pub(crate) fn on_change_membership(&mut self, change: MembershipChange) {
         let MembershipChange { token, target, from, force } = change;
         if let Err(refusal) = self.may_change(&target, from.as_ref()) {
-            return self.refuse(token, refusal);
+            self.refuse(token, refusal);
+            return;
         }
         let rounds = BTreeMap::new();
         let Role::Leader(leader) = &mut self.role else { return };
@@ -115,11 +116,12 @@ impl Node {
         let active = self.members.active();
         if active.is_joint() {
             let plain = active.leave_joint();
-            return self.append_own(Payload::Config(plain.into()));
+            self.append_own(Payload::Config(plain.into()));
+            return;
         }
         self.notify_removed();
-        let (term, index) = (self.hard_state.term, self.log.last().index.next());
-        self.advance_change(LogId { term, index });
+        let next_entry = LogId { term: self.hard_state.term, index: self.log.last().index.next() };
+        self.advance_change(next_entry);
         self.step_down_if_no_voter();
     }
 
@@ -129,7 +131,8 @@ impl Node {
         let active = self.members.active();
         let next = active.replaced_by(&change.target, entry);
         if next.has_roles_of(active) && next.has_members_of(active) {
-            return self.effects.done.push(change.token);
+            self.effects.done.push(change.token);
+            return;
         }
         let staged = active.with_newcomers(&change.target, entry);
         // New members, and members with a new address, must be reachable before they vote.
@@ -185,7 +188,8 @@ impl Node {
         waits: bool,
         rounds: &mut BTreeMap<NodeId, Round>,
     ) -> Result<bool, MembershipRefusal> {
-        let (now, last) = (self.now, self.log.last().index);
+        let now = self.now;
+        let last = self.log.last().index;
         let Role::Leader(leader) = &self.role else { return Ok(false) };
         let Some(peer) = leader.peers.get(id) else { return Ok(id == self.config.id) };
         let timeout = self.config.election_timeout;
@@ -218,7 +222,7 @@ impl Node {
     fn hears_majority_of(&self, target: &Membership) -> bool {
         let Role::Leader(leader) = &self.role else { return false };
         let alive = |id| {
-            // A new leader has not heard from any node yet, however short the silence is.
+            // A peer that has not answered this leader yet is not alive, even if the term is new.
             let timeout = self.config.election_timeout;
             let peer = leader.peers.get(id);
             id == self.config.id || peer.is_some_and(|peer| peer.is_alive(self.now, timeout))
@@ -230,10 +234,11 @@ impl Node {
     /// and counts majorities by it.
     pub(crate) fn on_new_members(&mut self) {
         let members = self.members.active().members();
-        let (own, next, now) = (self.config.id, self.log.last().index, self.now);
+        let next = self.log.last().index;
+        let now = self.now;
         let Role::Leader(leader) = &mut self.role else { return };
         let mut others = members.clone();
-        others.remove(&own);
+        others.remove(&self.config.id);
         let round = leader.round;
         let gone = leader.peers.set_members(&others, || Peer::new(next, now, round));
         leader.removed_peers.extend(gone);
@@ -269,8 +274,8 @@ impl Node {
             return;
         }
         if !self.members.active().contains(self.config.id) {
-            let (by, as_of) = (self.config.id, self.members.since());
-            self.effects.events.push(Event::Removed { by, as_of });
+            let as_of = self.members.since();
+            self.effects.events.push(Event::Removed { by: self.config.id, as_of });
         }
         if !self.hand_over() {
             self.become_follower(self.hard_state.term, None);
@@ -309,10 +314,10 @@ impl Node {
             || self.members.since() == as_of && !active.contains(self.config.id);
         if active.contains(from) && is_news {
             let is_known = self.removed.is_some();
-            let doubt = self
+            let quiet_until = self
                 .now
                 .after(self.config.election_timeout.saturating_mul(REMOVAL_TRUSTED_TIMEOUTS));
-            self.removed = Some((as_of, doubt));
+            self.removed = Some((as_of, quiet_until));
             if !is_known {
                 self.effects.events.push(Event::Removed { by: from, as_of });
             }

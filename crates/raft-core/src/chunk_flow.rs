@@ -15,7 +15,7 @@ use core::time::Duration;
 use crate::config::Config;
 use crate::types::Instant;
 
-/// After a loss, the window grows by only one part in this many of the confirmed bytes. The peer may
+/// After a loss, the window grows only by the confirmed bytes divided by this number. The peer may
 /// have less memory than the leader, or an older program that takes a single chunk at a time.
 const CAUTIOUS_PART: u64 = 8;
 
@@ -111,7 +111,7 @@ impl ChunkFlow {
             let bytes = end.saturating_sub(self.confirmed);
             self.confirmed = end;
             let took = now.since(departure.at);
-            // A longer time may include an outage, and must not delay the next question as long.
+            // The latency is capped: an outage during this chunk must not delay the next question.
             self.latency = took.min(config.election_timeout);
             self.window = if config.election_timeout < took {
                 self.window.saturating_sub(bytes)

@@ -5,7 +5,7 @@ use core::fmt::{self, Display, Formatter};
 
 use crate::effects::{Apply, Event, Persist, Refusal, SnapshotCommand};
 use crate::input::Input;
-use crate::message::{Append, AppendReply, Body, Message};
+use crate::message::{Append, AppendReply, Body, HeartbeatReply, Message};
 use crate::types::{Entry, HardState, Payload};
 
 /// The maximum number of bytes of a command in the text.
@@ -44,7 +44,7 @@ impl Display for Body {
                 write!(f, "Heartbeat round={} commit={}", beat.round, beat.commit)
             }
             Self::HeartbeatReply(reply) => {
-                let (round, received, matched) = (reply.round, reply.received, reply.matched);
+                let HeartbeatReply { round, received, matched, .. } = reply;
                 let slow = if reply.slow { " slow" } else { "" };
                 write!(
                     f,
@@ -52,7 +52,9 @@ impl Display for Body {
                 )
             }
             Self::SnapshotChunk(chunk) => {
-                let (last, from, len) = (chunk.meta.last, chunk.offset, chunk.data.len());
+                let last = chunk.meta.last;
+                let from = chunk.offset;
+                let len = chunk.data.len();
                 let end = u64::try_from(len).map_or(u64::MAX, |len| from.saturating_add(len));
                 write!(f, "SnapshotChunk {last} bytes {from}..{end}")
             }
@@ -128,8 +130,11 @@ impl Persist {
     fn is_bare(&self) -> bool {
         let Self { seq: _, install, compact, truncate_from, hard_state, entries, then_send: _ } =
             self;
-        (install, compact, truncate_from, hard_state, entries.len())
-            == (&None, &None, &None, &None, 0)
+        install.is_none()
+            && compact.is_none()
+            && truncate_from.is_none()
+            && hard_state.is_none()
+            && entries.is_empty()
     }
 }
 
@@ -236,8 +241,8 @@ impl Display for Input {
             Self::PersistFailed => f.write_str("the disk failed"),
             Self::SnapshotBuilt(meta) => write!(f, "built snapshot {}", meta.last),
             Self::SnapshotRead { to, meta, offset, data, checksum: _ } => {
-                let (last, len) = (meta.last, data.len());
-                write!(f, "have read {len} bytes of snapshot {last} at {offset} for {to}")
+                let len = data.len();
+                write!(f, "have read {len} bytes of snapshot {} at {offset} for {to}", meta.last)
             }
             Self::SnapshotStaged { meta, next_offset, complete } => {
                 let complete = if *complete { ", complete" } else { "" };

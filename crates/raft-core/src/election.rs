@@ -28,8 +28,8 @@ use crate::role::{Campaign, Follower, Leader, Role};
 use crate::types::{Instant, LogId, NodeId, Payload, Term};
 
 /// The number of election timeouts for which a node that is not a voter may campaign, after it had
-/// to refuse a vote because its own log is more complete. The candidate asks again after a timeout
-/// or two, and this node's own campaign begins as late.
+/// to refuse a vote because its own log is more complete. The refused candidate asks again after
+/// one or two timeouts, and this node's own campaign may take as long to begin.
 const NON_VOTER_CAMPAIGN_TIMEOUTS: u32 = 4;
 
 /// The number of disk writes for which an election has time: the writes under way, the candidate's
@@ -41,7 +41,8 @@ pub(crate) const SYNCS: u32 = 3;
 const DOUBLED_MAX: u32 = 4;
 
 /// The maximum additional time for a first election, in election timeouts. A single stall of the disk must
-/// not delay elections for long. But every sync may be that slow, so the limit doubles like the time.
+/// not delay elections for long. But every sync may be that slow, so this limit also doubles after
+/// each election that no node has won.
 const SLACK_MAX: u32 = 20;
 
 impl Node {
@@ -234,8 +235,8 @@ impl Node {
         reasons.into_iter().find(|(_, applies)| *applies).map(|(name, _)| name)
     }
 
-    /// Whether a log that ends with `last` is as complete as this node's log (§5.4.1), and as
-    /// complete as this node's log should be.
+    /// Whether a log that ends with `last` is as complete as this node's log (§5.4.1), and also
+    /// reaches the entries that this node has acknowledged and then lost.
     fn is_up_to_date(&self, last: LogId) -> bool {
         self.log.last() <= last && self.lost_commit <= last.index
     }
@@ -304,7 +305,8 @@ impl Node {
             removed_peers: BTreeSet::new(),
             transfer: None,
         });
-        (self.failed_leader, self.undecided) = (None, 0);
+        self.failed_leader = None;
+        self.undecided = 0;
         self.note_successor(self.config.id);
         self.announce_role();
         let event =

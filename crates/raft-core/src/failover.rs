@@ -93,12 +93,14 @@ impl Node {
         }
     }
 
-    /// The time that the votes of a failover may need for their way. The pre-votes have made the same
-    /// round trip since the leader's process was found gone. A candidate that gave up earlier would
-    /// discard votes that are on their way from distant nodes.
+    /// The time that a candidate allows for the round trip of its vote requests in a failover. The
+    /// pre-votes have made the same round trip since the leader's process was found gone. A
+    /// candidate that gave up earlier would discard votes that are on their way from distant nodes.
     pub(crate) fn time_for_distant_votes(&self) -> Duration {
-        let lost = self.failed_leader.filter(|_| self.leader_is_lost());
-        lost.map_or(Duration::ZERO, |(_, at)| self.now.since(at).saturating_mul(2))
+        match self.failed_leader {
+            Some((_, at)) if self.leader_is_lost() => self.now.since(at).saturating_mul(2),
+            Some(_) | None => Duration::ZERO,
+        }
     }
 
     /// The time between two turns. If two nodes vote for themselves at the same time, the next
@@ -112,7 +114,8 @@ impl Node {
     /// ids, each with a small random delay. Usually the first voter has won before the second
     /// begins.
     pub(crate) fn in_turn(&mut self, from: Instant, lost: NodeId) -> Instant {
-        let (turn, stagger) = (self.turn(lost), self.stagger());
+        let turn = self.turn(lost);
+        let stagger = self.stagger();
         let jitter = micros(stagger.checked_div(JITTER_PARTS).unwrap_or_default());
         let late = self.rng.up_to(jitter);
         Instant(from.after(stagger.saturating_mul(turn)).0.saturating_add(late))
@@ -121,8 +124,10 @@ impl Node {
     /// The number of voters that campaign before this node. `lost` has no turn, and neither has a leader
     /// that is silent or whose process has just exited.
     fn turn(&self, lost: NodeId) -> u32 {
-        let exited = self.failed_leader.filter(|_| self.leader_is_lost()).map(|(id, _)| id);
-        let leader = exited.or(self.leader());
+        let leader = match self.failed_leader {
+            Some((exited, _)) if self.leader_is_lost() => Some(exited),
+            Some(_) | None => self.leader(),
+        };
         let before = |id: &&NodeId| **id < self.config.id && **id != lost && Some(**id) != leader;
         let turn = self.members.active().voters.iter().filter(before).count();
         u32::try_from(turn).unwrap_or(u32::MAX)
@@ -138,11 +143,13 @@ const LATENCY_PARTS: u32 = 4;
 /// The maximum random delay is a turn divided by this number.
 const JITTER_PARTS: u32 = 4;
 
-/// After a timeout, a voter lets one to two of so many parts of the timeout's range pass in its turn.
+/// After an election timeout, a voter campaigns one to two margins after the start of its turn. A
+/// margin is `election_jitter` divided by this number, but at most half a turn.
 const MARGIN_PARTS: u32 = 32;
 
-/// A node that need not wait divides its delay by this number, which leaves nothing with usual
-/// settings. With the very long turns of an exploration, other events can still come first.
+/// A node that need not wait divides its delay by this number, which gives zero with usual
+/// settings. The simulator's exploration uses very long turns, so that a delay remains in which
+/// other events can come first.
 const NO_WAIT_DIVISOR: u32 = 10_000;
 
 fn micros(duration: Duration) -> u64 {

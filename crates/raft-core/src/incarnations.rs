@@ -85,13 +85,16 @@ impl Node {
         }
     }
 
-    /// Verifies a sender that is not a member in the active configuration. The sender may be a
-    /// member in another configuration that this node has in its log. It may also be a member in a
-    /// later configuration. Then its messages name the membership entry, and once this node follows
-    /// the sender as its leader, they need not name it again. A node that has no configuration yet
-    /// accepts every sender. Every other sender is unknown: no node asked it for anything, so its
-    /// replies do not count, and it can neither lead nor change the term. It may only send pre-vote
-    /// requests, which change nothing, and a removed node learns of its removal from the answer.
+    /// Verifies a sender that is not a member in the active configuration. This node accepts:
+    ///
+    /// * a member of another configuration in its log;
+    /// * a member of a later configuration. Its messages must name its membership entry, unless
+    ///   this node already follows it as the leader;
+    /// * every sender, while this node has no configuration.
+    ///
+    /// Every other sender is unknown. No node asked it for anything, so its replies do not count,
+    /// and it can neither lead nor change the term. It may only send pre-vote requests, which
+    /// change nothing. A removed node learns of its removal from the answer.
     fn verify_non_member(&self, message: &Message) -> Result<(), DropReason> {
         let names_membership_entry =
             claimed_member_id(message).is_some_and(|member| member.since != LogId::ZERO);
@@ -126,8 +129,8 @@ impl Node {
                 | Body::Stranger { .. }
                 | Body::Removed { .. }
         );
-        let binds_nobody = conflict || refuses && member.since == LogId::ZERO;
-        binds_nobody.then_some(()).ok_or(DropReason::NotAMember)
+        let promises_nothing = conflict || refuses && member.since == LogId::ZERO;
+        if promises_nothing { Ok(()) } else { Err(DropReason::NotAMember) }
     }
 
     /// Whether a message proves that its sender is the member with this membership entry. This
@@ -139,10 +142,12 @@ impl Node {
     fn is_from_member(&self, member: MemberId, message: &Message) -> bool {
         match (&message.body, &self.role) {
             (Body::HeartbeatReply(reply), Role::Leader(leader)) => {
-                let later = |peer: &Peer| peer.before < reply.round;
-                let present = self.hard_state.term == message.term;
-                let listens = !self.members.active().is_voter(member.node);
-                listens && present && leader.peers.get(member.node).is_some_and(later)
+                let was_added_before = |peer: &Peer| peer.before < reply.round;
+                let is_current_term = self.hard_state.term == message.term;
+                let is_learner = !self.members.active().is_voter(member.node);
+                is_learner
+                    && is_current_term
+                    && leader.peers.get(member.node).is_some_and(was_added_before)
             }
             _ => claimed_member_id(message) == Some(member),
         }
@@ -157,10 +162,10 @@ impl Node {
         id == self.config.id || self.members.active().member_id(id).is_some_and(is_known)
     }
 
-    /// Verifies a sender that is a member under its id in a configuration that has not arrived
-    /// here. The sender may be elected, and may lead. But it does not count where this node counts
-    /// the earlier member with this id. And if this node has voted for the earlier member, it does
-    /// not vote for the sender in the same term.
+    /// Verifies a sender whose id was removed and added again, by a configuration that this node
+    /// has not received. The sender may be elected, and may lead. But it does not count where this
+    /// node counts the earlier member with this id. And if this node has voted for the earlier
+    /// member, it does not vote for the sender in the same term.
     fn verify_readded_member(&self, message: &Message) -> Result<(), DropReason> {
         let voted =
             self.hard_state.term == message.term && self.hard_state.vote == Some(message.from);
@@ -288,7 +293,8 @@ impl Node {
     /// any known configuration, the latest report replaces the recorded incarnation.
     pub(crate) fn merge_incarnations(&mut self, met: &BTreeMap<MemberId, Incarnation>) {
         let own = self.config.id;
-        let (members, peers) = (&self.members, &self.hard_state.peers);
+        let members = &self.members;
+        let peers = &self.hard_state.peers;
         let founder = |member: &MemberId, met: Incarnation| {
             self.is_bootstrap_member
                 && member.since == LogId::ZERO
@@ -296,8 +302,8 @@ impl Node {
         };
         let holds = |it: &Membership, member: &MemberId| it.member_id(member.node) == Some(*member);
         let votes = |member: &MemberId| {
-            let votes = |it: &Membership| it.is_voter(member.node) && holds(it, member);
-            member.since == LogId::ZERO || members.all().any(votes)
+            let votes_in = |it: &Membership| it.is_voter(member.node) && holds(it, member);
+            member.since == LogId::ZERO || members.all().any(votes_in)
         };
         // A report about this node's own id matters even before the configuration that it concerns
         // arrives.
@@ -338,7 +344,8 @@ impl Node {
     /// never return with the same membership entry. Reports about configurations that have not
     /// arrived here yet stay.
     pub(crate) fn forget_removed_members(&mut self) {
-        let (members, last) = (&self.members, self.log.last());
+        let members = &self.members;
+        let last = self.log.last();
         let held =
             |member: &MemberId| members.all().any(|it| it.member_id(member.node) == Some(*member));
         let before = self.hard_state.peers.len();
@@ -399,8 +406,11 @@ impl Node {
 
     /// This node's own vote, if it counts in the active configuration.
     pub(crate) fn own_vote(&self) -> BTreeMap<NodeId, bool> {
-        let counts = self.is_member_in(self.members.active());
-        counts.then_some((self.config.id, true)).into_iter().collect()
+        let mut votes = BTreeMap::new();
+        if self.is_member_in(self.members.active()) {
+            votes.insert(self.config.id, true);
+        }
+        votes
     }
 
     /// This node's latest membership entry, or zero if it has none.

@@ -3,7 +3,8 @@
 //! ```
 //! use raft_core::{ClusterId, Config, Incarnation, Input, Instant, Membership, Node, NodeId, Restored};
 //!
-//! let (id, now) = (NodeId(1), Instant::default());
+//! let id = NodeId(1);
+//! let now = Instant::default();
 //! let disk = Restored { bootstrap: Membership::of_voters([id]), ..Restored::default() };
 //! let mut node = Node::restore(Config::new(ClusterId(1), id, Incarnation(1)), disk, now).unwrap();
 //!

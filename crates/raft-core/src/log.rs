@@ -62,8 +62,7 @@ struct Mark {
 impl Log {
     /// An empty log after `base`.
     pub(crate) fn new(base: LogId) -> Self {
-        let (marks, batches) = (VecDeque::new(), VecDeque::new());
-        Self { base, last: base, base_bytes: 0, marks, batches }
+        Self { base, last: base, base_bytes: 0, marks: VecDeque::new(), batches: VecDeque::new() }
     }
 
     /// The entry just before the first entry in memory.
@@ -107,7 +106,8 @@ impl Log {
         let bound = self.end_bytes(from.prev()).saturating_add(bytes_max);
         let most = start.saturating_add(entries_max).min(self.marks.len());
         // The sum of bytes never decreases, so the entries that fit are a prefix.
-        let (mut low, mut high) = (start.saturating_add(1), most);
+        let mut low = start.saturating_add(1);
+        let mut high = most;
         while low < high {
             let middle = low.midpoint(high).saturating_add(1).min(high);
             let fits = middle.checked_sub(1).and_then(|last| self.marks.get(last));
@@ -185,7 +185,8 @@ impl Log {
     /// The first index, not before `from`, such that the entries from there up to `upto` have at
     /// most `bytes_max` bytes.
     pub(crate) fn first_within(&self, from: Index, upto: Index, bytes_max: u64) -> Index {
-        let (mut low, mut high) = (from.0, upto.0.saturating_add(1));
+        let mut low = from.0;
+        let mut high = upto.0.saturating_add(1);
         while low < high {
             let middle = low.midpoint(high);
             if self.bytes_between(Index(middle).prev(), upto) <= bytes_max {
@@ -201,7 +202,8 @@ impl Log {
     /// bytes, or `upto` if there are fewer bytes.
     pub(crate) fn last_within(&self, after: Index, upto: Index, bytes_max: usize) -> Index {
         let bytes_max = u64::try_from(bytes_max).unwrap_or(u64::MAX);
-        let (mut low, mut high) = (after.next().0, upto.0);
+        let mut low = after.next().0;
+        let mut high = upto.0;
         while low < high {
             let middle = low.midpoint(high);
             if bytes_max <= self.bytes_between(after, Index(middle)) {
@@ -219,7 +221,8 @@ impl Log {
         let end = index.min(self.last.index);
         let held = self.position(end).map_or(0, |position| position.saturating_add(1));
         // Terms never decrease, so the entries with such a term are a prefix.
-        let (mut low, mut high) = (0, held);
+        let mut low = 0;
+        let mut high = held;
         while low < high {
             let middle = low.midpoint(high);
             match self.marks.get(middle) {
@@ -227,8 +230,8 @@ impl Log {
                 _ => high = middle,
             }
         }
-        let held = u64::try_from(low).unwrap_or(u64::MAX);
-        let last = Index(self.base.index.0.saturating_add(held));
+        let prefix_len = u64::try_from(low).unwrap_or(u64::MAX);
+        let last = Index(self.base.index.0.saturating_add(prefix_len));
         match low.checked_sub(1).and_then(|position| self.marks.get(position)) {
             Some(mark) => Some(LogId { term: mark.term, index: last }),
             None if self.base.term <= term && self.base.index <= index => Some(self.base),
@@ -279,21 +282,20 @@ impl Log {
 
     /// Removes all entries before `first_kept`, which becomes the first entry in memory.
     pub(crate) fn compact(&mut self, first_kept: Index) {
-        let gone = Index(first_kept.0.saturating_sub(1).min(self.last.index.0));
-        let Some(position) = self.position(gone) else { return };
-        let base = self.id_at(gone).expect("it is held");
-        self.base_bytes = self.end_bytes(gone);
+        let last_removed = Index(first_kept.0.saturating_sub(1).min(self.last.index.0));
+        let Some(position) = self.position(last_removed) else { return };
+        let base = self.id_at(last_removed).expect("it is held");
+        self.base_bytes = self.end_bytes(last_removed);
         self.marks.drain(..=position);
         self.base = base;
         // The batches are counted and not read, because old entries have left the processor's
         // cache.
-        let mut gone = position.saturating_add(1);
-        let is_gone = |batch: &mut Batch, gone: usize| batch.entries.count() <= gone;
-        while let Some(batch) = self.batches.pop_front_if(|it| is_gone(it, gone)) {
-            gone = gone.saturating_sub(batch.entries.count());
+        let mut to_remove = position.saturating_add(1);
+        while let Some(batch) = self.batches.pop_front_if(|it| it.entries.count() <= to_remove) {
+            to_remove = to_remove.saturating_sub(batch.entries.count());
         }
         if let Some(batch) = self.batches.front_mut() {
-            batch.entries = batch.entries.part(gone..usize::MAX);
+            batch.entries = batch.entries.part(to_remove..usize::MAX);
             batch.first = base.index.next();
         }
     }

@@ -34,7 +34,7 @@ use crate::pending_writes::PendingWrites;
 use crate::rng::Rng;
 use crate::role::{Follower, Role};
 use crate::transfer::AwaitedSuccessor;
-use crate::types::{HardState, Index, Instant, LogId, NodeId, Payload, SnapshotMeta, Term};
+use crate::types::{Entry, HardState, Index, Instant, LogId, NodeId, Payload, SnapshotMeta, Term};
 
 /// The highest valid term. Elections never reach it. A message with a later term would leave no
 /// terms for further elections.
@@ -118,7 +118,6 @@ impl Node {
     /// because the promises of the node depend on it.
     pub fn restore(config: Config, restored: Restored, now: Instant) -> Result<Self, RestoreError> {
         let covered = restored.snapshot.as_ref().map(|meta| meta.last);
-        let (mut last, mut log) = (restored.base, Log::new(restored.base));
         let is_bootstrap_member = is_bootstrap_member(&restored, &config);
         let (since, membership) = match &restored.snapshot {
             Some(meta) => (meta.last, Membership::clone(&meta.membership)),
@@ -126,21 +125,15 @@ impl Node {
         };
         let mut members = MembershipHistory::new(since, membership);
         for entry in &restored.entries {
-            if entry.id.index != last.index.next() || entry.id.term < last.term {
-                return Err(RestoreError::Disorder { after: last, found: entry.id });
-            }
-            last = entry.id;
             if let Payload::Config(membership) = &entry.payload
                 && since.index < entry.id.index
             {
                 members.push(entry.id, Membership::clone(membership));
             }
         }
-        // Each batch of entries has memory of its own, which can be freed separately.
-        let mut entries = restored.entries.into_iter().peekable();
-        while entries.peek().is_some() {
-            log.append(entries.by_ref().take(RESTORED_BATCH_MAX).collect());
-        }
+
+        let log = restore_log(restored.base, restored.entries)?;
+        let last = log.last();
         if covered.unwrap_or_default().index < restored.base.index
             || covered.is_some_and(|covered| !log.contains(covered))
         {
@@ -149,6 +142,7 @@ impl Node {
         if restored.hard_state.term < last.term {
             return Err(RestoreError::TermBehind { term: restored.hard_state.term, last });
         }
+
         let mut node = Self {
             disk: PendingWrites::new(last.index, restored.hard_state.term),
             start: Rng::new(config.seed.rotate_left(32)).up_to(u64::MAX),
@@ -309,7 +303,7 @@ impl Node {
                 if now < campaign.deadline => {}
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(..) => {
                 if self.disk.hangs(now, self.config.election_timeout) {
-                    // It could not lead before its vote is durable. Let the others try.
+                    // This node could not lead before its vote is durable, so it lets others try.
                     self.give_up_leader();
                     let later = self.draw_deadline();
                     self.role.set_deadline(later);
@@ -334,9 +328,9 @@ impl Node {
 
     fn on_message(&mut self, message: Message) {
         let from = message.from;
-        match self.verify_sender(&message) {
-            Ok(()) => (),
-            Err(reason) => return self.drop_message(from, reason),
+        if let Err(reason) = self.verify_sender(&message) {
+            self.drop_message(from, reason);
+            return;
         }
         if let Body::PreVote(request) | Body::Vote(request) = &message.body
             && self.notify_if_removed(from, request.last)
@@ -344,7 +338,8 @@ impl Node {
             return;
         }
         if message.term < self.hard_state.term {
-            return self.on_stale_message(&message);
+            self.on_stale_message(&message);
+            return;
         }
         if self.hard_state.term < message.term && !self.adopt_term(&message) {
             return;
@@ -436,11 +431,13 @@ impl Node {
             | Body::ReadIndexReply { .. }
             | Body::Removed { .. } => (),
         }
-        // If a message names a term that is further ahead than is credible, the node moves ahead
-        // only as far as is credible. A later term without a vote does no harm, and nodes whose
-        // terms are really so far apart must be able to reach a common term.
+        // A single message raises the term by at most `TERMS_AHEAD_MAX`. If the message is further
+        // ahead, the node drops it, but still moves ahead by this much. A later term without a vote
+        // does no harm, and nodes whose terms are really so far apart must be able to reach a
+        // common term.
         let credible = Term(self.hard_state.term.0.saturating_add(TERMS_AHEAD_MAX));
-        if let (Body::PreVoteReply(reply), Role::PreCandidate(_)) = (&message.body, &self.role)
+        if let Body::PreVoteReply(reply) = &message.body
+            && matches!(self.role, Role::PreCandidate(_))
             && message.term <= credible
         {
             if !reply.granted && self.heard_term < message.term {
@@ -602,7 +599,7 @@ impl Node {
             self.hard_state.term
         );
         assert!(self.commit <= last.index, "commit {} is beyond the log {last}", self.commit);
-        let (applied, applying, commit) = (self.applied, self.applying, self.commit);
+        let Self { applied, applying, commit, .. } = *self;
         assert!(applying <= commit, "handed out {applying} > {commit}");
         assert!(applied <= applying, "applied {applied} > {applying}");
         assert!(base.index <= applying, "base {base} is not handed out {applying}");
@@ -611,10 +608,30 @@ impl Node {
         assert!(base.index <= covered.index, "nothing covers the log before {base}: {covered}");
         if let Role::Leader(leader) = &self.role {
             for (id, peer) in leader.peers.iter() {
-                let (matched, next) = (peer.matched, peer.next());
+                let matched = peer.matched;
+                let next = peer.next();
                 assert!(matched < next, "{id}: matched {matched}, next {next}");
                 assert!(matched <= last.index, "{id}: matched {matched} beyond {last}");
             }
         }
     }
+}
+
+/// Builds the log from the entries on the disk, after checking their order.
+fn restore_log(base: LogId, entries: Vec<Entry>) -> Result<Log, RestoreError> {
+    let mut last = base;
+    for entry in &entries {
+        if entry.id.index != last.index.next() || entry.id.term < last.term {
+            return Err(RestoreError::Disorder { after: last, found: entry.id });
+        }
+        last = entry.id;
+    }
+
+    // Each batch of entries has memory of its own, which can be freed separately.
+    let mut log = Log::new(base);
+    let mut entries = entries.into_iter().peekable();
+    while entries.peek().is_some() {
+        log.append(entries.by_ref().take(RESTORED_BATCH_MAX).collect());
+    }
+    Ok(log)
 }

@@ -21,7 +21,8 @@ use crate::quorum;
 use crate::role::{Asked, Reader, Role};
 use crate::types::{Index, NodeId, Token};
 
-/// A read waits for the round under way for at most one part in this many of a heartbeat interval.
+/// While a heartbeat round is under way, new reads wait to share the next round. They wait at most
+/// a heartbeat interval divided by this number.
 const GATHERING_PART: u32 = 50;
 
 /// The leader's part of a read.
@@ -42,7 +43,8 @@ impl Node {
         // only these answers keep the leader in office.
         let Role::Leader(leader) = &self.role else { return };
         if leader.peers.get(from).is_none() {
-            return self.drop_message(from, DropReason::NotAMember);
+            self.drop_message(from, DropReason::NotAMember);
+            return;
         }
         self.queue_read(Reader::Peer(from, id));
     }
@@ -85,9 +87,9 @@ impl Node {
         if index < leader.term_start_index {
             return;
         }
-        let confirmed = |(round, _): &mut (u64, Reader)| *round <= confirmed;
+        let is_confirmed = |(round, _): &mut (u64, Reader)| *round <= confirmed;
         let mut answers = alloc::vec::Vec::new();
-        while let Some((_, reader)) = leader.reads.pop_front_if(confirmed) {
+        while let Some((_, reader)) = leader.reads.pop_front_if(is_confirmed) {
             match reader {
                 Reader::Here(token) => self.effects.reads.push(ReadReady { token, index }),
                 Reader::Peer(to, id) => answers.push((to, id)),

@@ -101,8 +101,8 @@ pub struct Recorder<S: Sink> {
 impl<S: Sink> Recorder<S> {
     /// Begins a recording of the node that [`Node::restore`] creates from the same arguments.
     pub fn start(sink: S, config: &Config, restored: &Restored, now: Instant) -> Self {
-        let (frame, digest) = (Vec::new(), Digest::default());
-        let mut recorder = Self { sink, frames: 0, turns: 0, frame, digest };
+        let mut recorder =
+            Self { sink, frames: 0, turns: 0, frame: Vec::new(), digest: Digest::default() };
         recorder.write(frame::START, |out| {
             let version = env!("CARGO_PKG_VERSION").as_bytes();
             out.extend_from_slice(&FORMAT.to_le_bytes());

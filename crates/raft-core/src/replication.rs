@@ -37,21 +37,22 @@ use crate::types::{Entry, Index, LogId, NodeId, Payload};
 
 /// The leader's part of replication.
 impl Node {
-    pub(crate) fn on_propose(&mut self, proposals: Vec<Proposal>) {
+    pub(crate) fn on_propose(&mut self, mut proposals: Vec<Proposal>) {
         let leader_known = self.leader();
         let taken = self.room_for(&proposals);
-        let (term, last) = (self.hard_state.term, self.log.last().index);
         let Role::Leader(leader) = &mut self.role else {
-            return self.refuse_all_of(proposals, Refusal::NotLeader { leader: leader_known });
+            self.refuse_all_of(proposals, Refusal::NotLeader { leader: leader_known });
+            return;
         };
         if let Some(transfer) = &leader.transfer {
             let to = transfer.to;
-            return self.refuse_all_of(proposals, Refusal::Transferring { to });
+            self.refuse_all_of(proposals, Refusal::Transferring { to });
+            return;
         }
-        let mut proposals = proposals;
+
         let rest = (taken < proposals.len()).then(|| proposals.split_off(taken));
         leader.tokens.reserve(taken);
-        let mut id = LogId { term, index: last };
+        let mut id = LogId { term: self.hard_state.term, index: self.log.last().index };
         // Commands that arrive together stay together: in the log, in the write to the disk, and in
         // the messages to the peers.
         let entries: Entries = proposals
@@ -134,7 +135,9 @@ impl Node {
             }
             Progress::Probe { .. } | Progress::Snapshot { .. } => return false,
         };
+
         let Some(prev) = self.log.id_at(next.prev()) else {
+            // The peer needs entries that have been compacted.
             self.start_snapshot(to);
             return false;
         };
@@ -174,11 +177,12 @@ impl Node {
         }
     }
 
-    /// Whether a peer lacks entries that it had confirmed. The leader does not count such a reply
-    /// as a sign of life. It can commit nothing with this peer any more, and if the peer kept it in
-    /// office, entries might wait for ever. The next leader finds out how much the peer has. A
-    /// reply that was overtaken by a later reply looks the same, and is not needed as a sign of
-    /// life either.
+    /// Whether a reply shows that a peer lacks entries that it had acknowledged.
+    ///
+    /// The leader does not count such a reply as a sign of life, because it can commit nothing more
+    /// with this peer. If the peer's replies kept the leader from stepping down, entries might wait
+    /// for ever. The next leader finds out how much the peer has. An old reply that a later reply
+    /// has overtaken looks the same, but then the later reply was a sign of life.
     fn has_forgotten(&self, from: NodeId, reply: &AppendReply) -> bool {
         let AppendReply::Conflict { hint, .. } = reply else { return false };
         let Role::Leader(leader) = &self.role else { return false };
@@ -187,9 +191,11 @@ impl Node {
 
     fn on_matched(&mut self, from: NodeId, index: Index) {
         if self.log.last().index < index {
-            return self.drop_message(from, DropReason::Malformed);
+            self.drop_message(from, DropReason::Malformed);
+            return;
         }
-        let (base, last) = (self.log.base().index, self.log.last().index);
+        let base = self.log.base().index;
+        let last = self.log.last().index;
         let Role::Leader(leader) = &mut self.role else { return };
         if let Some(peer) = leader.peers.get_mut(from) {
             peer.on_matched(index, base);
@@ -210,7 +216,7 @@ impl Node {
         let base = self.log.base().index;
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(peer) = leader.peers.get_mut(from) else { return };
-        let asked = match &peer.progress {
+        let is_current = match &peer.progress {
             Progress::Probe { next, .. } => next.prev() == rejected.index,
             // A rejection at or before the match index is older than the acknowledgement of the
             // same entry, which has overtaken it.
@@ -219,12 +225,13 @@ impl Node {
             }
             Progress::Snapshot { .. } => false,
         };
-        if !asked {
+        if !is_current {
             return; // The reply concerns an append that is already settled.
         }
         if rejected.index <= peer.matched {
             // The peer has acknowledged this entry as durable under the same incarnation.
-            return self.drop_message(from, DropReason::Contradiction);
+            self.drop_message(from, DropReason::Contradiction);
+            return;
         }
         // If the logs match nowhere within the leader's log, the next append needs an entry that is
         // no longer there. Then a snapshot follows.
@@ -301,7 +308,8 @@ impl Node {
         }
         let Role::Leader(leader) = &mut self.role else { return };
         if leader.round < reply.round {
-            return self.drop_message(from, DropReason::Malformed);
+            self.drop_message(from, DropReason::Malformed);
+            return;
         }
         if let Some(peer) = leader.peers.get_mut(from) {
             peer.acked_round = peer.acked_round.max(reply.round);
@@ -342,7 +350,7 @@ impl Node {
             return;
         }
         self.log.append(entries.clone());
-        self.next_persist();
+        self.next_persist(); // Begins a write. It gets the entries when the effects are taken.
         for Entry { id, payload } in &entries {
             if let Payload::Config(membership) = payload {
                 let membership = Membership::clone(membership);

@@ -85,12 +85,16 @@ impl Node {
         leader.peers.get(id).is_some_and(|peer| self.now < peer.heard.after(timeout))
     }
 
-    /// The first entry that must stay in the log beside the snapshot `newest` for live peers that are
-    /// receiving an older snapshot, or the entries after it. These entries may take
-    /// [`PINNED_SNAPSHOTS`] times as many bytes as the snapshot, because a peer that needed the newer
-    /// snapshot would be behind again after it. Beyond that, memory stays limited however slow the
-    /// peer is. A peer that needs more than the node's memory allows keeps no entries at all, because
-    /// a part of them would not help it.
+    /// The first entry that must stay in the log although the snapshot `newest` covers it.
+    ///
+    /// A live peer needs such entries if it is receiving an older snapshot, or the entries after
+    /// that snapshot. Without them, the peer would need the newer snapshot, and would be behind
+    /// again afterwards. Two limits bound the memory, however slow the peer is:
+    ///
+    /// * The entries may have [`PINNED_SNAPSHOTS`] times the size of the snapshot, or
+    ///   `trailing_bytes_max` if that is more.
+    /// * If a peer needs more than `kept_bytes_max`, the leader keeps no entries for this peer,
+    ///   because a part of them would not help.
     fn first_pinned(&self, newest: &SnapshotMeta) -> Index {
         let Role::Leader(leader) = &self.role else { return Index(u64::MAX) };
         let alive = leader.peers.iter().filter(|(id, _)| self.is_alive(*id));
@@ -100,15 +104,17 @@ impl Node {
                 peer.catches_up.then(|| peer.matched.next())
             }
         });
-        let bytes = newest.size.saturating_mul(PINNED_SNAPSHOTS);
-        let bytes = bytes.max(self.config.trailing_bytes_max);
+        let pinned_bytes_max =
+            newest.size.saturating_mul(PINNED_SNAPSHOTS).max(self.config.trailing_bytes_max);
         let upto = newest.last.index;
         let needed = needed.filter(|first| {
             let is_there = self.log.base().index < *first;
-            let bytes = is_there.then(|| self.log.bytes_between(first.prev(), upto));
-            bytes.unwrap_or(u64::MAX) <= self.kept_bytes_max
+            let bytes =
+                if is_there { self.log.bytes_between(first.prev(), upto) } else { u64::MAX };
+            bytes <= self.kept_bytes_max
         });
-        needed.min().map_or(Index(u64::MAX), |first| self.log.first_within(first, upto, bytes))
+        let Some(first) = needed.min() else { return Index(u64::MAX) };
+        self.log.first_within(first, upto, pinned_bytes_max)
     }
 
     /// Whether a live peer is receiving a snapshot of this node.
@@ -196,7 +202,8 @@ impl Node {
         }
         if reply.installed {
             if self.log.last().index < reply.last.index {
-                return self.drop_message(from, DropReason::Malformed);
+                self.drop_message(from, DropReason::Malformed);
+                return;
             }
             self.finish_snapshot(from, reply.last);
         } else {
@@ -277,10 +284,12 @@ impl Node {
         let endless = meta.last.index > INDEX_MAX;
         let later = self.hard_state.term < meta.last.term;
         if !fits || endless || later || meta.membership.voters.is_empty() {
-            return self.drop_message(from, DropReason::Malformed);
+            self.drop_message(from, DropReason::Malformed);
+            return;
         }
         if meta.last.index <= self.commit {
-            return self.confirm_installed(from, meta.last);
+            self.confirm_installed(from, meta.last);
+            return;
         }
         if let Role::Follower(follower) = &mut self.role {
             // A leader only changes to newer snapshots. So a chunk of an older snapshot was
@@ -298,8 +307,8 @@ impl Node {
     }
 
     /// Whether a chunk may wait for the disk. The node takes as many chunks as it would send, so that
-    /// no sender can fill the disk's queue. It drops a question while other chunks wait, because their
-    /// answers say the same.
+    /// no sender can fill the disk's queue. While other chunks wait, the node drops an empty chunk,
+    /// which only asks for the offset: the answers to the other chunks report the offset too.
     fn may_stage(&self, data: &Bytes) -> bool {
         let has_room = self.staging.len() < self.config.inflight_messages_max
             && self.staging.iter().sum::<usize>() < self.config.inflight_bytes_max;
@@ -326,7 +335,8 @@ impl Node {
                 // The leader has already confirmed that the logs match at this index, so its
                 // snapshot cannot contradict the log.
                 if meta.last.index <= follower.received && !self.log.contains(meta.last) {
-                    return self.drop_message(leader, DropReason::Contradiction);
+                    self.drop_message(leader, DropReason::Contradiction);
+                    return;
                 }
                 self.install(meta);
                 self.merge_incarnations(&met);

@@ -5,7 +5,7 @@
 //! campaign at once. If the leader has not heard of a new term within an election timeout, it
 //! continues as before.
 
-use crate::effects::{Event, Refusal, TransferRefusal};
+use crate::effects::{ElectionCause, Event, Refusal, TransferRefusal};
 use crate::election::SYNCS;
 use crate::message::Body;
 use crate::node::Node;
@@ -175,13 +175,16 @@ impl Node {
         let Some(transfer) = &mut leader.transfer else { return };
         let to = transfer.to;
         let Some(peer) = leader.peers.get(to) else {
-            return self.abort_transfer(TransferRefusal::NotAVoter);
+            self.abort_transfer(TransferRefusal::NotAVoter);
+            return;
         };
         if !self.members.active().voters.contains(&to) {
-            return self.abort_transfer(TransferRefusal::NotAVoter);
+            self.abort_transfer(TransferRefusal::NotAVoter);
+            return;
         }
         if transfer.deadline <= self.now {
-            return self.abort_transfer(TransferRefusal::TimedOut);
+            self.abort_transfer(TransferRefusal::TimedOut);
+            return;
         }
         let ready = peer.matched == last && self.commit == last;
         if ready && !transfer.sent {
@@ -246,8 +249,8 @@ impl Node {
         let follows = matches!(&self.role, Role::Follower(Follower { leader: Some(leader), .. }) if *leader == from);
         if follows && self.is_promotable() {
             self.refuse_pending();
-            let (cause, term) = (crate::effects::ElectionCause::Transfer, self.next_term());
-            self.effects.events.push(Event::Campaigning { cause, term });
+            let term = self.next_term();
+            self.effects.events.push(Event::Campaigning { cause: ElectionCause::Transfer, term });
             self.campaign(true);
             self.become_leader_if_elected();
         }
@@ -257,7 +260,7 @@ impl Node {
     /// Only such a commit shows that their disks are better, because an idle disk does not look slow. A
     /// leader that every majority needs stays, and serves reads.
     pub(crate) fn hand_over_if_stalled(&mut self) {
-        // By then, the followers have reported whether their disks stall as well.
+        // Two more heartbeat rounds let the followers report whether their disks stall as well.
         let rounds = self.config.heartbeat.saturating_mul(2);
         let timeout = self.config.election_timeout.saturating_add(rounds);
         let others_commit = self.disk.durable() < self.commit;

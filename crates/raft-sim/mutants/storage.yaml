@@ -17,7 +17,8 @@
     - file: crates/raft-core/src/snapshot.rs
       find: |
         if meta.last.index <= self.commit {
-            return self.confirm_installed(from, meta.last);
+            self.confirm_installed(from, meta.last);
+            return;
         }
       replace: ''
     - file: crates/raft-core/src/snapshot.rs

@@ -176,9 +176,12 @@ fn put_vote_request(out: &mut Vec<u8>, kind: u8, request: &VoteRequest) {
 }
 
 fn take_vote_request(input: &mut Bytes) -> Option<VoteRequest> {
-    let last = take_log_id(input)?;
-    let (since, yours) = (take_log_id(input)?, take_log_id(input)?);
-    Some(VoteRequest { last, since, yours, handed_over: take_bool(input)? })
+    Some(VoteRequest {
+        last: take_log_id(input)?,
+        since: take_log_id(input)?,
+        yours: take_log_id(input)?,
+        handed_over: take_bool(input)?,
+    })
 }
 
 fn put_vote_reply(out: &mut Vec<u8>, kind: u8, reply: &VoteReply) {

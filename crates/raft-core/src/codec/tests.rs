@@ -98,7 +98,8 @@ fn bodies() -> impl Strategy<Value = Body> {
         }),
         any::<(u64, u64, u64, bool, bool)>().prop_map(
             |(round, received, matched, slow, founder)| {
-                let (received, matched) = (Index(received), Index(matched));
+                let received = Index(received);
+                let matched = Index(matched);
                 Body::HeartbeatReply(HeartbeatReply { round, received, matched, slow, founder })
             }
         ),

@@ -163,7 +163,8 @@ proptest! {
     #[test]
     fn log_behaves_as_a_vector((base, term) in (0_u64..4, 0_u64..3), acts in acts()) {
         let base = LogId::new(Term(term), Index(base));
-        let (mut log, mut naive) = (Log::new(base), Naive { base, entries: Vec::new() });
+        let mut log = Log::new(base);
+        let mut naive = Naive { base, entries: Vec::new() };
         compare(&log, &naive)?;
         for act in &acts {
             perform(&mut log, &mut naive, act);

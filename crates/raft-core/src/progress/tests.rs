@@ -59,7 +59,8 @@ fn acts() -> impl Strategy<Value = Vec<Act>> {
 }
 
 fn message(from: NodeId, term: Term, body: Body) -> Input {
-    let (cluster, incarnation) = (ClusterId(7), Incarnation(1));
+    let cluster = ClusterId(7);
+    let incarnation = Incarnation(1);
     Input::Message(Message { cluster, from, incarnation, to: LEADER, term, body })
 }
 
@@ -123,7 +124,8 @@ fn perform(node: &mut Node, now: Instant, act: &Act) {
         Act::Beat(ago, received, matched) => {
             let Role::Leader(leader) = &node.role else { return };
             let round = leader.round.saturating_sub(ago);
-            let (received, matched) = (Index(received), Index(matched));
+            let received = Index(received);
+            let matched = Index(matched);
             let reply = HeartbeatReply { round, received, matched, slow: false, founder: true };
             message(PEER, term, Body::HeartbeatReply(reply))
         }
@@ -163,8 +165,13 @@ proptest! {
                 now = node.next_deadline();
                 // The other follower keeps the leader in office.
                 let Role::Leader(leader) = &node.role else { panic!("the quorum is kept") };
-                let (round, received, matched) = (leader.round, Index(0), Index(0));
-                let beat = HeartbeatReply { round, received, matched, slow: false, founder: true };
+                let beat = HeartbeatReply {
+                    round: leader.round,
+                    received: Index(0),
+                    matched: Index(0),
+                    slow: false,
+                    founder: true,
+                };
                 node.step(now, message(NodeId(3), node.term(), Body::HeartbeatReply(beat)));
             }
             perform(&mut node, now, act);

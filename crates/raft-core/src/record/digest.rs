@@ -1,5 +1,8 @@
 //! Digests of effects and of states. A digest is a 64-bit hash over the encoding of a value, or
 //! over its text if it has no encoding. Digests detect accidental differences, not manipulation.
+//!
+//! The text is the `Debug` output, which contains the names of types and fields. So renaming one of
+//! them makes the replay of older recordings report a difference.
 
 use alloc::string::String;
 use alloc::vec::Vec;

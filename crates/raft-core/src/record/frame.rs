@@ -50,13 +50,13 @@ pub(super) fn put(out: &mut Vec<u8>, number: u64, kind: u8, body: impl FnOnce(&m
 /// Reads the frame at the beginning of `bytes`.
 pub(super) fn take(bytes: &[u8], number: u64) -> NextFrame {
     let mut head = bytes;
-    let (Ok(len), Ok(inverse), Ok(sum)) =
-        (head.try_get_u32_le(), head.try_get_u32_le(), head.try_get_u64_le())
-    else {
-        return NextFrame::Part;
-    };
-    let claimed = usize::try_from(len).ok().filter(|_| len == !inverse && len != 0);
-    let Some(claimed) = claimed else { return NextFrame::Bad { len: None } };
+    let Ok(len) = head.try_get_u32_le() else { return NextFrame::Part };
+    let Ok(inverse) = head.try_get_u32_le() else { return NextFrame::Part };
+    let Ok(sum) = head.try_get_u64_le() else { return NextFrame::Part };
+    if len != !inverse || len == 0 {
+        return NextFrame::Bad { len: None };
+    }
+    let Ok(claimed) = usize::try_from(len) else { return NextFrame::Bad { len: None } };
     let len = HEAD.saturating_add(claimed);
     let Some((&kind, body)) = bytes.get(HEAD..len).and_then(<[u8]>::split_first) else {
         return NextFrame::Part;

@@ -15,7 +15,8 @@ impl Node {
         }
         let Append { prev, entries, commit, met } = append;
         if !is_chain(prev, &entries, self.hard_state.term) {
-            return self.drop_message(from, DropReason::Malformed);
+            self.drop_message(from, DropReason::Malformed);
+            return;
         }
         let Some(fresh) = self.truncate_conflict(from, prev, entries) else { return };
         let agreed = fresh.end;
@@ -40,6 +41,7 @@ impl Node {
             let end = entries.last().map_or(prev.index, |entry| entry.id.index);
             return Some(Fresh { entries, end }); // Fast path.
         }
+
         // Committed entries match the log of every later leader (leader completeness, §5.4.3). So
         // they need not be compared, and may no longer be in memory. But the append must not
         // contradict committed entries that are in memory.
@@ -60,6 +62,7 @@ impl Node {
             self.refuse_append(from, prev);
             return None;
         }
+
         let end = entries.last().map_or(prev.index, |entry| entry.id.index);
         // Entries that match stay, and so do the entries after them, because the append may be an
         // old message. Only a conflict truncates the log.
@@ -114,7 +117,8 @@ impl Node {
             let reply = self.heartbeat_reply(0, none, none);
             self.send_after_persist(from, Body::HeartbeatReply(reply));
             self.lost_commit = self.lost_commit.max(heartbeat.commit);
-            return self.drop_message(from, DropReason::Forgotten);
+            self.drop_message(from, DropReason::Forgotten);
+            return;
         }
         // The current leader does not expect entries that are missing here, whatever an earlier
         // leader expected.
@@ -161,7 +165,8 @@ impl Node {
             }
         }
         // The leader is alive, and considers this node a member.
-        (self.failed_leader, self.undecided) = (None, 0);
+        self.failed_leader = None;
+        self.undecided = 0;
         self.removed = None;
         true
     }
