@@ -64,11 +64,11 @@ fn main() -> ExitCode {
 }
 
 fn alone(payload: &str, batch: &str, entries: &str) -> Result<(), String> {
-    let payload = payload.parse().ok().filter(|&bytes| size_of::<u64>() <= bytes);
-    let batch = batch.parse().ok().filter(|&batch| batch > 0);
-    let (Some(payload), Some(batch), Ok(entries)) = (payload, batch, entries.parse()) else {
-        return Err(format!("not a cell\n{USAGE}"));
-    };
+    let invalid = || format!("not a cell\n{USAGE}");
+    let payload =
+        payload.parse().ok().filter(|&bytes| size_of::<u64>() <= bytes).ok_or_else(invalid)?;
+    let batch = batch.parse().ok().filter(|&batch| batch > 0).ok_or_else(invalid)?;
+    let entries = entries.parse().ok().ok_or_else(invalid)?;
     println!("{:.0} ns per entry", work::run::<Ours>(Cell { payload, batch, entries }));
     Ok(())
 }

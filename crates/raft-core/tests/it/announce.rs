@@ -26,7 +26,8 @@ fn deliver_all(cluster: &mut Cluster, announcer: &mut CommitAnnouncer) {
 
 /// A cluster whose leader n1 has just committed a write that `n3` has not received.
 fn after_a_commit() -> (Cluster, CommitAnnouncer) {
-    let (mut cluster, mut announcer) = (Cluster::default(), CommitAnnouncer::default());
+    let mut cluster = Cluster::default();
+    let mut announcer = CommitAnnouncer::default();
     for id in [N1, N2, N3] {
         cluster.start(id);
     }

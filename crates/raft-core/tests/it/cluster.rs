@@ -52,7 +52,7 @@ pub(crate) struct Cluster {
     /// The nodes whose state machines report nothing yet.
     pub(crate) busy: BTreeSet<NodeId>,
     /// The last applied index of each node.
-    stands: BTreeMap<NodeId, Index>,
+    last_applied: BTreeMap<NodeId, Index>,
     /// The outcome of each request, or `None` while it waits.
     requests: BTreeMap<Token, Option<String>>,
     /// The last entry that any node has applied.
@@ -148,11 +148,14 @@ impl Cluster {
         let now = *self.clocks.entry(id).or_default();
         let node = match Node::restore(config, disk.durable.clone(), now) {
             Ok(node) => node,
-            Err(error) => return self.say(&format!("{id} does not start: {error:?}")),
+            Err(error) => {
+                self.say(&format!("{id} does not start: {error:?}"));
+                return;
+            }
         };
         let since = node.commit_index();
         self.applied.entry(id).or_default().retain(|entry| entry.id.index <= since);
-        self.stands.insert(id, since);
+        self.last_applied.insert(id, since);
         self.nodes.insert(id, node);
     }
 
@@ -204,7 +207,9 @@ impl Cluster {
         let reason = message.as_ref().and_then(|it| self.nodes[&id].reason_to_refuse(it));
         let sent_before = self.wires.len();
         self.settle(id);
-        if let Some(request) = message.filter(|_| !self.disks[&id].slow) {
+        if let Some(request) = message
+            && !self.disks[&id].slow
+        {
             for answer in self.wires.iter().skip(sent_before) {
                 check_reason(&request, answer, reason);
             }
@@ -219,7 +224,7 @@ impl Cluster {
     /// Reports that the state machine has applied everything.
     pub(crate) fn report_applied(&mut self, id: NodeId) {
         self.busy.remove(&id);
-        let index = self.stands[&id];
+        let index = self.last_applied[&id];
         self.step(id, Input::Applied { index });
     }
 
@@ -247,15 +252,15 @@ impl Cluster {
             self.say_if(is_news, &format!("{id} {event}"));
         }
         for message in effects.send {
-            self.tell(|| message.to_string());
+            self.say_lazily(|| message.to_string());
             self.wires.push_back(message);
         }
         if let Some(persist) = effects.persist {
-            self.tell(|| format!("{id} persist {persist}"));
+            self.say_lazily(|| format!("{id} persist {persist}"));
             self.disks.entry(id).or_default().queue.push_back(persist);
         }
         for apply in Self::one_by_one(effects.apply) {
-            self.tell(|| format!("{id} {apply}"));
+            self.say_lazily(|| format!("{id} {apply}"));
             let index = self.apply(id, apply);
             if !self.busy.contains(&id) {
                 self.step_only(id, Input::Applied { index });
@@ -296,7 +301,7 @@ impl Cluster {
         for job in jobs {
             write(&mut disk_of(&mut self.disks, id).durable, &job);
             for message in job.then_send {
-                self.tell(|| message.to_string());
+                self.say_lazily(|| message.to_string());
                 self.wires.push_back(message);
             }
         }
@@ -317,21 +322,18 @@ impl Cluster {
 
     /// Delivers the message that has waited longest. Returns whether there was any message.
     pub(crate) fn deliver_first(&mut self) -> bool {
-        let first = self.wires.pop_front();
-        let is_some = first.is_some();
-        if let Some(message) = first {
-            self.arrive(message);
-        }
-        is_some
+        let Some(message) = self.wires.pop_front() else { return false };
+        self.arrive(message);
+        true
     }
 
     fn arrive(&mut self, message: Message) {
         if self.cuts.contains(&(message.from, message.to)) {
-            self.tell(|| format!("lost: {message}"));
+            self.say_lazily(|| format!("lost: {message}"));
         } else if self.nodes.contains_key(&message.to) {
             self.step(message.to, Input::Message(message));
         } else {
-            self.tell(|| format!("nobody home: {message}"));
+            self.say_lazily(|| format!("nobody home: {message}"));
         }
     }
 
@@ -371,14 +373,14 @@ impl Cluster {
     }
 
     /// Prints a line whose text is expensive to create, unless the cluster is quiet.
-    fn tell(&mut self, line: impl FnOnce() -> String) {
+    fn say_lazily(&mut self, line: impl FnOnce() -> String) {
         if !self.quiet {
             self.say(&line());
         }
     }
 
     /// Makes the cluster quiet. It then prints only news.
-    pub(crate) fn hush(&mut self) {
+    pub(crate) fn set_quiet(&mut self) {
         self.quiet = true;
     }
 
@@ -477,13 +479,13 @@ impl Cluster {
     /// Checks state-machine safety (§5.4.3): two nodes never apply different entries at the same
     /// index, and no node applies an entry twice or skips an entry. Returns the last applied index.
     fn apply(&mut self, id: NodeId, apply: Apply) -> Index {
-        let stands = self.stands.get_mut(&id).expect("the node was started");
+        let last_applied = self.last_applied.get_mut(&id).expect("the node was started");
         match apply {
             Apply::Entries(committed) => {
                 let (entry, token) = committed.iter().next().expect("they come one by one");
                 let entry = entry.clone();
-                assert_eq!(entry.id.index, stands.next(), "{id} applies {}", entry.id);
-                *stands = entry.id.index;
+                assert_eq!(entry.id.index, last_applied.next(), "{id} applies {}", entry.id);
+                *last_applied = entry.id.index;
                 if let Some(token) = token {
                     if self.quiet {
                         self.say_if(true, &format!("{id} answers #{}", token.0));
@@ -501,16 +503,16 @@ impl Cluster {
                 index
             }
             Apply::Install(meta) => {
-                assert!(*stands < meta.last.index, "{id} goes back to {}", meta.last);
-                *stands = meta.last.index;
+                assert!(*last_applied < meta.last.index, "{id} goes back to {}", meta.last);
+                *last_applied = meta.last.index;
                 meta.last.index
             }
         }
     }
 
     /// The last applied index of the node's state machine.
-    pub(crate) fn stands(&self, id: NodeId) -> Index {
-        self.stands[&id]
+    pub(crate) fn last_applied(&self, id: NodeId) -> Index {
+        self.last_applied[&id]
     }
 
     pub(crate) fn slow_disk(&mut self, id: NodeId, slow: bool) {
@@ -569,7 +571,8 @@ impl Cluster {
         &mut self,
         id: NodeId,
         hard_state: HardState,
-        (base, covers): (LogId, LogId),
+        base: LogId,
+        covers: LogId,
         log: &[LogId],
     ) {
         let membership = self.membership();
@@ -598,7 +601,8 @@ fn disk_of(disks: &mut BTreeMap<NodeId, TestDisk>, id: NodeId) -> &mut TestDisk 
 fn check_logs(node: &Node, peer: &Node) {
     let mut agree = false;
     for index in (1..=node.last().index.0.min(peer.last().index.0)).rev().map(Index) {
-        let (Some(ours), Some(theirs)) = (node.entry(index), peer.entry(index)) else { return };
+        let Some(ours) = node.entry(index) else { return };
+        let Some(theirs) = peer.entry(index) else { return };
         agree |= ours.id == theirs.id;
         assert!(!agree || ours == theirs, "{} and {} differ at {index}", node.id(), peer.id());
     }

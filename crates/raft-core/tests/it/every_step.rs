@@ -28,7 +28,7 @@ fn wanted((voters, learners): Target) -> Membership {
 /// n1 leads n1, n2 and n3. n4 and n5 run and are not members.
 fn begin() -> Cluster {
     let mut cluster = Cluster::default();
-    cluster.hush();
+    cluster.set_quiet();
     for id in cluster.membership().members() {
         cluster.start(id);
     }
@@ -42,7 +42,8 @@ fn begin() -> Cluster {
 }
 
 fn ask(cluster: &mut Cluster, token: u64, target: Target) {
-    let (token, target) = (Token(token), wanted(target));
+    let token = Token(token);
+    let target = wanted(target);
     let change = MembershipChange { token, target, from: None, force: false };
     let leader = leader(cluster);
     cluster.ask(token);
@@ -91,7 +92,8 @@ fn change_with_a_crash(target: Target, victim: NodeId, steps: u64) -> bool {
         ask(&mut cluster, 2, target);
         cluster.live(A_WHILE);
     }
-    let (token, data) = (Token(3), "after".into());
+    let token = Token(3);
+    let data = "after".into();
     cluster.ask(token);
     let leader = leader(&cluster);
     cluster.step(leader, Input::Propose(Vec::from([Proposal { token, data }])));

@@ -60,7 +60,8 @@ struct TestedNode {
 
 impl TestedNode {
     fn new(node: Node, now: Instant) -> Self {
-        let (term, commit) = (node.term(), node.commit_index());
+        let term = node.term();
+        let commit = node.commit_index();
         Self {
             node,
             now,
@@ -87,7 +88,7 @@ impl TestedNode {
         self.now = Instant(self.now.0.saturating_add(passes));
         let input = self.input(source);
         self.failed |= matches!(input, Input::PersistFailed);
-        let expected = self.must_drop(&input).filter(|_| !self.failed);
+        let expected = if self.failed { None } else { self.must_drop(&input) };
         self.node.step(self.now, input);
         if let Some((from, reason)) = expected {
             let effects = self.take(false);
@@ -96,10 +97,12 @@ impl TestedNode {
         } else if source.flag() {
             self.take(source.flag());
         }
-        let (node, committed) = (&self.node, &mut self.committed);
+        let node = &self.node;
+        let committed = &mut self.committed;
         assert!(self.term <= node.term(), "terms only grow");
         assert!(self.commit <= node.commit_index(), "what is committed stays so");
-        (self.term, self.commit) = (node.term(), node.commit_index());
+        self.term = node.term();
+        self.commit = node.commit_index();
         for (index, term) in committed.iter() {
             let now = node.id_at(*index).map(|id| id.term);
             assert!(now.is_none_or(|now| now == *term), "the committed entry {index} changed");
@@ -172,7 +175,7 @@ impl TestedNode {
     }
 }
 
-/// Returns the last index that this makes the state machine reach.
+/// The applied index of the state machine after `apply`.
 fn last_index(apply: &Apply) -> Index {
     match apply {
         Apply::Entries(committed) => committed.entries.last().expect("some").id.index,

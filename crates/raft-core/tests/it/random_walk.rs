@@ -20,13 +20,21 @@ struct Walk {
     random: u64,
     tokens: u64,
     /// The kinds of faults in this run. With all kinds at once, the nodes would do little else.
-    troubles: [bool; 4],
+    faults: Vec<Fault>,
+}
+
+#[derive(PartialEq)]
+enum Fault {
+    Messages,
+    Crashes,
+    Disks,
+    Links,
 }
 
 impl Walk {
     fn new(seed: u64) -> Self {
         let mut walk =
-            Self { cluster: Cluster::default(), random: seed, tokens: 0, troubles: [false; 4] };
+            Self { cluster: Cluster::default(), random: seed, tokens: 0, faults: Vec::new() };
         let settings = Settings {
             trailing: walk.below(4),
             append_entries: [1, 3, 4096][walk.pick(3)],
@@ -38,9 +46,11 @@ impl Walk {
             ..Settings::default()
         };
         walk.cluster.settings = settings;
-        walk.cluster.hush();
-        for trouble in 0..4 {
-            walk.troubles[trouble] = walk.below(2) == 0;
+        walk.cluster.set_quiet();
+        for fault in [Fault::Messages, Fault::Crashes, Fault::Disks, Fault::Links] {
+            if walk.below(2) == 0 {
+                walk.faults.push(fault);
+            }
         }
         for id in walk.cluster.membership().members() {
             walk.cluster.start(id);
@@ -94,10 +104,10 @@ impl Walk {
             70..78 => self.pass_time(),
             78..88 => self.request(),
             88..92 => self.operate(),
-            92..95 if self.troubles[0] => self.disturb_wires(),
-            95..97 if self.troubles[1] => self.crash_or_start(),
-            97..99 if self.troubles[2] => self.disturb_disk(),
-            99 if self.troubles[3] => self.disturb_links(),
+            92..95 if self.faults.contains(&Fault::Messages) => self.disturb_wires(),
+            95..97 if self.faults.contains(&Fault::Crashes) => self.crash_or_start(),
+            97..99 if self.faults.contains(&Fault::Disks) => self.disturb_disk(),
+            99 if self.faults.contains(&Fault::Links) => self.disturb_links(),
             _ => (),
         }
         self.cluster.check();
@@ -152,13 +162,15 @@ impl Walk {
         let Some(id) = self.somebody_up() else { return };
         match self.below(4) {
             0 => {
-                let (token, target) = (self.token(), self.draw_membership());
+                let token = self.token();
+                let target = self.draw_membership();
                 let force = self.below(8) == 0;
                 let change = MembershipChange { token, target, from: None, force };
                 self.cluster.step(id, Input::ChangeMembership(change));
             }
             1 => {
-                let to = Some(self.anybody()).filter(|_| self.below(2) == 0);
+                let target = self.anybody();
+                let to = (self.below(2) == 0).then_some(target);
                 let token = self.token();
                 self.cluster.step(id, Input::Transfer { token, to });
             }
@@ -167,7 +179,7 @@ impl Walk {
                 self.cluster.step(id, Input::PeerDown { peer });
             }
             _ => {
-                if self.cluster.stands(id) == self.cluster.nodes[&id].commit_index() {
+                if self.cluster.last_applied(id) == self.cluster.nodes[&id].commit_index() {
                     self.cluster.snapshot(id);
                 }
             }
@@ -205,7 +217,8 @@ impl Walk {
     }
 
     fn disturb_links(&mut self) {
-        let (id, other) = (self.anybody(), self.anybody());
+        let id = self.anybody();
+        let other = self.anybody();
         if self.below(3) == 0 {
             self.cluster.cuts.clear();
         } else {
@@ -238,9 +251,9 @@ impl Walk {
         assert!(done, "{leader} does not get a write done");
         let membership = self.cluster.nodes[&leader].membership().clone();
         assert!(!membership.is_joint(), "{membership} is left joint");
-        let stands: BTreeSet<_> =
-            membership.members().into_iter().map(|id| self.cluster.stands(id)).collect();
-        assert_eq!(stands.len(), 1, "members of {membership} stand at {stands:?}");
+        let last_applied: BTreeSet<_> =
+            membership.members().into_iter().map(|id| self.cluster.last_applied(id)).collect();
+        assert_eq!(last_applied.len(), 1, "members of {membership} stand at {last_applied:?}");
         for id in membership.members() {
             assert_eq!(*self.cluster.nodes[&id].membership(), membership, "{id} disagrees");
         }

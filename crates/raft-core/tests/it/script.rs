@@ -88,7 +88,7 @@ impl Script {
                 let log = parse_log(base, log.as_deref())?;
                 let hard_state =
                     HardState { term: Term(*term), vote: vote.map(NodeId), ..HardState::default() };
-                self.cluster.prepare(NodeId(*id), hard_state, (base, covers), &log);
+                self.cluster.prepare(NodeId(*id), hard_state, base, covers, &log);
                 self.cluster.start(NodeId(*id));
             }
             _ => unreachable!("dispatched above"),
@@ -114,7 +114,8 @@ impl Script {
             Verb::Propose { id, commands } => {
                 let mut proposals = Vec::new();
                 for command in commands {
-                    let (token, data) = (self.request(), Bytes::from(command.clone()));
+                    let token = self.request();
+                    let data = Bytes::from(command.clone());
                     proposals.push(Proposal { token, data });
                 }
                 self.cluster.step(NodeId(*id), Input::Propose(proposals));
@@ -128,7 +129,8 @@ impl Script {
             }
             Verb::Change { .. } => self.change(verb),
             Verb::Transfer { id, to } => {
-                let (token, to) = (self.request(), to.map(NodeId));
+                let token = self.request();
+                let to = to.map(NodeId);
                 self.cluster.step(NodeId(*id), Input::Transfer { token, to });
             }
             Verb::PeerDown { id, peer } => {
@@ -161,7 +163,8 @@ impl Script {
     fn move_messages(&mut self, verb: &Verb) {
         let cluster = &mut self.cluster;
         let matches = |from: &Option<u64>, to: &Option<u64>| {
-            let (from, to) = (from.map(NodeId), to.map(NodeId));
+            let from = from.map(NodeId);
+            let to = to.map(NodeId);
             move |message: &Message| {
                 from.is_none_or(|from| message.from == from) && to.is_none_or(|to| message.to == to)
             }
@@ -362,7 +365,7 @@ fn message(
         .into_iter()
         .map(|id| Entry { id, payload: Payload::Data(format!("t{}", id.term).into()) })
         .collect();
-    let (commit, round) = (Index(number), number);
+    let commit = Index(number);
     Ok(match kind {
         "prevote" => Body::PreVote(VoteRequest {
             last: at,
@@ -388,16 +391,13 @@ fn message(
             hint: LogId { index: Index(number), ..at },
         }),
         "heartbeat" => Body::Heartbeat(Heartbeat { round: 1, commit, met: BTreeMap::new() }),
-        "heartbeat-reply" => {
-            let (received, matched) = (at.index, at.index);
-            Body::HeartbeatReply(HeartbeatReply {
-                round,
-                received,
-                matched,
-                slow: false,
-                founder: true,
-            })
-        }
+        "heartbeat-reply" => Body::HeartbeatReply(HeartbeatReply {
+            round: number,
+            received: at.index,
+            matched: at.index,
+            slow: false,
+            founder: true,
+        }),
         "chunk" | "damaged-chunk" => {
             let membership = Membership::of_voters([1, 2, 3].map(NodeId));
             let meta =

@@ -134,7 +134,7 @@ impl World {
     }
 
     fn step(&mut self, id: NodeId, input: Input) {
-        let (now, sync) = (self.now, self.sync);
+        let now = self.now;
         let machine = self.machines.get_mut(&id).expect("a member");
         let Some(node) = &mut machine.node else { return };
         node.step(now, input);
@@ -158,7 +158,7 @@ impl World {
             let Some(index) = applied else { break };
             node.step(now, Input::Applied { index });
         }
-        machine.sync(now, sync);
+        machine.sync(now, self.sync);
         for message in sent {
             self.send(message);
         }

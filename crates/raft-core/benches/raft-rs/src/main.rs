@@ -72,7 +72,8 @@ impl<const ONE_MESSAGE: bool> Cluster for RaftRs<ONE_MESSAGE> {
             for command in commands {
                 leader.propose(Vec::new(), command).expect("the leader takes it");
             }
-            return self.settle();
+            self.settle();
+            return;
         }
         let entries: Vec<Entry> = commands
             .into_iter()

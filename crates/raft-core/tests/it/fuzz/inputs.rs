@@ -85,7 +85,8 @@ impl TestedNode {
             }
             5 => {
                 self.tokens += 1;
-                let (target, force) = (self.membership(source), source.flag());
+                let target = self.membership(source);
+                let force = source.flag();
                 Input::ChangeMembership(MembershipChange { token, target, from: None, force })
             }
             6 => {
@@ -112,7 +113,8 @@ impl TestedNode {
                 0 => Input::SnapshotBuilt(self.meta(source)),
                 1 => Input::SnapshotFailed { last: self.log_id(source) },
                 _ => {
-                    let (meta, next_offset) = (self.meta(source), source.number());
+                    let meta = self.meta(source);
+                    let next_offset = source.number();
                     Input::SnapshotStaged { meta, next_offset, complete: source.flag() }
                 }
             };
@@ -142,7 +144,8 @@ impl TestedNode {
 
     /// Wraps a body in a message whose other fields are mostly correct.
     fn message(&mut self, source: &mut Source<'_>, body: Body) -> Input {
-        let (own, term) = (self.node.id(), self.node.term());
+        let own = self.node.id();
+        let term = self.node.term();
         let from = source.id();
         let term = match source.byte() {
             0 => Term(source.number()),
@@ -169,17 +172,20 @@ impl TestedNode {
             0 => Body::PreVote(self.request(source)),
             1 => Body::Vote(self.request(source)),
             2 => {
-                let (granted, asked) = (source.flag(), asked(Term(term.0 + 1), source.byte()));
+                let granted = source.flag();
+                let asked = asked(Term(term.0 + 1), source.byte());
                 Body::PreVoteReply(VoteReply { granted, asked })
             }
             3 => {
-                let (granted, asked) = (source.flag(), asked(term, source.byte()));
+                let granted = source.flag();
+                let asked = asked(term, source.byte());
                 Body::VoteReply(VoteReply { granted, asked })
             }
             4..8 => Body::Append(self.append(source)),
             8 | 9 => Body::AppendReply(AppendReply::Matched { index: self.index(source) }),
             10 => {
-                let (rejected, hint) = (self.log_id(source), self.log_id(source));
+                let rejected = self.log_id(source);
+                let hint = self.log_id(source);
                 Body::AppendReply(AppendReply::Conflict { rejected, hint })
             }
             11 => Body::Heartbeat(Heartbeat {
@@ -217,7 +223,8 @@ impl TestedNode {
     }
 
     fn request(&mut self, source: &mut Source<'_>) -> VoteRequest {
-        let (since, yours) = (self.log_id(source), self.log_id(source));
+        let since = self.log_id(source);
+        let yours = self.log_id(source);
         VoteRequest { last: self.log_id(source), since, yours, handed_over: source.flag() }
     }
 
@@ -244,7 +251,8 @@ impl TestedNode {
     fn chunk(&mut self, source: &mut Source<'_>) -> Body {
         let mut meta = self.meta(source);
         let len = usize::from(source.byte() % 24);
-        let (offset, data) = (source.round(), source.bytes(len));
+        let offset = source.round();
+        let data = source.bytes(len);
         if source.flag() {
             meta.size = offset.saturating_add(data.len() as u64);
         }
@@ -262,11 +270,13 @@ impl TestedNode {
             return self.node.membership().clone();
         }
         let ids = |bits: u8| (1..=6).filter(|id| bits >> id & 1 == 1).map(NodeId).collect();
-        let (voters, learners) = (ids(source.byte()), ids(source.byte()));
+        let voters = ids(source.byte());
+        let learners = ids(source.byte());
         let outgoing = if source.seldom() { ids(source.byte()) } else { BTreeSet::new() };
         let mut seats = BTreeMap::new();
         for _ in 0..source.byte() % 3 {
-            let (id, since) = (source.id(), self.log_id(source));
+            let id = source.id();
+            let since = self.log_id(source);
             seats.insert(id, Member { since, contact: source.bytes(2) });
         }
         Membership { voters, outgoing, learners, seats }

@@ -15,8 +15,8 @@ use super::{CLUSTER, incarnation, last_index};
 struct Cluster {
     nodes: BTreeMap<u64, Node>,
     now: Instant,
-    /// The nodes that receive messages and send none.
-    deaf: BTreeSet<u64>,
+    /// The nodes whose messages are lost, in both directions.
+    isolated: BTreeSet<u64>,
 }
 
 impl Cluster {
@@ -37,7 +37,7 @@ impl Cluster {
             (id, Node::restore(config, restored, Instant(0)).expect("an empty disk"))
         };
         let nodes = (1..=5).map(node).collect();
-        Self { nodes, now: Instant(0), deaf: BTreeSet::from([4, 5]) }
+        Self { nodes, now: Instant(0), isolated: BTreeSet::from([4, 5]) }
     }
 
     fn step(&mut self, id: u64, input: Input) {
@@ -71,7 +71,9 @@ impl Cluster {
     fn settle(&mut self) {
         loop {
             let mut messages: Vec<Message> = (1..=5).flat_map(|id| self.execute(id)).collect();
-            messages.retain(|it| !self.deaf.contains(&it.to.0) && !self.deaf.contains(&it.from.0));
+            messages.retain(|it| {
+                !self.isolated.contains(&it.to.0) && !self.isolated.contains(&it.from.0)
+            });
             if messages.is_empty() {
                 return;
             }
@@ -127,7 +129,7 @@ fn elect_a_leader(cluster: &mut Cluster, nodes: &mut Vec<(Node, Instant)>) {
     }
     cluster.settle();
     nodes.push(cluster.copy_of(2)); // A follower with a leader and a snapshot.
-    cluster.deaf.remove(&4);
+    cluster.isolated.remove(&4);
     cluster.wait_for(1);
     cluster.settle();
     let data = Bytes::from(vec![0; 16]);
@@ -138,7 +140,7 @@ fn elect_a_leader(cluster: &mut Cluster, nodes: &mut Vec<(Node, Instant)>) {
 
 /// A leader with many operations under way.
 fn start_operations(cluster: &mut Cluster, nodes: &mut Vec<(Node, Instant)>) {
-    cluster.deaf.insert(2);
+    cluster.isolated.insert(2);
     cluster.propose(3);
     cluster.step(1, Input::Read(Token(2)));
     nodes.push(cluster.copy_of(1)); // A leader with appends, a read and a snapshot under way.
@@ -156,10 +158,10 @@ fn start_operations(cluster: &mut Cluster, nodes: &mut Vec<(Node, Instant)>) {
 
 /// The leader is gone, and n3 campaigns.
 fn campaign(cluster: &mut Cluster, nodes: &mut Vec<(Node, Instant)>) {
-    cluster.deaf.insert(1);
+    cluster.isolated.insert(1);
     cluster.wait_for(3);
     nodes.push(cluster.copy_of(3)); // A pre-candidate.
-    cluster.deaf = BTreeSet::from([1, 5]);
+    cluster.isolated = BTreeSet::from([1, 5]);
     let requests = cluster.execute(3);
     for id in [2, 4] {
         cluster.wait_for(2);
