@@ -32,8 +32,8 @@ impl Alone {
         let now = Instant::default();
         let opened = open(&disk, dir.path(), options(), KvStore::default, now);
         let Opened { replica, wal, snapshots, .. } = opened.expect("the directory is new");
-        let (tokens, session, sequence) = (0, 0, 0);
-        let mut alone = Self { replica, wal, snapshots, now, tokens, session, sequence, _dir: dir };
+        let mut alone =
+            Self { replica, wal, snapshots, now, tokens: 0, session: 0, sequence: 0, _dir: dir };
         while alone.replica.node().leader().is_none() {
             alone.now = alone.replica.next_deadline();
             alone.replica.tick(alone.now);
@@ -54,7 +54,8 @@ impl Alone {
         let first_outstanding = self.sequence + 1;
         let requests = (0..count).map(|_| {
             self.sequence += 1;
-            let (id, sequence) = (self.session, self.sequence);
+            let id = self.session;
+            let sequence = self.sequence;
             let session = Some(SessionHeader { id, sequence, first_outstanding });
             self.request(RequestKind::Command { session, command: put(sequence) })
         });
@@ -97,7 +98,9 @@ impl Alone {
 
 /// Options of a cluster with default values.
 fn options() -> Options {
-    let (cluster, id, incarnation) = (ClusterId(7), NodeId(1), Incarnation(5));
+    let cluster = ClusterId(7);
+    let id = NodeId(1);
+    let incarnation = Incarnation(5);
     Options {
         cluster,
         cluster_name: "bench".to_owned(),

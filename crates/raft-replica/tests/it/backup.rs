@@ -6,8 +6,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use raft_core::{ClusterId, Incarnation, NodeId};
 use raft_replica::{
-    Backup, BackupError, BackupFile, Disk, ForcedNewCluster, NewCluster, OpenError, Options,
-    Outcome, Refused, StorageError, inspect_backup, restore_backup,
+    BackupError, BackupFile, Disk, ForcedNewCluster, NewCluster, OpenError, Options, Outcome,
+    Refused, StorageError, inspect_backup, restore_backup,
 };
 
 use crate::machine::{Lines, Only, once, options};
@@ -43,7 +43,8 @@ fn started() -> (MemDisk, Only) {
     (disk, node)
 }
 
-fn opened((outcome, backup): (Outcome, Backup)) -> BackupFile {
+fn back_up(node: &mut Only) -> BackupFile {
+    let (outcome, backup) = node.back_up();
     assert_eq!(outcome, Outcome::Done);
     backup.into_file().unwrap().unwrap()
 }
@@ -85,7 +86,7 @@ fn a_backup_becomes_a_cluster() {
     let once = once(client, 1, "once");
     node.request(once.clone());
     let lines = node.replica.machine().clone();
-    let mut backup = opened(node.back_up());
+    let mut backup = back_up(&mut node);
     assert_eq!(backup.last(), node.replica.applied());
     for number in 0..40 {
         node.write(&format!("later line {number}"));
@@ -116,9 +117,9 @@ fn a_backup_becomes_a_cluster() {
 fn the_file_stays_until_it_is_copied() {
     let (disk, mut node) = started();
     node.write("line");
-    let mut backup = opened(node.back_up());
+    let mut backup = back_up(&mut node);
     let before = snapshots(&disk);
-    let second = opened(node.back_up());
+    let second = back_up(&mut node);
     assert_eq!((second.last(), snapshots(&disk)), (backup.last(), before.clone()));
     drop(second);
     let first = backup.read(10).unwrap();
@@ -160,7 +161,7 @@ fn a_full_disk_refuses_the_backup() {
 fn a_damaged_backup_is_refused() {
     let (disk, mut node) = started();
     node.write("line");
-    let whole = read(&mut opened(node.back_up()), 1 << 20);
+    let whole = read(&mut back_up(&mut node), 1 << 20);
     drop(node);
     let refused = |bytes: Vec<u8>| {
         disk.set_bytes(file(), bytes);
@@ -203,10 +204,10 @@ fn a_large_backup_is_not_overwritten() {
     let (disk, mut node) = started();
     let line = "x".repeat(17 << 20);
     node.write(&line);
-    let mut backup = opened(node.back_up());
+    let mut backup = back_up(&mut node);
     for number in 0..3 {
         node.write(&format!("later line {number}"));
-        opened(node.back_up());
+        back_up(&mut node);
     }
     assert_eq!(snapshots(&disk).len(), 3, "the two newest, and that of the backup");
     disk.set_bytes(file(), read(&mut backup, 1 << 20));

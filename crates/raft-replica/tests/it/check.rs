@@ -15,17 +15,20 @@ fn a_follower_that_differs_stops_and_the_others_go_on() {
     let mut cluster = Cluster::new(8, &[2]);
     cluster.elect(1);
     cluster.write_all(1, 20);
-    assert!(cluster.fenced().is_empty(), "it counts well so far");
+    assert!(cluster.diverged().is_empty(), "it counts well so far");
     assert!(Index(16) <= cluster.replica(2).checked());
     cluster.write(1, "break").unwrap();
     cluster.write_all(1, 20);
-    assert_eq!(cluster.fenced(), [2]);
+    assert_eq!(cluster.diverged(), [2]);
     let found = *cluster.replica(2).divergence().unwrap();
     assert_eq!((found.by, found.index.0 % 8), (NodeId(1), 0));
     assert_ne!(found.own, found.theirs);
     assert!(Index(40) <= cluster.replica(3).checked());
-    let said = format!("{found}; {}", found.hint(NodeId(2)));
-    assert!(said.contains("has diverged: after entry") && said.contains("--remove 2"), "{said}");
+    let message = format!("{found}; {}", found.hint(NodeId(2)));
+    assert!(
+        message.contains("has diverged: after entry") && message.contains("--remove 2"),
+        "{message}"
+    );
 }
 
 /// A stopped replica answers no request, not even from its own state, and neither writes nor sends.
@@ -35,7 +38,7 @@ fn diverged_replica_sends_and_answers_nothing() {
     cluster.elect(1);
     cluster.write(1, "break").unwrap();
     cluster.write_all(1, 8);
-    assert_eq!(cluster.fenced(), [3]);
+    assert_eq!(cluster.diverged(), [3]);
     let now = cluster.now;
     let stopped = &mut cluster.processes.get_mut(&NodeId(3)).unwrap().replica;
     let applied = stopped.status(now).applied;
@@ -58,7 +61,7 @@ fn a_leader_that_differs_is_left_alone() {
     cluster.write(2, "break").unwrap();
     cluster.elect(1);
     cluster.write_all(1, 20);
-    assert_eq!(cluster.fenced(), [2]);
+    assert_eq!(cluster.diverged(), [2]);
 }
 
 /// If a leader with a wrong state continues to lead, the followers stop, so that no node serves
@@ -72,7 +75,7 @@ fn followers_continue_without_a_distrusted_leader() {
     for _ in 0..10 {
         cluster.write(2, "count");
     }
-    assert_eq!(cluster.fenced(), [1, 3]);
+    assert_eq!(cluster.diverged(), [1, 3]);
     for id in [1, 2, 3] {
         cluster.stop(id);
     }
@@ -81,7 +84,7 @@ fn followers_continue_without_a_distrusted_leader() {
     cluster.start(1);
     cluster.start(3);
     cluster.pass(Duration::from_secs(2));
-    assert!(!cluster.fenced().is_empty());
+    assert!(!cluster.diverged().is_empty());
     cluster.distrust.insert(NodeId(2));
     cluster.start(1);
     cluster.start(3);
@@ -90,7 +93,7 @@ fn followers_continue_without_a_distrusted_leader() {
     cluster.start(2);
     cluster.elect(leader);
     cluster.write_all(leader, 10);
-    assert_eq!(cluster.fenced(), [2]);
+    assert_eq!(cluster.diverged(), [2]);
 }
 
 /// Leaders change, and nodes restart from their logs, from own snapshots and from received
@@ -101,14 +104,15 @@ fn restarts_and_elections_cause_no_divergence() {
         let mut cluster = Cluster::new(check_entries, &[]);
         cluster.snapshot_entries = 7;
         for round in 0..12 {
-            let (leader, away) = (round % 3 + 1, (round + 1) % 3 + 1);
+            let leader = round % 3 + 1;
+            let away = (round + 1) % 3 + 1;
             cluster.stop(away);
             cluster.elect(leader);
             cluster.write_all(leader, 5 + round);
             cluster.start(away);
             cluster.elect(leader);
             cluster.write_all(leader, 9);
-            assert!(cluster.fenced().is_empty(), "every {check_entries}, round {round}");
+            assert!(cluster.diverged().is_empty(), "every {check_entries}, round {round}");
             for id in 1..=3 {
                 let status = cluster.replica(id).status(cluster.now);
                 assert!(

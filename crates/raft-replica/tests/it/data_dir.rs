@@ -34,9 +34,20 @@ fn files(disk: &MemDisk) -> Vec<PathBuf> {
 }
 
 /// The data that determines the behaviour of a node.
-fn told(inspection: &Inspection) -> (HardState, Option<SnapshotMeta>, Vec<Entry>) {
+#[derive(Debug, PartialEq)]
+struct Contents {
+    hard_state: HardState,
+    snapshot: Option<SnapshotMeta>,
+    entries: Vec<Entry>,
+}
+
+fn contents(inspection: &Inspection) -> Contents {
     let log = &inspection.log;
-    (log.hard_state.clone(), log.snapshot.clone(), log.entries.clone())
+    Contents {
+        hard_state: log.hard_state.clone(),
+        snapshot: log.snapshot.clone(),
+        entries: log.entries.clone(),
+    }
 }
 
 fn look(disk: &MemDisk) -> Inspection {
@@ -72,7 +83,7 @@ fn inspection_agrees_with_the_opened_directory() {
     let status = node.replica.status(raft_core::Instant::default());
     assert_eq!(status.snapshot, newest.meta.last.index);
     assert_eq!(Some(status.state_hash), newest.state_hash);
-    assert_eq!(told(&look(&disk)), told(&before), "an opening changes nothing of it");
+    assert_eq!(contents(&look(&disk)), contents(&before), "an opening changes nothing of it");
 }
 
 /// Flips a bit in every byte of every file. If the node refuses the directory, its error names the
@@ -82,9 +93,11 @@ fn inspection_agrees_with_the_opened_directory() {
 #[test]
 fn a_flipped_bit_anywhere_is_refused_or_does_no_harm() {
     let disk = used();
-    let before = told(&look(&disk));
+    let before = contents(&look(&disk));
     let last = look(&disk).log.segments.last().unwrap().path.clone();
-    let (mut refused, mut harmless, mut cut) = (0, 0, 0);
+    let mut refused = 0;
+    let mut harmless = 0;
+    let mut cut = 0;
     for path in files(&disk) {
         let whole = disk.bytes(&path);
         for at in 0..whole.len() {
@@ -104,22 +117,22 @@ fn a_flipped_bit_anywhere_is_refused_or_does_no_harm() {
                     assert_eq!(file, path, "{context}: {error}");
                     assert!(offset.is_some_and(|o| usize::try_from(o).unwrap() <= at), "{error}");
                     assert!(error.hint().is_some(), "{context}: {error}");
-                    let same =
-                        shown.problems.iter().any(|told| told.to_string() == error.to_string());
+                    let same = shown.problems.iter().any(|it| it.to_string() == error.to_string());
                     assert!(same, "{context}: {error}, but shown was {:?}", shown.problems);
                     refused += 1;
                 }
                 Ok(node) if node.report.log.cut.as_ref().is_some_and(|cut| cut.torn) => {
                     assert_eq!((&path, shown.log.cut), (&last, node.report.log.cut), "{context}");
-                    let (hard_state, snapshot, entries) = told(&look(&disk));
-                    assert_eq!((&hard_state, &snapshot), (&before.0, &before.1), "{context}");
-                    let (kept, gone) = before.2.split_at(entries.len());
+                    let Contents { hard_state, snapshot, entries } = contents(&look(&disk));
+                    assert_eq!(hard_state, before.hard_state, "{context}");
+                    assert_eq!(snapshot, before.snapshot, "{context}");
+                    let (kept, gone) = before.entries.split_at(entries.len());
                     assert!(kept == entries && gone.len() == 1, "{context}: lost {}", gone.len());
                     cut += 1;
                 }
                 Ok(_) => {
                     assert!(shown.problems.is_empty(), "{context}: {:?}", shown.problems);
-                    assert!(told(&look(&disk)) == before, "{context}");
+                    assert!(contents(&look(&disk)) == before, "{context}");
                     harmless += 1;
                 }
             }
@@ -134,7 +147,8 @@ fn a_flipped_bit_anywhere_is_refused_or_does_no_harm() {
 fn a_last_write_torn_at_any_byte_is_cut() {
     let disk = used();
     let shown = look(&disk);
-    let (segment, before) = (shown.log.segments.last().unwrap().clone(), told(&shown));
+    let segment = shown.log.segments.last().unwrap().clone();
+    let before = contents(&shown);
     let whole = disk.bytes(&segment.path);
     let end = usize::try_from(segment.used).unwrap();
     // The frame of a single entry has one sector, and begins with its length.
@@ -149,9 +163,9 @@ fn a_last_write_torn_at_any_byte_is_cut() {
         let mut node = Only::open(&disk, root()).unwrap().lead();
         node.write("and on");
         drop(node);
-        let entries = told(&look(&disk)).2;
-        let kept = before.2.len() - usize::from(!is_whole);
-        assert!(entries[..kept] == before.2[..kept], "torn at {at}");
+        let entries = contents(&look(&disk)).entries;
+        let kept = before.entries.len() - usize::from(!is_whole);
+        assert!(entries[..kept] == before.entries[..kept], "torn at {at}");
     }
 }
 
@@ -160,7 +174,7 @@ fn a_last_write_torn_at_any_byte_is_cut() {
 fn a_missing_file_is_noticed() {
     let disk = used();
     let shown = look(&disk);
-    let before = told(&shown);
+    let before = contents(&shown);
     let optional = |path: &Path| {
         shown
             .snapshots
@@ -172,7 +186,7 @@ fn a_missing_file_is_noticed() {
         let disk = disk.copy();
         disk.remove(&path).unwrap();
         match Only::open(&disk, root()) {
-            Ok(_) if optional(&path) => assert_eq!(told(&look(&disk)), before),
+            Ok(_) if optional(&path) => assert_eq!(contents(&look(&disk)), before),
             // The documentation describes this exception: the log looks as if the process had
             // exited before it began the segment.
             Ok(node) if Some(&path) == shown.log.segments.last().map(|last| &last.path) => {

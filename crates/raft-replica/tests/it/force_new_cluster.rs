@@ -130,7 +130,8 @@ fn an_interruption_leaves_no_half_cluster() {
         node.write(&format!("line {number}"));
     }
     drop(node);
-    let (mut whole, mut homeless) = (0, 0);
+    let mut whole = 0;
+    let mut without_cluster = 0;
     for kind in [Crash::Nothing, Crash::Everything, Crash::Something] {
         for call in 1..10_000 {
             let disk = disk.copy();
@@ -150,7 +151,7 @@ fn an_interruption_leaves_no_half_cluster() {
                 }
                 Ok(node) => {
                     assert!(!done && node.replica.node().membership().is_empty(), "call {call}");
-                    homeless += 1;
+                    without_cluster += 1;
                 }
                 Err(error) => assert!(!done, "call {call}: {error}"),
             }
@@ -159,7 +160,7 @@ fn an_interruption_leaves_no_half_cluster() {
             }
         }
     }
-    assert!(whole >= 3 && homeless >= 3, "{whole} {homeless}");
+    assert!(whole >= 3 && without_cluster >= 3, "{whole} {without_cluster}");
 }
 
 fn look(disk: &MemDisk, dir: &Path) -> (u64, usize) {

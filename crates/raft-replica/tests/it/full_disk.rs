@@ -8,13 +8,13 @@ use raft_replica::{Outcome, Refused};
 
 use crate::replicas::Cluster;
 
-/// The disk of a node is full, or is so no longer.
+/// Tells a node whether its disk is full.
 fn fill(cluster: &mut Cluster, id: u64, is_full: bool) {
     let process = cluster.processes.get_mut(&NodeId(id)).unwrap();
     process.replica.set_short_of_space(is_full);
 }
 
-/// It hands over at once. Whoever asks it afterwards is told who leads, not that its disk is full.
+/// Afterwards, the old leader names the new leader to clients, instead of reporting its full disk.
 #[test]
 fn a_leader_without_space_hands_over_at_once() {
     let mut cluster = Cluster::new(8, &[]);
@@ -29,7 +29,7 @@ fn a_leader_without_space_hands_over_at_once() {
     cluster.write_all(leader.0, 3);
 }
 
-/// Where all disks are full, leadership does not go round; the first node that has space again gets it.
+/// While all disks are full, the leader stays. The first node with space again becomes leader.
 #[test]
 fn a_leader_without_space_waits_for_a_node_that_has_some() {
     let mut cluster = Cluster::new(8, &[]);
@@ -45,7 +45,7 @@ fn a_leader_without_space_waits_for_a_node_that_has_some() {
     let term = node.term();
     assert_eq!(node.leader(), Some(NodeId(1)));
     assert_eq!(cluster.write(1, "count"), Some(Outcome::Refused(Refused::DiskFull)));
-    // An operator cannot send it there either.
+    // An operator cannot transfer leadership to a node with a full disk either.
     let now = cluster.now;
     let leader = cluster.processes.get_mut(&NodeId(1)).unwrap();
     leader.replica.transfer(now, Token(900), Some(NodeId(2)));

@@ -26,7 +26,8 @@ struct Golden {
     /// The index of the last log entry.
     last: u64,
     /// The last entry in the newest snapshot, and the hash of the state after it.
-    snapshot: (u64, u64),
+    snapshot_index: u64,
+    snapshot_hash: u64,
 }
 
 const GOLDEN: [Golden; 4] = [
@@ -35,28 +36,32 @@ const GOLDEN: [Golden; 4] = [
         level: 1,
         session: 6,
         last: 38,
-        snapshot: (28, 0x03cb_9f16_25a6_f75e),
+        snapshot_index: 28,
+        snapshot_hash: 0x03cb_9f16_25a6_f75e,
     },
     Golden {
         name: "id3-wal3-snap2-state2",
         level: 2,
         session: 0xaffb_d4ba_b75e_1a40,
         last: 39,
-        snapshot: (29, 0xbf2e_d46e_d89a_e762),
+        snapshot_index: 29,
+        snapshot_hash: 0xbf2e_d46e_d89a_e762,
     },
     Golden {
         name: "id3-wal3-snap2-state3",
         level: 3,
         session: 0xaffb_d4ba_b75e_1a40,
         last: 39,
-        snapshot: (29, 0x1723_6006_ab60_471e),
+        snapshot_index: 29,
+        snapshot_hash: 0x1723_6006_ab60_471e,
     },
     Golden {
         name: "id3-wal3-snap2-state4",
         level: 4,
         session: 0xaffb_d4ba_b75e_1a40,
         last: 39,
-        snapshot: (29, 0x7d37_852c_e512_f8e8),
+        snapshot_index: 29,
+        snapshot_hash: 0x7d37_852c_e512_f8e8,
     },
 ];
 
@@ -160,7 +165,7 @@ fn directories_of_all_versions_open() {
         let newest = shown.snapshots.last().unwrap();
         assert_eq!(newest.named, Some(true));
         let snapshot = (newest.meta.last.index.0, newest.state_hash.unwrap());
-        assert_eq!(snapshot, known.snapshot, "{name}: {snapshot:x?}");
+        assert_eq!(snapshot, (known.snapshot_index, known.snapshot_hash), "{name}: {snapshot:x?}");
 
         let mut node = Only::open_with(&RealDisk, &dir, golden_options()).unwrap().lead();
         let lines = node.replica.machine().0.clone();
@@ -273,13 +278,18 @@ fn the_backup_of_every_version_can_be_restored() {
     for known in &GOLDEN {
         let place = tempfile::tempdir().unwrap();
         let dir = place.path().join("n1");
-        let file = format!("snapshots/00000002-{:016}.snap", known.snapshot.0);
+        let file = format!("snapshots/00000002-{:016}.snap", known.snapshot_index);
         let backup = golden().join(known.name).join(file);
         let disk: Arc<dyn Disk> = Arc::new(RealDisk);
         let new = (NodeId(1), new_cluster());
         let restored =
             restore_backup::<Lines>((&ReadOnlyDisk, &backup), (&disk, &dir), new).unwrap();
-        assert_eq!((restored.state_hash, restored.items), (known.snapshot.1, 25), "{}", known.name);
+        assert_eq!(
+            (restored.state_hash, restored.items),
+            (known.snapshot_hash, 25),
+            "{}",
+            known.name
+        );
         let NewCluster { cluster, name: cluster_name, .. } = new_cluster();
         let options = Options { cluster, cluster_name, ..options() };
         let mut node = Only::open_with(&RealDisk, &dir, options).unwrap().lead();
@@ -302,7 +312,8 @@ fn versions(dir: &Path) -> String {
         let bytes = fs::read(path).unwrap();
         u32::from_le_bytes(bytes[8..12].try_into().unwrap())
     };
-    let (wal, snapshot) = (version(first("wal")), version(first("snapshots")));
+    let wal = version(first("wal"));
+    let snapshot = version(first("snapshots"));
     let name = format!("id{}-wal{wal}-snap{snapshot}", version(dir.join("IDENTITY")));
     // The state in a snapshot has its own version.
     match state_version(&first("snapshots")) {

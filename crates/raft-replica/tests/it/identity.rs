@@ -98,8 +98,8 @@ fn a_log_without_its_identity_is_not_a_leftover() {
 
 /// The directory of a node that waits to join a cluster.
 fn joining() -> (MemDisk, Identity) {
-    let (disk, waiting) =
-        (MemDisk::new(), Identity { bootstrap: Membership::default(), ..identity() });
+    let disk = MemDisk::new();
+    let waiting = Identity { bootstrap: Membership::default(), ..identity() };
     waiting.create(&disk, root(), 8 << 10).unwrap();
     (disk, waiting)
 }

@@ -39,7 +39,7 @@ fn start_at(disk: &MemDisk, level: u32) -> KvNode {
         snapshot_bytes: 1 << 30,
         ..options()
     };
-    Only::open_as(disk, root(), (options, level)).unwrap()
+    Only::open_as(disk, root(), options, level).unwrap()
 }
 
 fn new_leader() -> KvNode {
@@ -51,7 +51,8 @@ fn command(request: &Request) -> RequestKind {
 }
 
 fn put_request(key: &str, len: usize, lease: i64) -> PutRequest {
-    let (key, value) = (Bytes::from(key.to_owned()), vec![b'x'; len].into());
+    let key = Bytes::from(key.to_owned());
+    let value = vec![b'x'; len].into();
     PutRequest { key, value, lease, ..PutRequest::default() }
 }
 

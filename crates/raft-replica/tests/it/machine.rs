@@ -33,8 +33,8 @@ thread_local! {
     pub(crate) static PROGRAM: Cell<u32> = const { Cell::new(1) };
 }
 
-/// A state machine that stores every other command, and the version of its rules. From version 2 on,
-/// it marks each new line.
+/// A state machine that stores each command except [`CLEAR`] as a line. The number is the version
+/// of its rules. From version 2 on, it marks each new line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Lines(pub(crate) Vec<Bytes>, u32);
 
@@ -137,7 +137,9 @@ pub(crate) struct Only<S: StateMachine = Lines> {
 pub(crate) const CLUSTER: ClusterId = ClusterId(7);
 
 pub(crate) fn options() -> Options {
-    let (cluster, id, incarnation) = (CLUSTER, NodeId(1), Incarnation(0xABCD));
+    let cluster = CLUSTER;
+    let id = NodeId(1);
+    let incarnation = Incarnation(0xABCD);
     Options {
         cluster,
         cluster_name: "test".to_owned(),
@@ -168,16 +170,17 @@ impl Only {
         dir: &Path,
         options: Options,
     ) -> Result<Self, OpenError> {
-        Self::open_at(disk, dir, (options, LEVEL_MAX))
+        Self::open_at(disk, dir, options, LEVEL_MAX)
     }
 
     /// Opens a directory. If it is new, the cluster begins at this level.
     pub(crate) fn open_at(
         disk: &(impl Disk + Clone + 'static),
         dir: &Path,
-        options: (Options, u32),
+        options: Options,
+        level: u32,
     ) -> Result<Self, OpenError> {
-        Self::open_as(disk, dir, options)
+        Self::open_as(disk, dir, options, level)
     }
 }
 
@@ -186,22 +189,22 @@ impl<S: StateMachine + Default> Only<S> {
     pub(crate) fn open_as(
         disk: &(impl Disk + Clone + 'static),
         dir: &Path,
-        options: (Options, u32),
+        options: Options,
+        level: u32,
     ) -> Result<Self, OpenError> {
         let disk: Arc<dyn Disk> = Arc::new(disk.clone());
         let now = Instant::default();
         let Opened { replica, wal, snapshots, lock: _, report } =
-            open_at_level(&disk, dir, options, S::default, now)?;
-        let (tokens, answers, client) = (0, Vec::new(), Owner::ANONYMOUS);
+            open_at_level(&disk, dir, (options, level), S::default, now)?;
         Ok(Self {
             replica,
             report,
-            client,
+            client: Owner::ANONYMOUS,
             wal,
             snapshots,
             now,
-            tokens,
-            answers,
+            tokens: 0,
+            answers: Vec::new(),
             result_bytes_max: 0,
             holds_jobs: false,
         })
@@ -261,7 +264,7 @@ impl<S: StateMachine + Default> Only<S> {
         self.outcome(token)
     }
 
-    /// Asks for all of these at once, and does what there is to do.
+    /// Submits these writes and reads in one turn, and runs the replica until it is idle.
     pub(crate) fn request_all(&mut self, writes: Vec<RequestKind>, reads: Vec<Consistency>) {
         let mut token = || {
             self.tokens += 1;
@@ -293,7 +296,8 @@ impl<S: StateMachine + Default> Only<S> {
     /// Asks for a backup.
     pub(crate) fn back_up(&mut self) -> (Outcome, Backup) {
         self.tokens += 1;
-        let (token, backup) = (Token(self.tokens), Backup::default());
+        let token = Token(self.tokens);
+        let backup = Backup::default();
         self.replica.back_up(self.now, token, &backup);
         (self.outcome(token), backup)
     }

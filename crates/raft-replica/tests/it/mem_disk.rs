@@ -126,8 +126,8 @@ impl MemDisk {
         for dir in state.dirs.values_mut() {
             let mut pending = std::mem::take(&mut dir.pending);
             pending.retain(|_| survives(kind, rng));
-            for change in pending.into_iter().flatten() {
-                set(&mut dir.durable, change);
+            for (name, id) in pending.into_iter().flatten() {
+                set(&mut dir.durable, name, id);
             }
             dir.current.clone_from(&dir.durable);
         }
@@ -221,8 +221,8 @@ impl State {
 
     fn change(&mut self, dir: &Path, change: Vec<(String, Option<usize>)>) -> io::Result<()> {
         let dir = self.dir(dir)?;
-        for change in &change {
-            set(&mut dir.current, change.clone());
+        for (name, id) in &change {
+            set(&mut dir.current, name.clone(), *id);
         }
         dir.pending.push(change);
         Ok(())
@@ -266,7 +266,7 @@ fn survives(kind: Crash, rng: &mut Rng) -> bool {
     }
 }
 
-fn set(names: &mut BTreeMap<String, usize>, (name, id): (String, Option<usize>)) {
+fn set(names: &mut BTreeMap<String, usize>, name: String, id: Option<usize>) {
     match id {
         Some(id) => names.insert(name, id),
         None => names.remove(&name),

@@ -70,7 +70,8 @@ fn a_small_budget_shortens_the_log() {
         }
         snapshots.len()
     };
-    let (usual, tight) = (run(None), run(Some(0)));
+    let usual = run(None);
+    let tight = run(Some(0));
     assert!((1..=3).contains(&usual), "{usual} snapshots");
     assert!(tight > 50, "{tight} snapshots");
 }

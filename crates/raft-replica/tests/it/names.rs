@@ -66,13 +66,14 @@ fn no_program_uses_the_data_of_another_state_machine() {
         [(4, 1, 0), (4, 40, 0), (1, 1, 0), (3, 13, 0), (3, 1, 10), (2, 1, 40)]
     {
         let memory = MemDisk::new();
-        let mut node = Only::open_at(&memory, root(), (options(), level)).unwrap().lead();
+        let mut node = Only::open_at(&memory, root(), options(), level).unwrap().lead();
         (0..before).for_each(|_| node.write("line"));
         node.upgrade(LEVEL_MAX);
         (0..after).for_each(|_| node.write("line"));
         drop(node);
         let disk: Arc<dyn Disk> = Arc::new(memory.clone());
-        let (empty, into) = (Bank::<true>::default, (&disk, Path::new("/new")));
+        let empty = Bank::<true>::default;
+        let into = (&disk, Path::new("/new"));
         let opened = open(&disk, root(), options(), empty, Instant::default());
         let recovered = force_new_cluster((&disk, root()), into, new_cluster(), empty);
         let mut errors =
@@ -95,7 +96,7 @@ fn no_program_uses_the_data_of_another_state_machine() {
 #[test]
 fn an_inspection_reads_the_snapshot() {
     let memory = MemDisk::new();
-    let mut node = Only::open_at(&memory, root(), (options(), 3)).unwrap().lead();
+    let mut node = Only::open_at(&memory, root(), options(), 3).unwrap().lead();
     (0..20).for_each(|_| node.write("line"));
     drop(node);
     let disk: Arc<dyn Disk> = Arc::new(memory);
@@ -113,7 +114,7 @@ fn an_inspection_reads_the_snapshot() {
 fn a_session_stays_with_its_client() {
     for level in 1..=LEVEL_MAX {
         let disk = MemDisk::new();
-        let mut node = Only::open_at(&disk, root(), (options(), level)).unwrap().lead();
+        let mut node = Only::open_at(&disk, root(), options(), level).unwrap().lead();
         node.client = client("admin");
         let old = node.open_session();
         node.request(once(old, 1, "before"));

@@ -57,7 +57,8 @@ impl Image for Empty {
 }
 
 fn follower() -> Replica<Nothing> {
-    let (cluster, id) = (ClusterId(7), NodeId(2));
+    let cluster = ClusterId(7);
+    let id = NodeId(2);
     let options = Options {
         cluster,
         cluster_name: "test".to_owned(),

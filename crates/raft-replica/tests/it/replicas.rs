@@ -144,8 +144,15 @@ impl Cluster {
         let empty = || Counter { count: 0, is_broken };
         let Opened { replica, wal, snapshots, .. } =
             open(&disk, root(), options, empty, self.now).unwrap();
-        let (syncs_behind, unsynced, holds_jobs, jobs) = Default::default();
-        let process = Process { replica, wal, snapshots, syncs_behind, unsynced, holds_jobs, jobs };
+        let process = Process {
+            replica,
+            wal,
+            snapshots,
+            syncs_behind: 0,
+            unsynced: VecDeque::new(),
+            holds_jobs: false,
+            jobs: VecDeque::new(),
+        };
         self.processes.insert(id, process);
     }
 
@@ -210,8 +217,8 @@ impl Cluster {
 
     /// Lets time pass.
     pub(crate) fn pass(&mut self, duration: Duration) {
-        let until = self.now.after(duration);
-        while self.now < until {
+        let end = self.now.after(duration);
+        while self.now < end {
             self.now = self.now.after(Duration::from_millis(10));
             self.settle();
         }
@@ -241,9 +248,9 @@ impl Cluster {
     }
 
     /// The nodes that have stopped because of a divergence.
-    pub(crate) fn fenced(&self) -> Vec<u64> {
-        let fenced = self.processes.iter().filter(|(_, one)| one.replica.divergence().is_some());
-        fenced.map(|(id, _)| id.0).collect()
+    pub(crate) fn diverged(&self) -> Vec<u64> {
+        let diverged = self.processes.iter().filter(|(_, one)| one.replica.divergence().is_some());
+        diverged.map(|(id, _)| id.0).collect()
     }
 }
 
@@ -266,7 +273,7 @@ impl Process {
         if self.replica.next_deadline() <= now {
             self.replica.tick(now);
         }
-        let Turn { send, persist, answers: said, snapshots, .. } = self.replica.take();
+        let Turn { send, persist, answers: new_answers, snapshots, .. } = self.replica.take();
         let mut idle = send.is_empty() && persist.is_none() && snapshots.is_empty();
         messages.extend(send);
         self.unsynced.extend(persist);
@@ -280,7 +287,7 @@ impl Process {
         while !self.holds_jobs && self.run_job(now) {
             idle = false;
         }
-        for answer in said {
+        for answer in new_answers {
             assert!(answer.token.0 < 1_000, "its own proposals are nobody's request");
             answers.insert(answer.token, answer.outcome);
         }

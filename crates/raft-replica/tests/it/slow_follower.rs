@@ -67,7 +67,9 @@ fn a_follower_with_a_slow_disk_takes_snapshots_under_steady_load() {
 #[test]
 fn a_backup_finishes_on_a_follower_with_a_slow_disk() {
     let mut cluster = with_slow_disk(1_000);
-    let (now, token, backup) = (cluster.now, Token(999), Backup::default());
+    let now = cluster.now;
+    let token = Token(999);
+    let backup = Backup::default();
     let acknowledged = cluster.replica(1).applied();
     process(&mut cluster, 3).replica.back_up(now, token, &backup);
     cluster.write_all(1, 10);
@@ -110,7 +112,8 @@ fn the_entries_for_a_peer_stay_within_the_budget() {
 #[test]
 fn the_log_grows_in_step_with_a_transfer() {
     let mut cluster = with_transfer();
-    let (now, sent) = (cluster.now, snapshot_of(&cluster, 1));
+    let now = cluster.now;
+    let sent = snapshot_of(&cluster, 1);
     let mut tokens = 500..999;
     while cluster.replica(1).room() != 0 {
         let token = Token(tokens.next().expect("the room has no end"));
@@ -132,7 +135,8 @@ fn a_follower_frees_its_state_before_it_loads_a_snapshot() {
     let mut cluster = with_transfer();
     let marked = || Counter { count: u64::MAX, is_broken: false };
     process(&mut cluster, 3).replica.free_state_before_loading(marked);
-    let (now, token) = (cluster.now, Token(999));
+    let now = cluster.now;
+    let token = Token(999);
     while !cluster.replica(3).is_loading() {
         assert!(process(&mut cluster, 3).run_job(now));
         cluster.settle();

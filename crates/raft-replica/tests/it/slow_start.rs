@@ -14,24 +14,24 @@ use crate::support::root;
 /// of the snapshots.
 const SYNCS: u64 = 4;
 
-/// A disk on which each sync takes until all of them are under way.
+/// A disk on which each sync blocks until [`SYNCS`] syncs are under way.
 #[derive(Default)]
-struct Gathering {
+struct SyncBarrier {
     is_slow: AtomicBool,
     under_way: Mutex<u64>,
     more: Condvar,
     gave_up: AtomicBool,
 }
 
-impl FaultInjector for Gathering {
+impl FaultInjector for SyncBarrier {
     fn sync(&self) -> SyncFate {
         if self.is_slow.load(Ordering::Relaxed) {
             let mut under_way = self.under_way.lock().unwrap();
             *under_way += 1;
             self.more.notify_all();
-            let patience = Duration::from_secs(20);
+            let timeout = Duration::from_secs(20);
             let few = |under_way: &mut u64| *under_way < SYNCS;
-            let waited = self.more.wait_timeout_while(under_way, patience, few).unwrap().1;
+            let waited = self.more.wait_timeout_while(under_way, timeout, few).unwrap().1;
             self.gave_up.fetch_or(waited.timed_out(), Ordering::Relaxed);
         }
         SyncFate::Done
@@ -40,16 +40,16 @@ impl FaultInjector for Gathering {
 
 #[test]
 fn all_syncs_of_a_start_are_under_way_at_the_same_time() {
-    let gathering = Arc::new(Gathering::default());
-    let trouble: Arc<dyn FaultInjector> = Arc::<Gathering>::clone(&gathering);
-    let disk = VolatileDisk::new(Arc::new(MemDisk::new()), root(), trouble);
+    let barrier = Arc::new(SyncBarrier::default());
+    let injector: Arc<dyn FaultInjector> = Arc::<SyncBarrier>::clone(&barrier);
+    let disk = VolatileDisk::new(Arc::new(MemDisk::new()), root(), injector);
     let mut node = Only::open(&disk, root()).unwrap().lead();
     node.write("line");
     drop(node);
-    gathering.is_slow.store(true, Ordering::Relaxed);
+    barrier.is_slow.store(true, Ordering::Relaxed);
     let node = Only::open(&disk, root()).unwrap();
-    assert!(!gathering.gave_up.load(Ordering::Relaxed), "a sync waited for another one to end");
-    assert_eq!(*gathering.under_way.lock().unwrap(), SYNCS);
-    gathering.is_slow.store(false, Ordering::Relaxed);
+    assert!(!barrier.gave_up.load(Ordering::Relaxed), "a sync waited for another one to end");
+    assert_eq!(*barrier.under_way.lock().unwrap(), SYNCS);
+    barrier.is_slow.store(false, Ordering::Relaxed);
     assert_eq!(node.lead().replica.machine().0, ["line"]);
 }

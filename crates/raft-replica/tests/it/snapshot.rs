@@ -85,7 +85,8 @@ fn names(disk: &MemDisk) -> Vec<String> {
 
 /// Sends a snapshot in chunks until it is complete, and returns the number of chunks.
 fn send(from: &mut SnapshotStore, to: &mut SnapshotStore, meta: &SnapshotMeta) -> u64 {
-    let (mut offset, mut pieces) = (0, 0);
+    let mut offset = 0;
+    let mut pieces = 0;
     loop {
         let data = from.read(meta, offset, 100).unwrap();
         let staged = stage(to, meta, offset, &data).unwrap();
@@ -100,8 +101,10 @@ fn send(from: &mut SnapshotStore, to: &mut SnapshotStore, meta: &SnapshotMeta) -
 #[test]
 fn a_snapshot_arrives_in_pieces() {
     for len in [0, 1, 100, 1001] {
-        let (here, there) = (MemDisk::new(), MemDisk::new());
-        let (mut leader, mut follower) = (store(&here), store(&there));
+        let here = MemDisk::new();
+        let there = MemDisk::new();
+        let mut leader = store(&here);
+        let mut follower = store(&there);
         let meta = write(&mut leader, 5, len);
         send(&mut leader, &mut follower, &meta);
         assert_eq!(read(&follower, &meta).unwrap(), payload(len));
@@ -112,11 +115,13 @@ fn a_snapshot_arrives_in_pieces() {
 
 #[test]
 fn a_piece_in_the_wrong_place_is_not_written() {
-    let (mut leader, mut follower) = (store(&MemDisk::new()), store(&MemDisk::new()));
+    let mut leader = store(&MemDisk::new());
+    let mut follower = store(&MemDisk::new());
     let meta = write(&mut leader, 5, 300);
     let piece = |store: &mut SnapshotStore, at| store.read(&meta, at, 100).unwrap();
     let first = Staged { next_offset: 100, complete: false };
-    let (one, two) = (piece(&mut leader, 0), piece(&mut leader, 100));
+    let one = piece(&mut leader, 0);
+    let two = piece(&mut leader, 100);
     assert_eq!(stage(&mut follower, &meta, 100, &two).unwrap().next_offset, 0);
     assert_eq!(stage(&mut follower, &meta, 0, &one).unwrap(), first);
     assert_eq!(stage(&mut follower, &meta, 0, &one).unwrap(), first);
@@ -130,9 +135,11 @@ fn a_piece_in_the_wrong_place_is_not_written() {
 
 #[test]
 fn a_transfer_goes_on_after_a_restart_and_gives_way_to_another() {
-    let (here, there) = (MemDisk::new(), MemDisk::new());
+    let here = MemDisk::new();
+    let there = MemDisk::new();
     let mut leader = store(&here);
-    let (old, new) = (write(&mut leader, 5, 300), write(&mut leader, 6, 400));
+    let old = write(&mut leader, 5, 300);
+    let new = write(&mut leader, 6, 400);
     let data = leader.read(&old, 0, 200).unwrap();
     stage(&mut store(&there), &old, 0, &data).unwrap();
     let mut follower = store(&there);
@@ -146,7 +153,8 @@ fn a_transfer_goes_on_after_a_restart_and_gives_way_to_another() {
 /// The follower does not write a chunk with a wrong checksum. Its answer tells how much it has.
 #[test]
 fn a_changed_piece_is_not_written() {
-    let (mut leader, mut follower) = (store(&MemDisk::new()), store(&MemDisk::new()));
+    let mut leader = store(&MemDisk::new());
+    let mut follower = store(&MemDisk::new());
     let meta = write(&mut leader, 5, 300);
     stage(&mut follower, &meta, 0, &payload(100)).unwrap();
     let mut data = leader.read(&meta, 100, 100).unwrap().to_vec();
@@ -162,7 +170,8 @@ fn a_changed_piece_is_not_written() {
 /// the snapshot is complete, and the transfer starts again.
 #[test]
 fn a_wrong_checksum_starts_the_transfer_again() {
-    let (mut leader, mut follower) = (store(&MemDisk::new()), store(&MemDisk::new()));
+    let mut leader = store(&MemDisk::new());
+    let mut follower = store(&MemDisk::new());
     let meta = write(&mut leader, 5, 300);
     let mut data = payload(300);
     data[77] ^= 1;
@@ -221,7 +230,8 @@ fn only_older_snapshots_are_removed() {
 #[test]
 fn a_failed_sync_does_not_pass_for_a_good_one() {
     for call in 1.. {
-        let (mut leader, disk) = (store(&MemDisk::new()), MemDisk::new());
+        let mut leader = store(&MemDisk::new());
+        let disk = MemDisk::new();
         let meta = write(&mut leader, 6, 900);
         let piece = leader.read(&meta, 0, 900).unwrap();
         let mut follower = store(&disk);
@@ -247,9 +257,12 @@ fn a_crash_leaves_a_snapshot_whole_or_absent() {
     for kind in [Crash::Nothing, Crash::Everything, Crash::Something] {
         for call in 1.. {
             let context = format!("{kind:?} survives a crash at call {call}");
-            let (here, there) = (MemDisk::new(), MemDisk::new());
-            let (mut leader, mut follower) = (store(&here), store(&there));
-            let (own, sent) = (write(&mut leader, 5, 700), write(&mut leader, 6, 900));
+            let here = MemDisk::new();
+            let there = MemDisk::new();
+            let mut leader = store(&here);
+            let mut follower = store(&there);
+            let own = write(&mut leader, 5, 700);
+            let sent = write(&mut leader, 6, 900);
             there.fail(Fault::DeadFrom(call));
             let built = follower
                 .write(own.last, &own.membership, |out| out.write_all(&payload(700)))
@@ -326,7 +339,8 @@ fn a_crash_leaves_no_snapshot_cut_short() {
             let context = format!("{kind:?} survives a crash at call {call}");
             let disk = MemDisk::new();
             let mut first = store(&disk);
-            let (old, new) = (write_large(&mut first), write(&mut first, 6, 10));
+            let old = write_large(&mut first);
+            let new = write(&mut first, 6, 10);
             disk.fail(Fault::DeadFrom(call));
             let removed = first.keep_only(&new, &[]).is_ok();
             disk.crash(kind, &mut Rng::new(call));
@@ -378,7 +392,8 @@ fn a_snapshot_reuses_the_file_of_an_old_one() {
 /// snapshot is then complete.
 #[test]
 fn a_crash_leaves_no_snapshot_half_overwritten() {
-    let (old_payload, new_payload) = (vec![7; REUSED], vec![9; 300_000]);
+    let old_payload = vec![7; REUSED];
+    let new_payload = vec![9; 300_000];
     for kind in [Crash::Nothing, Crash::Everything, Crash::Something] {
         for call in 1.. {
             let context = format!("{kind:?} survives a crash at call {call}");
@@ -411,7 +426,8 @@ fn a_hard_link_keeps_its_content() {
     let large = vec![5; REUSED + 1];
     let membership = Membership::of_voters([NodeId(1)]);
     let old = store.write(id(5, 1), &membership, |out| out.write_all(&large)).unwrap();
-    let (snapshots, link) = (dir.path().join("snapshots"), dir.path().join("kept"));
+    let snapshots = dir.path().join("snapshots");
+    let link = dir.path().join("kept");
     std::fs::hard_link(snapshots.join(&RealDisk.list(&snapshots).unwrap()[0]), &link).unwrap();
     let before = std::fs::read(&link).unwrap();
 

@@ -113,7 +113,8 @@ pub(crate) fn apply(log: &mut Recovered, job: &Persist) {
 
 /// Generates a job that is valid after `log`.
 pub(crate) fn random_job(log: &Recovered, seq: u64, rng: &mut Rng) -> Persist {
-    let (mut job, mut entries) = (Persist { seq, ..Persist::default() }, Vec::new());
+    let mut job = Persist { seq, ..Persist::default() };
+    let mut entries = Vec::new();
     let last = log.entries.last().map_or(log.base, |entry| entry.id);
     let covered = log.snapshot.as_ref().map_or(0, |meta| meta.last.index.0);
     let mut now = log.hard_state.term.0.max(1);

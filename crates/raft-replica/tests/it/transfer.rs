@@ -284,7 +284,8 @@ fn a_restart_before_the_install_costs_no_bytes() {
 fn a_useless_staging_file_is_removed() {
     let mut transfer = Transfer::new(450);
     let mut follower = transfer.follower();
-    let (older, newer) = (write(&mut follower, 4, 10).0, write(&mut follower, 5, 10).0);
+    let older = write(&mut follower, 4, 10).0;
+    let newer = write(&mut follower, 5, 10).0;
     transfer.send(&mut follower, 3, PIECE).unwrap();
     follower.keep_only(&older, &[]).unwrap();
     assert!(names(&transfer.there).contains(&"incoming.part".to_owned()), "it may be needed");

@@ -103,7 +103,8 @@ fn a_follower_leaves_the_check_of_a_command_to_the_leader() {
     cluster.leader();
     cluster.pass(Duration::from_secs(1));
     let leader = cluster.replica(1).node().leader().unwrap();
-    let (now, token) = (cluster.now, Token(1 << 40));
+    let now = cluster.now;
+    let token = Token(1 << 40);
     for (id, process) in &mut cluster.processes {
         let kind = RequestKind::Command { session: None, command: "invalid".into() };
         process.replica.propose(now, 1, vec![Request { token, kind }]);

@@ -27,9 +27,13 @@ struct Storm {
 
 impl Storm {
     fn new(seed: u64, writes_back: u64) -> Arc<Self> {
-        let (rng, syncs) = (Mutex::new(Rng::new(seed)), AtomicU64::new(u64::MAX));
-        let (lies, full) = (AtomicBool::new(false), AtomicBool::new(false));
-        Arc::new(Self { rng, writes_back, syncs, lies, full })
+        Arc::new(Self {
+            rng: Mutex::new(Rng::new(seed)),
+            writes_back,
+            syncs: AtomicU64::new(u64::MAX),
+            lies: AtomicBool::new(false),
+            full: AtomicBool::new(false),
+        })
     }
 }
 
@@ -175,7 +179,8 @@ fn a_full_disk_takes_what_there_is_space_for() {
 fn locks_and_lost_names_are_those_of_the_disk_below() {
     let dir = tempfile::tempdir().unwrap();
     let real = || VolatileDisk::new(Arc::new(RealDisk), dir.path(), Storm::new(1, 0));
-    let (one, two) = (real(), real());
+    let one = real();
+    let two = real();
     let lock = one.lock(dir.path()).unwrap();
     two.lock(dir.path()).map(drop).unwrap_err();
     drop(lock);

@@ -35,7 +35,7 @@ fn jobs() -> Vec<Persist> {
     ]
 }
 
-fn amount(jobs: &[Persist]) -> Recovered {
+fn log_after(jobs: &[Persist]) -> Recovered {
     let mut log = Recovered::default();
     for job in jobs {
         apply(&mut log, job);
@@ -52,13 +52,13 @@ fn log_is_read_back_after_each_job() {
     for count in 0..=jobs().len() {
         let (mut wal, found, report) =
             Wal::open(Arc::clone(&disk) as Arc<dyn Disk>, dir.path(), &options()).unwrap();
-        assert_eq!(found, amount(&jobs()[..count]));
+        assert_eq!(found, log_after(&jobs()[..count]));
         assert_eq!((report.segments, report.cut), (1, None));
         let seq = jobs().get(count).map_or(0, |job| job.seq);
         let durable = wal.run(jobs().into_iter().skip(count).take(1).collect()).unwrap();
         assert_eq!(durable.seq, seq);
     }
-    let last = amount(&jobs());
+    let last = log_after(&jobs());
     assert_eq!((last.base, last.entries.len(), last.hard_state.term), (id(7, 2), 1, Term(2)));
 }
 
@@ -91,7 +91,7 @@ fn a_batch_costs_one_write_and_one_sync() {
     let durable = wal.run(vec![idle]).unwrap();
     assert_eq!((durable.seq, durable.then_send), (7, vec![message(4)]));
     assert_eq!(disk.writes_and_syncs(), (writes, syncs));
-    assert_eq!(open(&disk).unwrap().1, amount(&jobs()));
+    assert_eq!(open(&disk).unwrap().1, log_after(&jobs()));
 }
 
 /// Appends entries of 1000 bytes, each in its own batch.
@@ -197,7 +197,8 @@ fn frames_in_long_segments_survive_a_crash() {
             if index == 3 {
                 disk.fail(Fault::DeadFrom(call));
             }
-            let (hard_state, entries) = (Some(term(1)), vec![entry(index, 1, size)].into());
+            let hard_state = Some(term(1));
+            let entries = vec![entry(index, 1, size)].into();
             jobs.push(Persist { seq: index, hard_state, entries, ..Persist::default() });
             if wal.run(jobs[jobs.len() - 1..].to_vec()).is_err() {
                 break;
@@ -211,7 +212,7 @@ fn frames_in_long_segments_survive_a_crash() {
         assert_eq!(disk.bytes(&segment(2)).len() as u64, options.segment_bytes);
         let found = open().1;
         let durable = &jobs[..jobs.len() - 1];
-        assert!(found == amount(durable) || found == amount(&jobs), "crash at call {call}");
+        assert!(found == log_after(durable) || found == log_after(&jobs), "crash at call {call}");
     }
 }
 
@@ -298,7 +299,8 @@ fn restart_reuses_only_a_spare_that_was_an_earlier_segment() {
     compact(&mut wal, 19, 15);
     let job = wal.prepare().unwrap();
     wal.prepared(job.run().unwrap());
-    let (restarted, spare) = (disk.copy(), segment(1).with_file_name("spare-4.tmp"));
+    let restarted = disk.copy();
+    let spare = segment(1).with_file_name("spare-4.tmp");
     let mut reopened = open(&restarted).unwrap().0;
     assert_eq!(names(&restarted), names(&disk));
     restarted.leave_space(Some(0));
@@ -360,7 +362,8 @@ fn a_segment_with_a_hard_link_is_not_recycled() {
     Wal::create(&RealDisk, dir.path(), &options()).unwrap();
     let (mut wal, _, _) = Wal::open(Arc::new(RealDisk), dir.path(), &options()).unwrap();
     fill(&mut wal, 1, 18);
-    let (first, link) = (dir.path().join("wal/0000000000000001.log"), dir.path().join("kept"));
+    let first = dir.path().join("wal/0000000000000001.log");
+    let link = dir.path().join("kept");
     std::fs::hard_link(&first, &link).unwrap();
     let before = std::fs::read(&link).unwrap();
     compact(&mut wal, 19, 15);
@@ -383,7 +386,8 @@ fn a_log_that_keeps_up_uses_its_files_again() {
     fill(&mut wal, 1, 3);
     let job = wal.prepare().unwrap();
     wal.prepared(job.run().unwrap());
-    let (mut seq, mut files) = (3, 0);
+    let mut seq = 3;
+    let mut files = 0;
     for round in 1..20 {
         while wal.stats().rolls < round {
             seq += 1;
@@ -406,11 +410,14 @@ fn a_log_that_keeps_up_uses_its_files_again() {
 fn a_log_with_rare_snapshots_uses_its_files_again() {
     let disk = MemDisk::new();
     let mut wal = create(&disk);
-    let (mut runs, mut seq, mut last) = (0, 0, 0);
+    let mut runs = 0;
+    let mut seq = 0;
+    let mut last = 0;
     for round in 1..6 {
         (runs, _) = disk.writes_and_syncs();
         while wal.stats().rolls < 5 * round {
-            (seq, last) = (seq + 1, last + 1);
+            seq += 1;
+            last += 1;
             let hard_state = (last == 1).then(|| term(1));
             let entries = vec![entry(last, 1, 1000)].into();
             wal.run(vec![Persist { seq, hard_state, entries, ..Persist::default() }]).unwrap();

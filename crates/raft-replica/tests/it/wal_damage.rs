@@ -193,8 +193,10 @@ fn twin(count: u64) -> MemDisk {
 /// reveals this.
 #[test]
 fn a_frame_of_another_history_is_refused() {
-    let (disk, twin) = (log(6), twin(6));
-    let (mut bytes, other) = (disk.bytes(&segment(1)), twin.bytes(&segment(1)));
+    let disk = log(6);
+    let twin = twin(6);
+    let mut bytes = disk.bytes(&segment(1));
+    let other = twin.bytes(&segment(1));
     assert_eq!(frames(&bytes), frames(&other), "they differ in content only");
     let (from, to) = frames(&bytes)[3];
     bytes[from..to].copy_from_slice(&other[from..to]);
@@ -206,7 +208,8 @@ fn a_frame_of_another_history_is_refused() {
 /// fit.
 #[test]
 fn a_segment_of_another_history_is_refused() {
-    let (disk, twin) = (log(14), twin(14));
+    let disk = log(14);
+    let twin = twin(14);
     disk.set_bytes(&segment(1), twin.bytes(&segment(1)));
     assert_eq!(damage(&disk).what, "it does not end where the next segment begins");
 }
@@ -234,7 +237,8 @@ fn a_missing_segment_is_noticed() {
 
 #[test]
 fn a_segment_of_somebody_else_is_refused() {
-    let (ours, theirs) = (log(14), MemDisk::new());
+    let ours = log(14);
+    let theirs = MemDisk::new();
     let mut other = options();
     other.incarnation.0 += 1;
     Wal::create(&theirs, root(), &other).unwrap();
@@ -335,7 +339,8 @@ fn damage_is_found_behind_bytes_that_look_like_frames() {
     // The frame of the second entry has two sectors, and the frame of the third entry follows it.
     // The test moves the third frame to the end of the segment. Recovery finds it there, because it
     // searches every sector.
-    let (third, end) = (used + 2 * SECTOR, bytes.len() - 2 * SECTOR);
+    let third = used + 2 * SECTOR;
+    let end = bytes.len() - 2 * SECTOR;
     let moved = bytes[third..third + 2 * SECTOR].to_vec();
     put_decoys(&mut bytes, used..end);
     bytes[end..].copy_from_slice(&moved);

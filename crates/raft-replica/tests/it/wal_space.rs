@@ -74,7 +74,8 @@ fn a_full_disk_is_waited_for() {
 fn make_room_reserves_space_for_any_batch() {
     let disk = MemDisk::new();
     let mut wal = create(&disk);
-    let (mut index, mut rng) = (0, crate::support::Rng::new(7));
+    let mut index = 0;
+    let mut rng = crate::support::Rng::new(7);
     for seq in 1..400 {
         let mut entries = Vec::new();
         for _ in 0..rng.below(4) {

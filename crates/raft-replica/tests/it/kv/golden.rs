@@ -45,7 +45,7 @@ fn start(dir: &Path) -> KvNode {
     let identity = inspect(&read_only(), dir).unwrap().identity;
     let cluster = identity.map_or(options().cluster, |identity| identity.cluster);
     let options = Options { cluster, snapshot_entries: 1000, ..options() };
-    Only::open_as(&RealDisk, dir, (options, LEVEL_MAX)).unwrap().lead()
+    Only::open_as(&RealDisk, dir, options, LEVEL_MAX).unwrap().lead()
 }
 
 fn newest_snapshot(dir: &Path) -> PathBuf {
@@ -79,7 +79,8 @@ fn run_all_requests(node: &mut KvNode, lease: i64) {
     node.run(&put("0/0", 5));
     node.run(&Request::Renew(LeaseKeepAliveRequest { id: lease }));
     node.run(&Request::Revoke(Revoke::expiry(-lease, node.store().lease(-lease).unwrap().serial)));
-    let (key, range_end) = ("0/2".into(), "1".into());
+    let key = "0/2".into();
+    let range_end = "1".into();
     node.run(&Request::DeleteRange(DeleteRangeRequest { key, range_end, prev_kv: true }));
 }
 
@@ -129,7 +130,8 @@ fn released_data_is_upgraded() {
 #[test]
 fn rules_2_are_unchanged_and_can_be_upgraded() {
     let dir = copy_of(WITHOUT_USERS);
-    let (stored, mut written) = (image(dir.path()), Vec::new());
+    let stored = image(dir.path());
+    let mut written = Vec::new();
     Store::restore(&mut &*stored).unwrap().image().write_to(&mut written).unwrap();
     assert_eq!(written, stored);
     let mut node = start(dir.path());
@@ -208,8 +210,11 @@ fn rules_3_are_unchanged() {
 /// Makes a new cluster from the newest snapshot of a directory, and another one from all its data.
 fn restored_and_recovered(name: &str) -> [TempDir; 2] {
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
-    let (old, [restored, recovered]) = (stored(name), [(); 2].map(|()| tempdir().unwrap()));
-    let (backup, new) = (newest_snapshot(&old), (NodeId(1), new_cluster()));
+    let old = stored(name);
+    let restored = tempdir().unwrap();
+    let recovered = tempdir().unwrap();
+    let backup = newest_snapshot(&old);
+    let new = (NodeId(1), new_cluster());
     restore_backup::<KvStore>((&ReadOnlyDisk, &backup), (&disk, restored.path()), new).unwrap();
     let into = (&disk, recovered.path());
     force_new_cluster((&read_only(), &old), into, new_cluster(), KvStore::default).unwrap();

@@ -68,7 +68,8 @@ fn deletion_takes_one_turn_if_memory_is_short() {
 /// The results of these transactions are short, but each counts all keys.
 #[test]
 fn turn_has_few_transactions_that_read_many_keys() {
-    let (key, range_end) = ("\0".into(), "\0".into());
+    let key = "\0".into();
+    let range_end = "\0".into();
     let count = RangeRequest { key, range_end, count_only: true, ..RangeRequest::default() };
     let request = txn_of([Op::RequestRange(count), Op::RequestPut(put_request("key", 1, 0))]);
     let turns = turns(&mut full_leader(), &vec![request; 20]);

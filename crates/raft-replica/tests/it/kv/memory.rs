@@ -179,7 +179,8 @@ fn log_leaves_room_for_the_state_of_the_last_snapshot() {
     }
     node.back_up();
     let saved = node.replica.memory_use().state;
-    let (key, range_end) = ("\0".into(), "\0".into());
+    let key = "\0".into();
+    let range_end = "\0".into();
     node.run(&Request::DeleteRange(DeleteRangeRequest { key, range_end, prev_kv: false }));
     node.run(&put("key", 1));
     (0..10).for_each(|_| node.settle());
@@ -221,10 +222,12 @@ fn reload_moves_the_state_once_and_changes_nothing() {
     node.run(&txn(0, 100, 1));
     node.run(&put("key", 100));
     let address = |node: &KvNode| node.store().get(b"key").unwrap().as_ptr();
-    let (before, first) = (node.store().clone(), address(&node));
+    let before = node.store().clone();
+    let first = address(&node);
     node.replica.set_relief(Relief::Reload);
     (0..5).for_each(|_| node.settle());
-    let (reloaded, second) = (node.store().clone(), address(&node));
+    let reloaded = node.store().clone();
+    let second = address(&node);
     assert!(reloaded == before && second != first);
     node.run(&Request::Revoke(Revoke::new(1)));
     (0..5).for_each(|_| node.settle());
