@@ -121,12 +121,14 @@ pub(crate) struct Dispatch {
 impl Applications {
     /// The applications of the current cluster, if the scenario has any.
     pub(crate) fn new(env: &Env) -> Option<Self> {
-        let (workload, cluster) = (env.scenario.workload, i64::from(env.has_former()));
+        let workload = env.scenario.workload;
         if !workload.has_revisions {
             return None;
         }
+        let cluster = i64::from(env.has_former());
         let mut seeds = Rng::stream(env.scenario.seed, &format!("applications {cluster}"));
         let mut rng = || Rng::stream(seeds.draw(), "application");
+
         let is_long = workload.has_long_history;
         let mut roles: Vec<Box<dyn Role>> = vec![Box::new(Compactor::new(rng(), is_long))];
         if is_long {
@@ -142,6 +144,7 @@ impl Applications {
             roles.push(Box::new(Revoker::new(rng())));
         }
         let callers: Vec<_> = (0..).zip(roles).map(|(at, it)| Caller::new(rng(), at, it)).collect();
+
         let prefix = format!("x{cluster}/");
         let numbers = (0..workload.watchers).map(|number| callers.len() as u64 + number);
         let mut all = Self {
@@ -155,10 +158,11 @@ impl Applications {
             road: rng(),
             outbox: Vec::new(),
         };
-        let callers = (0..all.callers.len()).map(|position| Alarm::Caller(position, 0));
-        let watchers = (0..all.watchers.len()).map(Alarm::Watcher);
-        for alarm in callers.chain(watchers).chain(env.scenario.ids().into_iter().map(Alarm::Tick))
-        {
+
+        let calls = (0..all.callers.len()).map(|position| Alarm::Caller(position, 0));
+        let reads = (0..all.watchers.len()).map(Alarm::Watcher);
+        let ticks = env.scenario.ids().into_iter().map(Alarm::Tick);
+        for alarm in calls.chain(reads).chain(ticks) {
             all.after(env, seeds.between(0, 100_000), alarm);
         }
         Some(all)
@@ -214,9 +218,12 @@ impl Applications {
             self.after(env, timer_us, Alarm::Caller(position, step));
         }
         if let Some((to, ask)) = next.ask {
-            let (origin, delay_us) =
-                (Origin::Caller(position, step), self.road.within(env.scenario.delay_us));
-            self.outbox.push(Dispatch { origin, to, ask, delay_us });
+            self.outbox.push(Dispatch {
+                origin: Origin::Caller(position, step),
+                to,
+                ask,
+                delay_us: self.road.within(env.scenario.delay_us),
+            });
         }
     }
 
@@ -240,15 +247,19 @@ impl Applications {
 
     /// Checks the store of a node after a turn, and passes its changes to the node's watchers.
     pub(crate) fn on_turn(&mut self, env: &mut Env, host: &Host) -> Result<(), Violation> {
-        self.common.violation.take().map_or(Ok(()), Err)?;
+        if let Some(violation) = self.common.violation.take() {
+            return Err(violation);
+        }
         let Some(services) = Services::of(&mut self.services, env, host) else { return Ok(()) };
         if let Some(replica) = host.replica().filter(|replica| !replica.is_loading()) {
-            let first = || Auth::at_revision(1, false).into();
-            self.common.auth = replica.machine().auth().map_or_else(first, Arc::clone);
+            self.common.auth = match replica.machine().auth() {
+                Some(auth) => Arc::clone(auth),
+                None => Auth::at_revision(1, false).into(),
+            };
         }
         services.on_turn(host);
         if let Some(store) = host.store() {
-            self.revisions.on_turn(env, (host.id, host.life(), services.loads()), store)?;
+            self.revisions.on_turn(env, host.id, host.life(), services.loads(), store)?;
         }
         self.serve(env, host);
         Ok(())
@@ -256,7 +267,8 @@ impl Applications {
 
     fn serve(&mut self, env: &Env, host: &Host) {
         let Some(services) = Services::of(&mut self.services, env, host) else { return };
-        if services.serve(host) && !std::mem::replace(&mut services.will_resume, true) {
+        if services.serve(host) && !services.will_resume {
+            services.will_resume = true;
             self.after(env, YIELD_US, Alarm::Resume(host.id));
         }
     }
@@ -299,7 +311,7 @@ impl Applications {
 
     /// Records that the cluster has had one leader and no faults since this time.
     pub(crate) fn record_stable(&mut self, env: &mut Env, since_us: u64) {
-        self.common.record(env, (0, NodeId(0)), since_us, Action::Stable);
+        self.common.record(env, 0, NodeId(0), since_us, Action::Stable);
     }
 
     /// Records a read of all keys, unless another node has applied more changes.
@@ -311,7 +323,7 @@ impl Applications {
         {
             let action = Action::Txn { txn, reply: Reply::Done(messages::result(&response)) };
             let now_us = env.now_us;
-            self.common.record(env, (0, id), now_us, action);
+            self.common.record(env, 0, id, now_us, action);
         }
     }
 
@@ -340,15 +352,14 @@ impl Applications {
 
 impl Common {
     /// Records a call of a client to a node, which ends now.
-    fn record(
-        &mut self,
-        env: &mut Env,
-        (client, node): (u64, NodeId),
-        since_us: u64,
-        action: Action,
-    ) {
-        let (called_ns, returned_ns) = (since_us * 1_000, env.now_us * 1_000);
-        let record = Record { client, node: node.0, called_ns, returned_ns, action };
+    fn record(&mut self, env: &mut Env, client: u64, node: NodeId, since_us: u64, action: Action) {
+        let record = Record {
+            client,
+            node: node.0,
+            called_ns: since_us * 1_000,
+            returned_ns: env.now_us * 1_000,
+            action,
+        };
         env.witness.trace.note(env.now_us, format_args!("application: {record}"));
         self.records.push(record);
     }

@@ -97,8 +97,13 @@ impl Caller {
             None if !common.is_open => return Move { ask: None, timer_us: None },
             None => {
                 let intent = self.role.next(env, common);
-                let (ask, since_us) = (intent.ask(), env.now_us);
-                self.call.insert(Call { intent, ask, since_us, node: NodeId(0), is_sent: false })
+                self.call.insert(Call {
+                    ask: intent.ask(),
+                    intent,
+                    since_us: env.now_us,
+                    node: NodeId(0),
+                    is_sent: false,
+                })
             }
             Some(call) if call.is_sent || call.since_us + PATIENCE_US < env.now_us => {
                 let ending = if call.is_sent { Reply::Unknown } else { Reply::Failed };
@@ -108,8 +113,10 @@ impl Caller {
             Some(call) => call,
         };
         let is_anywhere = matches!(call.ask, Ask::Read(_)) && self.rng.chance(300);
-        let leader = self.leader.filter(|_| !is_anywhere);
-        call.node = leader.unwrap_or_else(|| self.rng.pick(&env.scenario.ids()));
+        call.node = match self.leader {
+            Some(leader) if !is_anywhere => leader,
+            _ => self.rng.pick(&env.scenario.ids()),
+        };
         call.is_sent = hosts.get(&call.node).is_some_and(accepts);
         if !call.is_sent {
             self.leader = None;
@@ -130,13 +137,12 @@ impl Caller {
         call.is_sent = false;
         let ending = match outcome {
             Outcome::Applied { result, .. } | Outcome::Read { result, .. } => {
-                let of_change = AuthChange::decode_result(&result).map(|changed| {
-                    changed
-                        .map(|_| Response::Put(PutResponse::default()))
-                        .or(Err(StoreError::Malformed))
-                });
-                let response = of_change.or_else(|| Response::decode(&result));
-                Reply::Done(response.expect("the store's responses are sound"))
+                let response = match AuthChange::decode_result(&result) {
+                    Some(Ok(_)) => Ok(Response::Put(PutResponse::default())),
+                    Some(Err(_)) => Err(StoreError::Malformed),
+                    None => Response::decode(&result).expect("the store's responses are sound"),
+                };
+                Reply::Done(response)
             }
             Outcome::Refused(Refused::OutcomeUnknown) => Reply::Unknown,
             // Before the upgrade, the commands are invalid.
@@ -171,7 +177,7 @@ impl Caller {
         };
         common.revision = common.revision.max(header.unwrap_or_default().revision);
         if let Some(action) = intent.action(ending) {
-            common.record(env, (self.number, node), since_us, action);
+            common.record(env, self.number, node, since_us, action);
         }
         let pause_us = self.role.on_end(env, common, &intent, ending);
         let has_failed =

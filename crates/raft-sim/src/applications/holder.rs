@@ -55,15 +55,14 @@ fn lock_name(common: &Common) -> String {
 
 impl Holder {
     pub(super) fn new(rng: Rng, number: u64) -> Self {
-        let (phase, contends_since_us) = (Phase::Grant, None);
         Self {
             number,
             rng,
-            phase,
+            phase: Phase::Grant,
             lease: 0,
             ttl: 0,
             renew_us: 0,
-            contends_since_us,
+            contends_since_us: None,
             has_lock: false,
         }
     }
@@ -87,7 +86,7 @@ impl Holder {
         let Some(since_us) = self.contends_since_us.take() else { return };
         self.has_lock = matches!(reply, Reply::Done(_));
         let action = Action::Lock { name: lock_name(common), lease: self.lease, reply };
-        common.record(env, (self.number, NodeId(0)), since_us, action);
+        common.record(env, self.number, NodeId(0), since_us, action);
     }
 
     fn acquire(&mut self, env: &mut Env, common: &mut Common, claim: &Claim) -> Phase {
@@ -121,7 +120,8 @@ impl Holder {
         &mut self,
         env: &mut Env,
         common: &mut Common,
-        (claim, before): (Claim, Option<Bytes>),
+        claim: Claim,
+        before: Option<Bytes>,
         response: Option<&TxnResponse>,
     ) -> Phase {
         let is_patient = self.contends_since_us.is_some_and(|it| env.now_us < it + WAIT_US);
@@ -175,7 +175,7 @@ impl Holder {
                 self.leave(env, common)
             }
             (Phase::Wait(claim, before), _) => {
-                self.on_checked(env, common, (claim, before), response)
+                self.on_checked(env, common, claim, before, response)
             }
             (Phase::Hold(until_us), _) if env.now_us < until_us => Phase::Hold(until_us),
             (Phase::Hold(_), _) => self.leave(env, common),
@@ -186,11 +186,13 @@ impl Holder {
 
 impl Role for Holder {
     fn next(&mut self, env: &Env, common: &mut Common) -> Intent {
-        let (name, lease) = (lock_name(common), self.lease);
+        let name = lock_name(common);
+        let lease = self.lease;
         let step = match &self.phase {
             Phase::Grant => {
                 common.lease += 1;
-                (self.lease, self.has_lock) = (common.lease, false);
+                self.lease = common.lease;
+                self.has_lock = false;
                 self.ttl = self.rng.pick(&[1, 1, 1, TTL_MAX]);
                 return Intent::Grant(self.lease, self.ttl);
             }

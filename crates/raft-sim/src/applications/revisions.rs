@@ -43,8 +43,14 @@ struct CheckedStore {
 
 impl Revisions {
     pub(super) fn new(prefix: &str) -> Self {
-        let (hashes, checked, watches) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
-        Self { prefix: prefix.to_owned(), hashes, newest: 0, checked, watches, founder: None }
+        Self {
+            prefix: prefix.to_owned(),
+            hashes: BTreeMap::new(),
+            newest: 0,
+            checked: BTreeMap::new(),
+            watches: Vec::new(),
+            founder: None,
+        }
     }
 
     /// The highest revision of any node, or 0 before the upgrade.
@@ -61,7 +67,9 @@ impl Revisions {
     pub(super) fn on_turn(
         &mut self,
         env: &mut Env,
-        (id, life, loads): (NodeId, Life, u64),
+        id: NodeId,
+        life: Life,
+        loads: u64,
         store: &Store,
     ) -> Result<(), Violation> {
         let revision = if store.rules() > 1 { store.revision() } else { 0 };
@@ -71,6 +79,7 @@ impl Revisions {
         if revision == 0 {
             return Ok(());
         }
+
         if let Some((_, former)) = former {
             if revision <= former {
                 let what = format!("{id} founds a cluster at revision {revision}, after {former}");
@@ -81,12 +90,17 @@ impl Revisions {
         if self.newest == 0 && store.compacted() == 2 {
             env.note_store(StoreMark::UpgradedWithKeys);
         }
-        match before {
-            _ if now.oldest <= store.compacted().max(1) => (),
-            Some(before) if before.oldest < now.oldest => env.note_store(StoreMark::HistoryDropped),
-            Some(_) => (),
-            None => env.note_store(StoreMark::HistoryCut),
+        let lacks_history = now.oldest > store.compacted().max(1);
+        if lacks_history {
+            match before {
+                Some(before) if before.oldest < now.oldest => {
+                    env.note_store(StoreMark::HistoryDropped);
+                }
+                Some(_) => (),
+                None => env.note_store(StoreMark::HistoryCut),
+            }
         }
+
         let from = before.map_or(1, |before| before.revision + 1).max(now.oldest);
         if revision < from {
             return Ok(());
@@ -113,14 +127,21 @@ impl Revisions {
                 self.extend(now_us, revision, &own);
             }
         }
-        changes.next().map_or(Ok(()), |it| Err(format!("has a stray change of {}", it.revision)))
+        match changes.next() {
+            Some(stray) => Err(format!("has a stray change of {}", stray.revision)),
+            None => Ok(()),
+        }
     }
 
     /// Adds a revision that no node had before.
     fn extend(&mut self, now_us: u64, revision: i64, changes: &[Change<'_>]) {
         if self.watches.is_empty() || self.newest + 1 < revision {
-            let (keys, responses) = (Keys::Prefix(self.prefix.clone()), Vec::new());
-            let watch = Watch { keys, start_revision: revision, prev_kv: true, responses };
+            let watch = Watch {
+                keys: Keys::Prefix(self.prefix.clone()),
+                start_revision: revision,
+                prev_kv: true,
+                responses: Vec::new(),
+            };
             self.watches.push((now_us, watch));
         }
         self.newest = revision;
@@ -150,8 +171,8 @@ impl Revisions {
 fn add(hash: u64, change: &Change<'_>) -> u64 {
     [change.old, change.new].iter().fold(fnv(hash, change.key), |hash, version| {
         let Some(version) = version else { return fnv(hash, &[0]) };
-        let (KeyInfo { create_revision, mod_revision, version: count, lease }, value) =
-            (version.info, version.value());
+        let KeyInfo { create_revision, mod_revision, version: count, lease } = version.info;
+        let value = version.value();
         let numbers = [create_revision, mod_revision, count, lease].map(i64::to_le_bytes);
         let hash = fnv(fnv(hash, numbers.as_flattened()), &value.len().to_le_bytes());
         fnv(hash, &value[..value.len().min(HASHED_BYTES)])

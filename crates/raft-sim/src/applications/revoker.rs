@@ -28,8 +28,10 @@ const REVOCATIONS: [ChangeKind; 5] = [
     ChangeKind::ChangePassword,
 ];
 
-/// The only key, and the end of its range.
-const KEY: [Bytes; 2] = [Bytes::from_static(b"a"), Bytes::from_static(b"b")];
+/// The only key that the users write.
+const KEY: Bytes = Bytes::from_static(b"a");
+/// The end of the range that begins at [`KEY`].
+const RANGE_END: Bytes = Bytes::from_static(b"b");
 
 /// A call of a round.
 #[derive(Clone, Copy, Debug)]
@@ -67,7 +69,8 @@ impl Revoker {
     fn begin_round(&mut self, common: &Common) {
         use ChangeKind::{AddRole, AddUser, GrantPermission, GrantRole, SetUpRoot};
         self.rounds += 1;
-        (self.name, self.identity) = (format!("{}{}", common.prefix, self.rounds).into(), None);
+        self.name = format!("{}{}", common.prefix, self.rounds).into();
+        self.identity = None;
         if !self.is_enabled {
             self.steps = vec![Step::AnonymousWrite, Step::Change(SetUpRoot)];
             return;
@@ -85,11 +88,14 @@ impl Revoker {
 
     /// A node that may lag prepares the write. Half of the writes are long commands.
     fn write(&mut self, identity: &Identity, auth: &Auth) -> Bytes {
-        let [key, range_end] = KEY;
         let request = if self.rng.chance(500) {
-            Request::Put(PutRequest { key, ..PutRequest::default() })
+            Request::Put(PutRequest { key: KEY, ..PutRequest::default() })
         } else {
-            Request::DeleteRange(DeleteRangeRequest { key, range_end, prev_kv: false })
+            Request::DeleteRange(DeleteRangeRequest {
+                key: KEY,
+                range_end: RANGE_END,
+                prev_kv: false,
+            })
         };
         auth.command_for(identity, request.encode()).expect("a request is not internal")
     }
@@ -101,17 +107,23 @@ impl Role for Revoker {
             self.begin_round(common);
         }
         let auth = Arc::clone(&common.auth);
-        self.identity = self.identity.take().or_else(|| auth.identify(&self.name, auth.revision()));
+        if self.identity.is_none() {
+            self.identity = auth.identify(&self.name, auth.revision());
+        }
         if matches!(self.steps.last(), Some(Step::Write(_))) && self.identity.is_none() {
             self.steps = vec![Step::AnonymousWrite];
         }
-        Intent::Command(for_guarded_store(&match self.steps[self.steps.len() - 1] {
+
+        let command = match self.steps[self.steps.len() - 1] {
             Step::Change(kind) => {
-                let [key, range_end] = KEY;
                 let name = if kind == ChangeKind::SetUpRoot { ROOT } else { &self.name };
                 Identity::Node.change(&AuthChange {
                     hash: Some(Bytes::from_static(b"hash")),
-                    permission: Some(Permission { perm_type: Type::Write.into(), key, range_end }),
+                    permission: Some(Permission {
+                        perm_type: Type::Write.into(),
+                        key: KEY,
+                        range_end: RANGE_END,
+                    }),
                     revision: auth.revision(),
                     ..AuthChange::new(kind, name, name)
                 })
@@ -120,11 +132,13 @@ impl Role for Revoker {
                 self.write(&self.identity.clone().expect("a node knows the user"), &auth)
             }
             Step::AnonymousWrite => self.write(&Identity::Anonymous, &auth),
-        }))
+        };
+        Intent::Command(for_guarded_store(&command))
     }
 
     fn on_end(&mut self, env: &mut Env, common: &mut Common, _: &Intent, ending: &Ending) -> u64 {
-        let (step, name) = (self.steps.pop().expect("a call has a step"), &self.name);
+        let step = self.steps.pop().expect("a call has a step");
+        let name = &self.name;
         let (rule, what) = match (step, ending) {
             (Step::Change(_), Reply::Done(Ok(_))) => {
                 self.is_enabled = true;

@@ -47,7 +47,8 @@ impl Services {
 
     /// Draws limits so small that streams often reach them.
     fn new(env: &Env, host: &Host) -> Self {
-        let (id, life) = (host.id, host.life());
+        let id = host.id;
+        let life = host.life();
         let mut rng = Rng::stream(env.scenario.seed, &format!("services {id} {life}"));
         let limits = WatchLimits {
             stream_bytes_max: rng.pick(&[300, 2_000, 1 << 20]),
@@ -85,9 +86,8 @@ impl Services {
     pub(super) fn tick(&mut self, env: &Env, host: &Host) -> Vec<Revoke> {
         let now = host.time(env);
         self.watchers.tick(now);
-        let (Some(replica), Some(store)) = (host.replica(), host.store()) else {
-            return Vec::new();
-        };
+        let Some(replica) = host.replica() else { return Vec::new() };
+        let Some(store) = host.store() else { return Vec::new() };
         let node = replica.node();
         let room = if node.role() == RoleName::Leader { EXPIRIES_MAX } else { 0 };
         self.leases.tick(now, store, node.leader().map(|_| node.term().0), room)

@@ -30,8 +30,8 @@ pub(super) struct Filler {
 
 impl Compactor {
     pub(super) fn new(mut rng: Rng, is_history_long: bool) -> Self {
-        let (think_us, kept) =
-            if is_history_long { (1_500_000, 600) } else { (150_000, rng.pick(&[0, 10, 60])) };
+        let think_us = if is_history_long { 1_500_000 } else { 150_000 };
+        let kept = if is_history_long { 600 } else { rng.pick(&[0, 10, 60]) };
         Self { rng, think_us, kept }
     }
 }
@@ -65,11 +65,10 @@ impl Filler {
 impl Role for Filler {
     fn next(&mut self, _: &Env, _: &mut Common) -> Intent {
         let value = vec![b'.'; if self.has_key { 0 } else { VALUE_BYTES }].into();
-        let (key, ignore_value) = (Bytes::from_static(b"filler"), self.has_key);
         Intent::Write(Request::Put(PutRequest {
-            key,
+            key: Bytes::from_static(b"filler"),
             value,
-            ignore_value,
+            ignore_value: self.has_key,
             ..PutRequest::default()
         }))
     }

@@ -83,7 +83,8 @@ impl Watcher {
     /// Describes a watch that has not heard of this revision.
     pub(super) fn lag(&self, revision: i64) -> Option<String> {
         let late = self.subscriptions.iter().find(|it| revision > 0 && it.next <= revision)?;
-        let (number, node) = (self.number, self.node());
+        let number = self.number;
+        let node = self.node();
         Some(format!("watcher {number} at {node:?} waits for revision {} of {revision}", late.next))
     }
 
@@ -124,10 +125,12 @@ impl Watcher {
 
     fn connect(&mut self, env: &Env, hosts: &Hosts, all: &mut BTreeMap<NodeId, Services>) {
         let host = &hosts[&self.rng.pick(&env.scenario.ids())];
+        let Some(services) = Services::of(all, env, host) else { return };
         // A server opens no stream before the upgrade.
-        let services = Services::of(all, env, host);
-        let services = services.filter(|_| host.store().is_some_and(|store| store.rules() > 1));
-        let Some(services) = services else { return };
+        let is_upgraded = host.store().is_some_and(|store| store.rules() > 1);
+        if !is_upgraded {
+            return;
+        }
         let stream = services.watchers.open().expect("the limit is far away");
         let until_us = env.now_us + self.rng.pick(&[300_000, 1_500_000, 5_000_000]);
         self.connection = Some(Connection { node: host.id, life: host.life(), stream, until_us });
@@ -164,12 +167,12 @@ impl Watcher {
     }
 
     fn read(&mut self, env: &mut Env, common: &mut Common, services: &mut Services, id: StreamId) {
-        let client = (self.number, self.node().unwrap_or(NodeId(0)));
+        let node = self.node().unwrap_or(NodeId(0));
         for _ in 0..self.rng.pick(&[2, 100]) {
             let Some(response) = services.watchers.receive(id) else { break };
             for subscription in &mut self.subscriptions {
                 if subscription.on_response(env, &response, services.loads()) {
-                    subscription.end(env, common, client);
+                    subscription.end(env, common, self.number, node);
                     // The watcher continues with the oldest history, or with the present.
                     subscription.next = self.rng.pick(&[0, response.compact_revision]);
                 }
@@ -186,7 +189,7 @@ impl Watcher {
     pub(super) fn stop(&mut self, env: &mut Env, common: &mut Common) {
         let Some(connection) = self.connection.take() else { return };
         for subscription in &mut self.subscriptions {
-            subscription.end(env, common, (self.number, connection.node));
+            subscription.end(env, common, self.number, connection.node);
         }
     }
 }
@@ -203,10 +206,15 @@ impl Subscription {
             if self.next == 0 {
                 self.next = revision + 1;
             }
-            let (keys, prev_kv, responses) = (self.keys.clone(), self.prev_kv, Vec::new());
-            watch.record = Some(Watch { keys, start_revision: self.next, prev_kv, responses });
+            watch.record = Some(Watch {
+                keys: self.keys.clone(),
+                start_revision: self.next,
+                prev_kv: self.prev_kv,
+                responses: Vec::new(),
+            });
             return false;
         }
+
         let Some(record) = &mut watch.record else {
             assert_eq!(response.watch_id, WHOLE_STREAM, "a response came before `created`");
             return false;
@@ -216,6 +224,7 @@ impl Subscription {
             env.note_store(StoreMark::WatchFragmented);
             return false;
         }
+
         let notice = if response.canceled {
             env.note_store(StoreMark::WatchCompacted);
             Notice::Compacted(response.compact_revision)
@@ -225,29 +234,29 @@ impl Subscription {
             Notice::Progress(revision)
         } else {
             let events = std::mem::take(&mut watch.fragments);
-            let (first, last) =
-                (events[0].kv.mod_revision, events[events.len() - 1].kv.mod_revision);
+            let first = events[0].kv.mod_revision;
+            let last = events[events.len() - 1].kv.mod_revision;
             self.next = last + 1;
-            let marks = [
-                (first < last, StoreMark::WatchCaughtUp),
-                (std::mem::take(&mut watch.is_resumed), StoreMark::WatchResumed),
-                (
-                    std::mem::replace(&mut watch.loads, loads) < loads,
-                    StoreMark::WatchAcrossSnapshot,
-                ),
-            ];
-            for (_, mark) in marks.into_iter().filter(|(is_reached, _)| *is_reached) {
-                env.note_store(mark);
+            if first < last {
+                env.note_store(StoreMark::WatchCaughtUp);
             }
+            if watch.is_resumed {
+                env.note_store(StoreMark::WatchResumed);
+            }
+            if watch.loads < loads {
+                env.note_store(StoreMark::WatchAcrossSnapshot);
+            }
+            watch.is_resumed = false;
+            watch.loads = loads;
             Notice::Events(events)
         };
         record.responses.push((env.now_us * 1_000, notice));
         response.canceled
     }
 
-    fn end(&mut self, env: &mut Env, common: &mut Common, client: (u64, NodeId)) {
+    fn end(&mut self, env: &mut Env, common: &mut Common, client: u64, node: NodeId) {
         if let Some(OpenWatch { since_us, record: Some(record), .. }) = self.watch.take() {
-            common.record(env, client, since_us, Action::Watch(record));
+            common.record(env, client, node, since_us, Action::Watch(record));
         }
     }
 }

@@ -48,7 +48,8 @@ impl Writer {
         if self.rng.chance(50) {
             return vec![Step::Delete(all_keys(&common.prefix)), self.draw_read(common)];
         }
-        let (mut steps, first) = (Vec::new(), self.rng.between(1, KEYS));
+        let mut steps = Vec::new();
+        let first = self.rng.between(1, KEYS);
         for number in first..first + self.rng.between(1, 3) {
             let key = key(&common.prefix, number);
             self.writes += 1;
@@ -160,8 +161,12 @@ fn old_revisions(steps: &[Step]) -> impl Iterator<Item = i64> {
 /// and then fails because it wants to keep the value of the key.
 fn failing(key: &str) -> Request {
     let compare = vec![messages::compare(key, CompareResult::Greater, 0)];
-    let (key, range_end) = (Bytes::from(key.to_owned()), Bytes::from_static(&[0]));
-    let delete = DeleteRangeRequest { key: key.clone(), range_end, prev_kv: false };
+    let key = Bytes::from(key.to_owned());
+    let delete = DeleteRangeRequest {
+        key: key.clone(),
+        range_end: Bytes::from_static(&[0]),
+        prev_kv: false,
+    };
     let put = PutRequest { key, ignore_value: true, ..PutRequest::default() };
     let success = [Op::RequestDeleteRange(delete), Op::RequestPut(put)];
     let success = success.map(|op| RequestOp { request: Some(op) }).into();
