@@ -267,8 +267,12 @@ pub fn explore(bounds: Bounds, mut progress: impl FnMut(Progress)) -> Exploratio
         for (done, waiting) in level.into_iter().enumerate() {
             if done % LOOK == 0 {
                 let waiting = size - done + search.frontier.len();
-                let (states, depth) = (search.states(), search.depth);
-                progress(Progress { states, waiting, depth, elapsed: started.elapsed() });
+                progress(Progress {
+                    states: search.states(),
+                    waiting,
+                    depth: search.depth,
+                    elapsed: started.elapsed(),
+                });
             }
             if bounds.states <= search.states() {
                 complete = false;
@@ -286,7 +290,7 @@ pub fn explore(bounds: Bounds, mut progress: impl FnMut(Progress)) -> Exploratio
             search.depth += 1;
         }
     }
-    let (node_states, messages, runs) = search.tables.sizes();
+
     Exploration {
         complete,
         states: search.states(),
@@ -294,9 +298,9 @@ pub fn explore(bounds: Bounds, mut progress: impl FnMut(Progress)) -> Exploratio
         depth: search.depth,
         views: search.views(),
         scenes: search.scenes(),
-        node_states,
-        messages,
-        runs,
+        node_states: search.tables.machine_count(),
+        messages: search.tables.message_count(),
+        runs: search.tables.outcome_count(),
         networks: search.sets.len(),
         elapsed: started.elapsed(),
         violation,

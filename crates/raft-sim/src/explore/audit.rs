@@ -15,9 +15,9 @@ use super::tables::{Number, Tables};
 /// Tests all assumptions, and returns their number.
 pub(super) fn audit(search: &mut Search) -> Result<u64, Violation> {
     let tables = &mut search.tables;
-    let (machines, ..) = tables.sizes();
-    let machines = 0..Number::try_from(machines).expect("numbers are small");
-    let (mut tried, mut answers) = (0, BTreeMap::new());
+    let machines = 0..Number::try_from(tables.machine_count()).expect("numbers are small");
+    let mut tried = 0;
+    let mut answers = BTreeMap::new();
     for machine in machines {
         tried += try_dead(tables, machine, &mut answers)?;
         tried += try_doomed(tables, machine)?;
@@ -88,16 +88,15 @@ fn try_step(
     outcome: Number,
 ) -> Result<u64, Violation> {
     let outcome = tables.outcome(outcome);
-    let (after, sent) = (outcome.machine, outcome.sent.clone());
+    let after = outcome.machine;
+    let sent = outcome.sent.clone();
     let mut tried = 0;
     for campaigns in [Campaigns::MayBegin, Campaigns::AreOver] {
         if campaigns == Campaigns::AreOver && action.kind == ActionKind::Timeout {
             continue;
         }
-        let (claims, still) = (
-            tables.dead_once_answered(before, campaigns),
-            tables.dead_once_answered(after, campaigns),
-        );
+        let claims = tables.dead_once_answered(before, campaigns);
+        let still = tables.dead_once_answered(after, campaigns);
         for message in claims.iter() {
             if !still.has(message) {
                 return Err(wrong(tables, "a dead message has an effect later", after, message));
@@ -150,6 +149,7 @@ fn deliver(
 }
 
 fn wrong(tables: &Tables, property: &'static str, machine: Number, message: Number) -> Violation {
-    let (node, message) = (&tables.machine(machine).it.machine.node, &tables.message(message).it);
+    let node = &tables.machine(machine).it.machine.node;
+    let message = &tables.message(message).it;
     Violation { property, what: format!("{message:?} at {node:?}") }
 }

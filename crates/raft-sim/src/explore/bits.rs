@@ -128,7 +128,8 @@ impl Sets {
 
     /// Whether `set` contains all numbers of `other`.
     pub(super) fn contains(&self, set: Number, other: Number) -> bool {
-        let (own, other) = (self.words(set), self.words(other));
+        let own = self.words(set);
+        let other = self.words(other);
         other.len() <= own.len() && own.iter().zip(other).all(|(own, other)| other & !own == 0)
     }
 }

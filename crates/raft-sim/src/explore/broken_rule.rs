@@ -33,8 +33,12 @@ impl BrokenRule {
             }
             (Self::DoubleVotes, Body::Vote(_)) => {
                 let reply = VoteReply { granted: true, asked: message.term };
-                let (from, to, body) = (message.to, message.from, Body::VoteReply(reply));
-                copy = Some(Message { from, to, body, ..message.clone() });
+                copy = Some(Message {
+                    from: message.to,
+                    to: message.from,
+                    body: Body::VoteReply(reply),
+                    ..message.clone()
+                });
             }
             (Self::OldCommits, Body::Append(append)) => append.commit = append.commit.max(claims),
             _ => (),

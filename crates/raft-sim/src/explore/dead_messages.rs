@@ -94,11 +94,8 @@ pub(super) fn is_dead_until_crash(
     view: &NodeView,
     terms: u64,
 ) -> bool {
-    let (Body::Append(append), Body::AppendReply(AppendReply::Matched { index })) =
-        (&message.body, &reply.body)
-    else {
-        return false;
-    };
+    let Body::Append(append) = &message.body else { return false };
+    let Body::AppendReply(AppendReply::Matched { index }) = &reply.body else { return false };
     let end = append.entries.last().map_or(append.prev.index, |last| last.id.index);
     view.durable_term.0 == terms
         && message.term.0 == terms

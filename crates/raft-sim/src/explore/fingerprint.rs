@@ -94,7 +94,8 @@ impl Fingerprints {
         self.text.clear();
         write!(self.text, "{value:?}").expect("memory takes what is written to it");
         let durable = number_after(&self.text, "durable_seq: ");
-        let (text, timeout_us) = (self.text.as_bytes(), self.timeout_us);
+        let text = self.text.as_bytes();
+        let timeout_us = self.timeout_us;
         let lane = |names: &Vec<u64>| {
             Reader { text, at: 0, names, times, timeout_us, durable, writes }.value(Sense::Plain)
         };
@@ -221,7 +222,8 @@ impl<'a> Reader<'a> {
     fn group(&mut self, name: &[u8], outer: Sense) -> u64 {
         let is_ordered = self.peek() != b'{' && outer != Sense::Bag;
         self.at += 1;
-        let (mut all, mut last) = (word(name), None);
+        let mut all = word(name);
+        let mut last = None;
         for position in 0_u64.. {
             self.while_in(|byte| byte == b' ' || byte == b',');
             if matches!(self.peek(), b'}' | b']' | b')') {

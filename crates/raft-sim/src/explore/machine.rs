@@ -121,8 +121,7 @@ impl Machine {
         let disk = Disk { hard: HardState { peers, ..HardState::default() }, ..Disk::default() };
         let now = Instant(0);
         let node = start(config(id, 0, bounds), bounds, now, &disk);
-        let (hears, claims) = (None, Index(0));
-        Self { id, now, starts: 0, hears, claims, node, disk }
+        Self { id, now, starts: 0, hears: None, claims: Index(0), node, disk }
     }
 
     /// The node's id.
@@ -152,7 +151,8 @@ impl Machine {
         let mut done = Consequences::default();
         match node_event {
             NodeEvent::Deliver(message) => {
-                let (from, term) = (message.from, message.term);
+                let from = message.from;
+                let term = message.term;
                 let is_leaders = matches!(message.body, Body::Append(_) | Body::Heartbeat(_));
                 let before = self.node.term();
                 self.step(Input::Message(*message), bounds, &mut done);

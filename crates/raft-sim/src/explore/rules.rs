@@ -99,13 +99,16 @@ pub(super) fn check_alone(
     after: &Machine,
     done: &Consequences,
 ) -> Result<(), Violation> {
-    let (old, hard, id) = (&before.disk.hard, &after.disk.hard, after.id());
+    let old = &before.disk.hard;
+    let hard = &after.disk.hard;
+    let id = after.id();
     if hard.term < old.term
         || hard.term == old.term && old.vote.is_some_and(|it| hard.vote != Some(it))
     {
         let what = format!("{id} replaced {old:?} by {hard:?}");
         return Err(violation("one vote per term", what));
     }
+
     for sent in &done.sent {
         let Sent { message, term, vote, held } = sent;
         let is_kept = match &message.body {
@@ -132,12 +135,14 @@ pub(super) fn check_alone(
             return Err(violation("messages depend only on durable data", what));
         }
     }
+
     let node = &after.node;
     if node.role() == RoleName::Leader && (hard.term, hard.vote) != (node.term(), Some(id)) {
         let what = format!("{id} leads term {}, but its disk has {hard:?}", node.term());
         return Err(violation("a leader's own vote is durable", what));
     }
     check_counting(before, after)?;
+
     let mut next = before.node.commit_index();
     for entry in &done.applied {
         next = next.next();
@@ -152,7 +157,9 @@ pub(super) fn check_alone(
 /// A leader commits by counting replicas only for entries of its own term (§5.4.2).
 fn check_counting(before: &Machine, after: &Machine) -> Result<(), Violation> {
     let committed = |machine: &Machine| machine.node.commit_index().max(machine.claims);
-    let (known, now, node) = (committed(before), committed(after), &after.node);
+    let known = committed(before);
+    let now = committed(after);
+    let node = &after.node;
     let counted = node.id_at(now).map(|id| id.term);
     if node.role() == RoleName::Leader && known < now && counted != Some(node.term()) {
         let what = format!(
@@ -173,7 +180,9 @@ pub(super) fn check_failover(
     node_event: &NodeEvent,
     done: &Consequences,
 ) -> Result<(), Violation> {
-    let (id, old, new) = (after.id(), before.node.term(), after.node.term());
+    let id = after.id();
+    let old = before.node.term();
+    let new = after.node.term();
     let what = match (node_event, before.hears) {
         (NodeEvent::Hint, _) if new != old || !done.sent.is_empty() => {
             format!(
@@ -266,7 +275,8 @@ impl History {
         let known = self.committed.iter().enumerate().take(position(view.commit));
         for (at, committed) in known {
             if view.log.get(at) != Some(&(committed.term, committed.check)) {
-                let (id, log) = (committed.id(at), &view.log);
+                let id = committed.id(at);
+                let log = &view.log;
                 let what = format!("{} has {log:?}, but {id} is committed", view.id);
                 return Err(violation("state-machine safety", what));
             }
@@ -275,7 +285,8 @@ impl History {
     }
 
     fn check_leader(&self, view: &NodeView) -> Result<(), Violation> {
-        let (id, term) = (view.id, view.term);
+        let id = view.id;
+        let term = view.term;
         if let Some(&leader) = self.leaders.get(&term)
             && leader != id
         {
@@ -302,7 +313,7 @@ impl History {
 /// term.
 fn check_match(one: &NodeView, other: &NodeView) -> Result<(), Violation> {
     let both = one.log.iter().zip(&other.log);
-    let agree = both.clone().rposition(|(left, right)| left.0 == right.0);
+    let agree = both.clone().rposition(|((term, _), (other_term, _))| term == other_term);
     let same = agree.map_or(0, |at| at + 1);
     if both.take(same).all(|(left, right)| left == right) {
         return Ok(());

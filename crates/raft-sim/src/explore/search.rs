@@ -54,6 +54,15 @@ struct Last {
     network: Number,
 }
 
+/// A step that leads to a state.
+#[derive(Clone, Copy)]
+struct Edge {
+    /// The number of the state before the step.
+    from: u32,
+    /// See [`Action::code`].
+    action_code: u32,
+}
+
 /// A state whose successors are not explored yet.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Waiting {
@@ -86,9 +95,8 @@ pub(super) struct Search {
     views: HashSet<u64, Hashed>,
     /// The keys that [`VisitedStates`] would have without reductions.
     scenes: HashSet<u64, Hashed>,
-    /// For each state, in the order of discovery: the state from which it was first reached, and
-    /// the action.
-    ways: Vec<(u32, u32)>,
+    /// For each state, in the order of discovery: the step by which it was first reached.
+    ways: Vec<Edge>,
     /// The states whose successors are not explored yet, in the order of their depth.
     pub(super) frontier: Vec<Waiting>,
     /// The number of steps from the first state to the states of the frontier.
@@ -116,7 +124,9 @@ impl Search {
             steps: 0,
         };
         let first = search.first();
-        search.keep(first, (0, 0), None).expect("nothing has happened yet");
+        search
+            .keep(first, Edge { from: 0, action_code: 0 }, None)
+            .expect("nothing has happened yet");
         search
     }
 
@@ -193,9 +203,9 @@ impl Search {
         // The path contains this action, even if an action that followed at once caused the
         // violation.
         let (next, touched) = next.map_err(|(_, found)| (action, found))?;
-        let (kind, at, network) = (action.kind, action.at, state.network);
-        let last = Last { kind, at, rank, touched, network };
-        self.keep(next, (*number, action.code()), Some(last)).map_err(|found| (action, found))
+        let last = Last { kind: action.kind, at: action.at, rank, touched, network: state.network };
+        let edge = Edge { from: *number, action_code: action.code() };
+        self.keep(next, edge, Some(last)).map_err(|found| (action, found))
     }
 
     /// Whether the search must follow this action. Independent actions at different nodes lead to
@@ -208,7 +218,10 @@ impl Search {
     /// argument applies to it. This ends, because ranks cannot grow for ever. Ranks do not depend
     /// on the nodes' names.
     fn comes_in_turn(&self, last: Option<&Last>, action: Action, rank: u32) -> bool {
-        let Some(last) = last.filter(|_| self.is_reduced()) else { return true };
+        if !self.is_reduced() {
+            return true;
+        }
+        let Some(last) = last else { return true };
         let could_be_earlier =
             action.kind != ActionKind::Deliver || self.sets.has(last.network, action.about);
         // Reads are compared with the commit index at their start, and commands are numbered, so
@@ -226,7 +239,7 @@ impl Search {
     fn keep(
         &mut self,
         state: ClusterState,
-        way: (u32, u32),
+        edge: Edge,
         last: Option<Last>,
     ) -> Result<(), Violation> {
         let identity = self.identity(&state);
@@ -236,7 +249,7 @@ impl Search {
         }
         self.check(&state)?;
         let number = u32::try_from(self.ways.len()).expect("memory ends before numbers do");
-        self.ways.push(way);
+        self.ways.push(edge);
         self.frontier.push(Waiting { number, state, last, identity });
         Ok(())
     }
@@ -245,9 +258,9 @@ impl Search {
     pub(super) fn way_to(&self, mut number: u32) -> Vec<Action> {
         let mut way = Vec::new();
         while number != 0 {
-            let (before, code) = self.ways[usize::try_from(number).expect("it is a position")];
-            way.push(Action::from_code(code));
-            number = before;
+            let edge = self.ways[usize::try_from(number).expect("it is a position")];
+            way.push(Action::from_code(edge.action_code));
+            number = edge.from;
         }
         way.reverse();
         way
@@ -273,7 +286,8 @@ impl Search {
             may(view.is_writing, ActionKind::Sync, 0);
             may(view.is_synced, ActionKind::Told, 0);
             may(state.left.crashes > 0 || view.is_doomed, ActionKind::Crash, 0);
-            let (entries, reads) = (u32::from(state.left.entries), u32::from(state.left.reads));
+            let entries = u32::from(state.left.entries);
+            let reads = u32::from(state.left.reads);
             may(leads && entries > 0, ActionKind::Propose, entries);
             // The numbers of reads and of proposals do not overlap.
             may(leads && reads > 0, ActionKind::Read, u32::from(self.bounds.entries) + reads);
@@ -445,6 +459,7 @@ impl Search {
             state.machines[at] = outcome.machine;
             fresh.extend_common(network, self.tables.to(at));
         }
+
         let is_doomed = self.view(before).is_doomed;
         let left = &mut state.left;
         match action.kind {
@@ -475,7 +490,7 @@ impl Search {
         // their start matters.
         let key = u64::from(history) << 32 | u64::from(outcome);
         let is_read = action.kind == ActionKind::Read;
-        if let Some(&after) = self.learnt.get(&key).filter(|_| !is_read) {
+        if !is_read && let Some(&after) = self.learnt.get(&key) {
             return Ok(after);
         }
         let outcome = self.tables.outcome(outcome);
@@ -506,13 +521,13 @@ impl Search {
         let Left { timeouts, hints, entries, crashes, heartbeats, reads } = state.left;
         let allowed = [timeouts, hints, crashes, heartbeats];
         let left = u64::from_le_bytes([entries, reads, 0, 0, 0, 0, 0, 0]);
-        let key = |lane: usize| {
+        let key_in = |lane: usize| {
             let history = mix(left, self.tables.history(state.history).lanes[lane]);
             let nodes = state.machines[..self.nodes()].iter();
             let nodes = nodes.map(|&number| mix(5, self.tables.machine(number).lanes[lane]));
             (nodes.fold(history, u64::wrapping_add), lane)
         };
-        let (key, lane) = (0..self.tables.lanes()).map(key).min().expect("there is one lane");
+        let (key, lane) = (0..self.tables.lanes()).map(key_in).min().expect("there is one lane");
         let network = self.rename(state.network, lane);
         if self.is_reduced() {
             return Identity { key, allowed, network };

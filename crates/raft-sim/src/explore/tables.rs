@@ -107,9 +107,18 @@ impl Tables {
         }
     }
 
-    /// The number of states of nodes, of messages, and of events at nodes.
-    pub(super) fn sizes(&self) -> (usize, usize, usize) {
-        (self.machines.values.len(), self.messages.values.len(), self.outcomes.len())
+    /// The number of different states of a single node.
+    pub(super) fn machine_count(&self) -> usize {
+        self.machines.values.len()
+    }
+
+    pub(super) fn message_count(&self) -> usize {
+        self.messages.values.len()
+    }
+
+    /// The number of events at nodes for which the core has run.
+    pub(super) fn outcome_count(&self) -> usize {
+        self.outcomes.len()
     }
 
     /// The number of permutations of the nodes' names.
@@ -173,7 +182,8 @@ impl Tables {
             *self.names_by_print.entry(*print).or_insert(next)
         };
         let names = lanes.iter().map(&mut name).collect();
-        let (from, to) = (dead_messages::place(message.from), dead_messages::place(message.to));
+        let from = dead_messages::place(message.from);
+        let to = dead_messages::place(message.to);
         let is_plea = matches!(message.body, Body::PreVote(_));
         let number = self.messages.add(message, lanes);
         if position(number) == self.names.len() {
@@ -191,7 +201,8 @@ impl Tables {
         let seen = &mut self.machines.values[position(machine)].it;
         let known = Number::try_from(self.messages.values.len()).expect("numbers are small");
         let at = usize::from(campaigns == Campaigns::AreOver);
-        let (dead, looked_at) = (&mut seen.dead[at], &mut seen.looked_at[at]);
+        let dead = &mut seen.dead[at];
+        let looked_at = &mut seen.looked_at[at];
         while *looked_at < known {
             let message = &self.messages.get(*looked_at).it;
             if message.to == seen.view.id
@@ -233,7 +244,8 @@ impl Tables {
             if self.of_messages.len() <= at {
                 self.of_messages.resize(at + 1, Vec::new());
             }
-            let (row, message) = (&mut self.of_messages[at], position(action.about));
+            let row = &mut self.of_messages[at];
+            let message = position(action.about);
             if row.len() <= message {
                 row.resize(message + 1, 0);
             }
@@ -290,6 +302,7 @@ impl Tables {
         let done = ran.map_err(|panic| Violation::of_panic(&*panic))?;
         rules::check_alone(old, &machine, &done)?;
         rules::check_failover(old, &machine, &node_event, &done)?;
+
         let claims = machine.claims;
         let forge = |message| match self.bounds.broken_rule {
             Some(broken_rule) => broken_rule.forge(message, claims),

@@ -10,23 +10,33 @@ use super::search::Search;
 use super::tables::Number;
 use crate::message_line::MessageLine;
 
-/// An event: the action, the node's state before it, and its outcome.
-type Happened = (Action, Number, Option<Number>);
+/// An event on the path.
+#[derive(Clone, Copy)]
+struct PathEvent {
+    action: Action,
+    /// The state of the node before the action.
+    before: Number,
+    /// `None` if the action broke a rule for a single node.
+    outcome: Option<Number>,
+}
 
 /// Describes the steps of a path that begins at the first state.
 pub(super) fn describe(search: &mut Search, way: &[Action]) -> Vec<String> {
     let mut state = search.first();
-    let mut story: Vec<Happened> = Vec::new();
+    let mut story = Vec::new();
     for &action in way {
-        let (mut machines, mut done) = (state.machines, Vec::new());
+        let mut machines = state.machines;
+        let mut done = Vec::new();
         let next = search.successor(&state, action, &mut done);
         // An event that followed at once may have caused the violation.
         done.extend(next.as_ref().err().map(|(action, _)| *action));
         for action in done {
             let at = usize::from(action.at);
             let outcome = search.tables.try_out(machines[at], action).ok();
-            story.push((action, machines[at], outcome));
-            machines[at] = outcome.map_or(machines[at], |it| search.tables.outcome(it).machine);
+            story.push(PathEvent { action, before: machines[at], outcome });
+            if let Some(outcome) = outcome {
+                machines[at] = search.tables.outcome(outcome).machine;
+            }
         }
         match next {
             Ok((next, _)) => state = next,
@@ -39,10 +49,11 @@ pub(super) fn describe(search: &mut Search, way: &[Action]) -> Vec<String> {
 
 /// Removes events that changed no node and whose replies had no effect. The explorer delivers many
 /// messages at once, and most of them do not matter.
-fn what_matters(search: &Search, story: Vec<Happened>) -> Vec<Happened> {
+fn what_matters(search: &Search, story: Vec<PathEvent>) -> Vec<PathEvent> {
     let mut wanted = BTreeSet::new();
     let mut steps = Vec::new();
-    for (action, before, outcome) in story.into_iter().rev() {
+    for event in story.into_iter().rev() {
+        let PathEvent { action, before, outcome } = event;
         let matters = outcome.is_none_or(|it| {
             let outcome = search.tables.outcome(it);
             outcome.machine != before || outcome.sent.iter().any(|sent| wanted.contains(sent))
@@ -51,18 +62,20 @@ fn what_matters(search: &Search, story: Vec<Happened>) -> Vec<Happened> {
             if action.kind == ActionKind::Deliver {
                 wanted.insert(action.about);
             }
-            steps.push((action, before, outcome));
+            steps.push(event);
         }
     }
     steps.reverse();
     steps
 }
 
-fn step(search: &Search, (action, before, outcome): Happened) -> String {
+fn step(search: &Search, event: PathEvent) -> String {
+    let PathEvent { action, before, outcome } = event;
     let mut line = what(search, action);
     let Some(outcome) = outcome.map(|it| search.tables.outcome(it)) else { return line };
     let node = |number| &search.tables.machine(number).it.machine.node;
-    let (old, new) = (status(node(before)), status(node(outcome.machine)));
+    let old = status(node(before));
+    let new = status(node(outcome.machine));
     if old != new {
         write!(line, "; {new}").expect("memory takes what is written to it");
     }

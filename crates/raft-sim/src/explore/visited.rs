@@ -71,7 +71,9 @@ impl VisitedStates {
         by_allowed: Allowed,
         by_set: Number,
     ) -> u32 {
-        let (mut kept, mut last, mut at) = (NONE, NONE, first);
+        let mut kept = NONE;
+        let mut last = NONE;
+        let mut at = first;
         while at != NONE {
             let Visited { allowed, set, next } = self.entries[position(at)];
             if covers(by_allowed, allowed) && sets.contains(by_set, set) {
@@ -134,8 +136,11 @@ mod tests {
             sets.add(&bits)
         };
         let none = set(&[]);
-        let (one, two, both) = (set(&[1]), set(&[2]), set(&[1, 2]));
-        let (less, more) = ([0, 1, 0, 0], [0, 1, 2, 0]);
+        let one = set(&[1]);
+        let two = set(&[2]);
+        let both = set(&[1, 2]);
+        let less = [0, 1, 0, 0];
+        let more = [0, 1, 2, 0];
         let mut visited = VisitedStates::default();
         assert!(visited.add(&sets, 7, less, one));
         assert!(!visited.add(&sets, 7, less, none));
