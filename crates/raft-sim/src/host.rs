@@ -158,7 +158,8 @@ impl Host {
         env.witness.trace.note(env.now_us, format_args!("{} gets an empty disk", self.id));
         env.witness.on_wipe(self.id);
         self.disk = empty_disk(&env.scenario);
-        (self.party, self.cluster) = (Party::Cluster, env.scenario.cluster());
+        self.party = Party::Cluster;
+        self.cluster = env.scenario.cluster();
         self.bootstrap = Membership::default();
         self.renewed = true;
     }
@@ -205,15 +206,17 @@ impl Host {
         if env.faulty && env.scenario.has(Fault::Fuse) && !self.rotten && self.rng.chance(250) {
             self.disk.light_fuse(self.rng.between(0, 25));
         }
+
         let mut options = env.scenario.options(self.id, self.rng.draw());
         options.bootstrap.clone_from(&self.bootstrap);
-        (options.cluster, options.core.cluster) = (self.cluster, self.cluster);
+        options.cluster = self.cluster;
+        options.core.cluster = self.cluster;
         let disk: Arc<dyn Disk> = Arc::new(self.disk.clone());
         let now = self.clock.local(env.now_us);
         let dir = Path::new(ROOT).join(format!("{}", self.id));
-        let options = (options, env.scenario.level);
         let empty = SimStore::empty(env.scenario.workload);
-        let opened = match open_at_level(&disk, &dir, options, empty, now) {
+
+        let opened = match open_at_level(&disk, &dir, (options, env.scenario.level), empty, now) {
             Ok(mut opened) => {
                 if self.life.is_multiple_of(2) {
                     opened.replica.limit_results(0); // One result in a turn.
@@ -275,7 +278,9 @@ impl Host {
         env.witness.on_start(&view, report)?;
         env.witness.on_turn(&view)?;
         self.process = Some(Process::new(opened));
-        (self.wake_at, self.following, self.cut_from) = (None, None, None);
+        self.wake_at = None;
+        self.following = None;
+        self.cut_from = None;
         self.plan_preparation(env);
         self.plan_wake(env, env.now_us);
         Ok(())
@@ -292,15 +297,18 @@ impl Host {
             env.witness.sometimes.hit(Mark::PromiseLost);
         }
         drop(ended);
+
         self.disk.calm();
-        (self.paused_until, self.stalled_until, self.dozes_in) = (0, 0, None);
+        self.paused_until = 0;
+        self.stalled_until = 0;
+        self.dozes_in = None;
         env.witness.pending.ended(self.id);
         env.witness.trace.note(env.now_us, format_args!("{} stops: {how:?}", self.id));
-        if how == End::Kill {
-            self.notify_peers(env);
-        }
         match how {
-            End::Kill => env.witness.sometimes.hit(Mark::Killed),
+            End::Kill => {
+                self.notify_peers(env);
+                env.witness.sometimes.hit(Mark::Killed);
+            }
             End::Power => {
                 let loss = self.disk.lose_power(&mut self.rng);
                 let sometimes = &mut env.witness.sometimes;
@@ -368,8 +376,8 @@ impl Host {
     pub fn pause(&mut self, env: &Env, lasts_us: u64) -> bool {
         self.paused_until = env.now_us + lasts_us;
         let node = self.replica().map(Replica::node);
-        let leads = node.filter(|it| it.role() == RoleName::Leader).map(Node::term);
-        self.dozes_in = leads.filter(|_| env.scenario.election_us() < lasts_us);
+        let led_term = node.filter(|it| it.role() == RoleName::Leader).map(Node::term);
+        self.dozes_in = if env.scenario.election_us() < lasts_us { led_term } else { None };
         self.dozes_in.is_some()
     }
 
@@ -387,8 +395,10 @@ impl Host {
     pub fn heal(&mut self) {
         self.disk.calm();
         self.disk.limit(None);
-        (self.paused_until, self.stalled_until) = (0, 0);
-        (self.slowness, self.slowness_min) = (1, 1);
+        self.paused_until = 0;
+        self.stalled_until = 0;
+        self.slowness = 1;
+        self.slowness_min = 1;
     }
 
     /// Delivers an input to the process. Without a process, the input is lost.
@@ -424,6 +434,7 @@ impl Host {
             self.plan_wake(env, self.paused_until);
             return Ok(());
         }
+
         let now = self.clock.local(env.now_us);
         let wall_ms = self.clock.wall_ms + env.now_us / 1_000;
         let Some(process) = &mut self.process else { return Ok(()) };
@@ -433,10 +444,12 @@ impl Host {
         let quota = if env.faulty { env.scenario.quota } else { u64::MAX };
         process.replica.set_quota(quota);
         process.replica.set_memory_budget(env.scenario.quota.saturating_mul(BUDGET_IN_QUOTAS));
+
         let before = process.before();
         process.take_in(now, wall_ms, &env.scenario);
         let checked = process.replica.checked();
         let Turn { send, persist, answers, snapshots, events } = process.replica.take();
+
         if let Some(divergence) = process.replica.divergence() {
             let what = format!("{}: {divergence}", self.id);
             return Err(Violation::named("replicas hold the same state")(what));
@@ -459,6 +472,7 @@ impl Host {
         if events.iter().any(regroups) {
             env.witness.on_membership(&view)?;
         }
+
         let deadline = process.replica.next_deadline();
         self.note_all(env, &before, &events)?;
         env.send(self.sender(), send)?;

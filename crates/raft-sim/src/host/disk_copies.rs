@@ -27,7 +27,10 @@ impl Host {
         copy.timing = Rng::stream(scenario.seed, &format!("timing {at}"));
         copy.disk = self.disk.copy();
         copy.bootstrap.clone_from(&self.bootstrap);
-        (copy.at, copy.party, copy.cluster, copy.is_on) = (at, Party::Copies, self.cluster, true);
+        copy.at = at;
+        copy.party = Party::Copies;
+        copy.cluster = self.cluster;
+        copy.is_on = true;
         copy
     }
 
@@ -58,6 +61,7 @@ impl Host {
         if old.list(dir).is_err() {
             return Ok(None); // The node's process never created its directory.
         }
+
         let into = SimDisk::new(Path::new(ROOT));
         let new: Arc<dyn Disk> = Arc::new(into.clone());
         let settings = NewCluster {
@@ -73,8 +77,10 @@ impl Host {
             Err(ForceNewClusterError::Nothing { .. }) => return Ok(None),
             Err(error) => return Err(impossible(&error)),
         };
+
         let read = |disk| inspect(disk, dir).map_err(|error: StorageError| impossible(&error));
-        let (before, after) = (read(&old)?, read(&new)?);
+        let before = read(&old)?;
+        let after = read(&new)?;
         let entries = whole_log(&env.witness.ledger, &before.log);
         let last = entries.last().map(|entry| entry.id);
         if last != Some(founded.last) {
@@ -83,6 +89,7 @@ impl Host {
                 founded.last
             )));
         }
+
         let disk = DiskModel {
             term: after.log.hard_state.term,
             vote: after.log.hard_state.vote,
@@ -90,7 +97,9 @@ impl Host {
             snapshot: after.log.snapshot.map(|meta| meta.last),
             ..DiskModel::default()
         };
-        (self.disk, self.cluster, self.party) = (into, cluster, Party::Cluster);
+        self.disk = into;
+        self.cluster = cluster;
+        self.party = Party::Cluster;
         self.bootstrap = Membership::default();
         Ok(Some((founded.membership, RecoveredState { node: self.id, entries, disk })))
     }

@@ -43,7 +43,8 @@ impl LogLength {
         jobs: &[SnapshotJob<SimStore>],
         distance: u64,
     ) -> Result<(), Violation> {
-        let (node, applied) = (replica.node(), replica.applied());
+        let node = replica.node();
+        let applied = replica.applied();
         let last = node.snapshot().map_or(Index(0), |meta| meta.last.index);
         let is_overdue = distance <= applied.0.saturating_sub(last.0)
             && !node.sends_snapshot()

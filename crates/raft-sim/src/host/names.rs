@@ -23,8 +23,9 @@ pub(super) fn with_names(requests: Vec<Request>, level: u32) -> Vec<(Owner, Requ
     for request in requests {
         let number = request.token.0;
         let is_attacked = level >= LEVEL_OF_OWNERS && number % 12 == 1;
-        let forged = is_attacked.then(|| forge(&request)).flatten();
-        named.push((if number.is_multiple_of(3) { Owner::ANONYMOUS } else { CLIENTS }, request));
+        let forged = if is_attacked { forge(&request) } else { None };
+        let owner = if number.is_multiple_of(3) { Owner::ANONYMOUS } else { CLIENTS };
+        named.push((owner, request));
         named.extend(forged.map(|request| (INTRUDER, request)));
     }
     named

@@ -51,7 +51,8 @@ impl Host {
         if let Event::Became { role: RoleName::Candidate, term } = event {
             env.witness.on_campaign(self.id, *term);
         }
-        let (has_former, is_blind) = (env.has_former(), env.witness.is_blind());
+        let has_former = env.has_former();
+        let is_blind = env.witness.is_blind();
         let marks = &mut env.witness.sometimes;
         match event {
             Event::Became { role: RoleName::Leader, .. } => marks.hit(Mark::Elected),

@@ -67,6 +67,7 @@ impl Host {
         if let Err(error) = process.wal.make_room(&process.writes) {
             return self.wait_for_space(env, error);
         }
+
         let jobs = std::mem::take(&mut process.writes);
         if jobs.len() > 1 {
             env.witness.sometimes.hit(Mark::WritesMerged);
@@ -81,6 +82,7 @@ impl Host {
             Err(error) => return self.failed(env, &error.into()),
         };
         env.witness.ledger.disk(self.id).finish();
+
         env.witness.sometimes.add(Mark::SpaceFound, u64::from(process.space == Space::Out));
         env.witness.sometimes.add(Mark::SegmentRolled, process.wal.stats().rolls - rolls);
         env.witness

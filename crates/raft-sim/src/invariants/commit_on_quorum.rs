@@ -31,11 +31,11 @@ impl Invariant for CommitOnQuorum {
             let entry = committed.entry.id;
             // In the same turn, a leader may first count by its old membership and then append the
             // next membership. So either membership may justify the commit.
-            let counts = |membership: &&Membership| {
+            let counts = |membership: &Membership| {
                 has_quorum(membership, |id| ledger.attests(membership, id, entry))
             };
-            let mut either = before.map(|(_, before)| before).into_iter().chain([active]);
-            if !either.any(|membership| counts(&membership)) {
+            let is_durable = before.is_some_and(|(_, before)| counts(before)) || counts(active);
+            if !is_durable {
                 let disks = ledger.disks.iter();
                 let holders: Vec<_> =
                     disks.filter(|(_, disk)| disk.holds(entry)).map(|(id, _)| id).collect();

@@ -50,7 +50,8 @@ impl Invariant for Durability {
 /// is a difference.
 fn differs(disk: &DiskModel, node: &Node) -> Option<String> {
     if (node.term(), node.vote()) != (disk.term, disk.vote) {
-        let (term, vote) = (node.term(), node.vote());
+        let term = node.term();
+        let vote = node.vote();
         return Some(format!("term {term}, vote {vote:?}, not {}, {:?}", disk.term, disk.vote));
     }
     let snapshot = node.snapshot().map(|meta| meta.last);

@@ -27,7 +27,8 @@ impl Invariant for DurableMatch {
     }
 
     fn on_turn(&mut self, ledger: &Ledger, view: &View<'_>) -> Result<(), String> {
-        let (id, node) = (view.id, view.node());
+        let id = view.id;
+        let node = view.node();
         if node.role() != RoleName::Leader {
             self.led.remove(&id);
             return Ok(());
@@ -43,14 +44,15 @@ impl Invariant for DurableMatch {
             let before = office.matched.get(&place).copied().unwrap_or_default();
             matched.insert(place, peer.matched);
             if peer.matched < before {
-                let (peer, now) = (peer.id, peer.matched);
                 return Err(format!(
-                    "leader {id} lowers its match index for {peer} from {before} to {now}"
+                    "leader {id} lowers its match index for {} from {before} to {}",
+                    peer.id, peer.matched
                 ));
             }
-            let Some(entry) = node.id_at(peer.matched).filter(|_| before < peer.matched) else {
+            if peer.matched == before {
                 continue;
-            };
+            }
+            let Some(entry) = node.id_at(peer.matched) else { continue };
             // A peer that has moved to a later term may have truncated entries that it held in this
             // term.
             let held = ledger.attests(members, peer.id, entry)

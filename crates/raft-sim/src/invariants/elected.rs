@@ -27,7 +27,8 @@ impl Invariant for Elected {
         if node.role() != RoleName::Leader || !self.examined.insert(office) {
             return Ok(());
         }
-        let (term, members) = (node.term(), node.membership());
+        let term = node.term();
+        let members = node.membership();
         // A node that is not a voter may lead if the voters lack entries that it has. Its own vote
         // does not count then.
         let nobody = BTreeSet::new();

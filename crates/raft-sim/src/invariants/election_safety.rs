@@ -13,13 +13,12 @@ pub(super) struct ElectionSafety {
 }
 
 impl ElectionSafety {
-    fn leads(&mut self, id: (NodeId, Incarnation), term: Term) -> Result<(), String> {
-        let leader = *self.leaders.entry(term).or_insert(id);
-        if leader == id {
+    fn leads(&mut self, id: NodeId, incarnation: Incarnation, term: Term) -> Result<(), String> {
+        let (first, first_incarnation) = *self.leaders.entry(term).or_insert((id, incarnation));
+        if first == id && first_incarnation == incarnation {
             return Ok(());
         }
-        let ((leader, first), (id, second)) = (leader, id);
-        Err(format!("{leader} ({first}) and {id} ({second}) both lead term {term}"))
+        Err(format!("{first} ({first_incarnation}) and {id} ({incarnation}) both lead term {term}"))
     }
 }
 
@@ -30,9 +29,7 @@ impl Invariant for ElectionSafety {
 
     fn on_turn(&mut self, _: &Ledger, view: &View<'_>) -> Result<(), String> {
         match view.node().role() {
-            RoleName::Leader => {
-                self.leads((view.id, view.node().incarnation()), view.node().term())
-            }
+            RoleName::Leader => self.leads(view.id, view.node().incarnation(), view.node().term()),
             RoleName::Follower | RoleName::PreCandidate | RoleName::Candidate => Ok(()),
         }
     }
@@ -40,7 +37,7 @@ impl Invariant for ElectionSafety {
     fn on_send(&mut self, message: &Message) -> Result<(), String> {
         match message.body {
             Body::Append(_) | Body::Heartbeat(_) | Body::SnapshotChunk(_) => {
-                self.leads((message.from, message.incarnation), message.term)
+                self.leads(message.from, message.incarnation, message.term)
             }
             _ => Ok(()),
         }

@@ -125,9 +125,10 @@ impl Ledger {
 
     /// Whether this member's disk holds an entry, or held it when the disk was lost.
     pub(super) fn attests(&self, membership: &Membership, id: NodeId, entry: LogId) -> bool {
-        let lost = self.lost.get(&id).filter(|_| self.is_lost(membership, id));
-        let held = lost.map(|(_, disk)| disk).or_else(|| self.disks.get(&id));
-        held.is_some_and(|disk| disk.holds(entry))
+        match self.lost.get(&id) {
+            Some((_, lost_disk)) if self.is_lost(membership, id) => lost_disk.holds(entry),
+            _ => self.disks.get(&id).is_some_and(|disk| disk.holds(entry)),
+        }
     }
 
     /// Whether the node's disk was replaced since the node was last a member.
@@ -228,8 +229,8 @@ impl Ledger {
 /// Whether `holds` is true for a majority of the voters, and in a joint configuration for a
 /// majority of each half.
 pub fn has_quorum(membership: &Membership, holds: impl Fn(NodeId) -> bool) -> bool {
-    let holds = |half: &BTreeSet<NodeId>| half.iter().filter(|&&id| holds(id)).count();
-    let most = |half: &BTreeSet<NodeId>| half.len() < 2 * holds(half);
+    let count = |half: &BTreeSet<NodeId>| half.iter().filter(|&&id| holds(id)).count();
+    let most = |half: &BTreeSet<NodeId>| half.len() < 2 * count(half);
     most(&membership.voters) && (membership.outgoing.is_empty() || most(&membership.outgoing))
 }
 
@@ -275,7 +276,8 @@ impl DiskModel {
             drop(self.entries.split_off(&from));
         }
         if let Some(hard_state) = &persist.hard_state {
-            (self.term, self.vote) = (hard_state.term, hard_state.vote);
+            self.term = hard_state.term;
+            self.vote = hard_state.vote;
             self.peers.clone_from(&hard_state.peers);
         }
         for entry in &persist.entries {

@@ -26,7 +26,8 @@ impl Invariant for LogMatching {
         let node = view.node();
         let (life, compared) = self.compared.entry(view.id).or_default();
         if *life != view.life {
-            (*life, *compared) = (view.life, BTreeMap::new());
+            *life = view.life;
+            *compared = BTreeMap::new();
         }
         drop(compared.split_off(&node.last().index.next()));
         let mut index = node.last().index;
@@ -36,12 +37,12 @@ impl Invariant for LogMatching {
             let Some(before) = node.id_at(index.prev()) else {
                 return Err(format!("{} has {} without an entry before it", view.id, entry.id));
             };
-            let found = (before, checksum(&entry.payload));
-            let known = *self.entries.entry(entry.id).or_insert(found);
-            if known != found {
+            let sum = checksum(&entry.payload);
+            let (known_before, known_sum) = *self.entries.entry(entry.id).or_insert((before, sum));
+            if known_before != before || known_sum != sum {
                 return Err(format!(
                     "{} has {} after {before} with checksum {:x}, another node has it after {} with {:x}",
-                    view.id, entry.id, found.1, known.0, known.1
+                    view.id, entry.id, sum, known_before, known_sum
                 ));
             }
             compared.insert(index, entry.id.term);

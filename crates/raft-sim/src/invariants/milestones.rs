@@ -63,7 +63,8 @@ pub(super) struct Halves {
 impl Halves {
     /// Looks at a node after a turn.
     pub(super) fn count(&mut self, ledger: &Ledger, view: &View<'_>, marks: &mut Sometimes) {
-        let (node, members) = (view.node(), view.node().membership());
+        let node = view.node();
+        let members = view.node().membership();
         if let Some(committed) = self.waiting.and_then(|id| ledger.committed(id.index)) {
             marks.add(Mark::BothHalvesNeeded, u64::from(self.waiting == Some(committed.entry.id)));
             self.waiting = None;

@@ -35,7 +35,8 @@ impl Invariant for Monotony {
         if let Body::VoteReply(_) | Body::AppendReply(_) = message.body {
             let promised = self.promised.entry((message.from, message.incarnation)).or_default();
             if message.term < *promised {
-                let (from, term) = (message.from, message.term);
+                let from = message.from;
+                let term = message.term;
                 return Err(format!(
                     "{from} replies in term {term} after a reply in term {promised}"
                 ));

@@ -17,7 +17,8 @@ impl Invariant for OneStep {
 
     fn on_membership(&mut self, _: &Ledger, view: &View<'_>, id: LogId) -> Result<(), String> {
         let node = view.node();
-        let (before, after) = (node.membership_at(id.index.prev()), node.membership_at(id.index));
+        let before = node.membership_at(id.index.prev());
+        let after = node.membership_at(id.index);
         let fault = |what: &str| {
             let describe = format!("{} appends {id}: {before} becomes {after}", view.id);
             Err(format!("{describe}: {what}"))

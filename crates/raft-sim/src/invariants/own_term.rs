@@ -25,13 +25,14 @@ impl Invariant for OwnTerm {
             self.led.remove(&view.id);
             return Ok(());
         }
-        let (term, commit) = (node.term(), node.commit_index());
+        let term = node.term();
+        let commit = node.commit_index();
         let before = self.led.insert(view.id, (view.life, term, commit));
         // In the turn in which it became leader, a node may have learned of commits earlier, as a
         // follower.
-        let Some((_, _, known)) = before.filter(|&(life, led, _)| (life, led) == (view.life, term))
-        else {
-            return Ok(());
+        let known = match before {
+            Some((life, led_term, known)) if life == view.life && led_term == term => known,
+            _ => return Ok(()),
         };
         let of = node.id_at(commit).map(|id| id.term);
         if known < commit && of.is_some_and(|of| of != term) {

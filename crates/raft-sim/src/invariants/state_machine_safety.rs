@@ -27,7 +27,8 @@ impl Invariant for StateMachineSafety {
         let node = view.node();
         let (life, compared) = self.compared.entry(view.id).or_default();
         if *life != view.life {
-            (*life, *compared) = (view.life, Index(0));
+            *life = view.life;
+            *compared = Index(0);
         }
         let mut index = (*compared).max(node.first_index().prev());
         while index < node.commit_index() {
@@ -46,6 +47,7 @@ impl Invariant for StateMachineSafety {
             }
         }
         *compared = node.commit_index();
+
         let status = view.replica.status(Instant(0));
         if node.commit_index() < status.applied {
             return Err(format!("{} applied {}, which is not committed", view.id, status.applied));
