@@ -186,7 +186,8 @@ impl Client {
         self.step += 1;
         match (&mut self.task, outcome) {
             (Task::Open, Outcome::SessionOpened { session, .. }) => {
-                (self.session, self.sequence) = (Some(session), 0);
+                self.session = Some(session);
+                self.sequence = 0;
                 self.rest()
             }
             (Task::Operation(_), Outcome::Applied { id, result, duplicate }) => {

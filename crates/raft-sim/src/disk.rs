@@ -85,8 +85,11 @@ impl SimDisk {
     /// A disk with an empty directory `root`.
     pub fn new(root: &Path) -> Self {
         let dirs = BTreeMap::from([(root.to_owned(), Directory::default())]);
-        let (locked, io_faults) = (BTreeSet::new(), IoFaults::default());
-        Self(Arc::new(Mutex::new(State { dirs, locked, io_faults })))
+        Self(Arc::new(Mutex::new(State {
+            dirs,
+            locked: BTreeSet::new(),
+            io_faults: IoFaults::default(),
+        })))
     }
 
     /// Another disk with all data that can be read from this disk now.
@@ -95,8 +98,11 @@ impl SimDisk {
         let state = self.state();
         let copy = |(path, dir): (&PathBuf, &Directory)| (path.clone(), dir.copy());
         let dirs = state.dirs.iter().map(copy).collect();
-        let (locked, io_faults) = (BTreeSet::new(), IoFaults::default());
-        Self(Arc::new(Mutex::new(State { dirs, locked, io_faults })))
+        Self(Arc::new(Mutex::new(State {
+            dirs,
+            locked: BTreeSet::new(),
+            io_faults: IoFaults::default(),
+        })))
     }
 
     /// Cuts the power. No process may use an open file of this disk afterwards.
@@ -151,8 +157,8 @@ impl State {
     /// Removes directories whose names did not survive.
     fn drop_unreachable(&mut self) {
         let known = |dirs: &BTreeMap<PathBuf, Directory>, dir: &Path| {
-            let (parent, name) = (dir.parent(), dir.file_name());
-            let parent = parent.and_then(|parent| dirs.get(parent));
+            let name = dir.file_name();
+            let parent = dir.parent().and_then(|parent| dirs.get(parent));
             // The root has no parent here, and always stays.
             parent.is_none_or(|parent| {
                 name.is_some_and(|name| parent.live.contains_key(&*name.to_string_lossy()))
@@ -269,7 +275,8 @@ impl Disk for SimDisk {
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
         let mut state = self.state();
         state.io_faults.change()?;
-        let ((dir, from), (same, to)) = (split(from)?, split(to)?);
+        let (dir, from) = split(from)?;
+        let (same, to) = split(to)?;
         assert_eq!(dir, same, "renamed from one directory into another");
         let directory = state.directory(dir)?;
         let entry = directory.live.get(&from).cloned().ok_or(io::ErrorKind::NotFound)?;

@@ -139,7 +139,9 @@ impl StateMachine for SimStore {
     }
 
     fn restore(source: &mut dyn Read) -> io::Result<Self> {
-        let (mut commands, mut flags, mut hash) = ([0; 4], [0; 4], [0; 8]);
+        let mut commands = [0; 4];
+        let mut flags = [0; 4];
+        let mut hash = [0; 8];
         for field in [&mut commands[..], &mut flags, &mut hash] {
             source.read_exact(field)?;
         }
@@ -149,7 +151,8 @@ impl StateMachine for SimStore {
             hash: u64::from_le_bytes(hash),
         };
         let store = KvStore::restore(source)?;
-        let guarded = (flags[1] != 0).then(|| KvStore::restore(source)).transpose()?;
+        let has_guarded = flags[1] != 0;
+        let guarded = if has_guarded { Some(KvStore::restore(source)?) } else { None };
         Ok(Self { store, guarded, applied, version: 0 })
     }
 

@@ -78,9 +78,11 @@ impl Mutants {
             bugs.iter().flat_map(|bug| bug.found_by.iter().cloned()).collect();
         writeln!(io::stderr(), "building the copy in {}", copy.root.display())?;
         copy.build(&finders)?;
+
         let started = Instant::now();
         writeln!(out, "| deliberate bug | found by | seeds |\n|---|---|---|")?;
-        let (mut longest, mut survivors) = (1, 0_u64);
+        let mut longest = 1;
+        let mut survivors = 0_u64;
         for Bug { name, found_by, .. } in bugs {
             let mut row = None;
             for finder in found_by {
@@ -98,6 +100,7 @@ impl Mutants {
             }
         }
         writeln!(out, "\n{} s", started.elapsed().as_secs())?;
+
         if self.finds_without_any(&copy, &finders, longest)? {
             return Ok(VIOLATED);
         }
@@ -151,7 +154,7 @@ impl Mutants {
     fn simulate(&self, copy: &Copy, bug: Option<&str>, seeds: u64) -> io::Result<Option<Kill>> {
         let mut command = copy.simulator(bug);
         command.args(["--first", "--from", &self.from.to_string(), "--count", &seeds.to_string()]);
-        let printed = output(&mut command, &[0, VIOLATED])?.1;
+        let (_, printed) = output(&mut command, &[0, VIOLATED])?;
         Ok(printed.split_once('\n').and_then(|(first, what)| {
             let (seed, property) = first.strip_prefix("seed ")?.split_once(": ")?;
             let what = what.trim_end().to_owned();
@@ -164,12 +167,14 @@ impl Mutants {
 fn finds(copy: &Copy, finder: &Finder, bug: Option<&str>) -> io::Result<bool> {
     const FAILED_TEST: u8 = 101;
     if let Some(mut test) = copy.test(finder, bug) {
-        return Ok(output(&mut test, &[0, FAILED_TEST])?.0 != 0);
+        let (code, _) = output(&mut test, &[0, FAILED_TEST])?;
+        return Ok(code != 0);
     }
     let Finder::Explore(arguments) = finder else { return Ok(false) };
     let mut explore = copy.simulator(bug);
     explore.arg("explore").args(arguments.split_whitespace());
-    Ok(output(&mut explore, &[0, VIOLATED])?.0 != 0)
+    let (code, _) = output(&mut explore, &[0, VIOLATED])?;
+    Ok(code != 0)
 }
 
 /// Runs a command that may end with any of these codes.

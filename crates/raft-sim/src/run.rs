@@ -69,7 +69,8 @@ fn judge_history(world: &mut World) -> Result<(), Violation> {
     read_the_end(world);
     place_the_unknown(world);
     let Judgement { verdict, refusal, .. } = judge(&world.history, Budget::default());
-    let (now_us, witness) = (world.env.now_us, &mut world.env.witness);
+    let now_us = world.env.now_us;
+    let witness = &mut world.env.witness;
     match verdict {
         Verdict::Linearizable => {
             match refusal {
@@ -125,7 +126,8 @@ fn read_the_end(world: &mut World) {
 fn place_the_unknown(world: &mut World) {
     const HEADS: [usize; 2] = [9, 33];
     let seen = seen_values(&world.history);
-    let (mut in_log, mut unseen) = (BTreeSet::new(), Vec::new());
+    let mut in_log = BTreeSet::new();
+    let mut unseen = Vec::new();
     for committed in world.env.witness.ledger.all_committed() {
         let Payload::Data(data) = &committed.entry.payload else { continue };
         let command = |head: &usize| data.get(*head..).map(|_| data.slice(*head..));
@@ -143,9 +145,10 @@ fn place_the_unknown(world: &mut World) {
         }
     }
     place_the_first(&mut world.history, &unseen);
-    let unknown =
+
+    let is_unknown_write =
         |it: &&lin_check::Operation| it.outcome == Outcome::Unknown && it.input != Input::Get;
-    let unknown = world.history.operations().iter().filter(unknown).count();
+    let unknown = world.history.operations().iter().filter(is_unknown_write).count();
     let vain = unknown.saturating_sub(in_log.len());
     world.env.witness.sometimes.add(Mark::UnknownWithoutEffect, vain as u64);
 }
@@ -161,7 +164,9 @@ fn place_the_first(history: &mut History, unseen: &[(u64, OpId)]) {
             Outcome::Ok(Output::Swapped) | Outcome::Unknown => false,
             Outcome::Ok(_) | Outcome::Fail => continue,
         };
-        if let Some(index) = operation.index.filter(|_| operation.input != Input::Get) {
+        if operation.input != Input::Get
+            && let Some(index) = operation.index
+        {
             let earliest = first.entry(&operation.key).or_insert((index, found));
             *earliest = (index, found).min(*earliest);
         }

@@ -258,11 +258,18 @@ impl Scenario {
         let size = (self.keys + 3 * self.clients.len() as u64) * self.padding as u64;
         // On average, two messages, two operations of disks, their notices, and repetitions after losses.
         let repetitions_us = self.loss_permille * 200;
-        let round_us =
-            self.delay_us.1 + self.write_us.0 + self.write_us.1 + self.notice_us.1 + repetitions_us;
+        let (_, delay_max_us) = self.delay_us;
+        let (write_min_us, write_max_us) = self.write_us;
+        let (_, notice_max_us) = self.notice_us;
+        let round_us = delay_max_us + write_min_us + write_max_us + notice_max_us + repetitions_us;
+
         let needed = usize::try_from(size * round_us / (CONVERGENCE_US / 2)).unwrap_or(usize::MAX);
         let chunk = &mut self.template.core.snapshot_chunk_bytes;
-        std::mem::replace(chunk, needed.max(*chunk)) < needed
+        let is_too_small = *chunk < needed;
+        if is_too_small {
+            *chunk = needed;
+        }
+        is_too_small
     }
 
     /// Draws a quota that the data reaches. Most seeds have none.
@@ -278,7 +285,8 @@ impl Scenario {
     /// Draws a machine with a slow disk, and clients that leave it no pause. Most seeds have none.
     fn draw_slow_machine(&mut self) {
         let mut rng = Rng::stream(self.seed, "slow machine");
-        if self.nodes >= 3 && self.write_us.1 <= 5_000 && rng.chance(150) {
+        let (_, write_max_us) = self.write_us;
+        if self.nodes >= 3 && write_max_us <= 5_000 && rng.chance(150) {
             self.slow_machine = rng.between(1, self.nodes);
             self.think_us = self.think_us.min(20_000);
         }
@@ -287,7 +295,8 @@ impl Scenario {
     /// The factor by which the disk of a machine is always slower than usual, until the faults end. Its
     /// syncs take up to a third of an election timeout.
     pub(crate) fn slowness_of(&self, id: NodeId) -> u64 {
-        let times = self.election_us() / 3 / self.write_us.1.max(1);
+        let (_, write_max_us) = self.write_us;
+        let times = self.election_us() / 3 / write_max_us.max(1);
         if id.0 == self.slow_machine { times.max(1) } else { 1 }
     }
 
@@ -399,7 +408,8 @@ impl Scenario {
 
     /// Switches to a different cluster with these members.
     pub fn found_anew(&mut self, cluster: ClusterId, members: Membership) {
-        (self.template.cluster, self.template.core.cluster) = (cluster, cluster);
+        self.template.cluster = cluster;
+        self.template.core.cluster = cluster;
         self.template.bootstrap = members;
     }
 
@@ -442,7 +452,8 @@ fn draw_faults(seed: u64, rng: &mut Rng) -> BTreeSet<Fault> {
 }
 
 fn options() -> Options {
-    let (cluster, id) = (ClusterId(0), NodeId(0));
+    let cluster = ClusterId(0);
+    let id = NodeId(0);
     Options {
         cluster,
         cluster_name: "simulated".to_owned(),

@@ -50,7 +50,8 @@ impl SeedSearch<'_> {
         let (sender, receiver) = sync_channel(WAITING);
         let sum = std::thread::scope(|scope| {
             for _ in 0..self.jobs {
-                let (sender, next) = (sender.clone(), &next);
+                let sender = sender.clone();
+                let next = &next;
                 scope.spawn(move || self.work(next, &sender));
             }
             drop(sender);
@@ -64,8 +65,10 @@ impl SeedSearch<'_> {
     fn work(&self, next: &AtomicU64, reports: &SyncSender<Report>) {
         loop {
             let position = next.fetch_add(1, Ordering::Relaxed);
-            let seed = self.from.checked_add(position).filter(|_| position < self.count);
-            let Some(seed) = seed else { return };
+            if position >= self.count {
+                return;
+            }
+            let Some(seed) = self.from.checked_add(position) else { return };
             trial::begin(seed);
             if reports.send(run(Plan::draw(seed), None)).is_err() {
                 return;

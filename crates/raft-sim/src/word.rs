@@ -106,7 +106,8 @@ impl Word for (u64, u64) {
 
     fn read(word: &str) -> Result<Self, String> {
         let ends = word.split_once("..").and_then(|(low, high)| {
-            let (low, high): (u64, u64) = (low.parse().ok()?, high.parse().ok()?);
+            let low: u64 = low.parse().ok()?;
+            let high: u64 = high.parse().ok()?;
             (low <= high).then_some((low, high))
         });
         ends.ok_or_else(|| format!("invalid range `{word}`: expected two numbers, such as 50..300"))

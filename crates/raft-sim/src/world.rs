@@ -102,6 +102,7 @@ impl World {
             env.at(planned.at.0, Event::Act(position));
         }
         env.after(scenario.habits.gap_us, Event::Operator);
+
         let numbers = scenario.clients.iter().enumerate();
         let mut roads: BTreeMap<_, _> = numbers
             .map(|(client, number)| {
@@ -332,8 +333,9 @@ impl World {
         }
         if self.clients[client].step == step {
             // Data that the former cluster committed may be lost.
-            let operation = self.clients[client].operation();
-            self.doubted.extend(operation.filter(|_| party == Party::Former));
+            if party == Party::Former {
+                self.doubted.extend(self.clients[client].operation());
+            }
             let now_us = self.env.now_us;
             let trace = &mut self.env.witness.trace;
             trace.note(now_us, format_args!("client {client} receives {outcome:?}"));

@@ -64,7 +64,8 @@ fn change(text: &str, start: usize, mut changes: Vec<Edit<'_>>) -> Result<String
 /// does not matter.
 fn locate(text: &str, wanted: &str) -> Result<Range<usize>, String> {
     // The text without white space, and where each of its bytes is in the text.
-    let (mut dense, mut positions) = (String::new(), Vec::new());
+    let mut dense = String::new();
+    let mut positions = Vec::new();
     for (at, it) in text.char_indices().filter(|(_, it)| !it.is_whitespace()) {
         dense.push(it);
         positions.extend(at..at + it.len_utf8());
@@ -90,10 +91,13 @@ fn bodies(text: &str) -> Vec<Range<usize>> {
         Signature { indent: usize },
         Body { indent: usize, start: usize },
     }
-    let (mut bodies, mut inside, mut end) = (Vec::new(), Inside::Nothing, 0);
+    let mut bodies = Vec::new();
+    let mut inside = Inside::Nothing;
+    let mut end = 0;
     for line in text.split_inclusive('\n') {
         end += line.len();
-        let (code, indented) = (line.trim(), line.len() - line.trim_start().len());
+        let code = line.trim();
+        let indented = line.len() - line.trim_start().len();
         if let Inside::Nothing = inside
             && is_function(code)
         {
@@ -152,11 +156,14 @@ impl G {
 
     #[test]
     fn a_function_gets_a_body_for_each_bug() {
-        let (two, none) = (place("é+1", "é + 2"), place("+ 1", ""));
+        let two = place("é+1", "é + 2");
+        let none = place("+ 1", "");
         let text = with_choices(CODE, &[(0, &two), (7, &none)], "on()").unwrap();
         let dense: String = text.split_whitespace().collect();
         let body = |end: &str| format!("{{ifé==0{{return7;}}{end}}}");
-        let (two, none, one) = (body("é+2"), body("é"), body("é+1"));
+        let two = body("é+2");
+        let none = body("é");
+        let one = body("é+1");
         let choice = format!("whereT:Ord,{{matchon(){{0=>{two}7=>{none}_=>{one}}}}}}}");
         assert!(dense.ends_with(&choice), "{dense}");
     }

@@ -62,7 +62,8 @@ impl Copy {
     /// Builds the simulator, and all tests that find bugs.
     pub(super) fn build(&self, finders: &BTreeSet<Finder>) -> io::Result<()> {
         self.cargo("build", &["--package", "raft-sim"])?;
-        let targets: BTreeSet<_> = finders.iter().filter_map(test_of).map(|it| it.0).collect();
+        let targets: BTreeSet<_> =
+            finders.iter().filter_map(test_of).map(|(target, _)| target).collect();
         for target in targets {
             self.cargo("test", &[&target[..], &["--no-run"]].concat())?;
         }
@@ -136,6 +137,7 @@ pub(super) fn changed_files(bugs: &[Bug]) -> io::Result<BTreeMap<PathBuf, String
         let text = files.remove(&path).map_or_else(|| source_text(&path), Ok)?;
         files.insert(path, replace(&text, &place).map_err(|what| named(&place.file, what))?);
     }
+
     let mut places: BTreeMap<&str, Vec<_>> = BTreeMap::new();
     for (number, bug) in bugs.iter().enumerate() {
         for place in &bug.places {
@@ -150,6 +152,7 @@ pub(super) fn changed_files(bugs: &[Bug]) -> io::Result<BTreeMap<PathBuf, String
         let text = with_choices(&text, &places, &format!("{at}::deliberate_bug::number()"));
         files.insert(path, text.map_err(|what| named(file, what))?);
     }
+
     let list: Vec<&str> = bugs.iter().map(|bug| bug.name.as_str()).collect();
     let switch = source_text(Path::new("crates/raft-sim/mutants/deliberate_bug.rs"))?
         .replace("= &[];", &format!("= &{list:?};"));

@@ -71,7 +71,8 @@ fn mishaps(scenario: &Scenario, rng: &mut Rng, acts: &mut Vec<Planned>) {
     each(rng, scenario, scenario.fault_gap_us, |rng, at_us| {
         let fault = rng.pick(&classes);
         if fault == Fault::Swizzle {
-            return swizzle(rng, &ids, at_us, acts);
+            swizzle(rng, &ids, at_us, acts);
+            return;
         }
         let act = mishap(rng, scenario, &ids, fault);
         // A new disk may be too small for a while.
@@ -139,14 +140,15 @@ fn singular(scenario: &Scenario, acts: &mut Vec<Planned>) {
     if scenario.has(Fault::Copy) {
         each(&mut rng, scenario, 900_000, |rng, at_us| {
             let who = if rng.chance(300) { Who::Leader } else { Who::Node(rng.pick(&ids)) };
-            let down = if rng.chance(400) { 0 } else { rng.between(1_000, 2_000_000) };
-            let (down, lasts) = (Span(down), Span(rng.between(200_000, 2_500_000)));
+            let down = Span(if rng.chance(400) { 0 } else { rng.between(1_000, 2_000_000) });
+            let lasts = Span(rng.between(200_000, 2_500_000));
             acts.push(Planned { at: Span(at_us), act: Act::Copy { who, down, lasts } });
         });
     }
     if scenario.has(Fault::MajorityLost) {
         let at = Span(rng.between(scenario.faults_us / 4, scenario.faults_us * 3 / 4));
-        let (who, salt) = (Who::Node(rng.pick(&ids)), Salt(rng.draw()));
+        let who = Who::Node(rng.pick(&ids));
+        let salt = Salt(rng.draw());
         acts.push(Planned { at, act: Act::FoundAnew { who, salt } });
         // The survivor may have missed the last entries of the other nodes.
         let lasts = Span(rng.between(0, 1_000_000));

@@ -40,7 +40,9 @@ impl FromStr for Plan {
             Some((_, VERSION)) => (),
             _ => return Err(format!("the first line of a plan must be `{VERSION}`")),
         }
-        let (mut settings, mut acts, mut recovery) = (Vec::new(), Vec::new(), None);
+        let mut settings = Vec::new();
+        let mut acts = Vec::new();
+        let mut recovery = None;
         for (number, line) in lines {
             let on_line = |fault| format!("line {number}: {fault}");
             let (name, rest) = line.split_once(' ').unwrap_or((line, ""));

@@ -51,6 +51,7 @@ impl World {
             }
         }
         self.hinder(survivor, &lost, &mut rng)?;
+
         let leader = |world: &Self| {
             let leads = |id: &&NodeId| {
                 let replica = world.hosts.get(*id).and_then(Host::replica);
@@ -59,16 +60,15 @@ impl World {
             lost.iter().find(leads).copied()
         };
         self.run_until(self.env.now_us + WATCH_US, |world| leader(world).is_some())?;
-        leader(self).map_or(Ok(()), |id| {
-            let what = format!("{id} leads with an empty disk, while {survivor} has the data");
-            Err(Violation::named("empty nodes form no second cluster")(what))
-        })
+        let Some(id) = leader(self) else { return Ok(()) };
+        let what = format!("{id} leads with an empty disk, while {survivor} has the data");
+        Err(Violation::named("empty nodes form no second cluster")(what))
     }
 
     /// Chooses a member that keeps its disk, and a majority of the initial members without it.
     fn draw_the_lost(&self, rng: &mut Rng) -> Option<(NodeId, BTreeSet<NodeId>)> {
-        let (founders, ledger) = (self.env.scenario.bootstrap(), &self.env.witness.ledger);
-        let members = ledger.membership();
+        let founders = self.env.scenario.bootstrap();
+        let members = self.env.witness.ledger.membership();
         let staying: Vec<NodeId> =
             founders.members().intersection(&members.members()).copied().collect();
         // A single voter leads at once. The cluster file of a server has no learners that it could ask.

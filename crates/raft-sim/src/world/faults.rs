@@ -38,13 +38,16 @@ impl World {
             Act::AllDown { salt: Salt(salt) } => self.end_all(&mut Rng::stream(salt, "end")),
             Act::Partition { side, lasts } => self.cut_off(&side, lasts),
             Act::Cut { from, to, lasts } => {
-                if let (Some(from), Some(to)) = (self.find(from), self.find(to)) {
+                if let Some(from) = self.find(from)
+                    && let Some(to) = self.find(to)
+                {
                     self.env.witness.sometimes.hit(Mark::CutOneWay);
                     self.cut(vec![(from, to)], lasts);
                 }
             }
             Act::FalseHint { told, of } => {
-                if let (Some(told), Some(of)) = (self.find(told), self.find(of))
+                if let Some(told) = self.find(told)
+                    && let Some(of) = self.find(of)
                     && told != of
                 {
                     self.env.witness.sometimes.hit(Mark::FalseHint);
@@ -208,10 +211,11 @@ impl World {
     /// The leader of the latest term in which a node considers itself leader.
     pub(super) fn leader(&self) -> Option<NodeId> {
         let led = |host: &Host| {
-            let node = host.replica().filter(|_| host.party == Party::Cluster)?.node();
+            let node = host.replica()?.node();
             (node.role() == RoleName::Leader).then(|| (node.term(), host.id))
         };
-        self.hosts.values().filter_map(led).max().map(|(_, id)| id)
+        let in_cluster = self.hosts.values().filter(|host| host.party == Party::Cluster);
+        in_cluster.filter_map(led).max().map(|(_, id)| id)
     }
 
     /// The machines that are switched on.

@@ -66,21 +66,24 @@ impl World {
         if self.env.has_former() || !is_member {
             return Ok(());
         }
+
         let mut rng = Rng::stream(salt, "found anew");
         let left = self.draw_the_left(id, &mut rng);
-        let new = (ClusterId(rng.draw()), Incarnation(rng.draw()));
-        let founded = self.on_host(id, |host, env| host.found_anew(env, new));
+        let cluster = ClusterId(rng.draw());
+        let incarnation = Incarnation(rng.draw());
+        let founded = self.on_host(id, |host, env| host.found_anew(env, (cluster, incarnation)));
         let Some((members, recovered_state)) = founded.transpose()?.flatten() else {
             self.env.after(1_000, Event::Start(id));
             return Ok(());
         };
+
         self.end_copies();
         self.env.witness.sometimes.hit(Mark::FoundedAnew);
         self.env.witness.trace.note(
             self.env.now_us,
             format_args!("{id} founds a new cluster; {left:?} remain in the old cluster"),
         );
-        self.env.scenario.found_anew(new.0, members);
+        self.env.scenario.found_anew(cluster, members);
         for (&other, host) in self.hosts.iter_mut().filter(|(other, _)| **other != id) {
             if left.contains(&other) {
                 host.is_left_behind();
@@ -89,6 +92,7 @@ impl World {
                 self.env.after(rng.between(1_000, 1_500_000), Event::Start(other));
             }
         }
+
         let ledger = &self.env.witness.ledger;
         let same = |entry: &&Entry| {
             ledger.committed(entry.id.index).is_some_and(|it| it.entry.id == entry.id)
@@ -140,7 +144,8 @@ impl World {
         for (position, operation) in self.history.operations().iter().enumerate() {
             let mut operation = operation.clone();
             if self.doubted.contains(&OpId(position)) {
-                (operation.outcome, operation.returned_ns) = (Ending::Unknown, None);
+                operation.outcome = Ending::Unknown;
+                operation.returned_ns = None;
                 operation.index = None;
             }
             history.push(operation).expect("it was recorded before");
@@ -157,8 +162,8 @@ impl World {
         if there.is_some_and(|it| it.entry.id == *id && holds(&it.entry)) {
             return Ok(());
         }
-        let what = if *duplicate { "an earlier attempt of the write" } else { "the write" };
-        let what = format!("{what} was acknowledged at {id}, but the log has another entry there");
+        let write = if *duplicate { "an earlier attempt of the write" } else { "the write" };
+        let what = format!("{write} was acknowledged at {id}, but the log has another entry there");
         Err(Violation::named("acknowledged writes are in the log")(what))
     }
 

@@ -81,6 +81,7 @@ impl World {
         let mut members = self.env.witness.ledger.membership().members();
         let leader = self.demand_election(&members)?;
         self.demand_first_attempts(leader, &members)?;
+
         if !self.can_do_without(&BTreeSet::from([leader])) {
             return Ok(());
         }
@@ -88,6 +89,7 @@ impl World {
         members.remove(&leader);
         let successor = self.demand_election(&members)?;
         self.demand_first_attempts(successor, &members)?;
+
         self.demand(leader, Host::start)?;
         let snapshot = self.hosts[&successor].replica().and_then(|it| it.node().snapshot());
         let chunks = snapshot.map_or(0, |meta| meta.size.div_ceil(chunk_bytes));
@@ -126,7 +128,9 @@ impl World {
             }
             // A new leader transfers its leadership once if it does not know yet that all disks are slow.
             self.run_until(self.env.now_us + self.duration_us(WRITE), |_| false)?;
-            if let Some((leader, _)) = leadership.filter(|_| leadership == self.leadership()) {
+            if let Some((leader, _)) = leadership
+                && leadership == self.leadership()
+            {
                 return Ok(leader);
             }
             if since_us + self.duration_us(ELECTION) < self.env.now_us {
@@ -168,12 +172,16 @@ impl World {
             let sent_us = self.env.now_us + delay_us;
             let token = self.probe(leader, write(number), delay_us);
             probes.push(Probe { token, at: leader, what: "write", sent_us, bound: WRITE });
-            for &at in members.iter().filter(|_| number.is_multiple_of(WRITES_PER_READ)) {
+            if !number.is_multiple_of(WRITES_PER_READ) {
+                continue;
+            }
+            for &at in members {
                 let token = self.probe(at, read(), delay_us);
                 let bound = if at == leader { READ_AT_LEADER } else { READ_AT_FOLLOWER };
                 probes.push(Probe { token, at, what: "read", sent_us, bound });
             }
         }
+
         for Probe { token, at, what, sent_us, bound } in probes {
             let until_us = sent_us + self.duration_us(bound);
             self.run_until(until_us, |world| world.probed.contains_key(&token))?;

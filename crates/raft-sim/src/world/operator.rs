@@ -201,7 +201,8 @@ impl World {
                 target.learners.insert(id);
             }
             ChangeKind::Replace => {
-                let (old, new) = (one(&voters)?, one(&others)?);
+                let old = one(&voters)?;
+                let new = one(&others)?;
                 target.voters.remove(&old);
                 target.voters.insert(new);
             }
@@ -226,6 +227,7 @@ impl World {
         if target.voters.is_empty() || !has_quorum(&target, lasts) {
             return;
         }
+
         let newcomers: Vec<NodeId> =
             target.members().difference(&base.members()).copied().collect();
         let mut delay = self.operator.rng.within(self.env.scenario.delay_us);
@@ -237,12 +239,14 @@ impl World {
             }
         }
         target.seats.retain(|id, _| target.voters.contains(id) || target.learners.contains(id));
+
         let rng = &mut self.operator.rng;
         let from = rng.chance(800).then(|| base.clone());
         let force = rng.chance(force_permille);
         let ids = self.env.scenario.ids();
         let to = if rng.chance(950) { self.leader() } else { None };
         let to = to.unwrap_or_else(|| self.operator.rng.pick(&ids));
+
         let known = self.env.witness.ledger.memberships().len();
         let token = self.next_token();
         self.operator.wishes.insert(token, Wish { target: target.clone(), travels: true, known });

@@ -148,10 +148,10 @@ impl World {
         let membership = ledger.membership();
         let mut ends = BTreeSet::new();
         for id in membership.members() {
-            let replica = self.hosts.get(&id).and_then(Host::replica);
-            let Some(replica) = replica.filter(|_| !ledger.is_lost(membership, id)) else {
+            let Some(replica) = self.hosts.get(&id).and_then(Host::replica) else { return false };
+            if ledger.is_lost(membership, id) {
                 return false;
-            };
+            }
             let status = replica.status(Instant(0));
             if status.applied != status.last || status.applied < ledger.commit() {
                 return false;

@@ -39,7 +39,9 @@ impl World {
             }
             lives
         });
-        let (node, incarnation) = (message.from, message.incarnation);
+
+        let node = message.from;
+        let incarnation = message.incarnation;
         let peer = Speaker { node, incarnation, process: process(by) };
         if open.contains_key(&by) {
             return fence.may_speak(peer);

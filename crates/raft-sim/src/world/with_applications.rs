@@ -55,7 +55,8 @@ impl World {
         // A delayed request of the operator may have added a member meanwhile.
         self.demand_agreement()?;
         self.record_keys();
-        self.applications.take().map_or(Ok(()), |applications| applications.audit(&mut self.env))
+        let Some(applications) = self.applications.take() else { return Ok(()) };
+        applications.audit(&mut self.env)
     }
 
     fn demand_expiries(&mut self) -> Result<(), Violation> {
@@ -64,7 +65,8 @@ impl World {
             Some(store.lease_count())
         };
         let term = |world: &Self| Some(world.hosts.get(&world.leader()?)?.replica()?.node().term());
-        let (since_us, first_term) = (self.env.now_us, term(self));
+        let since_us = self.env.now_us;
+        let first_term = term(self);
         let is_over = |world: &Self| leases(world) == Some(0);
         self.run_until(since_us + EXPIRY_US, |world| is_over(world) || term(world) != first_term)?;
         if first_term.is_some() && term(self) == first_term {
@@ -76,7 +78,8 @@ impl World {
         if self.run_until(since_us + CONVERGENCE_US, is_over)? {
             return Ok(());
         }
-        let (count, seconds) = (leases(self), CONVERGENCE_US / 1_000_000);
+        let count = leases(self);
+        let seconds = CONVERGENCE_US / 1_000_000;
         let what = format!("the leader has {count:?} leases after {seconds} s without a renewal");
         Err(Violation::named("abandoned leases end")(what))
     }
@@ -84,8 +87,8 @@ impl World {
     /// Records a read of all keys of the applications at the leader.
     fn record_keys(&mut self) {
         let Some(id) = self.leader() else { return };
-        if let (Some(applications), Some(store)) =
-            (&mut self.applications, self.hosts.get(&id).and_then(Host::store))
+        if let Some(applications) = &mut self.applications
+            && let Some(store) = self.hosts.get(&id).and_then(Host::store)
         {
             applications.record_keys(&mut self.env, id, store);
         }

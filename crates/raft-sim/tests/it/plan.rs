@@ -68,7 +68,8 @@ fn a_failing_plan_shrinks() {
         violation.map(|violation| kind_of(&violation.to_string()).to_owned())
     };
     let kind = violation(&plan).expect("it fails");
-    let (acts, mut trials) = (plan.acts.len(), 0);
+    let acts = plan.acts.len();
+    let mut trials = 0;
     let shrunk = shrink(plan, 300, |plan| {
         trials += 1;
         violation(plan).as_ref() == Some(&kind)

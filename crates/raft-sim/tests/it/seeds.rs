@@ -74,7 +74,8 @@ fn applications_let_a_slow_cluster_recover() {
 fn the_same_seed_gives_the_same_run() {
     let has_holders = |seed: &u64| Plan::draw(*seed).to_string().contains("holders 3");
     for seed in [3, 17, 29].into_iter().chain((1..100).find(has_holders)) {
-        let (first, second) = (run_seed(seed), run_seed(seed));
+        let first = run_seed(seed);
+        let second = run_seed(seed);
         assert_eq!(first.hash, second.hash, "seed {seed}");
         assert_eq!(first.sometimes, second.sometimes, "seed {seed}");
         assert_eq!(first.events, second.events, "seed {seed}");
