@@ -89,18 +89,20 @@ pub fn audit(records: &[Record], tolerance: Tolerance) -> Result<Audit, Unfit> {
     let mut ledger = Ledger::new(records)?;
     let mut checked = Checked::default();
     let mut results = vec![watches::check_order(records, &mut checked)];
-    let mut ends = Vec::new();
-    match ledger.place_writes() {
+    let ends = match ledger.place_writes() {
         Ok(()) => {
             let mut replay = Replay::new(&mut ledger, &mut checked);
             let replayed = replay.run();
-            let changes;
-            (changes, ends) = replay.finish();
+            let (changes, ends) = replay.finish();
             results.push(watches::check_completeness(&ledger, &changes, &mut checked));
             results.extend([replayed, ledger.check_real_time()]);
+            ends
         }
-        Err(violation) => results.push(Err(violation)),
-    }
+        Err(violation) => {
+            results.push(Err(violation));
+            Vec::new()
+        }
+    };
     results.push(watches::check_endings(records, &mut checked));
     results.push(nodes::check(records, &mut checked));
     results.push(leases::check(records, &ends, tolerance, &mut checked));

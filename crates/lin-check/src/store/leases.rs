@@ -144,7 +144,25 @@ impl Life<'_> {
             return Ok(false);
         };
         let is_revoked = self.revocations.iter().any(|call| call.called_ns <= ended_ns);
-        for &(call, ttl_ms) in self.confirmed.iter().chain(&self.reported).filter(|_| !is_revoked) {
+        if !is_revoked {
+            self.check_not_early(LeaseEnd { lease, at_ns: ended_ns, witness }, terms, tolerance)?;
+        }
+        if let Some(later) = self.alive.iter().find(|call| call.called_ns > ended_ns) {
+            let text = format!("lease {lease:x} or one of its keys existed after the lease ended");
+            return Err(Rule::OutlivedLease.broken(text, [witness, later]));
+        }
+        Ok(!is_revoked && !self.confirmed.is_empty())
+    }
+
+    /// Checks that an expired lease lasted as long as the nodes had confirmed or reported.
+    fn check_not_early(
+        &self,
+        end: LeaseEnd<'_>,
+        terms: &BTreeMap<u64, u64>,
+        tolerance: Tolerance,
+    ) -> Result<(), StoreViolation> {
+        let LeaseEnd { lease, at_ns: ended_ns, witness } = end;
+        for &(call, ttl_ms) in self.confirmed.iter().chain(&self.reported) {
             let ttl_ns = ttl_ms.saturating_mul(NANOS_PER_MILLI);
             let shortest_ns = ttl_ns / (100 + tolerance.drift_percent) * 100;
             if let Some(lasted_ns) = ended_ns.checked_sub(call.called_ns)
@@ -166,11 +184,7 @@ impl Life<'_> {
                 return Err(rule.broken(text, [call, witness]));
             }
         }
-        if let Some(later) = self.alive.iter().find(|call| call.called_ns > ended_ns) {
-            let text = format!("lease {lease:x} or one of its keys existed after the lease ended");
-            return Err(Rule::OutlivedLease.broken(text, [witness, later]));
-        }
-        Ok(!is_revoked && !self.confirmed.is_empty())
+        Ok(())
     }
 
     /// Checks that no call found the lease when it was overdue in a stable period.

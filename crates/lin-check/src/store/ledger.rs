@@ -18,6 +18,20 @@ pub(super) struct Author {
     pub(super) succeeded: bool,
 }
 
+/// A revision that a client saw.
+struct SeenRevision<'a> {
+    at_ns: u64,
+    revision: i64,
+    witness: &'a Record,
+}
+
+/// The revisions for which a watch must have received all changes of its keys.
+struct Coverage<'a> {
+    first: i64,
+    last: i64,
+    keys: &'a Keys,
+}
+
 /// Indexes of a history.
 pub(super) struct Ledger<'a> {
     pub(super) records: &'a [Record],
@@ -30,9 +44,9 @@ pub(super) struct Ledger<'a> {
     /// The calls for locks, by their key.
     locks: BTreeMap<String, Vec<usize>>,
     /// Each time at which a client saw a higher revision than all before, with this revision.
-    reached: Vec<(u64, i64, &'a Record)>,
-    /// The first and the last revision that each watch has covered, in ascending order.
-    covered: Vec<(i64, i64, &'a Keys)>,
+    reached: Vec<SeenRevision<'a>>,
+    /// The coverage of each watch, sorted by its first revision.
+    covered: Vec<Coverage<'a>>,
     /// The revision of each compaction that may have taken effect, and the time of its call.
     compactions: Vec<(i64, u64)>,
 }
@@ -126,22 +140,17 @@ impl<'a> Ledger<'a> {
                     ledger.add_puts(position, txn).map_err(unfit)?;
                     match reply {
                         Reply::Done(it) => {
-                            ledger.reached.push((record.returned_ns, it.revision, record));
+                            ledger.reached.push(SeenRevision {
+                                at_ns: record.returned_ns,
+                                revision: it.revision,
+                                witness: record,
+                            });
                         }
                         Reply::Unknown => ledger.unplaced.extend([(position, txn)]),
                         Reply::Failed => {}
                     }
                 }
-                Action::Watch(watch) => {
-                    let responses = watch.responses.iter();
-                    let seen = responses.filter_map(|(at, it)| Some((*at, it.revision()?, record)));
-                    let last = seen.clone().map(|(_, revision, _)| revision).max();
-                    if watch.start_revision < 1 && last.is_some() {
-                        return Err(unfit("a watch has no first revision"));
-                    }
-                    ledger.covered.extend(last.map(|it| (watch.start_revision, it, &watch.keys)));
-                    ledger.reached.extend(seen);
-                }
+                Action::Watch(watch) => ledger.add_watch(record, watch).map_err(unfit)?,
                 Action::Lock { name, lease, .. } => {
                     ledger.locks.entry(lock_key(name, *lease)).or_default().push(position);
                 }
@@ -155,10 +164,24 @@ impl<'a> Ledger<'a> {
                 _ => {}
             }
         }
-        ledger.covered.sort_by_key(|&(first, ..)| first);
-        ledger.reached.sort_by_key(|&(at, ..)| at);
-        ledger.reached.dedup_by(|later, earlier| later.1 <= earlier.1);
+
+        ledger.covered.sort_by_key(|coverage| coverage.first);
+        ledger.reached.sort_by_key(|seen| seen.at_ns);
+        ledger.reached.dedup_by(|later, earlier| later.revision <= earlier.revision);
         Ok(ledger)
+    }
+
+    fn add_watch(&mut self, record: &'a Record, watch: &'a Watch) -> Result<(), &'static str> {
+        let seen = watch.responses.iter().filter_map(|(at_ns, notice)| {
+            Some(SeenRevision { at_ns: *at_ns, revision: notice.revision()?, witness: record })
+        });
+        let Some(last) = seen.clone().map(|it| it.revision).max() else { return Ok(()) };
+        if watch.start_revision < 1 {
+            return Err("a watch has no first revision");
+        }
+        self.covered.push(Coverage { first: watch.start_revision, last, keys: &watch.keys });
+        self.reached.extend(seen);
+        Ok(())
     }
 
     fn add_puts(&mut self, record: usize, txn: &'a Txn) -> Result<(), &'static str> {
@@ -198,6 +221,7 @@ impl<'a> Ledger<'a> {
                 self.place(*token, author.expect("this call has the key"))?;
             }
         }
+
         for witness in self.records {
             for kv in witness.versions() {
                 let author = self.author_of(kv, witness)?;
@@ -221,10 +245,12 @@ impl<'a> Ledger<'a> {
     }
 
     fn author_of(&self, kv: &KeyValue, witness: &Record) -> Result<Author, StoreViolation> {
-        let put = self.puts.get(&(kv.key.as_str(), kv.value.as_str())).copied();
-        let Some(author) =
-            put.or_else(|| self.lock_author(&kv.key).filter(|_| kv.value.is_empty()))
-        else {
+        let author = match self.puts.get(&(kv.key.as_str(), kv.value.as_str())) {
+            Some(&put) => Some(put),
+            None if kv.value.is_empty() => self.lock_author(&kv.key),
+            None => None,
+        };
+        let Some(author) = author else {
             let text = format!("a client saw {kv}, which no client wrote");
             return Err(Rule::PhantomWrite.broken(text, [witness]));
         };
@@ -254,24 +280,26 @@ impl<'a> Ledger<'a> {
         Err(Rule::SharedRevision.broken(text, calls))
     }
 
-    /// The highest revision that a client had seen before the call began, and the call that saw it.
-    fn reached_before(&self, call: &Record) -> Option<(i64, &'a Record)> {
-        let earlier = self.reached.partition_point(|&(at, ..)| at < call.called_ns);
-        self.reached[..earlier].last().map(|&(_, revision, witness)| (revision, witness))
+    /// The highest revision that a client had seen before the call began.
+    fn reached_before(&self, call: &Record) -> Option<&SeenRevision<'a>> {
+        let earlier = self.reached.partition_point(|seen| seen.at_ns < call.called_ns);
+        self.reached[..earlier].last()
     }
 
     /// A revision that all writes of this call must exceed.
     pub(super) fn floor(&self, call: &Record) -> i64 {
-        self.reached_before(call).map_or(0, |(revision, _)| revision)
+        self.reached_before(call).map_or(0, |seen| seen.revision)
     }
 
     /// Checks that the order of the revisions agrees with the times of the calls.
     pub(super) fn check_real_time(&self) -> Result<(), StoreViolation> {
         let writes = self.authors.iter().map(|(&at, it)| (&self.records[it.record], at, true));
-        let reads =
-            self.records.iter().filter_map(|it| Some((it, it.answered()?.1.revision, false)));
+        let reads = self.records.iter().filter_map(|call| {
+            let (_, result) = call.answered()?;
+            Some((call, result.revision, false))
+        });
         for (call, revision, is_write) in writes.chain(reads) {
-            if let Some((seen, witness)) = self.reached_before(call)
+            if let Some(&SeenRevision { revision: seen, witness, .. }) = self.reached_before(call)
                 && (revision < seen || is_write && revision == seen)
             {
                 let text = format!(
@@ -308,12 +336,12 @@ impl<'a> Ledger<'a> {
             after < last
                 && (self.authors.range(after + 1..=last).count() as u64) < last.abs_diff(after)
         };
-        for &(first, end, keys) in &self.covered {
-            if end > after && after < last && keys.contains(key) {
-                if has_free(after, last.min(first - 1)) {
+        for watch in &self.covered {
+            if watch.last > after && after < last && watch.keys.contains(key) {
+                if has_free(after, last.min(watch.first - 1)) {
                     return true;
                 }
-                after = end;
+                after = watch.last;
             }
         }
         has_free(after, last)

@@ -53,7 +53,8 @@ fn check_keys_stay(records: &[Record]) -> Result<(), StoreViolation> {
     reads.sort_by_key(|it| it.called_ns);
     for call in records {
         let Action::Lock { name, lease, reply: Reply::Done(_) } = &call.action else { continue };
-        let (key, alive) = (lock_key(name, *lease), last_alive[lease]);
+        let key = lock_key(name, *lease);
+        let alive = last_alive[lease];
         let lacks_key = |read: &Record| {
             read.steps().any(|(step, found)| {
                 matches!(step, Step::Range { keys, revision: 0 } if keys.contains(&key))
@@ -87,8 +88,10 @@ fn check_exclusion(
     // For each position, the highest token among the holders up to it.
     let mut highest: Vec<&Holder<'_>> = Vec::new();
     for holder in holders {
-        highest
-            .push(highest.last().copied().filter(|it| it.token > holder.token).unwrap_or(holder));
+        match highest.last() {
+            Some(&before) if before.token > holder.token => highest.push(before),
+            _ => highest.push(holder),
+        }
     }
     for call in records {
         let earlier = holders.partition_point(|it| it.call.returned_ns < call.called_ns);
@@ -116,7 +119,9 @@ fn check_tokens(name: &str, holders: &[Holder<'_>]) -> Result<(), StoreViolation
     for holder in by_call {
         while let Some(earlier) = returned.next_if(|it| it.call.returned_ns < holder.call.called_ns)
         {
-            highest = highest.filter(|it| it.token > earlier.token).or(Some(earlier));
+            if highest.is_none_or(|it| it.token <= earlier.token) {
+                highest = Some(earlier);
+            }
         }
         // A holder that asks again gets the same token.
         if let Some(earlier) = highest

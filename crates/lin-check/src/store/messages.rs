@@ -93,7 +93,7 @@ pub fn event(event: &messages::Event) -> Event {
 /// The record of a key.
 pub fn key_value(found: &messages::KeyValue) -> KeyValue {
     let messages::KeyValue { create_revision, mod_revision, version, lease, .. } = *found;
-    let (key, value) =
-        [&found.key, &found.value].map(|it| String::from_utf8_lossy(it).into_owned()).into();
+    let key = String::from_utf8_lossy(&found.key).into_owned();
+    let value = String::from_utf8_lossy(&found.value).into_owned();
     KeyValue { key, value, create_revision, mod_revision, version, lease }
 }

@@ -23,7 +23,10 @@ impl<'a> ShownRevision<'a> {
                 (at_ns, Notice::Created(revision)) => (at_ns, revision),
                 _ => return None,
             },
-            _ => (call.returned_ns, call.answered()?.1.revision),
+            _ => {
+                let (_, result) = call.answered()?;
+                (call.returned_ns, result.revision)
+            }
         };
         Some(ShownRevision { call, at_ns, revision })
     }

@@ -331,7 +331,8 @@ impl fmt::Display for Record {
             Action::Stable => ("stable cluster".to_owned(), "one leader".to_owned()),
             Action::Continuous => ("status".to_owned(), "no snapshot received".to_owned()),
         };
-        let (called, returned) = (Seconds(self.called_ns), Seconds(self.returned_ns));
+        let called = Seconds(self.called_ns);
+        let returned = Seconds(self.returned_ns);
         let Record { client, node, .. } = self;
         write!(
             f,

@@ -44,11 +44,18 @@ struct Witness<'a> {
     at_ns: u64,
 }
 
+/// An event that a watch received.
+struct SeenEvent<'a> {
+    witness: Witness<'a>,
+    event: &'a Event,
+    /// Whether the event must contain the previous version of its key.
+    needs_previous: bool,
+}
+
 /// What clients saw of one revision.
 #[derive(Default)]
 struct Sightings<'a> {
-    /// Each event, and whether it must have the previous version.
-    events: Vec<(Witness<'a>, &'a Event, bool)>,
+    events: Vec<SeenEvent<'a>>,
     /// Transactions that changed nothing.
     reads: Vec<&'a Record>,
     /// Ranges that named this revision, and serializable reads that showed it.
@@ -73,8 +80,14 @@ impl<'a> Witness<'a> {
 
 impl<'a, 'b> Replay<'a, 'b> {
     pub(super) fn new(ledger: &'b mut Ledger<'a>, checked: &'b mut Checked) -> Replay<'a, 'b> {
-        let (keys, present, changes, ends) = Default::default();
-        Replay { ledger, checked, keys, present, changes, ends }
+        Replay {
+            ledger,
+            checked,
+            keys: BTreeMap::new(),
+            present: BTreeSet::new(),
+            changes: Changes::new(),
+            ends: BTreeMap::new(),
+        }
     }
 
     /// The changes and the ends of leases that the replay has found.
@@ -84,7 +97,9 @@ impl<'a, 'b> Replay<'a, 'b> {
 
     pub(super) fn run(&mut self) -> Result<(), StoreViolation> {
         for (revision, seen) in self.sightings() {
-            for &(witness, event, _) in seen.events.iter().filter(|(.., prev_kv)| *prev_kv) {
+            for &SeenEvent { witness, event, .. } in
+                seen.events.iter().filter(|it| it.needs_previous)
+            {
                 let before = revision.saturating_sub(1);
                 self.compare_key(&event.kv.key, event.prev_kv.as_ref(), before, witness)?;
             }
@@ -94,7 +109,7 @@ impl<'a, 'b> Replay<'a, 'b> {
             if let Some(&author) = self.ledger.authors.get(&revision) {
                 self.execute(&self.ledger.records[author.record], author.succeeded, revision)?;
             }
-            for &(witness, event, _) in &seen.events {
+            for &SeenEvent { witness, event, .. } in &seen.events {
                 self.compare_event(event, revision, witness)?;
             }
             for call in seen.reads {
@@ -114,16 +129,19 @@ impl<'a, 'b> Replay<'a, 'b> {
         for call in self.ledger.records {
             if let Action::Watch(watch) = &call.action {
                 for (at_ns, event) in watch.events() {
-                    let has_previous =
+                    let needs_previous =
                         watch.prev_kv && !self.ledger.may_have_lost_previous(event, at_ns);
-                    let seen = (Witness { call, at_ns }, event, has_previous);
+                    let seen =
+                        SeenEvent { witness: Witness { call, at_ns }, event, needs_previous };
                     all.entry(event.kv.mod_revision).or_default().events.push(seen);
                 }
             }
             if let Action::LocalRead { keys, revision, found } = &call.action {
                 all.entry(*revision).or_default().ranges.push((call, keys, found));
             }
-            if let Some((_, result)) = call.answered().filter(|_| !call.has_written()) {
+            if let Some((_, result)) = call.answered()
+                && !call.has_written()
+            {
                 all.entry(result.revision).or_default().reads.push(call);
             }
             for (step, found) in call.steps() {
@@ -173,7 +191,9 @@ impl<'a, 'b> Replay<'a, 'b> {
 
     fn put(
         &mut self,
-        (key, value, lease): (&str, &str, i64),
+        key: &str,
+        value: &str,
+        lease: i64,
         revision: i64,
         call: &'a Record,
     ) -> Result<(), StoreViolation> {
@@ -217,15 +237,16 @@ impl<'a, 'b> Replay<'a, 'b> {
         let txn = match &call.action {
             Action::Txn { txn, .. } => txn,
             Action::Lock { name, lease, .. } => {
-                return self.put((&lock_key(name, *lease), "", *lease), revision, call);
+                return self.put(&lock_key(name, *lease), "", *lease, revision, call);
             }
             _ => unreachable!("only transactions and locks write"),
         };
         let answer = call.answered().map(|(_, result)| &result.found);
         let undecided = self.checked.undecided;
+
         let model = |key| self.state(key).kv.map_or(0, |kv| kv.mod_revision);
         if txn.compare.iter().all(|(key, expected)| model(key) == *expected) != succeeded {
-            let by_ns = answer.map_or(u64::MAX, |_| call.returned_ns);
+            let by_ns = if answer.is_some() { call.returned_ns } else { u64::MAX };
             if !self.can_branch(txn, succeeded, revision, by_ns) {
                 let text = format!("at revision {revision}, a transaction took the wrong branch");
                 let sources = txn.compare.iter().filter_map(|(key, _)| self.state(key).source);
@@ -233,6 +254,7 @@ impl<'a, 'b> Replay<'a, 'b> {
             }
             self.checked.undecided += 1;
         }
+
         for (position, step) in txn.branch(succeeded).iter().enumerate() {
             let keys = match step {
                 Step::Range { revision: named @ 1.., .. }
@@ -250,7 +272,7 @@ impl<'a, 'b> Replay<'a, 'b> {
             }
             match step {
                 Step::Put { key, value, lease } => {
-                    self.put((key, value, *lease), revision, call)?;
+                    self.put(key, value, *lease, revision, call)?;
                 }
                 Step::Delete(_) => {
                     for key in self.existing(keys) {
@@ -260,6 +282,7 @@ impl<'a, 'b> Replay<'a, 'b> {
                 Step::Range { .. } => {}
             }
         }
+
         let is_decided = answer.is_some() && self.checked.undecided == undecided;
         self.checked.transactions += u64::from(is_decided);
         Ok(())
@@ -280,7 +303,10 @@ impl<'a, 'b> Replay<'a, 'b> {
         }
         let mut missing = self.existing(keys);
         missing.retain(|key| found.binary_search_by(|kv| kv.key.cmp(key)).is_err());
-        if let (Keys::One(key), [], []) = (keys, found, missing.as_slice()) {
+        if let Keys::One(key) = keys
+            && found.is_empty()
+            && missing.is_empty()
+        {
             missing.push(key.clone());
         }
         let witness = Witness::of(call);
@@ -367,7 +393,8 @@ impl<'a, 'b> Replay<'a, 'b> {
         revision: i64,
         witness: Witness<'a>,
     ) -> Result<(), StoreViolation> {
-        let (key, undecided) = (&event.kv.key, self.checked.undecided);
+        let key = &event.kv.key;
+        let undecided = self.checked.undecided;
         let changes = self.changes.get(&revision).map_or(&[][..], Vec::as_slice);
         if !changes.iter().any(|change| change.key == *key) {
             // The writer may have deleted a key that the model lacks.
@@ -428,21 +455,28 @@ impl<'a, 'b> Replay<'a, 'b> {
         revision: i64,
         seen: &Sightings<'a>,
     ) -> Result<(), StoreViolation> {
-        let witnesses = seen.events.iter().map(|&(witness, ..)| witness);
+        let witnesses = seen.events.iter().map(|it| it.witness);
         let Some(witness) = witnesses.min_by_key(|it| it.at_ns) else { return Ok(()) };
-        let (before, by_ns) = (revision.saturating_sub(1), witness.at_ns);
-        let keys: BTreeSet<&str> = seen.events.iter().map(|(_, it, _)| &*it.kv.key).collect();
+        let before = revision.saturating_sub(1);
+        let by_ns = witness.at_ns;
+        let keys: BTreeSet<&str> = seen.events.iter().map(|it| &*it.event.kv.key).collect();
+
+        // The end of a lease can be the cause if all keys with a certain state have that lease.
+        // In `leases`, `None` stands for a key that does not exist.
         let may_differ =
             |key: &str| self.ledger.may_hide_write(key, self.state(key).sure_at, before, by_ns);
         let is_open = keys.iter().any(|key| may_differ(key));
         let known = keys.iter().filter(|key| !may_differ(key));
         let leases: BTreeSet<_> = known.map(|key| self.state(key).kv.map(|kv| kv.lease)).collect();
         let may_be_lease = leases.len() <= 1 && !leases.contains(&Some(0));
-        let lease = leases.first().copied().flatten().filter(|_| may_be_lease);
+        let lease = if may_be_lease { leases.first().copied().flatten() } else { None };
+
+        // The other causes are a call for a lock that gave up, and an unplaced transaction.
         let gave_up =
             |key: &&str| self.ledger.unfinished_locks(key).any(|it| it.called_ns <= by_ns);
         let may_be_lock = keys.len() == 1 && keys.iter().all(gave_up);
         let deleters = self.deleters(&keys, revision, by_ns);
+
         let mut deleted: BTreeSet<String> = keys.iter().map(|&key| key.to_owned()).collect();
         if leases.contains(&None) || !may_be_lease && !may_be_lock && deleters.is_empty() {
             let list = Vec::from_iter(deleted).join(", ");

@@ -31,11 +31,13 @@ pub(super) fn check_order(records: &[Record], checked: &mut Checked) -> Result<(
 
 fn check_responses(watch: &Watch, checked: &mut Checked) -> Result<(), (Rule, String)> {
     let mut received = BTreeSet::new();
-    let (mut latest, mut progress) = (0, 0);
+    let mut latest = 0;
+    let mut progress = 0;
     for (_, notice) in &watch.responses {
         let finished = latest;
         for event in notice.events() {
-            let (key, revision) = (&event.kv.key, event.kv.mod_revision);
+            let key = &event.kv.key;
+            let revision = event.kv.mod_revision;
             let (rule, fault) = if !watch.keys.contains(key) {
                 (Rule::InventedEvent, "although it does not cover this key".to_owned())
             } else if revision < watch.start_revision {

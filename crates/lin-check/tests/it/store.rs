@@ -214,7 +214,8 @@ fn each_fault_of_a_watch_breaks_its_rule() {
         }),
         (Rule::InventedEvent, |world, watch| {
             let mut event = world.events(watch, 1)[0].clone();
-            (event.kv.key, event.deleted) = ("c".to_owned(), true);
+            event.kv.key = "c".to_owned();
+            event.deleted = true;
             world.events(watch, 1).push(event);
         }),
     ];
@@ -259,7 +260,8 @@ fn node_without_a_snapshot_keeps_a_watch_that_is_up_to_date() {
     breaks(&world, Rule::CancelledWatch);
 
     // The period must be of the same node, and contain the whole watch.
-    let (whole, watch_ns) = (world.records[period].clone(), world.records[period + 1].called_ns);
+    let whole = world.records[period].clone();
+    let watch_ns = world.records[period + 1].called_ns;
     for other in [
         Record { node: 2, ..whole.clone() },
         Record { called_ns: watch_ns, ..whole.clone() },
@@ -269,7 +271,8 @@ fn node_without_a_snapshot_keeps_a_watch_that_is_up_to_date() {
         passes(&world);
     }
     // Without progress, the watch may still have been catching up.
-    passes(&cancelled(&[Notice::Created(4), Notice::Compacted(5)]).0);
+    let (world, _) = cancelled(&[Notice::Created(4), Notice::Compacted(5)]);
+    passes(&world);
 }
 
 #[test]
@@ -454,17 +457,20 @@ fn key_may_be_missing_before_the_lock_is_given() {
 #[test]
 fn fencing_tokens_rise() {
     let mut world = World::new();
-    let (first, second) = (world.lock(1), world.lock(2));
+    let first = world.lock(1);
+    let second = world.lock(2);
     passes(&world);
-    (world.records[first].called_ns, world.records[first].returned_ns) =
-        (world.now_ns, world.now_ns);
+    world.records[first].called_ns = world.now_ns;
+    world.records[first].returned_ns = world.now_ns;
     assert!(world.records[second].returned_ns < world.now_ns);
     breaks(&world, Rule::FallingToken);
 }
 
 #[test]
 fn random_valid_histories_pass() {
-    let (mut undecided, mut expiries, mut locks) = (0, 0, 0);
+    let mut undecided = 0;
+    let mut expiries = 0;
+    let mut locks = 0;
     for seed in 0..SEEDS {
         let mut world = random(&mut Dice::new(seed));
         let partly_watched = judge(&world);
@@ -473,7 +479,8 @@ fn random_valid_histories_pass() {
         world.watch_all();
         let Audit { violations, checked } = judge(&world);
         assert_eq!((violations, checked.undecided), (vec![], 0), "seed {seed}");
-        (expiries, locks) = (expiries + checked.expiries, locks + checked.locks);
+        expiries += checked.expiries;
+        locks += checked.locks;
     }
     assert!(undecided > 0 && expiries > 0 && locks > 0);
 }

@@ -11,13 +11,20 @@ pub(super) const TTL_MS: u64 = 1000;
 
 type Content = BTreeMap<String, KeyValue>;
 
+/// The store after a revision, with the time and the events of that revision.
+#[derive(Default)]
+struct Revision {
+    at_ns: u64,
+    content: Content,
+    events: Vec<Event>,
+}
+
 pub(super) struct World {
     pub(super) records: Vec<Record>,
     pub(super) now_ns: u64,
     /// How far each call reaches before and after its effect.
     margin_ns: u64,
-    /// The content at each revision, with the time and the events of this revision.
-    revisions: Vec<(u64, Content, Vec<Event>)>,
+    revisions: Vec<Revision>,
     /// The deadline of each lease.
     leases: BTreeMap<i64, u64>,
     values: u64,
@@ -37,26 +44,36 @@ pub(super) fn get(keys: Keys) -> Step {
 
 impl World {
     pub(super) fn new() -> World {
-        let revisions = vec![Default::default(), Default::default()];
-        let (records, leases) = Default::default();
-        World { records, now_ns: 1000 * MS, margin_ns: 0, revisions, leases, values: 0 }
+        World {
+            records: Vec::new(),
+            now_ns: 1000 * MS,
+            margin_ns: 0,
+            revisions: vec![Revision::default(), Revision::default()],
+            leases: BTreeMap::new(),
+            values: 0,
+        }
     }
 
     pub(super) fn revision(&self) -> i64 {
         i64::try_from(self.revisions.len()).unwrap() - 1
     }
 
-    fn at(&self, revision: i64) -> &(u64, Content, Vec<Event>) {
+    fn at(&self, revision: i64) -> &Revision {
         &self.revisions[usize::try_from(revision).unwrap()]
     }
 
     fn content(&self) -> &Content {
-        &self.at(self.revision()).1
+        &self.at(self.revision()).content
     }
 
     pub(super) fn record(&mut self, action: Action) -> usize {
-        let (called_ns, returned_ns) = (self.now_ns - self.margin_ns, self.now_ns + self.margin_ns);
-        self.records.push(Record { client: 1, node: 1, called_ns, returned_ns, action });
+        self.records.push(Record {
+            client: 1,
+            node: 1,
+            called_ns: self.now_ns - self.margin_ns,
+            returned_ns: self.now_ns + self.margin_ns,
+            action,
+        });
         self.now_ns += MS;
         self.records.len() - 1
     }
@@ -68,16 +85,18 @@ impl World {
 
     /// Runs a transaction without recording it.
     pub(super) fn apply(&mut self, txn: &Txn) -> TxnResult {
-        let (mut content, next) = (self.content().clone(), self.revision() + 1);
+        let mut content = self.content().clone();
+        let next = self.revision() + 1;
         let holds =
             |(key, at): &(String, i64)| content.get(key).map_or(0, |it| it.mod_revision) == *at;
         let succeeded = txn.compare.iter().all(holds);
-        let (mut events, mut found) = (Vec::new(), Vec::new());
+        let mut events = Vec::new();
+        let mut found = Vec::new();
         for step in txn.branch(succeeded) {
             let (keys, source) = match step {
                 Step::Put { key, .. } => (&one(key), &content),
                 Step::Delete(keys) | Step::Range { keys, revision: 0 } => (keys, &content),
-                Step::Range { keys, revision } => (keys, &self.at(*revision).1),
+                Step::Range { keys, revision } => (keys, &self.at(*revision).content),
             };
             let old: Vec<_> =
                 source.values().filter(|it| keys.contains(&it.key)).cloned().collect();
@@ -90,15 +109,20 @@ impl World {
                 content.insert(kv.key.clone(), kv.clone());
                 events.push(Event { deleted: false, kv, prev_kv });
             }
-            for old in old.iter().filter(|_| matches!(step, Step::Delete(_))) {
-                let kv =
-                    KeyValue { key: old.key.clone(), mod_revision: next, ..KeyValue::default() };
-                events.push(Event { deleted: true, kv, prev_kv: content.remove(&old.key) });
+            if let Step::Delete(_) = step {
+                for old in &old {
+                    let kv = KeyValue {
+                        key: old.key.clone(),
+                        mod_revision: next,
+                        ..KeyValue::default()
+                    };
+                    events.push(Event { deleted: true, kv, prev_kv: content.remove(&old.key) });
+                }
             }
             found.push(old);
         }
         if !events.is_empty() {
-            self.revisions.push((self.now_ns, content, events));
+            self.revisions.push(Revision { at_ns: self.now_ns, content, events });
         }
         TxnResult { revision: self.revision(), succeeded, found }
     }
@@ -120,7 +144,7 @@ impl World {
 
     /// A serializable read at a node that is at `revision`.
     pub(super) fn read_locally(&mut self, revision: i64) -> usize {
-        let found = self.at(revision).1.values().cloned().collect();
+        let found = self.at(revision).content.values().cloned().collect();
         self.record(Action::LocalRead { keys: all(), revision, found })
     }
 
@@ -132,7 +156,11 @@ impl World {
 
     /// A write of a client that the history does not contain.
     pub(super) fn skip_revision(&mut self) {
-        self.revisions.push((self.now_ns, self.content().clone(), Vec::new()));
+        self.revisions.push(Revision {
+            at_ns: self.now_ns,
+            content: self.content().clone(),
+            events: Vec::new(),
+        });
     }
 
     pub(super) fn grant(&mut self, lease: i64) -> usize {
@@ -141,8 +169,11 @@ impl World {
     }
 
     pub(super) fn renew(&mut self, lease: i64) -> usize {
-        let deadline = self.leases.get_mut(&lease);
-        let ttl = deadline.map(|it| *it = self.now_ns + TTL_MS * MS).map(|()| TTL_MS);
+        let mut ttl = None;
+        if let Some(deadline) = self.leases.get_mut(&lease) {
+            *deadline = self.now_ns + TTL_MS * MS;
+            ttl = Some(TTL_MS);
+        }
         self.record(Action::Renew { lease, reply: Reply::Done(ttl) })
     }
 
@@ -169,11 +200,13 @@ impl World {
     pub(super) fn watch(&mut self, keys: Keys, first: i64, last: i64, prev_kv: bool) -> usize {
         let mut responses = Vec::new();
         for revision in first..=last {
-            let (at_ns, _, events) = self.at(revision);
+            let Revision { at_ns, events, .. } = self.at(revision);
             let mut events = events.clone();
             events.retain(|event| keys.contains(&event.kv.key));
-            for event in events.iter_mut().filter(|_| !prev_kv) {
-                event.prev_kv = None;
+            if !prev_kv {
+                for event in &mut events {
+                    event.prev_kv = None;
+                }
             }
             let notice =
                 if events.is_empty() { Notice::Progress(revision) } else { Notice::Events(events) };
@@ -315,10 +348,15 @@ pub(super) fn random(dice: &mut Dice) -> World {
                 })
             }
             (6, ..) => {
-                let is_valid = |step: &Step| !matches!(step, Step::Put { lease: lease @ 1.., .. } if !world.leases.contains_key(lease));
-                let late =
-                    delayed.pop().filter(|it| it.success.iter().chain(&it.failure).all(is_valid));
-                late.map(|txn| world.apply(&txn));
+                let is_valid = |step: &Step| match step {
+                    Step::Put { lease: lease @ 1.., .. } => world.leases.contains_key(lease),
+                    _ => true,
+                };
+                if let Some(txn) = delayed.pop()
+                    && txn.success.iter().chain(&txn.failure).all(is_valid)
+                {
+                    world.apply(&txn);
+                }
                 continue;
             }
             _ => {
@@ -331,7 +369,8 @@ pub(super) fn random(dice: &mut Dice) -> World {
         }
     }
     for _ in 0..dice.below(8) {
-        let (first, keys) = (dice.revision(&world), [all(), dice.keys()][dice.below(2)].clone());
+        let first = dice.revision(&world);
+        let keys = [all(), dice.keys()][dice.below(2)].clone();
         let last = world.revision().min(first + i64::try_from(dice.below(20)).unwrap());
         world.watch(keys, first, last, dice.below(2) == 0);
     }
