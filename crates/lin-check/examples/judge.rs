@@ -38,7 +38,9 @@ fn run(history: &str, certificate: Option<&String>) -> Result<ExitCode, FileErro
     let judged = start.elapsed();
     println!("{judgement}");
     println!("read in {read:.2?}, judged in {judged:.2?}");
-    if let (Some(path), Some(proof)) = (certificate, &judgement.certificate) {
+    if let Some(path) = certificate
+        && let Some(proof) = &judgement.certificate
+    {
         proof.save(path)?;
     }
     Ok(ExitCode::from(match judgement.verdict {

@@ -107,20 +107,28 @@ pub(crate) fn certify_within(history: &History, steps_max: u64) -> Result<Certif
     }
 }
 
+/// The place of an operation in the servers' order. Places sort by their fields, in this order.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Place {
+    index: u64,
+    changed_nothing: bool,
+    called_ns: u64,
+    op: OpId,
+}
+
 /// The operations with a log index, sorted by it.
 fn by_index(history: &History) -> Result<Vec<OpId>, Refusal> {
     let mut places = Vec::new();
     for (position, operation) in history.operations().iter().enumerate() {
         let op = OpId(position);
-        let reads = operation.changed_nothing();
-        match (&operation.outcome, operation.index) {
+        let changed_nothing = operation.changed_nothing();
+        let index = match (&operation.outcome, operation.index) {
             (Outcome::Ok(_), None) => return Err(Refusal::NoIndex(op)),
-            (Outcome::Ok(_), Some(index)) => places.push((index, reads, operation.called_ns, op)),
-            (Outcome::Unknown, Some(index)) if !reads => {
-                places.push((index, reads, operation.called_ns, op));
-            }
-            (Outcome::Unknown | Outcome::Fail, _) => (),
-        }
+            (Outcome::Ok(_), Some(index)) => index,
+            (Outcome::Unknown, Some(index)) if !changed_nothing => index,
+            (Outcome::Unknown | Outcome::Fail, _) => continue,
+        };
+        places.push(Place { index, changed_nothing, called_ns: operation.called_ns, op });
     }
     // At the same index, reads stand after the write, because they saw it. So do writes without an
     // effect: servers that count changes instead of log entries give them no index of their own.
@@ -128,13 +136,19 @@ fn by_index(history: &History) -> Result<Vec<OpId>, Refusal> {
     // times.
     places.sort_unstable();
     for pair in places.windows(2) {
-        if let [(index, false, _, first), (other, false, _, second)] = pair
-            && index == other
+        if let [first, second] = pair
+            && first.index == second.index
+            && !first.changed_nothing
+            && !second.changed_nothing
         {
-            return Err(Refusal::SharedIndex { first: *first, second: *second, index: *index });
+            return Err(Refusal::SharedIndex {
+                first: first.op,
+                second: second.op,
+                index: first.index,
+            });
         }
     }
-    Ok(places.into_iter().map(|(.., op)| op).collect())
+    Ok(places.into_iter().map(|place| place.op).collect())
 }
 
 impl Certificate {

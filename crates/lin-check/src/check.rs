@@ -102,17 +102,20 @@ impl fmt::Display for Violation {
 /// Checks a history without using the log indexes of the servers. The budget applies to each key,
 /// and again to the search for an explanation of a violation.
 pub fn check(history: &History, budget: Budget) -> Verdict {
-    examine(history, budget).0
+    let (verdict, _) = examine(history, budget);
+    verdict
 }
 
 /// Does the work of [`check`]. For a linearizable history it also returns an order that proves it.
 pub(crate) fn examine(history: &History, budget: Budget) -> (Verdict, Option<Certificate>) {
-    let (mut undecided, mut orders) = (Vec::new(), Vec::new());
     let projected = projected(history);
     let mut by_key = history.by_key();
     for (op, operation) in &projected {
         by_key.entry(&operation.key).or_default().push((*op, operation));
     }
+
+    let mut undecided = Vec::new();
+    let mut orders = Vec::new();
     for (key, all) in by_key {
         let operations: Vec<(OpId, &Operation)> = all
             .iter()
@@ -135,6 +138,7 @@ pub(crate) fn examine(history: &History, budget: Budget) -> (Verdict, Option<Cer
         let held = held.into_iter().map(|position| operations[position].0).collect();
         return (Verdict::Violation(violation(key, &all, &held)), None);
     }
+
     // Even if each key is linearizable, a range may have seen its keys at different instants.
     let across = history.operations().iter().filter(|operation| is_range(operation)).count();
     if !undecided.is_empty() || across > 0 {

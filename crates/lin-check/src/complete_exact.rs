@@ -43,16 +43,16 @@ pub(crate) fn complete_exactly(
     if !operations.iter().all(of_one_key) {
         return Completion::Undecided;
     }
+
     let mut is_decided = true;
+    // For each place in `known`: the unanswered writes to insert there, and then its own operation.
     let mut moves: Vec<Vec<OpId>> = vec![Vec::new(); known.len()];
-    for calls in by_key(operations, keys, known).into_values() {
-        if calls.iter().all(|(.., call)| call.answer.is_some()) {
+    for KeyCalls { calls, places } in by_key(operations, keys, known).into_values() {
+        if calls.iter().all(|call| call.answer.is_some()) {
             continue;
         }
-        let (placed, only): (Vec<_>, Vec<_>) =
-            calls.into_iter().map(|(op, place, call)| ((op, place), call)).unzip();
-        let mut budget = Budget::steps(steps_max.saturating_add(only.len() as u64));
-        let order = match search::<Register<'_>>(&only, &mut budget) {
+        let mut budget = Budget::steps(steps_max.saturating_add(calls.len() as u64));
+        let order = match search::<Register<'_>>(&calls, &mut budget) {
             Found::Linearization(order) => order,
             Found::Nothing { .. } => return Completion::Impossible,
             Found::GaveUp => {
@@ -63,9 +63,9 @@ pub(crate) fn complete_exactly(
         };
         let mut waiting = Vec::new();
         for position in order {
-            let (op, place) = placed[position];
+            let (op, place) = places[position];
             waiting.push(op);
-            if only[position].answer.is_some() {
+            if calls[position].answer.is_some() {
                 moves[place].append(&mut waiting);
             }
         }
@@ -73,6 +73,7 @@ pub(crate) fn complete_exactly(
     if !is_decided {
         return Completion::Undecided;
     }
+
     let mut order = Vec::with_capacity(operations.len());
     for (op, moved) in known.iter().zip(moves) {
         let answered = operations[op.0].answer().is_some();
@@ -85,22 +86,29 @@ pub(crate) fn complete_exactly(
     Completion::Found(order)
 }
 
-type PlacedCall<'h> = (OpId, usize, Call<&'h Input, &'h Output>);
+/// The calls on one key.
+#[derive(Default)]
+struct KeyCalls<'h> {
+    calls: Vec<Call<&'h Input, &'h Output>>,
+    /// For each call, its operation and its earliest possible place in the order.
+    places: Vec<(OpId, usize)>,
+}
 
 /// The calls on each key, with positions in the order instead of times.
 fn by_key<'h>(
     operations: &'h [Operation],
     keys: &KeyNumbers<'_>,
     known: &[OpId],
-) -> BTreeMap<usize, Vec<PlacedCall<'h>>> {
+) -> BTreeMap<usize, KeyCalls<'h>> {
     let deadlines = deadlines(operations, known);
-    let mut calls: BTreeMap<usize, Vec<PlacedCall<'h>>> = BTreeMap::new();
+    let mut calls: BTreeMap<usize, KeyCalls<'h>> = BTreeMap::new();
     let mut add = |op: OpId, place: usize| {
         let operation = &operations[op.0];
         let at = place as u64;
         let answer = operation.answer().map(|(output, _)| Answer { output, returned_ns: at });
-        let call = Call { input: &operation.input, called_ns: at, answer };
-        calls.entry(keys.of_operation(op)).or_default().push((op, place, call));
+        let of_key = calls.entry(keys.of_operation(op)).or_default();
+        of_key.calls.push(Call { input: &operation.input, called_ns: at, answer });
+        of_key.places.push((op, place));
     };
     for (place, op) in known.iter().enumerate() {
         if operations[op.0].answer().is_some() {

@@ -152,7 +152,8 @@ impl<'h> Pool<'h> {
         wanted: Option<&'h str>,
         deadline_ns: u64,
     ) -> Vec<OpId> {
-        let (mut chain, mut tries) = (Vec::new(), CHAIN_TRIES_MAX);
+        let mut chain = Vec::new();
+        let mut tries = CHAIN_TRIES_MAX;
         let goal = Goal { key, held, deadline_ns };
         if !self.extend(&goal, wanted, &mut chain, &mut tries) {
             chain.clear();
@@ -211,7 +212,8 @@ impl<'h> Pool<'h> {
     /// Takes a write that changes the held value, and whose own value no answer shows.
     fn change(&mut self, key: usize, held: Option<&str>, deadline_ns: u64) -> Option<OpId> {
         let list = self.spare.get_mut(&key)?;
-        let (operations, used) = (self.operations, &mut self.used);
+        let operations = self.operations;
+        let used = &mut self.used;
         prune(list, used);
         let changes = |op: &OpId| match &operations[op.0].input {
             Input::Cas { expected, value } => {

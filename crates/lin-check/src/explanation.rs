@@ -35,7 +35,7 @@ impl Violation {
     fn origins(&self) -> impl Iterator<Item = &(OpId, Operation)> {
         let only_reads = self.conflict.iter().all(|(_, operation)| operation.left().is_none());
         let clear = self.conflict.len() > 1 && self.sources.len() <= ORIGINS_MAX;
-        self.sources.iter().filter(move |_| only_reads && clear)
+        if only_reads && clear { self.sources.iter() } else { [].iter() }
     }
 
     fn operations(&self) -> impl Iterator<Item = &Operation> {
@@ -50,12 +50,15 @@ impl Violation {
             .filter(|operation| operation.precondition() != Precondition::Anything)
             .max_by_key(|operation| operation.called_ns);
         let Some(last) = last else { return String::from(NO_ORDER) };
-        let (name, precondition) = (noun(last), last.precondition());
-        if let (1, Precondition::Exactly(Some(_))) = (self.conflict.len(), precondition)
+        let name = noun(last);
+        let precondition = last.precondition();
+        if self.conflict.len() == 1
+            && matches!(precondition, Precondition::Exactly(Some(_)))
             && let Some(why) = self.origin(last, clock)
         {
             return why;
         }
+
         let before = |operation: &&Operation| {
             operation.returned_ns < Some(last.called_ns) && !std::ptr::eq(*operation, last)
         };
@@ -72,12 +75,17 @@ impl Violation {
                 "the {name} began after the {what} was acknowledged, but does not show it"
             );
         }
-        let newer = |operation: &&Operation| matches!(operation.precondition(), Precondition::Exactly(seen) if !precondition.allows(seen));
-        if conflict().filter(before).any(|operation| newer(&operation)) {
+
+        let saw_newer = |operation: &Operation| match operation.precondition() {
+            Precondition::Exactly(seen) => !precondition.allows(seen),
+            Precondition::Anything | Precondition::AnythingBut(_) => false,
+        };
+        if conflict().filter(before).any(saw_newer) {
             return format!(
                 "the last {name} began after another answer had shown a newer value, but shows an older one"
             );
         }
+
         let swaps_alike = |operation: &&Operation| {
             operation.outcome == Outcome::Ok(Output::Swapped)
                 && operation.precondition() == precondition
@@ -99,12 +107,12 @@ impl Violation {
             let text = clock.describe(failed);
             return Some(format!("the only write of this value failed without an effect ({text})"));
         }
-        if self.sources.is_empty() {
+        let Some((_, first_source)) = self.sources.first() else {
             return Some(String::from("no client wrote this value"));
-        }
+        };
         let later = |operation: &Operation| Some(operation.called_ns) > reader.returned_ns;
         self.sources.iter().all(|(_, operation)| later(operation)).then(|| {
-            let text = clock.describe(&self.sources[0].1);
+            let text = clock.describe(first_source);
             format!("the {name} returned before any client wrote this value ({text})")
         })
     }
@@ -155,12 +163,18 @@ impl Clock {
             .flat_map(|operation| [Some(operation.called_ns), operation.returned_ns])
             .flatten()
             .collect();
-        let differ = |unit: &u64| {
+        let differ = |unit: u64| {
             let rounded: BTreeSet<u64> = instants.iter().map(|instant| instant / unit).collect();
             rounded.len() == instants.len()
         };
-        let digits = [(1_000_000, 3), (1_000, 6)].into_iter().find(|(unit, _)| differ(unit));
-        Clock { digits: digits.map_or(9, |(_, digits)| digits) }
+        let digits = if differ(1_000_000) {
+            3
+        } else if differ(1_000) {
+            6
+        } else {
+            9
+        };
+        Clock { digits }
     }
 
     fn at(&self, nanos: u64) -> String {
@@ -186,7 +200,8 @@ impl Clock {
                     Outcome::Ok(Output::Swapped) => "swapped",
                     _ => "tried to swap",
                 };
-                let (from, to) = (value(expected.as_deref()), value(new.as_deref()));
+                let from = value(expected.as_deref());
+                let to = value(new.as_deref());
                 format!("{did} {key} from {from} to {to}")
             }
         };

@@ -258,7 +258,8 @@ impl History {
     /// Records the node that answered, and its term.
     pub fn answered_by(&mut self, op: OpId, node: u64, term: u64) {
         let operation = &mut self.operations[op.0];
-        (operation.node, operation.term) = (Some(node), Some(term));
+        operation.node = Some(node);
+        operation.term = Some(term);
     }
 
     /// Adds a complete operation without changing its times. Use this for histories that were

@@ -136,12 +136,14 @@ impl History {
     /// operation is an error, because an incomplete history proves nothing.
     pub fn read(mut input: impl BufRead) -> Result<History, ReadError> {
         let mut history = History::new();
-        let (mut line, mut text) = (0, String::new());
+        let mut line = 0;
+        let mut text = String::new();
         loop {
             line += 1;
             text.clear();
-            let read = input.read_line(&mut text);
-            if read.map_err(|source| ReadError::Io { line, source })? == 0 {
+            let length =
+                input.read_line(&mut text).map_err(|source| ReadError::Io { line, source })?;
+            if length == 0 {
                 return Ok(history);
             }
             if text.trim().is_empty() {

@@ -5,7 +5,7 @@ use std::fmt;
 use serde::Serialize;
 
 use crate::certificate::{Certificate, Refusal, certify_within};
-use crate::check::{Verdict, examine};
+use crate::check::{Verdict, check, examine};
 use crate::complete_exact::STEPS_MAX;
 use crate::history::{History, Outcome};
 use crate::replay::KeyNumbers;
@@ -72,18 +72,21 @@ pub fn judge(history: &History, budget: Budget) -> Judgement {
 /// Does the work of [`judge`], with a budget for the certificate. Internal.
 #[doc(hidden)]
 pub fn judge_within(history: &History, budget: Budget, steps_max: u64) -> Judgement {
-    let (certificate, refusal) = match certify_within(history, steps_max) {
-        Ok(certificate) => (Some(certificate), None),
-        Err(unproven) => (None, unproven.is_certain.then_some(unproven.refusal)),
-    };
-    if certificate.is_some() {
-        let (verdict, method) = (Verdict::Linearizable, Method::Certificate);
-        let counts = count(history, certificate.as_ref());
-        return Judgement { verdict, method, counts, certificate, refusal };
+    match certify_within(history, steps_max) {
+        Ok(certificate) => Judgement {
+            verdict: Verdict::Linearizable,
+            method: Method::Certificate,
+            counts: count(history, Some(&certificate)),
+            certificate: Some(certificate),
+            refusal: None,
+        },
+        Err(unproven) => {
+            let refusal = unproven.is_certain.then_some(unproven.refusal);
+            let (verdict, certificate) = examine(history, budget);
+            let counts = count(history, certificate.as_ref());
+            Judgement { verdict, method: Method::Search, counts, certificate, refusal }
+        }
     }
-    let (verdict, certificate) = examine(history, budget);
-    let counts = count(history, certificate.as_ref());
-    Judgement { verdict, method: Method::Search, counts, certificate, refusal }
 }
 
 /// Checks a history by certificate and by search, even if the certificate already proves it
@@ -93,7 +96,7 @@ pub fn judge_within(history: &History, budget: Budget, steps_max: u64) -> Judgem
 pub fn judge_twice(history: &History, budget: Budget) -> Judgement {
     let mut judgement = judge(history, budget);
     if judgement.method == Method::Certificate {
-        match examine(history, budget).0 {
+        match check(history, budget) {
             Verdict::Linearizable => judgement.method = Method::Both,
             Verdict::Undecided { .. } => (),
             Verdict::Violation(violation) => {
@@ -108,8 +111,10 @@ impl Judgement {
     /// The error in the servers' log indexes, if the history is linearizable although its indexes
     /// are wrong. `None` if the history has no indexes.
     pub fn wrong_hint(&self) -> Option<&Refusal> {
-        let is_reported = |refusal: &&Refusal| !matches!(refusal, Refusal::NoIndex(_));
-        self.refusal.as_ref().filter(|_| self.verdict.is_pass()).filter(is_reported)
+        if !self.verdict.is_pass() {
+            return None;
+        }
+        self.refusal.as_ref().filter(|refusal| !matches!(refusal, Refusal::NoIndex(_)))
     }
 
     /// Internal. What was checked and how, without the verdict.
@@ -119,7 +124,9 @@ impl Judgement {
         let proof = self.verdict.is_pass().then(|| format!(", proven by {}", self.method));
         let mut parts =
             vec![format!("{operations} operations on {keys} keys{}", proof.unwrap_or_default())];
-        if let Some(took_effect) = self.counts.took_effect.filter(|_| unknown_writes > 0) {
+        if let Some(took_effect) = self.counts.took_effect
+            && unknown_writes > 0
+        {
             let others = unknown_writes - took_effect;
             parts.push(format!(
                 "{unknown_writes} writes with unknown outcome: {took_effect} took effect, {others} had no effect that a \

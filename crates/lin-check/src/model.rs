@@ -244,7 +244,10 @@ impl<'a> Model for Register<'a> {
             Some(Output::Value(value)) => value.as_deref() == *state,
             Some(Output::Pairs { .. }) => false, // A register knows only its own key.
         };
-        explained.then_some(match input {
+        if !explained {
+            return None;
+        }
+        Some(match input {
             Input::Put { value } => Some(value),
             Input::Delete => None,
             Input::Cas { value, .. } if swaps => value.as_deref(),

@@ -51,13 +51,21 @@ fn precondition_of<'h>(call: &KeyCall<'h>) -> Precondition<'h> {
     call.answer.as_ref().map_or(Precondition::Anything, |it| precondition(call.input, it.output))
 }
 
-/// For each content, the number of calls that may write it, and the last of them.
-fn writers<'h>(calls: &[KeyCall<'h>]) -> HashMap<Content<'h>, (usize, usize)> {
-    let mut writers = HashMap::new();
+/// The calls that may write one content.
+#[derive(Default)]
+struct Writers {
+    count: usize,
+    /// The position of the last of these calls.
+    last: usize,
+}
+
+fn writers<'h>(calls: &[KeyCall<'h>]) -> HashMap<Content<'h>, Writers> {
+    let mut writers: HashMap<_, Writers> = HashMap::new();
     for (position, call) in calls.iter().enumerate() {
         if let Some(left) = call.input.leaves() {
-            let (count, last) = writers.entry(left).or_insert((0, position));
-            (*count, *last) = (*count + 1, position);
+            let of_content = writers.entry(left).or_default();
+            of_content.count += 1;
+            of_content.last = position;
         }
     }
     writers
@@ -66,7 +74,7 @@ fn writers<'h>(calls: &[KeyCall<'h>]) -> HashMap<Content<'h>, (usize, usize)> {
 /// Applies rule 1. Returns for each call the call whose answer shows that it took effect.
 fn answer_seen_writes<'h>(
     calls: &mut [KeyCall<'h>],
-    writers: &HashMap<Content<'h>, (usize, usize)>,
+    writers: &HashMap<Content<'h>, Writers>,
 ) -> Vec<usize> {
     let mut witnesses: Vec<usize> = (0..calls.len()).collect();
     let returns = calls.iter().zip(0..).filter_map(|(call, position)| {
@@ -78,7 +86,7 @@ fn answer_seen_writes<'h>(
         // A swap that took effect shows its expected value, too.
         let mut reader = witness;
         while let Precondition::Exactly(seen @ Some(_)) = precondition_of(&calls[reader])
-            && let Some(&(1, writer)) = writers.get(&seen)
+            && let Some(&Writers { count: 1, last: writer }) = writers.get(&seen)
             && calls[writer].answer.is_none()
             && calls[writer].called_ns <= returned_ns
         {
@@ -96,9 +104,11 @@ fn answer_seen_writes<'h>(
 /// interchangeable puts.
 fn needed<'h>(
     calls: &[KeyCall<'h>],
-    writers: &HashMap<Content<'h>, (usize, usize)>,
+    writers: &HashMap<Content<'h>, Writers>,
 ) -> (Vec<usize>, Vec<usize>) {
-    let (mut kept, mut answers, mut excluded) = (Vec::new(), Vec::new(), HashSet::new());
+    let mut kept = Vec::new();
+    let mut answers = Vec::new();
+    let mut excluded = HashSet::new();
     for (position, call) in calls.iter().enumerate() {
         let Some(answer) = &call.answer else { continue };
         kept.push(position);
@@ -127,7 +137,7 @@ fn needed<'h>(
             Input::Cas { expected, .. } => {
                 // Each write of the expected value, and the start, lets one swap succeed.
                 let expected = expected.as_deref();
-                let chances = writers.get(&expected).map_or(0, |(count, _)| *count);
+                let chances = writers.get(&expected).map_or(0, |writers| writers.count);
                 let earlier = swaps.entry(expected).or_default();
                 if *earlier < chances + usize::from(expected.is_none()) {
                     *earlier += 1;

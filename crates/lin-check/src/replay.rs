@@ -78,7 +78,8 @@ impl<'h> KeyNumbers<'h> {
         mut visit: impl FnMut(usize, Precondition<'h>),
     ) {
         let Input::Range { end, .. } = &operation.input else {
-            return visit(self.of_operation(op), operation.precondition());
+            visit(self.of_operation(op), operation.precondition());
+            return;
         };
         let Some((Output::Pairs { found, complete }, _)) = operation.answer() else {
             return;

@@ -287,8 +287,11 @@ impl<'c, M: Model> Search<'c, M> {
                 && seen.unanswered.is_subset(&self.unanswered)
         });
         if !known {
-            let (state, unanswered) = (self.state.clone(), self.unanswered.clone());
-            bucket.push(Seen { state, answered, unanswered });
+            bucket.push(Seen {
+                state: self.state.clone(),
+                answered,
+                unanswered: self.unanswered.clone(),
+            });
         }
         !known
     }
@@ -358,14 +361,14 @@ impl Lists {
         let mut called_at = vec![0; calls.len()];
         // The pool shares a set with the other unanswered calls.
         let mut bits = [0, 0, calls[..pool_start].iter().filter(|it| it.answer.is_none()).count()];
-        for (_, returns, call) in events {
+        for (_, is_return, call) in events {
             let entry = lists.entries.len();
             let list = match calls[call].answer {
                 Some(_) => ANSWERED,
                 None if call < pool_start => UNANSWERED,
                 None => POOL,
             };
-            let kind = if returns {
+            let kind = if is_return {
                 let Kind::Call { returns, .. } = &mut lists.entries[called_at[call]].kind else {
                     unreachable!("a call comes before its return");
                 };

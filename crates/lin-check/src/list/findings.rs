@@ -101,6 +101,7 @@ impl ListHistory {
                 (ListInput::Append { .. }, _) => (),
             }
         }
+
         found.unequal = divergence(&lists);
         for list in &mut lists {
             list.values.retain(|value| !value.starts_with(PROBE_PREFIX));
@@ -108,6 +109,7 @@ impl ListHistory {
             self.check_order(list, &mut found);
         }
         found.diverged = divergence(&lists);
+
         let age =
             |list: &&NodeList<'_>| (self.latest(list).map(|it| it.called_ns), list.values.len());
         let Some(newest) = lists.iter().max_by_key(age) else {
@@ -208,7 +210,8 @@ fn divergence(lists: &[NodeList<'_>]) -> Anomaly {
         if let Some((place, (one, other))) = pairs.find(|(_, (one, other))| one != other) {
             anomaly.add(one, || {
                 let operations = [list.operation, longest.operation].map(described).join("; ");
-                let (one, other) = (shown(one), shown(other));
+                let one = shown(one);
+                let other = shown(other);
                 format!("{operations}: value {place} is {one} in the first list and {other} in the second")
             });
         }
@@ -217,7 +220,8 @@ fn divergence(lists: &[NodeList<'_>]) -> Anomaly {
 }
 
 fn described(operation: &ListOperation) -> String {
-    let (called, returned) = (Seconds(operation.called_ns), Seconds(operation.returned_ns));
+    let called = Seconds(operation.called_ns);
+    let returned = Seconds(operation.returned_ns);
     let node = operation.node.map(|node| format!(", node {node}")).unwrap_or_default();
     let did = match (&operation.input, &operation.outcome) {
         (ListInput::Append { value }, ListOutcome::Ok(_)) => {

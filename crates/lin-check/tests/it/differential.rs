@@ -147,7 +147,8 @@ type Judge = fn(&[&Operation]) -> bool;
 
 /// Compares the checkers on histories with at most `most` operations.
 fn compare(most: usize, cases: u32, others: &[(&str, Judge)]) {
-    let (passes, violations) = (Cell::new(0), Cell::new(0));
+    let passes = Cell::new(0);
+    let violations = Cell::new(0);
     let config = ProptestConfig { cases, failure_persistence: None, ..ProptestConfig::default() };
     proptest!(config, |(mut operations in altered())| {
         operations.retain(matters);
@@ -165,7 +166,8 @@ fn compare(most: usize, cases: u32, others: &[(&str, Judge)]) {
         let seen = if verdict.is_pass() { &passes } else { &violations };
         seen.set(seen.get() + 1);
     });
-    let (passes, violations) = (passes.get(), violations.get());
+    let passes = passes.get();
+    let violations = violations.get();
     assert!(cases / 50 < passes && cases / 50 < violations, "{passes} pass, {violations} do not");
 }
 

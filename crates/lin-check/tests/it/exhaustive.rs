@@ -194,7 +194,8 @@ fn weakened(
 /// Compares the search with brute force on all histories of an alphabet. The conflict of a
 /// violation must be a violation on its own, and every operation in it must be necessary.
 fn compare(alphabet: &[Letter], count: usize) -> usize {
-    let (mut passes, mut violations) = (0, 0);
+    let mut passes = 0;
+    let mut violations = 0;
     let histories = for_all(alphabet, count, &mut |operations| match check(
         &history(operations),
         Budget::default(),
@@ -266,7 +267,8 @@ fn orders(count: usize) -> Vec<Vec<u64>> {
 /// Every certificate must be a valid proof. If a history is linearizable, some order of the log
 /// indexes must lead to a certificate, whatever the unanswered writes did.
 fn certificates(alphabet: &[Letter], count: usize) -> usize {
-    let (mut proofs, mut histories) = (0, 0);
+    let mut proofs = 0;
+    let mut histories = 0;
     for_all(alphabet, count, &mut |operations| {
         let answered: Vec<usize> =
             (0..count).filter(|at| matches!(operations[*at].outcome, Outcome::Ok(_))).collect();

@@ -25,7 +25,8 @@ fn load(path: &Path) -> History {
 
 #[test]
 fn histories_get_the_verdict_they_are_named_for() {
-    let (mut good, mut bad) = (0, 0);
+    let mut good = 0;
+    let mut bad = 0;
     for path in histories() {
         let name = path.file_stem().unwrap().to_str().unwrap();
         let verdict = check(&load(&path), Budget::default());

@@ -136,7 +136,8 @@ fn violation_has_an_explanation() {
 #[test]
 fn files_are_read_as_they_were_written() {
     let dir = tempfile::tempdir().unwrap();
-    let (lines, proof) = (dir.path().join("history.jsonl"), dir.path().join("certificate.json"));
+    let lines = dir.path().join("history.jsonl");
+    let proof = dir.path().join("certificate.json");
     let history = run();
     let certificate = judge(&history, Budget::default()).certificate.unwrap();
     history.save(&lines).unwrap();

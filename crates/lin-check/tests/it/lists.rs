@@ -16,8 +16,15 @@ use super::support::script;
 const DONE: ListOutcome = ListOutcome::Ok(ListOutput::Done);
 
 fn append(value: &str, called_ns: u64, returned_ns: u64, outcome: ListOutcome) -> ListOperation {
-    let (process, input) = (Process(1), ListInput::Append { value: value.to_owned() });
-    ListOperation { process, input, called_ns, returned_ns, outcome, node: None, error: None }
+    ListOperation {
+        process: Process(1),
+        input: ListInput::Append { value: value.to_owned() },
+        called_ns,
+        returned_ns,
+        outcome,
+        node: None,
+        error: None,
+    }
 }
 
 fn list(node: u64, values: Vec<String>) -> ListOperation {
@@ -189,16 +196,20 @@ fn histories() -> impl Strategy<Value = ListHistory> {
     let appends = proptest::collection::vec((0..25_u64, 0..25_u64, 0..8_u8), 1..7);
     let lists = proptest::collection::vec((any::<[Index; 3]>(), 0..10_u8, 0..8_u8), 1..4);
     (appends, lists).prop_map(|(appends, lists)| {
-        let (mut operations, mut applied) = (Vec::new(), Vec::new());
+        let mut operations = Vec::new();
+        let mut applied = Vec::new();
         for (number, (before_ns, after_ns, fate)) in (10_u64..).zip(appends) {
             let outcome = match fate {
                 0 | 1 => ListOutcome::Unknown,
                 2 => ListOutcome::Fail,
                 _ => DONE,
             };
-            let (value, now_ns) = (number.to_string(), number * 10);
+            let value = number.to_string();
+            let now_ns = number * 10;
             operations.push(append(&value, now_ns - before_ns, now_ns + after_ns, outcome));
-            applied.extend((fate != 0).then_some(value));
+            if fate != 0 {
+                applied.push(value);
+            }
         }
         for (node, ([length, one, other], change, early)) in (1..).zip(lists) {
             let mut values = applied.clone();
@@ -224,7 +235,8 @@ fn histories() -> impl Strategy<Value = ListHistory> {
 #[test]
 fn violations_are_those_of_the_general_search() {
     let violations = Cell::new(0);
-    let (cases, rng_seed) = (3_000, RngSeed::Fixed(1));
+    let cases = 3_000;
+    let rng_seed = RngSeed::Fixed(1);
     let config =
         ProptestConfig { cases, rng_seed, failure_persistence: None, ..Default::default() };
     proptest!(config, |(history in histories())| {

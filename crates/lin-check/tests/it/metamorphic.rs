@@ -134,7 +134,8 @@ fn take_effect(key: &'static str, input: &Input, store: &mut Held) -> Output {
 /// Replaces some answers by those of other operations of the same type.
 fn alter(operations: &mut [Operation], swaps: &[(Index, Index)]) {
     for (one, other) in swaps {
-        let (one, other) = (one.index(operations.len()), other.index(operations.len()));
+        let one = one.index(operations.len());
+        let other = other.index(operations.len());
         let outcome = operations[other].outcome.clone();
         let fits =
             matches!(&outcome, Outcome::Ok(output) if operations[one].input.is_answered_by(output));

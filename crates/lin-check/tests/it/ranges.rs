@@ -23,7 +23,9 @@ fn pairs(found: &[(&str, &str)], complete: bool) -> Output {
 /// Records a range from `start` on, after all earlier operations.
 fn range(
     history: &mut History,
-    (start, end, limit): (&str, Option<&str>, Option<u32>),
+    start: &str,
+    end: Option<&str>,
+    limit: Option<u32>,
     output: Output,
     index: u64,
 ) -> OpId {
@@ -60,7 +62,8 @@ fn range_must_match_the_store_at_its_index() {
     for (asked, output, right) in table {
         let mut history = two_keys();
         let told = format!("{asked:?} {output:?}");
-        range(&mut history, asked, output, 2);
+        let (start, end, limit) = asked;
+        range(&mut history, start, end, limit, output, 2);
         assert_eq!(certify(&history).is_ok(), right, "{told}");
         let judgement = judge(&history, Budget::default());
         assert_eq!(judgement.verdict.is_pass(), right, "{told}");
@@ -71,7 +74,7 @@ fn range_must_match_the_store_at_its_index() {
 #[test]
 fn the_search_sees_a_stale_range_but_passes_none() {
     let mut history = two_keys();
-    range(&mut history, ("", None, None), pairs(&[("a", "1")], true), 1);
+    range(&mut history, "", None, None, pairs(&[("a", "1")], true), 1);
     let judgement = judge(&history, Budget::default());
     let Verdict::Violation(violation) = judgement.verdict else { panic!("{judgement}") };
     assert_eq!(violation.key, "b");
@@ -106,8 +109,8 @@ fn conflict_across_keys_is_undecided() {
 fn an_unanswered_write_that_a_range_saw_finds_its_place() {
     let mut history = two_keys();
     let put = history.invoke(Process(3), "b", Input::put("2"), 50);
-    let before = range(&mut history, ("", None, None), pairs(&[("a", "1"), ("b", "1")], true), 2);
-    let after = range(&mut history, ("", None, None), pairs(&[("a", "1"), ("b", "2")], true), 3);
+    let before = range(&mut history, "", None, None, pairs(&[("a", "1"), ("b", "1")], true), 2);
+    let after = range(&mut history, "", None, None, pairs(&[("a", "1"), ("b", "2")], true), 3);
     let order = certify(&history).unwrap().order;
     assert_eq!(order, [OpId(0), OpId(1), before, put, after]);
 }
@@ -115,7 +118,7 @@ fn an_unanswered_write_that_a_range_saw_finds_its_place() {
 #[test]
 fn range_survives_the_file() {
     let mut history = two_keys();
-    range(&mut history, ("a", Some("c"), Some(1)), pairs(&[("a", "1")], false), 2);
+    range(&mut history, "a", Some("c"), Some(1), pairs(&[("a", "1")], false), 2);
     let mut file = Vec::new();
     history.write(&mut file).unwrap();
     let text = String::from_utf8(file).unwrap();

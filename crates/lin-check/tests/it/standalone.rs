@@ -43,7 +43,8 @@ fn tamperings() -> impl Strategy<Value = Tampering> {
 }
 
 fn tamper(how: &Tampering, operations: &mut Vec<Operation>, order: &mut Vec<OpId>) {
-    let (lines, placed) = (operations.len(), order.len());
+    let lines = operations.len();
+    let placed = order.len();
     match how {
         Tampering::OrderBeyond => order.push(OpId(lines)),
         Tampering::OrderSwapped(one, other) if placed > 0 => {
@@ -110,21 +111,24 @@ fn the_script_agrees_with_the_judge() {
     if script(dir.path()).is_none() {
         return;
     }
-    let (proofs, refused) = (Cell::new(0), Cell::new(0));
+    let proofs = Cell::new(0);
+    let refused = Cell::new(0);
     let config =
         ProptestConfig { cases: 60, failure_persistence: None, ..ProptestConfig::default() };
     proptest!(config, |(plans in plans_with_ranges(), how in tamperings())| {
         let mut operations = execute(&plans);
         let mut order = certify(&history(&operations)).unwrap().order;
         tamper(&how, &mut operations, &mut order);
-        let (certificate, history) = (Certificate { order }, history(&operations));
+        let certificate = Certificate { order };
+        let history = history(&operations);
         let judged = certificate.verify(&history);
         let (code, said) = run_script(dir.path(), &certificate, &history);
         prop_assert_eq!(code, Some(expected(&judged, &history)), "{:?}: {}", judged, said);
         let seen = if judged.is_ok() { &proofs } else { &refused };
         seen.set(seen.get() + 1);
     });
-    let (proofs, refused) = (proofs.get(), refused.get());
+    let proofs = proofs.get();
+    let refused = refused.get();
     assert!(proofs > 2 && refused > 2, "{proofs} proofs, {refused} refused");
 }
 
@@ -139,7 +143,8 @@ fn the_script_believes_no_order_of_a_history_that_has_none() {
     proptest!(config, |(operations in altered())| {
         let answered = |(_, operation): &(usize, &Operation)| operation.index.is_some();
         let order = operations.iter().enumerate().filter(answered).map(|(at, _)| OpId(at)).collect();
-        let (certificate, history) = (Certificate { order }, history(&operations));
+        let certificate = Certificate { order };
+        let history = history(&operations);
         let judged = certificate.verify(&history);
         let (code, said) = run_script(dir.path(), &certificate, &history);
         prop_assert_eq!(code, Some(expected(&judged, &history)), "{:?}: {}", judged, said);

@@ -22,7 +22,8 @@ fn run() -> Vec<Operation> {
     let mut operations = Vec::new();
     for number in 0..4_000_u64 {
         let word = (number + 1).wrapping_mul(0x9E37_79B9_7F4A_7C15).rotate_left(23) >> 7;
-        let (key, unanswered) = (word % 10, word / 10 % 20 == 0);
+        let key = word % 10;
+        let unanswered = word / 10 % 20 == 0;
         let state = held.entry(key).or_default();
         let fresh = Some(format!("{}:{number}", number % CLIENTS));
         let (input, output, after) = match word / 200 % 5 {
@@ -193,9 +194,11 @@ fn swapped_times_are_noticed() {
     assert!(History::new().push(operations[100].clone()).is_err());
 
     let mut operations = run();
-    let (one, other) = (1_000, write_that_was_read(&operations));
+    let one = 1_000;
+    let other = write_that_was_read(&operations);
     let times = |it: &Operation| (it.called_ns, it.returned_ns);
-    let (early, late) = (times(&operations[one]), times(&operations[other]));
+    let early = times(&operations[one]);
+    let late = times(&operations[other]);
     assert!(early.1 < Some(late.0), "they are far from each other");
     (operations[other].called_ns, operations[other].returned_ns) = early;
     (operations[one].called_ns, operations[one].returned_ns) = late;

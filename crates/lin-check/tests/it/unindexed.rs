@@ -36,15 +36,19 @@ fn run(load: Load, seed: u8) -> Vec<Operation> {
     let place = |number: u64| usize::try_from(number).unwrap();
     let mut versions = vec![Vec::<String>::new(); place(load.keys)];
     let mut known = vec![vec![None::<String>; place(load.keys)]; place(load.clients)];
-    let (mut operations, mut stale_read) = (Vec::new(), load.stale_read);
+    let mut operations = Vec::new();
+    let mut stale_read = load.stale_read;
     for step in 0..load.operations {
         if load.rollback == Some(step) {
             for values in &mut versions {
                 values.truncate(values.len().saturating_sub(30));
             }
         }
-        let (client, key, value) = (step % load.clients, place(below(load.keys)), step.to_string());
-        let (versions, known) = (&mut versions[key], &mut known[place(client)][key]);
+        let client = step % load.clients;
+        let key = place(below(load.keys));
+        let value = step.to_string();
+        let versions = &mut versions[key];
+        let known = &mut known[place(client)][key];
         let (input, mut output) = match below(5) {
             0 | 1 => (Input::Get, Output::Value(versions.last().cloned())),
             2 | 3 => (Input::put(&value), Output::Done),
@@ -65,7 +69,8 @@ fn run(load: Load, seed: u8) -> Vec<Operation> {
         if is_answered && output != Output::Differs {
             *known = versions.last().cloned();
         }
-        let (now_ns, reach_ns) = ((step + 100) * STEP_NS, load.clients * STEP_NS / 2);
+        let now_ns = (step + 100) * STEP_NS;
+        let reach_ns = load.clients * STEP_NS / 2;
         operations.push(Operation {
             process: Process(client),
             key: format!("k{key}"),
@@ -180,7 +185,8 @@ fn arbitrary() -> impl Strategy<Value = Vec<Operation>> {
 #[test]
 fn reduction_of_unknown_writes_keeps_the_verdict() {
     let passes = Cell::new(0);
-    let (cases, rng_seed) = (10_000, RngSeed::Fixed(1));
+    let cases = 10_000;
+    let rng_seed = RngSeed::Fixed(1);
     let config =
         ProptestConfig { cases, rng_seed, failure_persistence: None, ..Default::default() };
     proptest!(config, |(mut operations in prop_oneof![9 => arbitrary(), 1 => altered()])| {
