@@ -99,7 +99,8 @@ impl Comparison {
             let whole = run.states_with_leaders().filter(|states| states.line_counts.is_intact());
             whole.map(States::leader_changes)
         });
-        let (figures, notes) = (figures(results, changes), notes(&runs, &names));
+        let figures = figures(results, changes);
+        let notes = notes(&runs, &names);
         Ok(Self { runs, names, summaries, figures, notes })
     }
 
@@ -214,13 +215,14 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
     let outage = |of: fn(&[u64]) -> Option<Estimate>| outages.each_ref().map(|it| of(it));
     let latency = |name: &str, above, of: fn(&Latency) -> u64| {
         results.map(|it| {
-            let report = clients::recorded(it).1.filter(|it| of(&it.latency_us) > 0)?;
+            let report = clients::recorded(it).report.filter(|it| of(&it.latency_us) > 0)?;
             let us = of(&report.latency_us);
             Some(Estimate::latency(us, report.ok, above, report.variation.get(name)))
         })
     };
     let counts = outages.each_ref().map(|it| Some(it.len() as u64));
     let without_write = results.map(|it| it.lists.as_ref().map(|it| it.longest_gap_us));
+
     let plain = |name, title, both| Figure::new(name, title, both, Trend::NotCompared);
     let time = |name, title, both| Figure::judged(name, title, both, Prefer::Lower);
     let mut figures = vec![
@@ -279,8 +281,10 @@ impl Figure {
         verdict: Trend,
     ) -> Self {
         let [before, after] = both;
-        let both = before.filter(|before| *before > 0).zip(after);
-        let change = both.map(|(before, after)| real(after) / real(before) - 1.0);
+        let change = match both {
+            [Some(before), Some(after)] if before > 0 => Some(real(after) / real(before) - 1.0),
+            _ => None,
+        };
         let verdict =
             if change.is_none() && verdict != Trend::TooFew { Trend::NotCompared } else { verdict };
         Self { name, title, before, after, change, verdict }
@@ -322,7 +326,8 @@ impl Figure {
 
 /// Differences in what the runs did, and in where they ran.
 fn notes(runs: &[Run; 2], [first, second]: &[String; 2]) -> Vec<String> {
-    let [a, b] = [&runs[0].results, &runs[1].results];
+    let a = &runs[0].results;
+    let b = &runs[1].results;
     let mut notes = Vec::new();
     if a.scenario != b.scenario {
         notes.push("the runs have different scenarios".to_owned());
@@ -342,7 +347,8 @@ fn notes(runs: &[Run; 2], [first, second]: &[String; 2]) -> Vec<String> {
     }
     for (name, run) in [(first, &runs[0]), (second, &runs[1])] {
         notes.extend(run.damage().into_iter().map(|why| format!("{name}: {why}")));
-        if let Some(lag_us) = clients::recorded(&run.results).1.and_then(LoadReport::notable_lag_us)
+        if let Some(lag_us) =
+            clients::recorded(&run.results).report.and_then(LoadReport::notable_lag_us)
         {
             notes.push(format!(
                 "{name}: the clients could not keep their rate, so the latencies include a median wait of {} \

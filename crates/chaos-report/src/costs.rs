@@ -48,10 +48,14 @@ fn outages(faults: &[&FaultResult]) -> String {
 
 fn writes(results: &Results) -> Option<String> {
     let Some(Verification::Done(found)) = &results.lists.as_ref()?.verify else { return None };
-    let [lost, all, twice] =
-        [results.writes_lost?, found.checked, found.applied_twice].map(grouped);
+    let lost = grouped(results.writes_lost?);
+    let all = grouped(found.checked);
     // The keys of another system do not show whether a write was applied twice.
     let is_unknown = results.is_foreign() && found.applied_twice == 0;
-    let twice = if is_unknown { String::new() } else { format!(", {twice} applied twice") };
+    let twice = if is_unknown {
+        String::new()
+    } else {
+        format!(", {} applied twice", grouped(found.applied_twice))
+    };
     Some(format!("{lost} of {all} acknowledged writes lost{twice}"))
 }

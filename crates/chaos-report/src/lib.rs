@@ -87,11 +87,14 @@ pub enum ReportError {
 /// Writes `report.html` into the directory of a run, replaces an older report, and returns the path
 /// of the page. If the run was compared with a calm run, the page shows both.
 pub fn write(dir: &Path) -> Result<PathBuf, ReportError> {
-    let calm = run::read_results(dir)?.calm;
+    let calm_results = run::read_results(dir)?.calm;
     // The timelines of both runs get the same time axis.
-    let run = Run::read_at_least(dir, calm.as_ref().map_or(0, |calm| Span::of(calm).length_us))?;
-    let calm = calm.map(|_| Run::read_at_least(&dir.join(CALM_DIR), run.span.length_us));
-    let calm = calm.map(|calm| calm.map_err(|error| format!("the calm run is missing: {error}")));
+    let calm_length_us = calm_results.as_ref().map_or(0, |calm| Span::of(calm).length_us);
+    let run = Run::read_at_least(dir, calm_length_us)?;
+    let calm = calm_results.is_some().then(|| {
+        Run::read_at_least(&dir.join(CALM_DIR), run.span.length_us)
+            .map_err(|error| format!("the calm run is missing: {error}"))
+    });
     let path = dir.join(FILE_NAME);
     write_whole(&path, &page::render(&run, calm.as_ref()))?;
     Ok(path)

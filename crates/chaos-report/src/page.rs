@@ -141,7 +141,7 @@ fn near(out: &mut String, run: &Run) {
         out,
         "<p class=\"lead\">{} Each chart shows the answered operations of the {} clients, and the nodes below. The line marks the fault.</p>\n",
         close_ups::words(run, history),
-        clients::recorded(&run.results).0
+        clients::recorded(&run.results).name
     );
     put!(out, "<div class=\"figures\">\n{figures}</div>\n");
     close(out);
@@ -149,7 +149,7 @@ fn near(out: &mut String, run: &Run) {
 
 fn spreads(out: &mut String, run: &Run) {
     open(out, "spreads", "Latency and outages");
-    let (name, _) = clients::recorded(&run.results);
+    let name = clients::recorded(&run.results).name;
     let retries = if run.results.is_foreign() { "" } else { ", including retries" };
     put!(
         out,

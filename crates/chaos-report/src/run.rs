@@ -59,21 +59,28 @@ impl Run {
         let close = worst(&results.faults);
         let windows = close.iter().map(|place| Window::around(&results.faults[*place], span));
         let windows: Vec<Window> = windows.collect();
-        let (_, recorded) = clients::recorded(&results);
+
+        let recorded = clients::recorded(&results).report;
         let zero_us = recorded.map(|clients| clients.started_mono_us).filter(|us| *us > 0);
         let mut history = match zero_us {
             Some(zero_us) => History::read(&dir.join("history.jsonl"), zero_us, span, windows),
             None => Err("results.json does not contain the start time of the clients".to_owned()),
         };
-        if let (Ok(history), Some(judgement)) = (&mut history, &results.judgement) {
+        if let Ok(history) = &mut history
+            && let Some(judgement) = &results.judgement
+        {
             history.line_counts.expect(judgement.operations);
         }
+
         let events = events::read(&dir.join("events.jsonl"), span);
         let changes = events.as_ref().map_or(&[][..], |events| &events.changes);
         let mut states = States::read(&dir.join("states.jsonl"), span, changes);
-        if let (Ok(states), Some(lines)) = (&mut states, results.lines.get("states.jsonl")) {
+        if let Ok(states) = &mut states
+            && let Some(lines) = results.lines.get("states.jsonl")
+        {
             states.line_counts.expect(*lines);
         }
+
         let percentiles = percentiles::read(&dir.join("load").join("bench"));
         let files = files::list(dir);
         let messages = messages::read(dir);
@@ -85,12 +92,20 @@ impl Run {
         let note = |name: &str, line_counts: LineCounts| {
             Some(format!("{name}: {}", damage_note(line_counts)?))
         };
-        let history = self.history.as_ref().map(|it| note("history.jsonl", it.line_counts));
-        let states = self.states.as_ref().map(|it| note("states.jsonl", it.line_counts));
-        let events = self.events.iter().map(|it| Ok(note("events.jsonl", it.line_counts)));
-        let messages = Ok(note("messages.jsonl", self.messages.line_counts));
-        let notes = [history, states].into_iter().chain(events).chain([messages]);
-        notes.filter_map(|it| it.unwrap_or_else(|why| Some(why.clone()))).collect()
+        let mut notes = Vec::new();
+        match &self.history {
+            Ok(history) => notes.extend(note("history.jsonl", history.line_counts)),
+            Err(why) => notes.push(why.clone()),
+        }
+        match &self.states {
+            Ok(states) => notes.extend(note("states.jsonl", states.line_counts)),
+            Err(why) => notes.push(why.clone()),
+        }
+        if let Ok(events) = &self.events {
+            notes.extend(note("events.jsonl", events.line_counts));
+        }
+        notes.extend(note("messages.jsonl", self.messages.line_counts));
+        notes
     }
 
     /// The states of the nodes, unless the system never named a leader.
@@ -123,12 +138,15 @@ pub(crate) fn read_results(dir: &Path) -> Result<Results, ReportError> {
 
 /// A note for readers about damaged and missing lines, if there are any.
 fn damage_note(lines: LineCounts) -> Option<String> {
-    let damaged = text::counted(lines.damaged, "damaged line");
-    let damaged = format!("{damaged} left out, of {}", text::count(lines.read));
-    let missing = text::counted(lines.missing, "missing line");
-    let notes = [(lines.damaged, damaged), (lines.missing, missing)];
-    let notes = notes.into_iter().filter(|(count, _)| *count > 0).map(|(_, note)| note);
-    notes.reduce(|damaged, missing| format!("{damaged}; {missing}"))
+    let mut notes = Vec::new();
+    if lines.damaged > 0 {
+        let damaged = text::counted(lines.damaged, "damaged line");
+        notes.push(format!("{damaged} left out, of {}", text::count(lines.read)));
+    }
+    if lines.missing > 0 {
+        notes.push(text::counted(lines.missing, "missing line"));
+    }
+    if notes.is_empty() { None } else { Some(notes.join("; ")) }
 }
 
 /// The faults that took effect and caused the longest outages, in the order of time.

@@ -34,10 +34,12 @@ fn figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window) {
     let states = run.states.as_ref().ok();
     let lanes = states.map_or(0, |states| states.nodes.len().min(9));
     let high = HIGH + 6.0 + (LANE + 2.0) * real(lanes as u64) + 16.0;
-    let gap = fault.first_gap_us.or(fault.gap_us).or(fault.pause_us);
-    let later = fault.gap_us.filter(|_| fault.gap_us != gap);
-    let later = later.map(|us| format!(", and later {}", text::micros(us))).unwrap_or_default();
-    let gap = gap.map_or_else(|| "unknown time".to_owned(), text::micros);
+    let first_us = fault.first_gap_us.or(fault.gap_us).or(fault.pause_us);
+    let later = match fault.gap_us {
+        Some(us) if Some(us) != first_us => format!(", and later {}", text::micros(us)),
+        _ => String::new(),
+    };
+    let gap = first_us.map_or_else(|| "unknown time".to_owned(), text::micros);
     put!(
         out,
         "<figure><figcaption><b>#{} {}</b><span>{gap} without an acknowledged write{later}</span></figcaption>\
@@ -58,6 +60,7 @@ fn figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window) {
     if let Some(states) = states {
         strips(out, run, states, window);
     }
+
     let floor = high - 16.0;
     put!(out, "<path class=\"rule near\" d=\"M{} 0V{}\"/>", px(x(at_us)), px(floor));
     let step_us = if long_us <= 1_500_000 { 250_000 } else { 1_000_000 };
@@ -116,17 +119,18 @@ fn bars(out: &mut String, window: &Window) {
         most,
         across
     );
+
     let mut path = format!("M0 {}", px(HIGH));
-    let mut not_ok = [String::new(), String::new()];
+    let mut unknown = String::new();
+    let mut failed = String::new();
     for (place, bin) in window.bins.iter().enumerate() {
         put!(path, "V{:.0}h1", HIGH - real(bin.ok) / real(most) * (HIGH - 4.0));
-        for (path, count) in not_ok.iter_mut().zip([bin.unknown, bin.failed]) {
+        for (marks, count) in [(&mut unknown, bin.unknown), (&mut failed, bin.failed)] {
             if count > 0 {
-                put!(path, "M{place} 0v7h1v-7z");
+                put!(marks, "M{place} 0v7h1v-7z");
             }
         }
     }
-    let [unknown, failed] = not_ok;
     put!(
         out,
         "<path class=\"ok\" d=\"{path}V{}Z\"/><path class=\"unknown\" d=\"{unknown}\"/><path class=\"failed\" d=\"{failed}\"/></g>",
@@ -150,7 +154,8 @@ fn strips(out: &mut String, run: &Run, states: &States, window: &Window) {
         for interval in seen.take(100) {
             let place =
                 |us: u64| real(us.saturating_sub(from_us).min(long_us)) / real(long_us) * WIDE;
-            let (begin, end) = (place(interval.from_us), place(interval.to_us));
+            let begin = place(interval.from_us);
+            let end = place(interval.to_us);
             put!(
                 out,
                 "<rect x=\"{}\" y=\"{}\" width=\"{}\" height=\"{}\" {}><title>n{node} {}</title></rect>",

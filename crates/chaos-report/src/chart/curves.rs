@@ -27,10 +27,11 @@ struct Plot {
 /// Plots milliseconds over `1 / (1 - percentile)`. Both axes are logarithmic.
 pub(crate) fn percentiles(all: &[Percentiles]) -> String {
     let points = || all.iter().flat_map(|it| it.points.iter());
-    let right = points().map(|point| point.0).fold(10.0, f64::max).log10().ceil().min(9.0);
-    let least = points().map(|point| point.1).filter(|it| *it > 0.0).fold(f64::MAX, f64::min);
-    let most = points().map(|point| point.1).fold(least.min(1e9), f64::max);
-    let (floor, high) = decades(least * 1e3, most * 1e3);
+    let right = points().map(|&(inverse, _)| inverse).fold(10.0, f64::max).log10().ceil().min(9.0);
+    let least = points().map(|&(_, ms)| ms).filter(|it| *it > 0.0).fold(f64::MAX, f64::min);
+    let most = points().map(|&(_, ms)| ms).fold(least.min(1e9), f64::max);
+    let (floor, decade_count) = decades(least * 1e3, most * 1e3);
+
     let names = [
         // Without a label, because it would overlap the label of the next line.
         (1.0, ""),
@@ -44,9 +45,10 @@ pub(crate) fn percentiles(all: &[Percentiles]) -> String {
     ];
     let across =
         names.map(|(inverse, name): (f64, &str)| (inverse.log10() / right, name.to_owned()));
-    let across = across.into_iter().filter(|it| it.0 <= 1.0).collect();
+    let across = across.into_iter().filter(|&(x, _)| x <= 1.0).collect();
+
     let place = |(inverse, ms): &(f64, f64)| {
-        (inverse.log10() / right, ((ms * 1e3).max(1.0).log10() - floor) / high)
+        (inverse.log10() / right, ((ms * 1e3).max(1.0).log10() - floor) / decade_count)
     };
     let curves = all.iter().map(|it| Curve {
         name: format!("{} ({})", it.operation, text::count(it.count)),
@@ -54,7 +56,7 @@ pub(crate) fn percentiles(all: &[Percentiles]) -> String {
     });
     let curves = curves.collect();
     let label = "Latency by percentile, both axes logarithmic";
-    Plot { label, across, down: lines(floor, high), curves }.draw()
+    Plot { label, across, down: lines(floor, decade_count), curves }.draw()
 }
 
 impl Plot {
@@ -102,13 +104,10 @@ impl Plot {
 impl Curve {
     fn draw(&self, out: &mut String, place: usize) {
         let class = palette::curve(place);
-        let at = |(x, y): &(f64, f64)| {
-            let held = |value: f64| value.clamp(0.0, 1.0);
-            (px(LEFT + held(*x) * WIDE), px(TOP + HIGH - held(*y) * HIGH))
-        };
         let mut path = String::new();
-        for point in &self.points {
-            let (x, y) = at(point);
+        for (x, y) in &self.points {
+            let x = px(LEFT + x.clamp(0.0, 1.0) * WIDE);
+            let y = px(TOP + HIGH - y.clamp(0.0, 1.0) * HIGH);
             put!(path, "{}{x} {y}", if path.is_empty() { "M" } else { "L" });
         }
         put!(

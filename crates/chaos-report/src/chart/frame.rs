@@ -52,7 +52,8 @@ impl Frame {
     /// Writes the title of a row above it.
     pub(crate) fn title(&mut self, name: &str, more: &str) {
         let y = px(self.y + 12.0);
-        let (name, more) = (Escaped(name), Escaped(more));
+        let name = Escaped(name);
+        let more = Escaped(more);
         put!(
             self.body,
             "<text class=\"name\" x=\"{left}\" y=\"{y}\">{name}<tspan class=\"dim\" dx=\"8\">{more}</tspan></text>\n",
@@ -63,14 +64,19 @@ impl Frame {
 
     /// Writes text on the left of a row.
     pub(crate) fn side(&mut self, y: f64, class: &str, text: &str) {
-        let (x, y, text) = (px(LEFT - 8.0), px(y), Escaped(text));
+        let x = px(LEFT - 8.0);
+        let y = px(y);
+        let text = Escaped(text);
         put!(self.body, "<text class=\"{class} end\" x=\"{x}\" y=\"{y}\">{text}</text>\n");
     }
 
     /// Opens the inner SVG of a row.
     pub(crate) fn open(&mut self, high: f64) {
-        let (x, y, long) = (px(LEFT), px(self.y), px(self.long()));
-        let (wide, high) = (px(self.wide), px(high));
+        let x = px(LEFT);
+        let y = px(self.y);
+        let long = px(self.long());
+        let wide = px(self.wide);
+        let high = px(high);
         put!(
             self.body,
             "<svg class=\"z\" x=\"{x}\" y=\"{y}\" width=\"{wide}\" height=\"{high}\" \
@@ -87,7 +93,9 @@ impl Frame {
     pub(crate) fn grid(&mut self, lines: &[(f64, String)]) {
         for (down, text) in lines {
             let y = self.y + down;
-            let (from, to, at) = (px(LEFT), px(LEFT + self.wide), px(y));
+            let from = px(LEFT);
+            let to = px(LEFT + self.wide);
+            let at = px(y);
             put!(self.body, "<path class=\"grid\" d=\"M{from} {at}H{to}\"/>");
             self.side(y + 4.0, "tick", text);
         }

@@ -38,7 +38,8 @@ pub(crate) fn terms(frame: &mut Frame, states: &States) {
     let shown = &states.leader_terms[..states.leader_terms.len().min(LEADER_TERMS_MAX)];
     frame.open(TERMS);
     for leader_term in shown {
-        let (x, title) = (px(real(leader_term.at_us) / 1e3), text::at(leader_term.at_us));
+        let x = px(real(leader_term.at_us) / 1e3);
+        let title = text::at(leader_term.at_us);
         put!(
             frame.body,
             "<path class=\"term-start\" d=\"M{x} 0V{}\"><title>n{} leads{}, seen at {title}</title></path>",
@@ -48,6 +49,7 @@ pub(crate) fn terms(frame: &mut Frame, states: &States) {
         );
     }
     frame.body.push_str("</svg>\n");
+
     let mut free = 0.0;
     for (place, leader_term) in shown.iter().enumerate() {
         let name = format!("n{}{}", leader_term.node, term_text(" t", leader_term.term));
@@ -98,13 +100,15 @@ pub(crate) fn nodes(frame: &mut Frame, states: &States, faults: &[FaultResult]) 
         }
         put!(frame.body, "<path class=\"hit\" d=\"{hits}\"/>");
         frame.body.push_str("</svg>\n");
+
         let named = drawn.len() <= NAMED_MAX;
         for interval in drawn {
             let name = match interval.mode {
                 Mode::Leader => format!("L{}", term_text(" t", interval.term)),
                 other => other.letter().to_owned(),
             };
-            let [from, to] = [frame.x(interval.from_us), frame.x(interval.to_us)];
+            let from = frame.x(interval.from_us);
+            let to = frame.x(interval.to_us);
             let fits = 7.0 * real(name.len() as u64) + 6.0 <= to - from;
             if !fits && !named {
                 continue;
@@ -119,8 +123,10 @@ pub(crate) fn nodes(frame: &mut Frame, states: &States, faults: &[FaultResult]) 
 
 fn rect(frame: &mut Frame, node: u64, interval: StateInterval) {
     let StateInterval { from_us, to_us, mode, term } = interval;
-    let (x, wide) = (px(real(from_us) / 1e3), px(real(to_us - from_us) / 1e3));
-    let (fill, word) = (palette::fill(mode, frame.prefix), mode.word());
+    let x = px(real(from_us) / 1e3);
+    let wide = px(real(to_us - from_us) / 1e3);
+    let fill = palette::fill(mode, frame.prefix);
+    let word = mode.word();
     let term = if mode == Mode::Leader { term_text(" in term ", term) } else { String::new() };
     put!(
         frame.body,
@@ -158,9 +164,11 @@ fn thinned(intervals: &[StateInterval], length_us: u64, most: usize) -> Vec<Stat
         return joined;
     }
     let parts = most.max(1) as u64;
-    let (mut shown, mut first) = (Vec::new(), 0);
+    let mut shown = Vec::new();
+    let mut first = 0;
     for part in 0..parts {
-        let [from_us, to_us] = [part, part + 1].map(|it| length_us * it / parts);
+        let from_us = length_us * part / parts;
+        let to_us = length_us * (part + 1) / parts;
         while joined.get(first).is_some_and(|it| it.to_us <= from_us) {
             first += 1;
         }
@@ -213,8 +221,10 @@ pub(crate) fn faults(frame: &mut Frame, results: &Results) {
         let these = results.faults.iter().filter(|it| it.kind == kind);
         for fault in these.take(FAULTS_MAX) {
             let [from, to] = during(frame, fault);
-            let (x, wide) = (px(real(from) / 1e3), px(real(to - from) / 1e3));
-            let (class, high) = (palette::curve(place), px(FAULT - 4.0));
+            let x = px(real(from) / 1e3);
+            let wide = px(real(to - from) / 1e3);
+            let class = palette::curve(place);
+            let high = px(FAULT - 4.0);
             let doubt = if fault.took_effect() { "" } else { " doubtful" };
             let title = format!(
                 "#{} {}: {}, at {}",
@@ -238,7 +248,8 @@ pub(crate) fn faults(frame: &mut Frame, results: &Results) {
 pub(crate) fn lost_writes(frame: &mut Frame, lost_mono_us: &[u64]) {
     frame.side(frame.y + 12.0, "tick", "lost");
     frame.open(FAULT);
-    let (long, high) = (px(frame.long()), px(FAULT));
+    let long = px(frame.long());
+    let high = px(FAULT);
     put!(frame.body, "<rect class=\"well\" width=\"{long}\" height=\"{high}\"/>");
     let mut marks = String::new();
     for mono_us in lost_mono_us.iter().take(LOST_MAX) {
@@ -262,10 +273,13 @@ pub(crate) fn bands(frame: &Frame, faults: &[FaultResult], high: f64) -> String 
     let mut behind = Frame::new(frame.span, frame.wide, frame.prefix);
     behind.open(high);
     out.push_str(&behind.body);
-    let (mut areas, mut rules) = (String::new(), String::new());
+    let mut areas = String::new();
+    let mut rules = String::new();
     for fault in faults.iter().take(FAULTS_MAX) {
         let [from, to] = during(frame, fault);
-        let (x, wide, high) = (px(real(from) / 1e3), px(real(to - from) / 1e3), px(high));
+        let x = px(real(from) / 1e3);
+        let wide = px(real(to - from) / 1e3);
+        let high = px(high);
         put!(areas, "M{x} 0h{wide}v{high}h-{wide}z");
         put!(rules, "M{x} 0V{high}");
     }

@@ -6,7 +6,8 @@ use crate::run::states::Mode;
 use crate::text::{put, px, real};
 
 /// Size of a sample of a colour.
-const SAMPLE: (f64, f64) = (22.0, 14.0);
+const SAMPLE_WIDTH: f64 = 22.0;
+const SAMPLE_HEIGHT: f64 = 14.0;
 
 /// A colour of the timeline.
 struct Entry {
@@ -40,15 +41,14 @@ fn entries(runs: &[&Run]) -> Vec<Entry> {
 impl Entry {
     /// Draws the sample with its letter.
     fn sample(&self, out: &mut String) {
-        let (wide, high) = SAMPLE;
         // The colours of operations have no letter. In the charts, they are areas of any height.
-        let (y, high) = if self.letter.is_empty() { (2.0, high - 4.0) } else { (0.0, high) };
+        let margin = if self.letter.is_empty() { 2.0 } else { 0.0 };
         put!(
             out,
             "<rect y=\"{}\" width=\"{}\" height=\"{}\" {}/>",
-            px(y),
-            px(wide),
-            px(high),
+            px(margin),
+            px(SAMPLE_WIDTH),
+            px(SAMPLE_HEIGHT - 2.0 * margin),
             self.fill
         );
         if !self.letter.is_empty() {
@@ -56,7 +56,7 @@ impl Entry {
                 out,
                 "<text class=\"in {}\" x=\"{}\" y=\"11\">{}</text>",
                 self.word,
-                px(wide / 2.0),
+                px(SAMPLE_WIDTH / 2.0),
                 self.letter
             );
         }
@@ -65,14 +65,13 @@ impl Entry {
 
 /// Writes the legend as a paragraph of a page.
 pub(crate) fn paragraph(out: &mut String, runs: &[&Run]) {
-    let (wide, high) = SAMPLE;
     out.push_str("<p class=\"key\">");
     for entry in entries(runs) {
         put!(
             out,
             "<span><svg width=\"{}\" height=\"{}\" aria-hidden=\"true\">",
-            px(wide),
-            px(high)
+            px(SAMPLE_WIDTH),
+            px(SAMPLE_HEIGHT)
         );
         entry.sample(out);
         put!(out, "</svg>{}</span>", entry.word);
@@ -85,7 +84,7 @@ pub(crate) fn row(out: &mut String, run: &Run, mut x: f64, y: f64) {
     for entry in entries(&[run]) {
         put!(out, "<g transform=\"translate({} {})\">", px(x), px(y));
         entry.sample(out);
-        let text_x = SAMPLE.0 + 6.0;
+        let text_x = SAMPLE_WIDTH + 6.0;
         put!(out, "<text class=\"dim\" x=\"{}\" y=\"11\">{}</text></g>\n", px(text_x), entry.word);
         x += text_x + 6.5 * real(entry.word.len() as u64) + 14.0;
     }

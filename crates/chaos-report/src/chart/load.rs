@@ -89,7 +89,8 @@ fn not_ok(frame: &mut Frame, history: &History, most: u64) {
     frame.y += 3.0;
     frame.side(frame.y + 16.0, "tick", "not ok");
     if most == 0 {
-        let (x, y) = (px(LEFT + 6.0), px(frame.y + 16.0));
+        let x = px(LEFT + 6.0);
+        let y = px(frame.y + 16.0);
         put!(
             frame.body,
             "<rect class=\"well\" x=\"{}\" y=\"{}\" width=\"{}\" height=\"{}\"/>\
@@ -102,7 +103,9 @@ fn not_ok(frame: &mut Frame, history: &History, most: u64) {
         frame.y += STRIP;
         return;
     }
-    let (x, y) = (px(LEFT + frame.wide + 6.0), px(frame.y + 10.0));
+
+    let x = px(LEFT + frame.wide + 6.0);
+    let y = px(frame.y + 10.0);
     put!(frame.body, "<text class=\"tick\" x=\"{x}\" y=\"{y}\">≤ {}</text>", text::count(most));
     open(frame, STRIP);
     put!(
@@ -111,19 +114,21 @@ fn not_ok(frame: &mut Frame, history: &History, most: u64) {
         history.bins.len(),
         px(STRIP)
     );
-    let high =
+
+    let bar_height =
         |count: u64| if count == 0 { 0.0 } else { (real(count) / real(most) * STRIP).max(4.0) };
-    let mut paths = [String::new(), String::new()];
+    let mut unknown = String::new();
+    let mut failed = String::new();
     for (place, bin) in history.bins.iter().enumerate() {
-        let (unknown, failed) = (high(bin.ended.unknown), high(bin.ended.failed));
-        let bars = [(unknown, STRIP), (failed, STRIP - unknown)];
-        for (path, (high, from)) in paths.iter_mut().zip(bars) {
+        let add_bar = |path: &mut String, bottom: f64, high: f64| {
             if high > 0.0 {
-                put!(path, "M{place} {}v-{}h1v{}z", px(from), px(high), px(high));
+                put!(path, "M{place} {}v-{}h1v{}z", px(bottom), px(high), px(high));
             }
-        }
+        };
+        let unknown_height = bar_height(bin.ended.unknown);
+        add_bar(&mut unknown, STRIP, unknown_height);
+        add_bar(&mut failed, STRIP - unknown_height, bar_height(bin.ended.failed));
     }
-    let [unknown, failed] = paths;
     put!(
         frame.body,
         "<path class=\"unknown\" d=\"{unknown}\"/><path class=\"failed\" d=\"{failed}\"/></g>"
@@ -147,6 +152,7 @@ fn latency(frame: &mut Frame, history: &History, range_us: Option<(u64, u64)>) {
         frame.y += STRIP;
         return;
     };
+
     let floor = least.max(1).ilog10();
     let decades = most.max(2).ilog10() + 1 - floor;
     let y = |us: u64| {
@@ -158,6 +164,7 @@ fn latency(frame: &mut Frame, history: &History, range_us: Option<(u64, u64)>) {
         (y(us), micros(us).replace(".00", "").replace(".0", ""))
     });
     frame.grid(&lines.collect::<Vec<_>>());
+
     let value = |bin: &Bin, of: Percentile| of(&bin.latencies);
     let curves: [(&str, Percentile); 3] = [
         ("max", |it| (it.max_us > 0).then_some(it.max_us)),
@@ -179,19 +186,21 @@ fn latency(frame: &mut Frame, history: &History, range_us: Option<(u64, u64)>) {
 
 /// Writes the names of the curves at their right ends, with enough distance between them.
 fn names(frame: &mut Frame, mut ends: Vec<(f64, &str)>) {
-    ends.sort_by(|one, other| one.0.total_cmp(&other.0));
+    ends.sort_by(|(y, _), (other_y, _)| y.total_cmp(other_y));
     let mut lowest = 4.0;
     for (y, name) in ends {
         let y = f64::max(y + 4.0, lowest);
         lowest = y + 13.0;
-        let (x, y) = (px(LEFT + frame.wide + 6.0), px(frame.y + y));
+        let x = px(LEFT + frame.wide + 6.0);
+        let y = px(frame.y + y);
         put!(frame.body, "<text class=\"tag {name}\" x=\"{x}\" y=\"{y}\">{name}</text>\n");
     }
 }
 
 /// A step line, one unit wide for each value. The line breaks where a value is missing.
 fn steps(heights: impl Iterator<Item = Option<f64>>) -> String {
-    let (mut path, mut last): (String, Option<String>) = (String::new(), None);
+    let mut path = String::new();
+    let mut last: Option<String> = None;
     for (place, height) in heights.enumerate() {
         let next = height.map(|height| format!("{height:.1}"));
         match (&last, &next) {

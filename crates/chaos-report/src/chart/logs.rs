@@ -36,9 +36,8 @@ pub(crate) fn draw(frame: &mut Frame, logs: &Logs, most: u64) {
         frame.open(HIGH);
         put!(frame.body, "<rect class=\"well\" width=\"{}\" height=\"{HIGH}\"/>", px(frame.long()));
         let missing = behind(logs, points, |it| it.last);
-        for (class, entries) in
-            [("uncommitted", &behind(logs, points, |it| it.commit)), ("missing-entries", &missing)]
-        {
+        let uncommitted = behind(logs, points, |it| it.commit);
+        for (class, entries) in [("uncommitted", &uncommitted), ("missing-entries", &missing)] {
             let path = area(entries, most.max(1));
             put!(
                 frame.body,
@@ -47,7 +46,8 @@ pub(crate) fn draw(frame: &mut Frame, logs: &Logs, most: u64) {
         }
         frame.body.push_str("</svg>\n");
         catch_ups(frame, points, &missing, most);
-        let (x, y) = (px(LEFT + frame.wide + 4.0), px(frame.y + 19.0));
+        let x = px(LEFT + frame.wide + 4.0);
+        let y = px(frame.y + 19.0);
         let end = count(points.last().map_or(0, |it| it.last));
         put!(
             frame.body,
@@ -59,7 +59,8 @@ pub(crate) fn draw(frame: &mut Frame, logs: &Logs, most: u64) {
 
 /// An area with a step for each change of its height. Its horizontal unit is one bin.
 fn area(entries: &[u64], most: u64) -> String {
-    let (mut path, mut before) = (format!("M0 {HIGH}"), HIGH.to_string());
+    let mut path = format!("M0 {HIGH}");
+    let mut before = HIGH.to_string();
     for (bin, entries) in entries.iter().enumerate() {
         let y = format!("{:.0}", HIGH - real(*entries.min(&most)) / real(most) * HIGH);
         if y != before {
@@ -73,7 +74,8 @@ fn area(entries: &[u64], most: u64) -> String {
 /// Says how the node has caught up after each time in which it was visibly behind.
 fn catch_ups(frame: &mut Frame, points: &[LogPoint], missing: &[u64], most: u64) {
     let is_behind = |entries: &u64| most / 4 < *entries;
-    let (mut bin, mut labels) = (0, 0);
+    let mut bin = 0;
+    let mut labels = 0;
     for stretch in missing.chunk_by(|one, next| is_behind(one) == is_behind(next)) {
         let from = bin;
         bin += stretch.len();

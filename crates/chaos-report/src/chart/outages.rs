@@ -49,12 +49,14 @@ pub(crate) fn by_kind(results: &Results) -> Option<String> {
 pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
     rows.retain(|row| !row.faults.is_empty());
     let all = || rows.iter().flat_map(|row| &row.faults).filter_map(|fault| fault.outage_us());
-    let (floor, wide) = decades(real(all().min()?), real(all().max()?));
+    let (floor, decade_count) = decades(real(all().min()?), real(all().max()?));
     // The number of outages follows each name.
     let longest = rows.iter().map(|row| row.name.chars().count() as u64 + 4).max()?;
     let left = NAMES_MIN.max(real(longest) * CHARACTER);
-    let x = |us: u64| left + ((real(us.max(1)).log10() - floor) / wide).clamp(0.0, 1.0) * WIDE;
+    let x =
+        |us: u64| left + ((real(us.max(1)).log10() - floor) / decade_count).clamp(0.0, 1.0) * WIDE;
     let bottom = TOP + ROW * real(rows.len() as u64);
+
     let mut out = String::new();
     put!(
         out,
@@ -67,7 +69,7 @@ pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
         let right = px(left + WIDE + RIGHT);
         put!(out, "<text class=\"tick end\" x=\"{right}\" y=\"12\">median</text>");
     }
-    for (place, name) in lines(floor, wide) {
+    for (place, name) in lines(floor, decade_count) {
         let at = px(left + place * WIDE);
         put!(
             out,
@@ -79,14 +81,14 @@ pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
     }
     out.push('\n');
     for (place, row) in rows.iter().enumerate() {
-        row.draw(&mut out, (left, TOP + ROW * (real(place as u64) + 0.5)), x);
+        row.draw(&mut out, left, TOP + ROW * (real(place as u64) + 0.5), x);
     }
     out.push_str("</svg>\n");
     Some(out)
 }
 
 impl Row<'_> {
-    fn draw(&self, out: &mut String, (left, y): (f64, f64), x: impl Fn(u64) -> f64) {
+    fn draw(&self, out: &mut String, left: f64, y: f64, x: impl Fn(u64) -> f64) {
         let mut outages: Vec<(u64, &FaultResult)> =
             self.faults.iter().filter_map(|fault| Some((fault.outage_us()?, *fault))).collect();
         outages.sort_by_key(|(us, fault)| (*us, fault.number));
@@ -115,6 +117,7 @@ impl Row<'_> {
                 micros(median_us)
             );
         }
+
         let named = outages.len() <= NAMED_MAX;
         let mut dots = String::new();
         // For each shift, the right end of the last dot there.
@@ -123,7 +126,8 @@ impl Row<'_> {
             let at = x(us);
             let place = free.iter().position(|free| *free <= at).unwrap_or(0);
             free[place] = at + 2.0 * RADIUS;
-            let (at, y) = (px(at), px(y + SHIFTS[place]));
+            let at = px(at);
+            let y = px(y + SHIFTS[place]);
             if !named {
                 put!(dots, "M{at} {y}h0");
                 continue;

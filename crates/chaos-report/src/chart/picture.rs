@@ -23,7 +23,8 @@ pub(crate) enum Scheme {
 pub(crate) fn draw(run: &Run, scheme: Scheme) -> String {
     let layout = Layout { wide: WIDE, prefix: "t-", scales: timeline::scales(&[run]) };
     let rows = timeline::rows(run, layout);
-    let (wide, high) = (rows.size.0 + 2.0 * MARGIN, rows.size.1 + HEAD + MARGIN);
+    let wide = rows.wide + 2.0 * MARGIN;
+    let high = rows.high + HEAD + MARGIN;
     let dark = match scheme {
         Scheme::Light => "",
         Scheme::Dark => DARK,
@@ -31,10 +32,11 @@ pub(crate) fn draw(run: &Run, scheme: Scheme) -> String {
     let results = &run.results;
     let name = crate::run_name(results);
     // The average widths of a character in both sizes of the title.
-    let room = wide - 2.0 * MARGIN - 8.5 * real(name.chars().count() as u64) - 10.0;
+    let room_px = wide - 2.0 * MARGIN - 8.5 * real(name.chars().count() as u64) - 10.0;
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most hundreds")]
-    let room = (room / 6.8) as usize;
-    let verdict = shortened(&format!("{}: {}", results.verdict, results.why), room);
+    let characters = (room_px / 6.8) as usize;
+    let verdict = shortened(&format!("{}: {}", results.verdict, results.why), characters);
+
     let mut out = String::new();
     put!(
         out,

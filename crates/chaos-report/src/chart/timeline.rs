@@ -28,8 +28,8 @@ pub(crate) struct Layout {
 pub(crate) struct Rows {
     /// The shapes and texts, without the SVG element around them.
     pub(crate) body: String,
-    /// Width and height.
-    pub(crate) size: (f64, f64),
+    pub(crate) wide: f64,
+    pub(crate) high: f64,
     /// Height without the time axis.
     plots: f64,
 }
@@ -42,7 +42,7 @@ pub(crate) fn rows(run: &Run, layout: Layout) -> Rows {
         lanes::terms(&mut frame, states);
     }
     if let Ok(history) = &run.history {
-        load::draw(&mut frame, history, clients::recorded(&run.results).0, layout.scales);
+        load::draw(&mut frame, history, clients::recorded(&run.results).name, layout.scales);
     }
     if let Ok(states) = &run.states {
         frame.y += 12.0;
@@ -63,12 +63,13 @@ pub(crate) fn rows(run: &Run, layout: Layout) -> Rows {
     }
     let plots = frame.y;
     frame.axis();
+
     let mut body = "<defs>".to_owned();
     palette::patterns(&mut body, layout.prefix, frame.long() / layout.wide);
     body.push_str("</defs>\n");
     body.push_str(&lanes::bands(&frame, &run.results.faults, plots));
     body.push_str(&frame.body);
-    Rows { body, size: (frame.total(), frame.y), plots }
+    Rows { body, wide: frame.total(), high: frame.y, plots }
 }
 
 /// Scales that fit these runs.
@@ -82,7 +83,7 @@ pub(crate) fn scales(runs: &[&Run]) -> Scales {
 /// Draws the timeline of the report, which the script can zoom.
 pub(crate) fn draw(run: &Run) -> String {
     let layout = Layout { wide: WIDE, prefix: "t-", scales: scales(&[run]) };
-    let Rows { body, size: (wide, high), plots } = rows(run, layout);
+    let Rows { body, wide, high, plots } = rows(run, layout);
     let mut out = String::new();
     put!(
         out,
@@ -134,12 +135,15 @@ pub(crate) fn numbers(run: &Run) -> String {
         list(&|bin| bin.latencies.max_us)
     );
     if history.total.not_ok() > 0 {
-        let (failed, unknown) = (list(&|bin| bin.ended.failed), list(&|bin| bin.ended.unknown));
+        let failed = list(&|bin| bin.ended.failed);
+        let unknown = list(&|bin| bin.ended.unknown);
         put!(out, ",\"failed\":[{failed}],\"unknown\":[{unknown}]");
     }
     let logs = run.states.as_ref().ok().map(|states| &states.logs.nodes);
     let points = logs.into_iter().flatten().map(|(_, points)| points.len()).sum::<usize>();
-    if let Some(logs) = logs.filter(|_| (1..=LOG_POINTS_MAX).contains(&points)) {
+    if let Some(logs) = logs
+        && (1..=LOG_POINTS_MAX).contains(&points)
+    {
         let nodes = logs.iter().map(|(node, points)| {
             (node, points.iter().map(|it| [it.last, it.commit]).collect::<Vec<_>>())
         });

@@ -14,7 +14,8 @@ const WIDE: f64 = 500.0;
 
 pub(crate) fn render(comparison: &Comparison) -> String {
     let mut out = String::with_capacity(1 << 18);
-    let (runs, names) = (comparison.read_runs(), comparison.names());
+    let runs = comparison.read_runs();
+    let names = comparison.names();
     let title = format!("Comparison: {} and {}", names[0], names[1]);
     head(&mut out, &title);
     put!(
@@ -127,7 +128,7 @@ fn all_outages(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
 
 /// Both timelines, with the same scales.
 fn timelines(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
-    let [first, second] = runs.map(|run| clients::recorded(&run.results).0);
+    let [first, second] = runs.map(|run| clients::recorded(&run.results).name);
     let name = if first == second { first.to_owned() } else { format!("{first} and the {second}") };
     put!(
         out,
@@ -144,8 +145,8 @@ fn timelines(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
             out,
             "<figure><figcaption><b>{name}</b></figcaption><div class=\"wide\"><svg class=\"chart side\" viewBox=\"0 0 {} {}\" role=\"img\" \
              aria-label=\"Timeline of {name}: {}\">\n{}</svg></div></figure>\n",
-            px(rows.size.0),
-            px(rows.size.1),
+            px(rows.wide),
+            px(rows.high),
             timeline::words(run),
             rows.body
         );

@@ -44,6 +44,7 @@ pub(super) fn environment(out: &mut String, run: &Run) {
         put!(out, "<dt>{}</dt><dd>{}</dd>\n", Escaped(name), Escaped(value));
     }
     out.push_str("</dl>\n");
+
     // A foreign system does not read the cluster file.
     for name in SHOWN.into_iter().filter(|name| !results.is_foreign() || *name != "cluster.yaml") {
         let file = run.files.iter().find(|file| file.path == name);
@@ -75,6 +76,7 @@ pub(super) fn not_exercised(out: &mut String, run: &Run) {
         }
         out.push_str("</tbody></table></div>\n");
     }
+
     out.push_str("<h3>Not exercised</h3>\n<ul class=\"gaps\">\n");
     let planned = if run.results.is_foreign() { "" } else { "planned, but not exercised: " };
     for line in coverage.not_exercised.iter().take(100) {
@@ -112,11 +114,11 @@ pub(super) fn files(out: &mut String, files: &[RawFile], mut room: usize) {
             Escaped(&file.path),
             count(file.bytes)
         );
-        let encoded = file.content.as_ref().map(|it| it.len().div_ceil(3) * 4 + 200);
-        if let (Some(content), Some(size)) = (&file.content, encoded)
-            && size <= room
+        let encoded_size = |content: &[u8]| content.len().div_ceil(3) * 4 + 200;
+        if let Some(content) = &file.content
+            && encoded_size(content) <= room
         {
-            room -= size;
+            room -= encoded_size(content);
             let name = file.path.rsplit('/').next().unwrap_or_default();
             put!(
                 out,

@@ -25,7 +25,8 @@ pub(super) fn table(out: &mut String, results: &Results) {
     let shown = shown(&results.faults);
     if shown.is_empty() {
         super::note(out, "there was no fault");
-        return close(out);
+        close(out);
+        return;
     }
     if shown.len() < results.faults.len() {
         let note = format!(
@@ -35,7 +36,8 @@ pub(super) fn table(out: &mut String, results: &Results) {
         );
         super::note(out, &note);
     }
-    let (writers, _) = clients::writers(results);
+
+    let writers = clients::writers(results).name;
     let healthy = if results.is_foreign() {
         "all nodes run and answer, and writes succeed"
     } else {
@@ -132,7 +134,9 @@ fn duration(us: Option<u64>) -> String {
 /// The outage that began with the fault, and a longer one that followed. A bar compares the longer one
 /// with the longest of the run.
 fn outage(fault: &FaultResult, longest: u64) -> String {
-    if let (Some(other), true) = (fault.same_outage_as, fault.has_evidence()) {
+    if let Some(other) = fault.same_outage_as
+        && fault.has_evidence()
+    {
         return format!("same outage as #{}", ordinal(other));
     }
     let Some(outage_us) = fault.outage_us() else {
@@ -140,8 +144,10 @@ fn outage(fault: &FaultResult, longest: u64) -> String {
         return if is_none { "none" } else { NO_VALUE }.to_owned();
     };
     let share = (real(outage_us) / real(longest.max(1)) * 100.0).min(100.0);
-    let first = fault.first_gap_us.filter(|first_us| *first_us != outage_us);
-    let first = first.map(|us| format!("{}, later ", micros(us))).unwrap_or_default();
+    let first = match fault.first_gap_us {
+        Some(first_us) if first_us != outage_us => format!("{}, later ", micros(first_us)),
+        _ => String::new(),
+    };
     format!("{first}{}<i style=\"width:{}%\"></i>", micros(outage_us), px(share))
 }
 

@@ -103,30 +103,36 @@ fn agreement(out: &mut String, run: &Run) {
         put!(
             out,
             "<p class=\"hint\">The longest time in which the {} clients got no answer at all, not even to a read, was {}. It began at {}.</p>\n",
-            clients::recorded(&run.results).0,
+            clients::recorded(&run.results).name,
             micros(length_us),
             crate::text::at(at_us)
         );
     }
-    let (Ok(history), Some(clients)) = (&run.history, &run.results.registers) else { return };
+
+    let Ok(history) = &run.history else { return };
+    let Some(clients) = &run.results.registers else { return };
     let seen = history.total;
-    let reported = [clients.ok, clients.failed, clients.unknown];
-    let read = [seen.ok, seen.failed, seen.unknown];
-    let [ok, failed, unknown] = read.map(count);
+    let ok = count(seen.ok);
+    let failed = count(seen.failed);
+    let unknown = count(seen.unknown);
     let keys = run.results.judgement.as_ref().map_or(0, |it| it.keys);
-    if read[0].checked_sub(reported[0]) == Some(keys) && reported[1..] == read[1..] && keys > 0 {
+    let has_final_reads = keys > 0 && seen.ok.checked_sub(clients.ok) == Some(keys);
+    let errors_agree = seen.failed == clients.failed && seen.unknown == clients.unknown;
+    if errors_agree && has_final_reads {
         put!(
             out,
             "<p class=\"hint\">history.jsonl has {ok} answered operations, {failed} failed ones, and {unknown} with unknown outcome. These are the numbers of the clients, and {} final reads of all keys.</p>\n",
             count(keys)
         );
-    } else if reported == read {
+    } else if errors_agree && seen.ok == clients.ok {
         put!(
             out,
             "<p class=\"hint\">history.jsonl has {ok} answered operations, {failed} failed ones, and {unknown} with unknown outcome, as the clients report.</p>\n"
         );
     } else {
-        let [their_ok, their_failed, their_unknown] = reported.map(count);
+        let their_ok = count(clients.ok);
+        let their_failed = count(clients.failed);
+        let their_unknown = count(clients.unknown);
         super::note(
             out,
             &format!(

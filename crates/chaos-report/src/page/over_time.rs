@@ -30,7 +30,7 @@ pub(super) fn section(out: &mut String, run: &Run) {
         "<div id=\"reading\" hidden></div></div></div>\n<p class=\"hint only-script\">Drag to zoom. Double-click or press Esc to see the whole run. Select a fault in the table below to zoom to it.</p>\n",
     );
     if run.history.is_ok() {
-        let (name, _) = clients::recorded(&run.results);
+        let name = clients::recorded(&run.results).name;
         put!(
             out,
             "<p class=\"hint\">The chart shows the {name} clients, whose operations are all recorded and checked. An operation is shown at the time of its answer, so operations that waited during an outage are at its end.</p>\n",
@@ -44,7 +44,8 @@ pub(super) fn section(out: &mut String, run: &Run) {
 fn events(out: &mut String, run: &Run) {
     missing(out, &run.events);
     let Ok(events) = &run.events else { return };
-    let (shown, count) = (events.shown.len() as u64, text::counted(events.count, "event"));
+    let shown = events.shown.len() as u64;
+    let count = text::counted(events.count, "event");
     let first =
         if shown < events.count { format!(", the first {shown} of them") } else { String::new() };
     put!(

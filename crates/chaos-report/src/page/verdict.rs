@@ -92,7 +92,8 @@ pub(super) fn tiles(out: &mut String, run: &Run) {
     };
     if results.registers.is_some() || results.lists.is_some() {
         tiles.push((count(sum(&|it| it.ok)), "operations acknowledged"));
-        let (failed, unknown) = (sum(&|it| it.failed), sum(&|it| it.unknown));
+        let failed = sum(&|it| it.failed);
+        let unknown = sum(&|it| it.unknown);
         tiles.push((format!("{} / {}", count(failed), count(unknown)), "failed / unknown"));
     }
     let confirmed = results.faults.iter().filter(|fault| fault.took_effect()).count();
@@ -116,7 +117,8 @@ pub(super) fn claims(out: &mut String, results: &Results) {
     open(out, "claims", "Checks");
     if results.checks.is_empty() {
         super::note(out, "the run has no checks");
-        return close(out);
+        close(out);
+        return;
     }
     let passed = results.checks.iter().filter(|it| it.verdict == CheckResult::Pass).count() as u64;
     put!(

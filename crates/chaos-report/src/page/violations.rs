@@ -3,7 +3,7 @@
 
 use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::fault::{FaultResult, ordinal};
-use chaos_files::results::{Results, Violation};
+use chaos_files::results::Results;
 use raft_console::exit::ProgramExit;
 
 use super::verdict::Headline;
@@ -23,6 +23,7 @@ pub(super) fn section(out: &mut String, results: &Results) {
     if has_wrong_client || broken.is_none() && failed.is_empty() {
         return;
     }
+
     let is_promised = |check: &Check| check.verdict != CheckResult::NotPromised;
     let class = Headline::of(results).class;
     let (heading, class) = match results.exit {
@@ -37,12 +38,15 @@ pub(super) fn section(out: &mut String, results: &Results) {
         out,
         "<section class=\"violation {class}\" aria-label=\"{heading}\">\n<h2>{heading}</h2>\n"
     );
+
     if let Some(judgement) = broken {
         if results.not_promised().any(|check| check.id == CheckId::Linearizable) {
             out.push_str("<p><b>linearizable</b> (not promised):</p>\n");
         }
-        let lines = judgement.violation.as_ref().map(Violation::lines);
-        preformatted(out, &lines.map_or_else(|| judgement.words.clone(), |it| it.join("\n")));
+        match &judgement.violation {
+            Some(violation) => preformatted(out, &violation.lines().join("\n")),
+            None => preformatted(out, &judgement.words),
+        }
         if let Some(hint) = &judgement.wrong_hint {
             preformatted(out, hint);
         }
@@ -60,12 +64,13 @@ pub(super) fn section(out: &mut String, results: &Results) {
     if let Some(store) = results.store.as_ref().filter(|it| !it.violations.is_empty()) {
         preformatted(out, &store.account().join("\n"));
     }
+
     let findings = client_findings(results);
     if !findings.is_empty() {
         preformatted(out, &findings.join("\n"));
     }
     let has_times = broken.is_some() || !findings.is_empty();
-    if let Some(note) = clock_note(results).filter(|_| has_times) {
+    if has_times && let Some(note) = clock_note(results) {
         put!(out, "<p class=\"hint\">{note}</p>\n");
     }
     lost_writes(out, results);
@@ -86,24 +91,24 @@ fn lost_writes(out: &mut String, results: &Results) {
     let place = |mono_us: u64| {
         let is_open = |it: &&FaultResult| mono_us < it.until_mono_us.unwrap_or(it.at_mono_us);
         let fault = results.faults.iter().filter(|it| it.took_effect()).find(is_open);
-        fault.map_or_else(
-            || "after the last fault".to_owned(),
-            |fault| {
-                let when = if mono_us < fault.at_mono_us { "before" } else { "during" };
-                format!("{when} fault #{} ({})", ordinal(fault.number), fault.what)
-            },
-        )
+        let Some(fault) = fault else { return "after the last fault".to_owned() };
+        let when = if mono_us < fault.at_mono_us { "before" } else { "during" };
+        format!("{when} fault #{} ({})", ordinal(fault.number), fault.what)
     };
     let lost: Vec<(u64, String)> = lost.into_iter().map(|us| (us, place(us))).collect();
+    let run_time = |mono_us: u64| text::at(mono_us.saturating_sub(results.begun_mono_us));
+
     out.push_str("<p>The system acknowledged the lost writes at these times:</p>\n<ul>\n");
-    let mut groups = lost.chunk_by(|one, next| one.1 == next.1);
+    let mut groups = lost.chunk_by(|(_, place), (_, next_place)| place == next_place);
     for group in groups.by_ref().take(FAULTS_MAX) {
-        let [from, to] = [&group[0], &group[group.len() - 1]]
-            .map(|(us, _)| text::at(us.saturating_sub(results.begun_mono_us)));
+        let (first_us, group_place) = &group[0];
+        let (last_us, _) = &group[group.len() - 1];
+        let from = run_time(*first_us);
+        let to = run_time(*last_us);
         let time = if from == to { format!("at {from}") } else { format!("from {from} to {to}") };
         let least = if is_sample { "at least " } else { "" };
         let writes = text::counted(group.len() as u64, "write");
-        put!(out, "<li>{least}{writes} {time}, {}</li>\n", Escaped(&group[0].1));
+        put!(out, "<li>{least}{writes} {time}, {}</li>\n", Escaped(group_place));
     }
     if groups.next().is_some() {
         out.push_str("<li>and more, which the timeline shows</li>\n");

@@ -7,23 +7,30 @@ use chaos_files::results::Results;
 
 use crate::text;
 
+/// The clients of a run that send the same kind of load.
+pub(crate) struct ClientGroup<'a> {
+    pub(crate) name: &'static str,
+    pub(crate) report: Option<&'a LoadReport>,
+}
+
 fn only_appends(results: &Results) -> bool {
     results.is_foreign() && results.registers.is_none()
 }
 
-/// The name and the report of the clients whose operations are in `history.jsonl`.
-pub(crate) fn recorded(results: &Results) -> (&'static str, Option<&LoadReport>) {
+/// The clients whose operations are in `history.jsonl`.
+pub(crate) fn recorded(results: &Results) -> ClientGroup<'_> {
     if only_appends(results) {
         writers(results)
     } else {
-        ("read-write", results.registers.as_ref())
+        ClientGroup { name: "read-write", report: results.registers.as_ref() }
     }
 }
 
-/// The name and the report of the clients that measure the outages and the lost writes.
-pub(crate) fn writers(results: &Results) -> (&'static str, Option<&LoadReport>) {
+/// The clients that measure the outages and the lost writes.
+pub(crate) fn writers(results: &Results) -> ClientGroup<'_> {
     let writes_once = results.is_foreign() && !only_appends(results);
-    (if writes_once { "write-once" } else { "append" }, results.lists.as_ref())
+    let name = if writes_once { "write-once" } else { "append" };
+    ClientGroup { name, report: results.lists.as_ref() }
 }
 
 /// Internal: the name of each group of clients, with its report if there is one.
@@ -32,8 +39,12 @@ pub fn client_groups(results: &Results) -> Vec<(&'static str, Option<&LoadReport
         // Without any report, the groups are unknown.
         return Vec::new();
     }
-    let others = (!only_appends(results)).then(|| recorded(results));
-    others.into_iter().chain([writers(results)]).collect()
+    let groups = if only_appends(results) {
+        vec![writers(results)]
+    } else {
+        vec![recorded(results), writers(results)]
+    };
+    groups.into_iter().map(|group| (group.name, group.report)).collect()
 }
 
 /// Internal: the descriptions of the first errors that the clients found when they read back.
@@ -55,7 +66,7 @@ const LATE_US_MIN: u64 = 100_000;
 /// Relates the times in the clients' findings to the times of the faults, if they differ
 /// as in the runs of earlier versions.
 pub(crate) fn clock_note(results: &Results) -> Option<String> {
-    let late_us = recorded(results).1?.started_mono_us.saturating_sub(results.begun_mono_us);
+    let late_us = recorded(results).report?.started_mono_us.saturating_sub(results.begun_mono_us);
     let is_shifted = results.judgement.as_ref().is_some_and(|it| it.offset_us.is_some());
     (results.is_foreign() && !is_shifted && late_us >= LATE_US_MIN).then(|| {
         format!(

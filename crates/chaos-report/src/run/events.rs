@@ -60,10 +60,18 @@ pub(crate) fn read(path: &Path, span: Span) -> Part<Events> {
     let mut events = Events::default();
     events.line_counts = lines::each(path, |line: EventLine<AnyEvent>| {
         let step = line.event.more.get("step").and_then(|it| ElectionStep::deserialize(it).ok());
-        let change = step.map_or_else(|| line.event.signal(line.mono_ns / 1_000), role_after);
-        events.changes.extend(change.filter(|_| events.changes.len() < STEPS_MAX));
-        if step.is_some() {
-            return events.steps.extend(step.filter(|_| events.steps.len() < STEPS_MAX));
+        let change = match step {
+            Some(step) => role_after(step),
+            None => line.event.signal(line.mono_ns / 1_000),
+        };
+        if events.changes.len() < STEPS_MAX {
+            events.changes.extend(change);
+        }
+        if let Some(step) = step {
+            if events.steps.len() < STEPS_MAX {
+                events.steps.push(step);
+            }
+            return;
         }
         events.count += 1;
         if events.shown.len() < EVENTS_MAX {

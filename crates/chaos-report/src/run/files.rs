@@ -37,7 +37,7 @@ pub(crate) fn list(dir: &Path) -> Vec<RawFile> {
             let path = if folder.is_empty() { name } else { format!("{folder}/{name}") };
             let bytes = std::fs::metadata(dir.join(&path)).map_or(0, |it| it.len());
             let small = bytes <= EMBEDDED_BYTES_MAX;
-            let content = small.then(|| std::fs::read(dir.join(&path)).ok()).flatten();
+            let content = if small { std::fs::read(dir.join(&path)).ok() } else { None };
             files.push(RawFile { path, bytes, content });
         }
     }

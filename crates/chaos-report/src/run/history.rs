@@ -158,17 +158,19 @@ impl History {
     /// relative to the start of the run, and its length. Both are accurate to 10 ms.
     pub(crate) fn silence(&self) -> Option<(u64, u64)> {
         let answers = self.answered.iter().enumerate().filter(|(_, answered)| **answered);
-        let (mut longest, mut last): ((u64, u64), Option<u64>) = ((0, 0), None);
+        let mut start = 0;
+        let mut length = 0;
+        let mut last: Option<u64> = None;
         for (place, _) in answers {
             let place = place as u64;
             if let Some(last) = last
-                && longest.1 < place - last - 1
+                && length < place - last - 1
             {
-                longest = (last + 1, place - last - 1);
+                start = last + 1;
+                length = place - start;
             }
             last = Some(place);
         }
-        let (at, length) = longest;
-        (length > 0).then_some((at * FINE_US, length * FINE_US))
+        (length > 0).then_some((start * FINE_US, length * FINE_US))
     }
 }

@@ -47,15 +47,13 @@ pub(crate) fn read(dir: &Path) -> Part<Vec<Percentiles>> {
 /// Returns `None` if the text has no line of numbers. The last line has the percentile 1, for which
 /// the x value would be infinite. So the number of operations is its x value.
 fn parse(operation: String, text: &str) -> Option<Percentiles> {
-    let (mut points, mut count): (Vec<(f64, f64)>, u64) = (Vec::new(), 0);
+    let mut points: Vec<(f64, f64)> = Vec::new();
+    let mut count: u64 = 0;
     for line in text.lines() {
         let mut words = line.split_ascii_whitespace();
-        let value = words.next().and_then(|word| word.parse::<f64>().ok());
-        let percentile = words.next().and_then(|word| word.parse::<f64>().ok());
-        let seen = words.next().and_then(|word| word.parse::<u64>().ok());
-        let (Some(value), Some(percentile), Some(seen)) = (value, percentile, seen) else {
-            continue;
-        };
+        let Some(Ok(value)) = words.next().map(str::parse::<f64>) else { continue };
+        let Some(Ok(percentile)) = words.next().map(str::parse::<f64>) else { continue };
+        let Some(Ok(seen)) = words.next().map(str::parse::<u64>) else { continue };
         count = count.max(seen);
         let inverse =
             if percentile < 1.0 { 1.0 / (1.0 - percentile) } else { crate::text::real(seen) };

@@ -28,9 +28,11 @@ impl Span {
         let known: Vec<u64> = known.flatten().collect();
         let first = known.iter().min().copied().unwrap_or_default();
         let last = known.iter().max().copied().unwrap_or_default();
-        let (mut from_us, mut to_us) = (results.begun_mono_us, results.ended_mono_us);
+        let mut from_us = results.begun_mono_us;
+        let mut to_us = results.ended_mono_us;
         if to_us <= from_us {
-            (from_us, to_us) = (first.saturating_sub(1_000_000), last.saturating_add(5_000_000));
+            from_us = first.saturating_sub(1_000_000);
+            to_us = last.saturating_add(5_000_000);
         }
         Self::new(from_us, to_us - from_us)
     }

@@ -121,7 +121,8 @@ pub(crate) struct States {
 impl States {
     /// `changes` are the states whose true times are known. The file sees them only at the next poll.
     pub(crate) fn read(path: &Path, span: Span, changes: &[StateLine]) -> Result<Self, String> {
-        let (mut states, mut changes) = (Self::default(), changes.iter().peekable());
+        let mut states = Self::default();
+        let mut changes = changes.iter().peekable();
         let mut outdated = BTreeSet::new();
         states.line_counts = lines::each(path, |line: StateLine| {
             while let Some(change) = changes.next_if(|it| it.mono_us <= line.mono_us) {
@@ -165,12 +166,11 @@ impl States {
             let term = state.term;
             intervals.push(StateInterval { from_us: at_us, to_us: hold_us, mode, term });
         }
-        let newest =
-            self.leader_terms.last().map(|leader_term| (leader_term.term, leader_term.node));
+
         // Without terms, the node that claimed to lead last is the new leader.
-        let new = newest.is_none_or(|newest| match state.term {
-            0 => newest.1 != state.node,
-            term => newest < (term, state.node),
+        let new = self.leader_terms.last().is_none_or(|newest| match state.term {
+            0 => newest.node != state.node,
+            term => (newest.term, newest.node) < (term, state.node),
         });
         if mode == Mode::Leader && new && self.leader_terms.len() < LEADER_TERMS_MAX {
             self.leader_terms.push(LeaderTerm { at_us, node: state.node, term: state.term });

@@ -81,7 +81,8 @@ fn few_faults_and_operations_are_not_judged() {
 /// Versions before this command wrote fewer fields.
 #[test]
 fn a_run_with_only_a_verdict_can_be_compared() {
-    let (before, after) = (tempfile::tempdir().unwrap(), run(10, 13_000, |_| ()));
+    let before = tempfile::tempdir().unwrap();
+    let after = run(10, 13_000, |_| ());
     let least = json!({"schema": "raft-chaos/1", "scenario": "s", "verdict": "FAIL", "why": "w"});
     set_results(before.path(), &least);
     let comparison = compared(&before, &after);

@@ -105,7 +105,8 @@ fn request(stream: &TcpStream) -> Option<(String, String)> {
     let mut body = vec![0; length.map_or(0, |it| it.trim().parse().unwrap())];
     reader.read_exact(&mut body).ok()?;
     let mut words = lines.first()?.split(' ');
-    let (verb, path) = (words.next()?.to_ascii_uppercase(), words.next()?.to_owned());
+    let verb = words.next()?.to_ascii_uppercase();
+    let path = words.next()?.to_owned();
     Some((format!("{verb} {path}"), String::from_utf8(body).unwrap()))
 }
 
@@ -118,8 +119,7 @@ fn page_draws_its_feed_and_sends_commands() {
     let address = listener.local_addr().unwrap();
     let (pressed, heard) = sync_channel(16);
     let (release, late) = sync_channel(16);
-    let (late, is_over) = (Mutex::new(late), AtomicBool::new(false));
-    let server = Server { page, pressed, late, is_over };
+    let server = Server { page, pressed, late: Mutex::new(late), is_over: AtomicBool::new(false) };
     let dir = tempfile::tempdir().unwrap();
     let (seen, press) = std::thread::scope(|scope| {
         scope.spawn(|| server.run(&listener));

@@ -70,7 +70,8 @@ fn a_node_that_is_down_falls_behind_and_catches_up() {
         let dir = copy();
         let lines = (1..30).flat_map(|tenth: u64| {
             let line = |node| {
-                let (mono_us, index) = (KILL_US - 1_000_000 + tenth * 100_000, tenth * 100);
+                let mono_us = KILL_US - 1_000_000 + tenth * 100_000;
+                let index = tenth * 100;
                 json!({"mono_us": mono_us, "node": node, "state": "up", "last": index, "commit": index})
             };
             let mut first = line(1);

@@ -15,7 +15,8 @@ fn foreign(change: impl Fn(&mut Value)) -> TempDir {
     results["system"] = "redis".into();
     results["settings"] = json!({"APPENDFSYNC": "everysec", "FLAGS": ""});
     for fault in results["faults"].as_array_mut().unwrap() {
-        (fault["term_before"], fault["term_after"]) = (Value::Null, Value::Null);
+        fault["term_before"] = Value::Null;
+        fault["term_after"] = Value::Null;
         fault["election"] = "".into();
     }
     change(&mut results);

@@ -31,7 +31,8 @@ fn an_hour_is_not_longer_than_a_megabyte() {
     results["ended_mono_us"] = (begun_us + HOUR_US).into();
     results["faults"] = (0..1000).map(|number| fault(number, begun_us)).collect::<Vec<_>>().into();
     set_results(dir.path(), &results);
-    let (mut history, mut states) = (String::new(), String::new());
+    let mut history = String::new();
+    let mut states = String::new();
     for number in 0..60_000_u64 {
         let called_ns = number * 60_000_000;
         let took_ns = 900_000 + number * 7919 % 90_000_000;
