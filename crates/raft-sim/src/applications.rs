@@ -60,10 +60,10 @@ pub(crate) struct Applications {
     watchers: Vec<Watcher>,
     services: BTreeMap<NodeId, Services>,
     revisions: Revisions,
-    timers: BTreeMap<(u64, u64), Alarm>,
+    timers: BTreeMap<(u64, u64), Timer>,
     scheduled: u64,
     /// Decides how long requests travel.
-    road: Rng,
+    delay_rng: Rng,
     outbox: Vec<Dispatch>,
 }
 
@@ -90,7 +90,7 @@ struct Common {
 }
 
 /// A scheduled event.
-enum Alarm {
+enum Timer {
     /// A caller acts, unless it has left this step.
     Caller(usize, u64),
     /// A watcher reads its stream.
@@ -155,15 +155,15 @@ impl Applications {
             common: Common { prefix, is_open: true, lease: cluster << 20, ..Common::default() },
             timers: BTreeMap::new(),
             scheduled: 0,
-            road: rng(),
+            delay_rng: rng(),
             outbox: Vec::new(),
         };
 
-        let calls = (0..all.callers.len()).map(|position| Alarm::Caller(position, 0));
-        let reads = (0..all.watchers.len()).map(Alarm::Watcher);
-        let ticks = env.scenario.ids().into_iter().map(Alarm::Tick);
-        for alarm in calls.chain(reads).chain(ticks) {
-            all.after(env, seeds.between(0, 100_000), alarm);
+        let calls = (0..all.callers.len()).map(|position| Timer::Caller(position, 0));
+        let reads = (0..all.watchers.len()).map(Timer::Watcher);
+        let ticks = env.scenario.ids().into_iter().map(Timer::Tick);
+        for timer in calls.chain(reads).chain(ticks) {
+            all.after(env, seeds.between(0, 100_000), timer);
         }
         Some(all)
     }
@@ -186,26 +186,26 @@ impl Applications {
 
     /// Executes the next event, and returns the requests to send.
     pub(crate) fn happen(&mut self, env: &mut Env, hosts: &Hosts) -> Vec<Dispatch> {
-        match self.timers.pop_first().map(|(_, alarm)| alarm) {
-            Some(Alarm::Caller(position, step)) if self.callers[position].step() == step => {
+        match self.timers.pop_first().map(|(_, timer)| timer) {
+            Some(Timer::Caller(position, step)) if self.callers[position].step() == step => {
                 self.call(env, hosts, position);
             }
-            Some(Alarm::Watcher(position)) => {
+            Some(Timer::Watcher(position)) => {
                 let watcher = &mut self.watchers[position];
                 let pause_us = watcher.on_timer(env, &mut self.common, hosts, &mut self.services);
                 if let Some(host) = watcher.node().and_then(|id| hosts.get(&id)) {
                     self.serve(env, host);
                 }
-                self.after(env, pause_us, Alarm::Watcher(position));
+                self.after(env, pause_us, Timer::Watcher(position));
             }
-            Some(Alarm::Tick(id)) => self.tick(env, &hosts[&id]),
-            Some(Alarm::Resume(id)) => {
+            Some(Timer::Tick(id)) => self.tick(env, &hosts[&id]),
+            Some(Timer::Resume(id)) => {
                 if let Some(services) = self.services.get_mut(&id) {
                     services.will_resume = false;
                 }
                 self.serve(env, &hosts[&id]);
             }
-            Some(Alarm::Caller(..)) | None => (),
+            Some(Timer::Caller(..)) | None => (),
         }
         std::mem::take(&mut self.outbox)
     }
@@ -215,14 +215,14 @@ impl Applications {
         let next = caller.on_timer(env, &mut self.common, hosts);
         let step = caller.step();
         if let Some(timer_us) = next.timer_us {
-            self.after(env, timer_us, Alarm::Caller(position, step));
+            self.after(env, timer_us, Timer::Caller(position, step));
         }
         if let Some((to, ask)) = next.ask {
             self.outbox.push(Dispatch {
                 origin: Origin::Caller(position, step),
                 to,
                 ask,
-                delay_us: self.road.within(env.scenario.delay_us),
+                delay_us: self.delay_rng.within(env.scenario.delay_us),
             });
         }
     }
@@ -233,8 +233,8 @@ impl Applications {
             (Origin::Caller(position, step), outcome) if self.callers[position].step() == step => {
                 let caller = &mut self.callers[position];
                 let pause_us = caller.on_answer(env, &mut self.common, outcome);
-                let alarm = Alarm::Caller(position, caller.step());
-                self.after(env, pause_us, alarm);
+                let timer = Timer::Caller(position, caller.step());
+                self.after(env, pause_us, timer);
             }
             (Origin::Expiry, Outcome::Applied { result, .. }) => match Response::decode(&result) {
                 Some(Ok(_)) => env.note_store(StoreMark::LeaseExpired),
@@ -269,18 +269,18 @@ impl Applications {
         let Some(services) = Services::of(&mut self.services, env, host) else { return };
         if services.serve(host) && !services.will_resume {
             services.will_resume = true;
-            self.after(env, YIELD_US, Alarm::Resume(host.id));
+            self.after(env, YIELD_US, Timer::Resume(host.id));
         }
     }
 
     fn tick(&mut self, env: &mut Env, host: &Host) {
-        self.after(env, services::TICK_US, Alarm::Tick(host.id));
+        self.after(env, services::TICK_US, Timer::Tick(host.id));
         let Some(services) = Services::of(&mut self.services, env, host) else { return };
         for expiry in services.tick(env, host) {
             let line = format_args!("{} proposes to end lease {:x}", host.id, expiry.id);
             env.witness.trace.note(env.now_us, line);
             // A proposal may wait in a queue while the client renews its lease.
-            let delay_us = if env.faulty { self.road.pick(&[10, 5_000, 300_000]) } else { 10 };
+            let delay_us = if env.faulty { self.delay_rng.pick(&[10, 5_000, 300_000]) } else { 10 };
             let command = Request::Revoke(expiry).encode();
             let ask = Ask::Write(RequestKind::Command { session: None, command });
             self.outbox.push(Dispatch { origin: Origin::Expiry, to: host.id, ask, delay_us });
@@ -288,9 +288,9 @@ impl Applications {
         self.serve(env, host);
     }
 
-    fn after(&mut self, env: &Env, delay_us: u64, alarm: Alarm) {
+    fn after(&mut self, env: &Env, delay_us: u64, timer: Timer) {
         self.scheduled += 1;
-        self.timers.insert((env.now_us + delay_us, self.scheduled), alarm);
+        self.timers.insert((env.now_us + delay_us, self.scheduled), timer);
     }
 
     /// Lets the applications begin no further calls. So they abandon their leases.
@@ -337,7 +337,7 @@ impl Applications {
         }
         // With all changes, the checker can decide everything. In some runs it gets only what clients
         // saw, as in a test with real processes.
-        if self.road.chance(750) {
+        if self.delay_rng.chance(750) {
             self.common.records.extend(self.revisions.into_records(env.now_us));
         }
         let drift_percent = if env.scenario.has(Fault::Drift) { 20 } else { 0 };

@@ -16,9 +16,9 @@ use crate::scenario::{Fault, Scenario};
 use crate::sometimes::{Mark, Sometimes};
 
 /// The time that a client waits for an answer before it asks again.
-const ATTEMPT_US: u64 = 400_000;
+const ATTEMPT_TIMEOUT_US: u64 = 400_000;
 /// The time after which a client gives up an operation.
-const PATIENCE_US: u64 = 3_000_000;
+const CALL_TIMEOUT_US: u64 = 3_000_000;
 /// The maximum time between two restarts of a client. Each restart abandons a session.
 const RESTART_US: u64 = 2_000_000;
 /// The maximum time that a client waits after a refusal.
@@ -81,9 +81,9 @@ struct Operation {
     op: OpId,
     key: String,
     input: Input,
-    give_up_us: u64,
+    deadline_us: u64,
     /// Whether an attempt may have taken effect.
-    perhaps: bool,
+    may_have_effect: bool,
     attempts: u64,
 }
 
@@ -166,9 +166,11 @@ impl Client {
             }
             Task::Operation(operation) => {
                 // A node that has not answered may have executed the operation.
-                operation.perhaps |= operation.attempts > 0;
+                operation.may_have_effect |= operation.attempts > 0;
                 let repeatable = operation.input == Input::Get || self.session.is_some();
-                if operation.give_up_us <= around.now_us || (operation.perhaps && !repeatable) {
+                if operation.deadline_us <= around.now_us
+                    || (operation.may_have_effect && !repeatable)
+                {
                     let rest = self.give_up(around);
                     return if around.faulty { rest } else { self.wait(OVERLOAD_US) };
                 }
@@ -201,7 +203,7 @@ impl Client {
             }
             (Task::Operation(operation), Outcome::Refused(refused)) => {
                 match refused {
-                    Refused::OutcomeUnknown => operation.perhaps = true,
+                    Refused::OutcomeUnknown => operation.may_have_effect = true,
                     Refused::SessionUnknown | Refused::SessionStale => {
                         around.sometimes.hit(Mark::SessionExpired);
                         self.session = None;
@@ -214,9 +216,9 @@ impl Client {
                     }
                     Refused::Invalid(text) => panic!("a valid request was refused: {text}"),
                 }
-                // This attempt has an answer. If it could have taken effect, `perhaps` says so.
+                // This attempt has an answer, and `may_have_effect` already accounts for it.
                 if let Task::Operation(operation) = &mut self.task {
-                    operation.attempts = u64::from(operation.perhaps);
+                    operation.attempts = u64::from(operation.may_have_effect);
                 }
                 self.wait(BACKOFF_US)
             }
@@ -255,8 +257,9 @@ impl Client {
         if let Some(command) = command(&key, &input) {
             around.commands.insert(command.encode(), op);
         }
-        let give_up_us = around.now_us + PATIENCE_US;
-        let operation = Operation { op, key, input, give_up_us, perhaps: false, attempts: 0 };
+        let deadline_us = around.now_us + CALL_TIMEOUT_US;
+        let operation =
+            Operation { op, key, input, deadline_us, may_have_effect: false, attempts: 0 };
         self.task = Task::Operation(operation);
         self.ask()
     }
@@ -297,7 +300,7 @@ impl Client {
                 }
             }
         };
-        Move { ask: Some((self.target, ask)), timer_us: Some(ATTEMPT_US) }
+        Move { ask: Some((self.target, ask)), timer_us: Some(ATTEMPT_TIMEOUT_US) }
     }
 
     fn applied(&mut self, around: &mut Surroundings<'_>, index: u64, result: &Bytes) -> Move {
@@ -339,7 +342,7 @@ impl Client {
     /// Ends the operation without an answer.
     fn give_up(&mut self, around: &mut Surroundings<'_>) -> Move {
         if let Task::Operation(operation) = std::mem::replace(&mut self.task, Task::Nothing) {
-            if operation.perhaps {
+            if operation.may_have_effect {
                 around.history.unknown(operation.op);
                 if operation.input != Input::Get {
                     around.sometimes.hit(Mark::OutcomeUnknown);

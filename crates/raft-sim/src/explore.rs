@@ -255,7 +255,7 @@ pub fn way(bounds: Bounds, number: u32) -> Vec<String> {
 /// Explores everything within the bounds, or up to the first violation. It calls `progress` now and
 /// then.
 pub fn explore(bounds: Bounds, mut progress: impl FnMut(Progress)) -> Exploration {
-    const LOOK: usize = 10_000;
+    const STATES_PER_PROGRESS: usize = 10_000;
     assert!(bounds.nodes > 0 && bounds.nodes <= 5, "{} nodes", bounds.nodes);
     let started = Instant::now();
     let mut search = Search::new(bounds);
@@ -265,7 +265,7 @@ pub fn explore(bounds: Bounds, mut progress: impl FnMut(Progress)) -> Exploratio
         let level = mem::take(&mut search.frontier);
         let size = level.len();
         for (done, waiting) in level.into_iter().enumerate() {
-            if done % LOOK == 0 {
+            if done % STATES_PER_PROGRESS == 0 {
                 let waiting = size - done + search.frontier.len();
                 progress(Progress {
                     states: search.states(),

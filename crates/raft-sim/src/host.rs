@@ -67,15 +67,15 @@ pub struct Host {
     stalled_until: u64,
     following: Option<NodeId>,
     /// The end of the log before it was last truncated, until the log is longer again.
-    cut_from: Option<Index>,
+    end_before_truncation: Option<Index>,
     /// The term that the node led when it was paused for longer than an election takes.
-    dozes_in: Option<Term>,
+    paused_as_leader_in: Option<Term>,
     /// The members of the cluster, as the node assumes them while its disk is empty.
     bootstrap: Membership,
     /// Whether the disk was ever replaced.
-    renewed: bool,
+    was_disk_replaced: bool,
     /// Whether a bit of the disk has flipped since the last process ended.
-    rotten: bool,
+    has_flipped_bit: bool,
     /// Whether the machine is switched on.
     is_on: bool,
 }
@@ -126,11 +126,11 @@ impl Host {
             slowness_min: scenario.slowness_of(id),
             stalled_until: 0,
             following: None,
-            cut_from: None,
-            dozes_in: None,
+            end_before_truncation: None,
+            paused_as_leader_in: None,
             bootstrap: if begins { bootstrap.clone() } else { Membership::default() },
-            renewed: false,
-            rotten: false,
+            was_disk_replaced: false,
+            has_flipped_bit: false,
             is_on: begins,
         }
     }
@@ -161,7 +161,7 @@ impl Host {
         self.party = Party::Cluster;
         self.cluster = env.scenario.cluster();
         self.bootstrap = Membership::default();
-        self.renewed = true;
+        self.was_disk_replaced = true;
     }
 
     /// Replaces the disk by an empty disk. The node then begins as an initial member again.
@@ -203,7 +203,11 @@ impl Host {
             return Ok(());
         }
         self.life += 1;
-        if env.faulty && env.scenario.has(Fault::Fuse) && !self.rotten && self.rng.chance(250) {
+        if env.faulty
+            && env.scenario.has(Fault::Fuse)
+            && !self.has_flipped_bit
+            && self.rng.chance(250)
+        {
             self.disk.light_fuse(self.rng.between(0, 25));
         }
 
@@ -235,9 +239,9 @@ impl Host {
                 self.end_and_restart(env);
                 return Ok(());
             }
-            Err(error) if self.rotten => {
+            Err(error) if self.has_flipped_bit => {
                 env.witness.sometimes.hit(Mark::RotRefused);
-                self.rotten = false;
+                self.has_flipped_bit = false;
                 env.witness
                     .trace
                     .note(env.now_us, format_args!("{} cannot start: {error}", self.id));
@@ -280,7 +284,7 @@ impl Host {
         self.process = Some(Process::new(opened));
         self.wake_at = None;
         self.following = None;
-        self.cut_from = None;
+        self.end_before_truncation = None;
         self.plan_preparation(env);
         self.plan_wake(env, env.now_us);
         Ok(())
@@ -301,7 +305,7 @@ impl Host {
         self.disk.calm();
         self.paused_until = 0;
         self.stalled_until = 0;
-        self.dozes_in = None;
+        self.paused_as_leader_in = None;
         env.witness.pending.ended(self.id);
         env.witness.trace.note(env.now_us, format_args!("{} stops: {how:?}", self.id));
         match how {
@@ -365,10 +369,10 @@ impl Host {
             return Ok(false);
         };
         env.witness.sometimes.hit(Mark::Rotted);
-        self.rotten = true;
+        self.has_flipped_bit = true;
         self.start(env)?;
         self.disk.mend(&flip);
-        Ok(!std::mem::take(&mut self.rotten))
+        Ok(!std::mem::take(&mut self.has_flipped_bit))
     }
 
     /// Pauses the machine. Returns whether the node leads and the pause is long enough for an
@@ -377,8 +381,9 @@ impl Host {
         self.paused_until = env.now_us + lasts_us;
         let node = self.replica().map(Replica::node);
         let led_term = node.filter(|it| it.role() == RoleName::Leader).map(Node::term);
-        self.dozes_in = if env.scenario.election_us() < lasts_us { led_term } else { None };
-        self.dozes_in.is_some()
+        self.paused_as_leader_in =
+            if env.scenario.election_us() < lasts_us { led_term } else { None };
+        self.paused_as_leader_in.is_some()
     }
 
     /// Makes the disk slower than usual by this factor.
@@ -438,7 +443,7 @@ impl Host {
         let now = self.clock.local(env.now_us);
         let wall_ms = self.clock.wall_ms + env.now_us / 1_000;
         let Some(process) = &mut self.process else { return Ok(()) };
-        let late = self.dozes_in.take().is_some() && process.has_reads();
+        let late = self.paused_as_leader_in.take().is_some() && process.has_reads();
         env.witness.sometimes.add(Mark::ReadsAfterPause, u64::from(late));
         // After the faults, the clients must be able to write something of any size.
         let quota = if env.faulty { env.scenario.quota } else { u64::MAX };
@@ -468,8 +473,9 @@ impl Host {
         env.witness.sometimes.add(Mark::StatesCompared, u64::from(compared));
         let view = View { id: self.id, life: self.life, replica: &process.replica };
         env.witness.on_turn(&view)?;
-        let regroups = |event: &CoreEvent| matches!(event, CoreEvent::MembershipChanged { .. });
-        if events.iter().any(regroups) {
+        let changes_membership =
+            |event: &CoreEvent| matches!(event, CoreEvent::MembershipChanged { .. });
+        if events.iter().any(changes_membership) {
             env.witness.on_membership(&view)?;
         }
 

@@ -65,9 +65,9 @@ pub fn run(plan: Plan, out: Option<Box<dyn io::Write>>) -> Report {
 
 /// Checks that the history of the clients is linearizable.
 fn judge_history(world: &mut World) -> Result<(), Violation> {
-    world.history = world.without_the_doubted();
-    read_the_end(world);
-    place_the_unknown(world);
+    world.history = world.history_without_doubted();
+    add_final_reads(world);
+    place_unknown_writes(world);
     let Judgement { verdict, refusal, .. } = judge(&world.history, Budget::default());
     let now_us = world.env.now_us;
     let witness = &mut world.env.witness;
@@ -99,7 +99,7 @@ fn judge_history(world: &mut World) -> Result<(), Violation> {
 
 /// Adds a read of every key at every member to the history. All members have applied all entries by
 /// now, so their states are the answers that a reader would get.
-fn read_the_end(world: &mut World) {
+fn add_final_reads(world: &mut World) {
     for id in world.env.witness.ledger.membership().members() {
         let Some(replica) = world.hosts.get(&id).and_then(Host::replica) else { continue };
         let applied = replica.status(Instant(0)).applied;
@@ -123,15 +123,18 @@ fn read_the_end(world: &mut World) {
 /// because its session had expired. So this function places a write only if a client has seen its
 /// value. If this is wrong for a write, the certificate fails, and the checker searches for an
 /// order without it.
-fn place_the_unknown(world: &mut World) {
-    const HEADS: [usize; 2] = [9, 33];
+fn place_unknown_writes(world: &mut World) {
+    const HEADER_LENGTHS: [usize; 2] = [9, 33];
     let seen = seen_values(&world.history);
     let mut in_log = BTreeSet::new();
     let mut unseen = Vec::new();
     for committed in world.env.witness.ledger.all_committed() {
         let Payload::Data(data) = &committed.entry.payload else { continue };
         let command = |head: &usize| data.get(*head..).map(|_| data.slice(*head..));
-        let op = HEADS.iter().filter_map(command).find_map(|command| world.commands.get(&command));
+        let op = HEADER_LENGTHS
+            .iter()
+            .filter_map(command)
+            .find_map(|command| world.commands.get(&command));
         let Some(&op) = op else { continue };
         let operation = &world.history.operations()[op.0];
         if operation.outcome == Outcome::Unknown && in_log.insert(op) {
@@ -144,19 +147,19 @@ fn place_the_unknown(world: &mut World) {
             }
         }
     }
-    place_the_first(&mut world.history, &unseen);
+    place_unseen_creators(&mut world.history, &unseen);
 
     let is_unknown_write =
         |it: &&lin_check::Operation| it.outcome == Outcome::Unknown && it.input != Input::Get;
     let unknown = world.history.operations().iter().filter(is_unknown_write).count();
-    let vain = unknown.saturating_sub(in_log.len());
-    world.env.witness.sometimes.add(Mark::UnknownWithoutEffect, vain as u64);
+    let not_in_log = unknown.saturating_sub(in_log.len());
+    world.env.witness.sometimes.add(Mark::UnknownWithoutEffect, not_in_log as u64);
 }
 
 /// Places a write that no client has seen before an operation that found its key present. A client
 /// may have learned that a key exists without seeing its value, so one of the unseen writes must
 /// come before that operation. It does not matter which of them.
-fn place_the_first(history: &mut History, unseen: &[(u64, OpId)]) {
+fn place_unseen_creators(history: &mut History, unseen: &[(u64, OpId)]) {
     let mut first: BTreeMap<&str, (u64, bool)> = BTreeMap::new();
     for operation in history.operations() {
         let found = match &operation.outcome {

@@ -239,7 +239,7 @@ impl Scenario {
         scenario.draw_slow_machine();
         scenario.draw_level();
         scenario.draw_conditions();
-        if !scenario.is_fit_for_many() {
+        if !scenario.can_serve_many_clients() {
             scenario.clients.retain(|&number| number <= 4);
         }
         // If a snapshot hardly arrives in time, it cannot also contain a history.
@@ -343,7 +343,7 @@ impl Scenario {
 
     /// Whether a message can hold more than a few entries. If it cannot, many clients send more
     /// requests than the cluster can process before they time out, and this never ends.
-    fn is_fit_for_many(&self) -> bool {
+    fn can_serve_many_clients(&self) -> bool {
         let core = &self.template.core;
         core.append_entries_max >= 8 && (8 << 10) <= core.append_bytes_max
     }

@@ -11,7 +11,7 @@ use raft_sim::{Plan, Report, Sometimes, run};
 use crate::trial::{self, VIOLATED};
 
 /// This many seeds reach every mark of [`Sometimes`]. Fewer seeds need not reach all of them.
-const MEETS_ALL: u64 = 1_000;
+const SEEDS_FOR_ALL_MARKS: u64 = 1_000;
 
 /// The maximum number of characters in a line of an explanation. The replay shows complete lines.
 const WIDTH: usize = 180;
@@ -126,7 +126,7 @@ impl SeedSearch<'_> {
             return Ok(0);
         }
         writeln!(out, "not tested, because it never happened: {}", missing.join(", "))?;
-        Ok(u8::from(self.count >= MEETS_ALL))
+        Ok(u8::from(self.count >= SEEDS_FOR_ALL_MARKS))
     }
 }
 

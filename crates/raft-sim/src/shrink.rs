@@ -33,7 +33,7 @@ pub fn shrink(plan: Plan, trials: u64, fails: impl FnMut(&Plan) -> bool) -> Plan
         shrinker.end_earlier();
         shrinker.drop_members_of_sets();
         shrinker.use_fewer_machines();
-        shrinker.set_back();
+        shrinker.reset_settings();
         shrinker.shorten_spans();
         if shrinker.trials == 0 || shrinker.best.to_string() == before {
             return shrinker.best;
@@ -83,17 +83,17 @@ impl<F: FnMut(&Plan) -> bool> Shrinker<F> {
     /// Removes actions in smaller and smaller ranges (delta debugging), beginning with the last
     /// actions.
     fn drop_acts(&mut self) {
-        let mut stretch = self.best.acts.len();
-        while stretch > 0 {
+        let mut chunk_length = self.best.acts.len();
+        while chunk_length > 0 {
             let mut end = self.best.acts.len();
             while end > 0 {
-                let start = end.saturating_sub(stretch);
+                let start = end.saturating_sub(chunk_length);
                 let mut plan = self.best.clone();
                 drop(plan.acts.drain(start..end));
                 self.attempt(plan);
                 end = start;
             }
-            stretch /= 2;
+            chunk_length /= 2;
         }
     }
 
@@ -150,7 +150,7 @@ impl<F: FnMut(&Plan) -> bool> Shrinker<F> {
     }
 
     /// Resets all other settings to the values of a quiet world.
-    fn set_back(&mut self) {
+    fn reset_settings(&mut self) {
         let plain = Scenario::plain().settings();
         for ((name, value), (_, now)) in plain.iter().zip(self.best.scenario.settings()) {
             if !SIZES.contains(name) && *value != now {

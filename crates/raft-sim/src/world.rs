@@ -69,17 +69,17 @@ pub struct World {
     recovery: Recovery,
     /// For each client and for the operator (`None`), decides how long requests travel and which
     /// requests are lost.
-    roads: BTreeMap<Option<usize>, Rng>,
+    request_rngs: BTreeMap<Option<usize>, Rng>,
     /// How often the whole network was restored.
     healings: u64,
     /// The number of events so far.
-    happened: u64,
+    event_count: u64,
     /// Whether clients may begin new operations.
     open: bool,
 }
 
 /// The maximum number of events in a run. It is a hundred times the usual number.
-const HAPPENINGS_MAX: u64 = 3_000_000;
+const EVENTS_MAX: u64 = 3_000_000;
 
 impl World {
     /// The initial world. Every machine is switched on.
@@ -104,12 +104,12 @@ impl World {
         env.after(scenario.habits.gap_us, Event::Operator);
 
         let numbers = scenario.clients.iter().enumerate();
-        let mut roads: BTreeMap<_, _> = numbers
+        let mut request_rngs: BTreeMap<_, _> = numbers
             .map(|(client, number)| {
                 (Some(client), Rng::stream(scenario.seed, &format!("road {number}")))
             })
             .collect();
-        roads.insert(None, Rng::stream(scenario.seed, "road of the operator"));
+        request_rngs.insert(None, Rng::stream(scenario.seed, "road of the operator"));
         Self {
             applications: Applications::new(&env),
             env,
@@ -126,17 +126,17 @@ impl World {
             probed: BTreeMap::new(),
             acts,
             recovery,
-            roads,
+            request_rngs,
             healings: 0,
-            happened: 0,
+            event_count: 0,
             open: true,
         }
     }
 
     /// Runs the plan: first the faults, then the recovery.
     pub fn run(&mut self) -> Result<(), Violation> {
-        let until_us = self.env.scenario.faults_us;
-        self.run_until(until_us, |_| false)?;
+        let deadline_us = self.env.scenario.faults_us;
+        self.run_until(deadline_us, |_| false)?;
         self.recover()
     }
 
@@ -144,24 +144,24 @@ impl World {
     /// true.
     fn run_until(
         &mut self,
-        until_us: u64,
+        deadline_us: u64,
         wanted: impl Fn(&Self) -> bool,
     ) -> Result<bool, Violation> {
         while !wanted(self) {
             let due_us = self.applications.as_ref().and_then(Applications::due_us);
-            let due_us = due_us.filter(|&due_us| due_us <= until_us);
-            if let Some(event) = self.env.next(due_us.unwrap_or(until_us)) {
+            let due_us = due_us.filter(|&due_us| due_us <= deadline_us);
+            if let Some(event) = self.env.next(due_us.unwrap_or(deadline_us)) {
                 self.happen(event)?;
             } else {
-                self.env.now_us = self.env.now_us.max(due_us.unwrap_or(until_us));
+                self.env.now_us = self.env.now_us.max(due_us.unwrap_or(deadline_us));
                 if due_us.is_none() {
                     return Ok(false);
                 }
                 self.let_applications_act();
             }
-            self.happened += 1;
-            if self.happened > HAPPENINGS_MAX {
-                let what = format!("the run has not ended after {HAPPENINGS_MAX} events");
+            self.event_count += 1;
+            if self.event_count > EVENTS_MAX {
+                let what = format!("the run has not ended after {EVENTS_MAX} events");
                 return Err(Violation::named("every run ends")(what));
             }
         }
@@ -210,7 +210,7 @@ impl World {
                 Ok(())
             }
             Event::Operator => {
-                self.look_after_the_lost();
+                self.on_operator_timer();
                 Ok(())
             }
             Event::Act(position) => match self.acts.get(position) {
@@ -272,8 +272,8 @@ impl World {
         if let Arrival::Ask(token, ask) = &arrival {
             self.operator.arrived(*token);
             // A request that the operator sent to a former cluster no longer matters.
-            let is_wish = matches!(ask, Ask::Change(..) | Ask::Transfer(_) | Ask::Upgrade);
-            if is_wish && !self.tokens.contains_key(token) {
+            let is_from_operator = matches!(ask, Ask::Change(..) | Ask::Transfer(_) | Ask::Upgrade);
+            if is_from_operator && !self.tokens.contains_key(token) {
                 return;
             }
         }
@@ -376,13 +376,13 @@ impl World {
         let token = self.next_token();
         self.tokens.insert(token, asker);
         self.note_asked(token, &ask);
-        let road = match asker {
+        let client = match asker {
             Asker::Client(client, _) => Some(client),
             Asker::Operator | Asker::Upgrader | Asker::Application(_) | Asker::Probe => None,
         };
-        let road = self.roads.get_mut(&road).expect("everybody who asks has a road");
-        let delay = road.within(self.env.scenario.delay_us);
-        if road.chance(20) && self.env.faulty {
+        let rng = self.request_rngs.get_mut(&client).expect("everybody who asks has a road");
+        let delay = rng.within(self.env.scenario.delay_us);
+        if rng.chance(20) && self.env.faulty {
             return; // The request is lost on its way.
         }
         self.env.after(delay, Event::Arrive(to, Arrival::Ask(token, ask)));

@@ -15,9 +15,9 @@ use crate::client::{Ask, Move, OVERLOAD_US};
 use crate::rng::Rng;
 
 /// The time that a caller waits for an answer.
-const ATTEMPT_US: u64 = 400_000;
+const ATTEMPT_TIMEOUT_US: u64 = 400_000;
 /// The time after which a caller gives up a call that nodes refuse.
-const PATIENCE_US: u64 = 1_000_000;
+const CALL_TIMEOUT_US: u64 = 1_000_000;
 /// The maximum time that a caller waits after a refusal.
 const BACKOFF_US: u64 = 40_000;
 /// The minimum time that a caller waits after a call has failed.
@@ -105,16 +105,16 @@ impl Caller {
                     is_sent: false,
                 })
             }
-            Some(call) if call.is_sent || call.since_us + PATIENCE_US < env.now_us => {
+            Some(call) if call.is_sent || call.since_us + CALL_TIMEOUT_US < env.now_us => {
                 let ending = if call.is_sent { Reply::Unknown } else { Reply::Failed };
                 self.leader = None;
                 return Move { ask: None, timer_us: Some(self.end(env, common, &ending)) };
             }
             Some(call) => call,
         };
-        let is_anywhere = matches!(call.ask, Ask::Read(_)) && self.rng.chance(300);
+        let asks_any_node = matches!(call.ask, Ask::Read(_)) && self.rng.chance(300);
         call.node = match self.leader {
-            Some(leader) if !is_anywhere => leader,
+            Some(leader) if !asks_any_node => leader,
             _ => self.rng.pick(&env.scenario.ids()),
         };
         call.is_sent = hosts.get(&call.node).is_some_and(accepts);
@@ -122,7 +122,7 @@ impl Caller {
             self.leader = None;
             return Move { ask: None, timer_us: Some(self.rng.between(1, BACKOFF_US)) };
         }
-        Move { ask: Some((call.node, call.ask.clone())), timer_us: Some(ATTEMPT_US) }
+        Move { ask: Some((call.node, call.ask.clone())), timer_us: Some(ATTEMPT_TIMEOUT_US) }
     }
 
     /// Handles the answer to the last request, and returns the time until the caller acts again.

@@ -121,20 +121,20 @@ impl Holder {
         env: &mut Env,
         common: &mut Common,
         claim: Claim,
-        before: Option<Bytes>,
+        predecessor: Option<Bytes>,
         response: Option<&TxnResponse>,
     ) -> Phase {
-        let is_patient = self.contends_since_us.is_some_and(|it| env.now_us < it + WAIT_US);
+        let keeps_waiting = self.contends_since_us.is_some_and(|it| env.now_us < it + WAIT_US);
         match response.and_then(LockState::from_response) {
             Some(LockState::Holds) => {
                 env.note_store(StoreMark::LockPassed);
-                if before.is_some_and(|key| common.abandoned.contains(&key)) {
+                if predecessor.is_some_and(|key| common.abandoned.contains(&key)) {
                     env.note_store(StoreMark::LockPassedAfterExpiry);
                 }
                 self.acquire(env, common, &claim)
             }
-            Some(LockState::Behind { key, .. }) if is_patient => Phase::Wait(claim, Some(key)),
-            None if is_patient => Phase::Wait(claim, before),
+            Some(LockState::Behind { key, .. }) if keeps_waiting => Phase::Wait(claim, Some(key)),
+            None if keeps_waiting => Phase::Wait(claim, predecessor),
             _ => self.leave(env, common),
         }
     }
@@ -174,8 +174,8 @@ impl Holder {
                 }
                 self.leave(env, common)
             }
-            (Phase::Wait(claim, before), _) => {
-                self.on_checked(env, common, claim, before, response)
+            (Phase::Wait(claim, predecessor), _) => {
+                self.on_checked(env, common, claim, predecessor, response)
             }
             (Phase::Hold(until_us), _) if env.now_us < until_us => Phase::Hold(until_us),
             (Phase::Hold(_), _) => self.leave(env, common),

@@ -84,8 +84,8 @@ impl File {
     /// outside the last write: a flipped bit in the last write looks like a write that a crash cut
     /// short.
     pub(super) fn rots_at(&self, from: usize) -> Option<usize> {
-        let says = |&at: &usize| self.durable.get(at).is_some_and(|&byte| byte != 0);
-        (from..self.durable.len()).filter(|at| !self.last.contains(at)).find(says)
+        let is_nonzero = |&at: &usize| self.durable.get(at).is_some_and(|&byte| byte != 0);
+        (from..self.durable.len()).filter(|at| !self.last.contains(at)).find(is_nonzero)
     }
 
     /// Flips bits of one byte, and returns the byte's old value.

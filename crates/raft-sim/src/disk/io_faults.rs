@@ -20,7 +20,7 @@ pub(super) struct IoFaults {
     /// The number of bytes that still fit.
     room: Option<u64>,
     /// The operation that failed first, if any has failed for another reason than a full disk.
-    struck: Option<IoFault>,
+    first_failure: Option<IoFault>,
     /// Whether an operation has failed because the disk was full.
     ran_full: bool,
     /// Whether syncs report success and do nothing.
@@ -54,25 +54,25 @@ impl IoFaults {
     pub(super) fn change(&mut self) -> io::Result<()> {
         match &mut self.fuse {
             Some(0) => {
-                self.struck.get_or_insert(IoFault::Other);
+                self.first_failure.get_or_insert(IoFault::Other);
                 return Err(io::Error::other("the power is failing"));
             }
             Some(left) => *left -= 1,
             None => (),
         }
-        Self::count(&mut self.change, &mut self.struck)
+        Self::count(&mut self.change, &mut self.first_failure)
     }
 
     /// Counts a read, and fails it if it is due to fail.
     pub(super) fn read(&mut self) -> io::Result<()> {
-        Self::count(&mut self.read, &mut self.struck)
+        Self::count(&mut self.read, &mut self.first_failure)
     }
 
-    fn count(left: &mut Option<u64>, struck: &mut Option<IoFault>) -> io::Result<()> {
+    fn count(left: &mut Option<u64>, first_failure: &mut Option<IoFault>) -> io::Result<()> {
         match left {
             Some(0) => {
                 *left = None;
-                struck.get_or_insert(IoFault::Other);
+                first_failure.get_or_insert(IoFault::Other);
                 Err(input_output())
             }
             Some(left) => {
@@ -110,7 +110,7 @@ impl IoFaults {
     pub(super) fn sync(&mut self) -> Option<bool> {
         let fails = self.sync.take();
         if fails.is_some() {
-            self.struck.get_or_insert(IoFault::Sync);
+            self.first_failure.get_or_insert(IoFault::Sync);
         }
         fails
     }
@@ -161,13 +161,13 @@ impl SimDisk {
 
     /// Whether the first operation that failed since the last [`Self::calm`] was a sync of a file.
     pub fn sync_has_failed(&self) -> bool {
-        self.state().io_faults.struck == Some(IoFault::Sync)
+        self.state().io_faults.first_failure == Some(IoFault::Sync)
     }
 
     /// Whether an operation has failed since the last [`Self::calm`] for another reason than a full
     /// disk.
     pub fn has_failed(&self) -> bool {
-        self.state().io_faults.struck.is_some()
+        self.state().io_faults.first_failure.is_some()
     }
 
     /// Whether an operation has failed since the last [`Self::calm`] because the disk was full.

@@ -22,7 +22,7 @@ pub(super) fn audit(search: &mut Search) -> Result<u64, Violation> {
         tried += try_dead(tables, machine, &mut answers)?;
         tried += try_doomed(tables, machine)?;
     }
-    for (before, action, outcome) in tables.happenings() {
+    for (before, action, outcome) in tables.tested_events() {
         tried += try_step(tables, before, action, outcome)?;
     }
     Ok(tried)

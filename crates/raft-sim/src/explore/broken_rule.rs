@@ -48,10 +48,11 @@ impl BrokenRule {
 
     /// An additional input that the node processes just before `input`.
     pub(super) fn before(self, node: &Node, input: &Input) -> Option<Input> {
-        let is_plea = |message: &Message| matches!(message.body, Body::PreVote(_) | Body::Vote(_));
+        let is_vote_request =
+            |message: &Message| matches!(message.body, Body::PreVote(_) | Body::Vote(_));
         match (self, input, node.leader()) {
             (Self::LostLeaders, Input::Message(message), Some(peer))
-                if is_plea(message) && peer != node.id() =>
+                if is_vote_request(message) && peer != node.id() =>
             {
                 Some(Input::PeerDown { peer })
             }

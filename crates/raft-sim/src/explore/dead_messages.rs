@@ -36,12 +36,12 @@ pub(super) fn is_dead(
     campaigns: Campaigns,
     terms: u64,
 ) -> bool {
-    let is_question = matches!(
+    let is_request = matches!(
         message.body,
         Body::PreVote(_) | Body::Vote(_) | Body::Append(_) | Body::Heartbeat(_)
     );
     // If a doomed node has not answered a question yet, it can answer only after its crash.
-    !(is_question && view.is_doomed) && is_dead_once_answered(message, view, campaigns, terms)
+    !(is_request && view.is_doomed) && is_dead_once_answered(message, view, campaigns, terms)
 }
 
 /// Like [`is_dead`], but for a message that its recipient has answered, if it needs an answer.
@@ -53,7 +53,7 @@ pub(super) fn is_dead_once_answered(
 ) -> bool {
     let durable = view.durable_term;
     // In the last term, a refusal is final, and every repetition of it is the same message.
-    let no_later = durable.0 == terms;
+    let is_last_term = durable.0 == terms;
     let is_past = message.term <= durable;
     let is_of_own_term = message.term == view.term;
     match &message.body {
@@ -68,12 +68,12 @@ pub(super) fn is_dead_once_answered(
             let may_lead = matches!(view.role, RoleName::Candidate | RoleName::Leader);
             is_past && (!(is_of_own_term && may_lead) || is_settled(message, view))
         }
-        Body::PreVote(_) => no_later && is_past,
+        Body::PreVote(_) => is_last_term && is_past,
         Body::Vote(_) => {
-            let is_pledged = view.durable_vote.is_some_and(|vote| vote != message.from);
-            no_later && is_past && (message.term < durable || is_pledged)
+            let has_voted_for_another = view.durable_vote.is_some_and(|vote| vote != message.from);
+            is_last_term && is_past && (message.term < durable || has_voted_for_another)
         }
-        Body::Append(_) | Body::Heartbeat(_) => no_later && message.term < durable,
+        Body::Append(_) | Body::Heartbeat(_) => is_last_term && message.term < durable,
         Body::ReadIndex(_) | Body::ReadIndexReply { .. } | Body::TimeoutNow => {
             message.term < durable
         }

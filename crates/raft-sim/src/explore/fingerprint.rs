@@ -42,13 +42,13 @@ const SKIPPED: [&[u8]; 10] = [
 ];
 
 /// The meaning of numbers and lists in these fields.
-const SENSES: [(&[u8], Sense); 6] = [
-    (b"started", Sense::Start),
-    (b"seq", Sense::Sequence),
-    (b"next_seq", Sense::Sequence),
-    (b"durable_seq", Sense::Sequence),
-    (b"pending", Sense::Runs),
-    (b"then_send", Sense::Bag),
+const MEANINGS: [(&[u8], Meaning); 6] = [
+    (b"started", Meaning::Start),
+    (b"seq", Meaning::Sequence),
+    (b"next_seq", Meaning::Sequence),
+    (b"durable_seq", Meaning::Sequence),
+    (b"pending", Meaning::Runs),
+    (b"then_send", Meaning::Bag),
 ];
 
 /// The times of a node with which the fingerprint compares the points in time in a value.
@@ -97,7 +97,7 @@ impl Fingerprints {
         let text = self.text.as_bytes();
         let timeout_us = self.timeout_us;
         let lane = |names: &Vec<u64>| {
-            Reader { text, at: 0, names, times, timeout_us, durable, writes }.value(Sense::Plain)
+            Reader { text, at: 0, names, times, timeout_us, durable, writes }.value(Meaning::Plain)
         };
         self.renamings.iter().map(lane).collect()
     }
@@ -118,7 +118,7 @@ fn number_after(text: &str, label: &str) -> u64 {
 
 /// The meaning of a bare number or a list.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Sense {
+enum Meaning {
     Plain,
     Node,
     Time,
@@ -160,12 +160,12 @@ impl<'a> Reader<'a> {
         self.while_in(|byte| byte == b' ');
     }
 
-    fn value(&mut self, sense: Sense) -> u64 {
+    fn value(&mut self, meaning: Meaning) -> u64 {
         self.space();
         match self.peek() {
-            b'0'..=b'9' => self.number(sense),
+            b'0'..=b'9' => self.number(meaning),
             b'"' => self.string(),
-            b'{' | b'[' | b'(' => self.group(b"", sense),
+            b'{' | b'[' | b'(' => self.group(b"", meaning),
             _ => {
                 let name = self.while_in(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
                 assert!(!name.is_empty(), "no value at {}", self.rest());
@@ -174,32 +174,32 @@ impl<'a> Reader<'a> {
                 }
                 self.space();
                 match self.peek() {
-                    b'{' | b'(' => self.group(name, sense),
+                    b'{' | b'(' => self.group(name, meaning),
                     _ => word(name),
                 }
             }
         }
     }
 
-    fn number(&mut self, sense: Sense) -> u64 {
+    fn number(&mut self, meaning: Meaning) -> u64 {
         let digits = self.while_in(|byte| byte.is_ascii_alphanumeric() || byte == b'.');
         let text = std::str::from_utf8(digits).unwrap_or_default();
         let Ok(number) = text.parse::<u64>() else { return word(digits) };
-        let seen = match sense {
-            Sense::Plain | Sense::Runs | Sense::Bag => number,
-            Sense::Node => {
+        let seen = match meaning {
+            Meaning::Plain | Meaning::Runs | Meaning::Bag => number,
+            Meaning::Node => {
                 let position = number.checked_sub(1).and_then(|at| usize::try_from(at).ok());
                 *position.and_then(|at| self.names.get(at)).unwrap_or(&number)
             }
-            Sense::Time if self.times.now.0 < number => 0,
-            Sense::Time => {
+            Meaning::Time if self.times.now.0 < number => 0,
+            Meaning::Time => {
                 1 + u64::from(number.saturating_add(self.timeout_us) <= self.times.now.0)
             }
-            Sense::Start => {
+            Meaning::Start => {
                 u64::from(number.saturating_add(self.timeout_us) <= self.times.deadline.0)
             }
-            Sense::Sequence if number <= self.durable => 0,
-            Sense::Sequence => {
+            Meaning::Sequence if number <= self.durable => 0,
+            Meaning::Sequence => {
                 let before = self.writes.partition_point(|&write| write < number);
                 u64::try_from(before).unwrap_or(u64::MAX).saturating_add(1)
             }
@@ -219,8 +219,8 @@ impl<'a> Reader<'a> {
     }
 
     /// Hashes the contents of brackets; `name` stands before them.
-    fn group(&mut self, name: &[u8], outer: Sense) -> u64 {
-        let is_ordered = self.peek() != b'{' && outer != Sense::Bag;
+    fn group(&mut self, name: &[u8], outer: Meaning) -> u64 {
+        let is_ordered = self.peek() != b'{' && outer != Meaning::Bag;
         self.at += 1;
         let mut all = word(name);
         let mut last = None;
@@ -230,15 +230,15 @@ impl<'a> Reader<'a> {
                 self.at += 1;
                 break;
             }
-            let sense = match (name, position) {
-                (b"NodeId", _) => Sense::Node,
-                (b"Instant", _) if outer == Sense::Start => Sense::Start,
-                (b"Instant", _) => Sense::Time,
-                (b"Candidate", 1) => Sense::Sequence,
-                _ => Sense::Plain,
+            let meaning = match (name, position) {
+                (b"NodeId", _) => Meaning::Node,
+                (b"Instant", _) if outer == Meaning::Start => Meaning::Start,
+                (b"Instant", _) => Meaning::Time,
+                (b"Candidate", 1) => Meaning::Sequence,
+                _ => Meaning::Plain,
             };
-            let item = self.item(sense);
-            if last.replace(item) != Some(item) || outer != Sense::Runs {
+            let item = self.item(meaning);
+            if last.replace(item) != Some(item) || outer != Meaning::Runs {
                 all = if is_ordered { mix(all, item) } else { all.wrapping_add(item) };
             }
         }
@@ -246,9 +246,9 @@ impl<'a> Reader<'a> {
     }
 
     /// Hashes a value, or a field or key with its value.
-    fn item(&mut self, sense: Sense) -> u64 {
+    fn item(&mut self, meaning: Meaning) -> u64 {
         let from = self.at;
-        let first = self.value(sense);
+        let first = self.value(meaning);
         if self.peek() != b':' {
             return first;
         }
@@ -258,9 +258,9 @@ impl<'a> Reader<'a> {
             self.skip();
             return 0;
         }
-        let sense = SENSES.iter().find(|(name, _)| *name == field);
-        let sense = sense.map_or(Sense::Plain, |(_, sense)| *sense);
-        mix(first, self.value(sense))
+        let meaning = MEANINGS.iter().find(|(name, _)| *name == field);
+        let meaning = meaning.map_or(Meaning::Plain, |(_, meaning)| *meaning);
+        mix(first, self.value(meaning))
     }
 
     /// Skips a value that contains no strings.

@@ -79,7 +79,7 @@ pub(super) enum NodeEvent {
     /// The oldest write becomes durable, and the messages that waited for it leave.
     Sync,
     /// The node hears that its oldest durable write is durable.
-    Told,
+    Persisted,
     /// The process ends, loses its unfinished writes, and starts again.
     Crash,
     /// A client proposes a command.
@@ -175,7 +175,7 @@ impl Machine {
                 }
             }
             NodeEvent::Sync => self.sync(&mut done),
-            NodeEvent::Told => self.hear_of_write(bounds, &mut done),
+            NodeEvent::Persisted => self.hear_of_write(bounds, &mut done),
             NodeEvent::Crash => {
                 self.disk.writing.clear();
                 self.disk.synced.clear();
@@ -202,8 +202,8 @@ impl Machine {
         self.node.role() == RoleName::Leader
     }
 
-    fn wait(&mut self, until: Instant, bounds: &Bounds, done: &mut Consequences) {
-        self.now = self.now.max(until);
+    fn wait(&mut self, deadline: Instant, bounds: &Bounds, done: &mut Consequences) {
+        self.now = self.now.max(deadline);
         self.step(Input::Tick, bounds, done);
     }
 

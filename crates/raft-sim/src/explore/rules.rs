@@ -194,8 +194,8 @@ pub(super) fn check_failover(
                 Body::PreVoteReply(reply) | Body::VoteReply(reply) => reply.granted,
                 _ => false,
             };
-            let is_plea = matches!(message.body, Body::PreVote(_) | Body::Vote(_));
-            if !is_plea || new == old && !done.sent.iter().any(granted) {
+            let is_vote_request = matches!(message.body, Body::PreVote(_) | Body::Vote(_));
+            if !is_vote_request || new == old && !done.sent.iter().any(granted) {
                 return Ok(());
             }
             format!("{id} hears {leader} in term {old}, but helps {}", message.from)

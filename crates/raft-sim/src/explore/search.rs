@@ -96,7 +96,7 @@ pub(super) struct Search {
     /// The keys that [`VisitedStates`] would have without reductions.
     scenes: HashSet<u64, Hashed>,
     /// For each state, in the order of discovery: the step by which it was first reached.
-    ways: Vec<Edge>,
+    edges: Vec<Edge>,
     /// The states whose successors are not explored yet, in the order of their depth.
     pub(super) frontier: Vec<Waiting>,
     /// The number of steps from the first state to the states of the frontier.
@@ -118,7 +118,7 @@ impl Search {
             scratch: <(Bits, Bits)>::default(),
             views: HashSet::default(),
             scenes: HashSet::default(),
-            ways: Vec::new(),
+            edges: Vec::new(),
             frontier: Vec::new(),
             depth: 0,
             steps: 0,
@@ -147,7 +147,7 @@ impl Search {
 
     /// The number of states found.
     pub(super) fn states(&self) -> usize {
-        self.ways.len()
+        self.edges.len()
     }
 
     /// The number of combinations of node states and history.
@@ -248,8 +248,8 @@ impl Search {
             return Ok(());
         }
         self.check(&state)?;
-        let number = u32::try_from(self.ways.len()).expect("memory ends before numbers do");
-        self.ways.push(edge);
+        let number = u32::try_from(self.edges.len()).expect("memory ends before numbers do");
+        self.edges.push(edge);
         self.frontier.push(Waiting { number, state, last, identity });
         Ok(())
     }
@@ -258,7 +258,7 @@ impl Search {
     pub(super) fn way_to(&self, mut number: u32) -> Vec<Action> {
         let mut way = Vec::new();
         while number != 0 {
-            let edge = self.ways[usize::try_from(number).expect("it is a position")];
+            let edge = self.edges[usize::try_from(number).expect("it is a position")];
             way.push(Action::from_code(edge.action_code));
             number = edge.from;
         }
@@ -284,7 +284,7 @@ impl Search {
             may(state.left.hints > 0 && follows && campaigns, ActionKind::Hint, 0);
             may(leads && state.left.heartbeats > 0, ActionKind::Beat, 0);
             may(view.is_writing, ActionKind::Sync, 0);
-            may(view.is_synced, ActionKind::Told, 0);
+            may(view.is_synced, ActionKind::Persisted, 0);
             may(state.left.crashes > 0 || view.is_doomed, ActionKind::Crash, 0);
             let entries = u32::from(state.left.entries);
             let reads = u32::from(state.left.reads);
@@ -296,7 +296,7 @@ impl Search {
         network.become_set(self.sets.words(state.network));
         if self.is_reduced() {
             for &machine in &state.machines[..self.nodes()] {
-                network.remove_all(self.tables.still(machine));
+                network.remove_all(self.tables.without_change(machine));
             }
         }
         actions.extend(network.iter().map(|message| self.delivery(message)));
@@ -345,7 +345,7 @@ impl Search {
             fresh.become_set(&[]);
             self.act(&mut next, action, &mut network, &mut fresh).map_err(|it| (action, it))?;
             done.push(action);
-            following = self.pointless(&next);
+            following = self.immediate_crash(&next);
             // A node that is about to lose what it wrote still answers pre-votes before it crashes.
             if self.is_reduced() || following.is_some() {
                 touched |= self.let_answer(&next, &mut fresh, &mut network, done)?;
@@ -403,7 +403,7 @@ impl Search {
     /// timers expire send messages that need not be durable. All other work of a doomed node is
     /// lost without a trace. The node still answers pre-vote requests, but its answers are the same
     /// as those of the same node with an intact disk.
-    fn pointless(&self, state: &ClusterState) -> Option<Action> {
+    fn immediate_crash(&self, state: &ClusterState) -> Option<Action> {
         if state.left.timeouts > 0 || self.bounds.heartbeats > 0 || self.bounds.reads > 0 {
             return None;
         }
@@ -431,7 +431,7 @@ impl Search {
                 && view.role != RoleName::PreCandidate
                 && view.durable_term.0 == self.bounds.terms
             {
-                network.remove_all(self.tables.pleas(at));
+                network.remove_all(self.tables.pre_votes(at));
             }
         }
     }
@@ -470,7 +470,7 @@ impl Search {
             ActionKind::Crash => left.crashes -= 1,
             ActionKind::Propose => left.entries -= 1,
             ActionKind::Read => left.reads -= 1,
-            ActionKind::Deliver | ActionKind::Lapse | ActionKind::Sync | ActionKind::Told => (),
+            ActionKind::Deliver | ActionKind::Lapse | ActionKind::Sync | ActionKind::Persisted => {}
         }
         if action.loses {
             left.crashes -= 1;

@@ -31,7 +31,7 @@ pub(super) struct Seen {
     pub(super) machine: Machine,
     pub(super) view: NodeView,
     /// The tested messages that do not change the node.
-    still: Bits,
+    without_change: Bits,
     /// The tested messages that change the node, or that it does not answer.
     silent: Bits,
     /// The messages that can have no further effect, and the number of messages examined for that.
@@ -73,7 +73,7 @@ pub(super) struct Tables {
     /// The messages to each node, by the node's position.
     to: Vec<Bits>,
     /// The pre-vote requests of each node, by the node's position.
-    pleas: Vec<Bits>,
+    pre_votes: Vec<Bits>,
     /// The name of each message in each lane. Messages that differ only by the nodes' names share
     /// their names.
     names: Vec<Box<[Number]>>,
@@ -97,7 +97,7 @@ impl Tables {
             machines: Table::default(),
             messages: Table::default(),
             to: none.clone(),
-            pleas: none,
+            pre_votes: none,
             names: Vec::new(),
             names_by_print: HashMap::default(),
             histories: Table::default(),
@@ -148,8 +148,8 @@ impl Tables {
     }
 
     /// The pre-vote requests of the node at this position.
-    pub(super) fn pleas(&self, at: usize) -> &Bits {
-        &self.pleas[at]
+    pub(super) fn pre_votes(&self, at: usize) -> &Bits {
+        &self.pre_votes[at]
     }
 
     /// Stores a node's state, if it is new, and returns its number.
@@ -184,13 +184,13 @@ impl Tables {
         let names = lanes.iter().map(&mut name).collect();
         let from = dead_messages::place(message.from);
         let to = dead_messages::place(message.to);
-        let is_plea = matches!(message.body, Body::PreVote(_));
+        let is_pre_vote = matches!(message.body, Body::PreVote(_));
         let number = self.messages.add(message, lanes);
         if position(number) == self.names.len() {
             self.names.push(names);
             self.to[to].add(number);
-            if is_plea {
-                self.pleas[from].add(number);
+            if is_pre_vote {
+                self.pre_votes[from].add(number);
             }
         }
         number
@@ -221,8 +221,8 @@ impl Tables {
     }
 
     /// The tested messages that do not change a node in this state.
-    pub(super) fn still(&self, machine: Number) -> &Bits {
-        &self.machines.get(machine).it.still
+    pub(super) fn without_change(&self, machine: Number) -> &Bits {
+        &self.machines.get(machine).it.without_change
     }
 
     /// The tested messages that change a node in this state, or that it does not answer.
@@ -267,7 +267,7 @@ impl Tables {
         if outcome.machine != before {
             return;
         }
-        seen.still.add(about);
+        seen.without_change.add(about);
         let message = &self.messages.get(about).it;
         for &reply in &outcome.sent {
             let reply = &self.messages.get(reply).it;
@@ -356,7 +356,7 @@ impl Tables {
     }
 
     /// Every tested event: the state before it, the action, and the number of its outcome.
-    pub(super) fn happenings(&self) -> Vec<(Number, Action, Number)> {
+    pub(super) fn tested_events(&self) -> Vec<(Number, Action, Number)> {
         let deliveries = self.of_messages.iter().enumerate().flat_map(|(before, row)| {
             let before = Number::try_from(before).expect("numbers are positions");
             let outcomes = row.iter().enumerate().filter(|(_, outcome)| **outcome != 0);
@@ -394,7 +394,7 @@ impl Seen {
         Self {
             machine,
             view,
-            still: Bits::default(),
+            without_change: Bits::default(),
             silent: Bits::default(),
             dead: Default::default(),
             looked_at: Default::default(),

@@ -101,7 +101,7 @@ fn what(search: &Search, action: Action) -> String {
         ),
         ActionKind::Beat => format!("a heartbeat of n{id} is due"),
         ActionKind::Sync => format!("the oldest write of n{id} becomes durable"),
-        ActionKind::Told => format!("n{id} learns that its write is durable"),
+        ActionKind::Persisted => format!("n{id} learns that its write is durable"),
         ActionKind::Crash => format!("n{id} crashes and restarts"),
         ActionKind::Propose => format!("a client proposes {} at n{id}", action.about),
         ActionKind::Read => format!("a client begins read {} at n{id}", action.about),

@@ -36,12 +36,14 @@ impl Host {
                 _ => (),
             }
             if let Event::Truncated { .. } = event {
-                self.cut_from = self.cut_from.max(Some(before.last.index));
+                self.end_before_truncation =
+                    self.end_before_truncation.max(Some(before.last.index));
             }
             self.note(env, event)?;
         }
         let last = self.replica().map(|replica| replica.node().last().index);
-        if self.cut_from.take_if(|cut| last.is_some_and(|last| *cut < last)).is_some() {
+        if self.end_before_truncation.take_if(|cut| last.is_some_and(|last| *cut < last)).is_some()
+        {
             env.witness.sometimes.hit(Mark::Regrown);
         }
         Ok(())
@@ -62,8 +64,9 @@ impl Host {
                     marks.hit(Mark::LeaderChanged);
                 }
                 if let Some(process) = &mut self.process {
-                    let made_way = std::mem::take(&mut process.makes_way) && *leader != self.id;
-                    marks.add(Mark::FullHandedOver, u64::from(made_way));
+                    let has_transferred =
+                        std::mem::take(&mut process.transfers_for_space) && *leader != self.id;
+                    marks.add(Mark::FullHandedOver, u64::from(has_transferred));
                 }
             }
             Event::QuorumLost => marks.hit(Mark::QuorumLost),
@@ -80,18 +83,18 @@ impl Host {
             }),
             Event::Transferring { .. } => {
                 if let Some(process) = &mut self.process {
-                    process.makes_way = process.is_short_of_space();
+                    process.transfers_for_space = process.is_short_of_space();
                 }
             }
             Event::TransferFailed { reason, .. } => {
                 let timed_out = *reason == TransferRefusal::TimedOut;
                 marks.add(Mark::TransferTimedOut, u64::from(timed_out));
                 if let Some(process) = &mut self.process {
-                    process.makes_way = false;
+                    process.transfers_for_space = false;
                 }
             }
             Event::Removed { .. } => marks.hit(Mark::RemovedTold),
-            Event::Stranger { .. } if self.renewed => marks.hit(Mark::StrangerTold),
+            Event::Stranger { .. } if self.was_disk_replaced => marks.hit(Mark::StrangerTold),
             Event::Became { .. }
             | Event::LeaderChanged { leader: None, .. }
             | Event::MembershipChanged { .. }
@@ -102,10 +105,10 @@ impl Host {
             | Event::Dropped {
                 reason: DropReason::Contradiction | DropReason::NotAMember, ..
             } => (),
-            Event::Dropped { reason: DropReason::Forgotten, .. } if self.renewed => {}
+            Event::Dropped { reason: DropReason::Forgotten, .. } if self.was_disk_replaced => {}
             // Initial members with empty disks have recorded each other's new disks.
             Event::Dropped { reason: DropReason::OtherDisk { .. }, .. }
-                if self.renewed && !self.bootstrap.is_empty() => {}
+                if self.was_disk_replaced && !self.bootstrap.is_empty() => {}
             Event::Dropped { from, reason: DropReason::WrongIncarnation }
                 if env.witness.ledger.was_wiped(*from) => {}
             // The nodes of the former cluster continue to run.

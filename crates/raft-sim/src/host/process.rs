@@ -30,7 +30,7 @@ pub(super) struct Process {
     pub(super) writes: Vec<Persist>,
     pub(super) writing: bool,
     /// How often the writer has finished its work.
-    pub(super) rests: u64,
+    pub(super) idle_periods: u64,
     /// The amount of free space, and the amount that the replica's driver knows.
     pub(super) space: Space,
     known_space: Space,
@@ -42,7 +42,7 @@ pub(super) struct Process {
     /// The reads that arrived while this node was leader, and its term.
     pub(super) reads: BTreeMap<Token, Term>,
     /// Whether the node transfers its leadership because its disk is full.
-    pub(super) makes_way: bool,
+    pub(super) transfers_for_space: bool,
     pub(super) log_length: LogLength,
 }
 
@@ -68,14 +68,14 @@ impl Process {
             inbox: VecDeque::new(),
             writes: Vec::new(),
             writing: false,
-            rests: 0,
+            idle_periods: 0,
             space: Space::default(),
             known_space: Space::default(),
             snapshot_jobs: VecDeque::new(),
             snapshots_rest_until: 0,
             preparation: None,
             reads: BTreeMap::new(),
-            makes_way: false,
+            transfers_for_space: false,
             log_length: LogLength::default(),
         }
     }

@@ -90,7 +90,7 @@ impl Host {
             .note(env.now_us, format_args!("{} has synced its writes up to {seq}", self.id));
         let delay = self.timing.within(env.scenario.notice_us);
         env.after(delay, Event::Complete(self.at, self.life, Arrival::Persisted(seq)));
-        self.rest(env);
+        self.on_writer_idle(env);
         env.send(self.sender(), then_send)
     }
 
@@ -107,7 +107,7 @@ impl Host {
     }
 
     /// Handles the end of the writer's work.
-    fn rest(&mut self, env: &mut Env) {
+    fn on_writer_idle(&mut self, env: &mut Env) {
         self.plan_preparation(env);
         let Some(process) = &self.process else { return };
         let short = process.wal.is_short_of_space();
@@ -119,8 +119,8 @@ impl Host {
 
     fn look_again(&mut self, env: &mut Env) {
         let Some(process) = &mut self.process else { return };
-        process.rests += 1;
-        env.after(LOOK_AGAIN_US, Event::LookForSpace(self.at, self.life, process.rests));
+        process.idle_periods += 1;
+        env.after(LOOK_AGAIN_US, Event::LookForSpace(self.at, self.life, process.idle_periods));
     }
 
     /// Looks for space after the writer has been idle for a while and had no space. `since` is the
@@ -128,7 +128,7 @@ impl Host {
     pub fn look_for_space(&mut self, env: &mut Env, since: u64) -> Result<(), Violation> {
         let until_us = self.paused_until.max(self.stalled_until);
         let Some(process) = &mut self.process else { return Ok(()) };
-        if process.rests != since || process.writing {
+        if process.idle_periods != since || process.writing {
             return Ok(());
         }
         if env.now_us < until_us {
@@ -137,7 +137,7 @@ impl Host {
         }
         if process.writes.is_empty() {
             process.wal.try_again();
-            self.rest(env);
+            self.on_writer_idle(env);
             return Ok(());
         }
         process.writing = true;
@@ -219,7 +219,7 @@ impl Host {
             Err(error) => return self.failed(env, &error.into()),
         }
         if !process.writing && process.writes.is_empty() {
-            self.rest(env);
+            self.on_writer_idle(env);
         }
         Ok(())
     }

@@ -31,10 +31,11 @@ impl Invariant for CommitOnQuorum {
             let entry = committed.entry.id;
             // In the same turn, a leader may first count by its old membership and then append the
             // next membership. So either membership may justify the commit.
-            let counts = |membership: &Membership| {
+            let is_on_quorum = |membership: &Membership| {
                 has_quorum(membership, |id| ledger.attests(membership, id, entry))
             };
-            let is_durable = before.is_some_and(|(_, before)| counts(before)) || counts(active);
+            let is_durable =
+                before.is_some_and(|(_, before)| is_on_quorum(before)) || is_on_quorum(active);
             if !is_durable {
                 let disks = ledger.disks.iter();
                 let holders: Vec<_> =

@@ -11,11 +11,11 @@ use super::{Invariant, Ledger, Life, View};
 #[derive(Default)]
 pub(super) struct DurableMatch {
     /// For each leader, its process, its term and its match index for each peer.
-    led: BTreeMap<NodeId, Office>,
+    led: BTreeMap<NodeId, Leadership>,
 }
 
 #[derive(Default)]
-struct Office {
+struct Leadership {
     life: Life,
     term: Term,
     matched: BTreeMap<(NodeId, Option<MemberId>), Index>,
@@ -33,15 +33,16 @@ impl Invariant for DurableMatch {
             self.led.remove(&id);
             return Ok(());
         }
-        let office = self.led.entry(id).or_default();
-        if (office.life, office.term) != (view.life, node.term()) {
-            *office = Office { life: view.life, term: node.term(), matched: BTreeMap::new() };
+        let leadership = self.led.entry(id).or_default();
+        if (leadership.life, leadership.term) != (view.life, node.term()) {
+            *leadership =
+                Leadership { life: view.life, term: node.term(), matched: BTreeMap::new() };
         }
         let members = node.membership();
         let mut matched = BTreeMap::new();
         for peer in node.peers() {
             let place = (peer.id, members.member_id(peer.id));
-            let before = office.matched.get(&place).copied().unwrap_or_default();
+            let before = leadership.matched.get(&place).copied().unwrap_or_default();
             matched.insert(place, peer.matched);
             if peer.matched < before {
                 return Err(format!(
@@ -64,7 +65,7 @@ impl Invariant for DurableMatch {
                 ));
             }
         }
-        office.matched = matched;
+        leadership.matched = matched;
         Ok(())
     }
 }

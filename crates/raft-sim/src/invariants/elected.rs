@@ -23,8 +23,8 @@ impl Invariant for Elected {
 
     fn on_turn(&mut self, _: &Ledger, view: &View<'_>) -> Result<(), String> {
         let node = view.node();
-        let office = (node.term(), view.id);
-        if node.role() != RoleName::Leader || !self.examined.insert(office) {
+        let leadership = (node.term(), view.id);
+        if node.role() != RoleName::Leader || !self.examined.insert(leadership) {
             return Ok(());
         }
         let term = node.term();
@@ -32,7 +32,7 @@ impl Invariant for Elected {
         // A node that is not a voter may lead if the voters lack entries that it has. Its own vote
         // does not count then.
         let nobody = BTreeSet::new();
-        let votes = self.votes.get(&office).unwrap_or(&nobody);
+        let votes = self.votes.get(&leadership).unwrap_or(&nobody);
         if has_quorum(members, |id| id == view.id || votes.contains(&id)) {
             Ok(())
         } else {

@@ -230,8 +230,9 @@ impl Ledger {
 /// majority of each half.
 pub fn has_quorum(membership: &Membership, holds: impl Fn(NodeId) -> bool) -> bool {
     let count = |half: &BTreeSet<NodeId>| half.iter().filter(|&&id| holds(id)).count();
-    let most = |half: &BTreeSet<NodeId>| half.len() < 2 * count(half);
-    most(&membership.voters) && (membership.outgoing.is_empty() || most(&membership.outgoing))
+    let has_majority = |half: &BTreeSet<NodeId>| half.len() < 2 * count(half);
+    has_majority(&membership.voters)
+        && (membership.outgoing.is_empty() || has_majority(&membership.outgoing))
 }
 
 impl DiskModel {

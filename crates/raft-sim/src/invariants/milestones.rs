@@ -32,22 +32,26 @@ pub(super) fn count(ledger: &Ledger, known: usize, view: &View<'_>, marks: &mut 
         if after.is_joint() {
             continue;
         }
-        let first = if before.is_joint() { &before.outgoing } else { &before.voters };
+        let old_voters = if before.is_joint() { &before.outgoing } else { &before.voters };
         marks.hit(Mark::MembershipChanged);
         if before.is_joint() && before_id.term != id.term {
             marks.hit(Mark::JointInherited);
         }
-        if first.contains(&view.id) && !after.is_voter(view.id) && id.term == view.node().term() {
-            let listens = after.learners.contains(&view.id);
-            let mark = if listens { Mark::LeaderDemotedItself } else { Mark::LeaderRemovedItself };
+        if old_voters.contains(&view.id)
+            && !after.is_voter(view.id)
+            && id.term == view.node().term()
+        {
+            let is_learner = after.learners.contains(&view.id);
+            let mark =
+                if is_learner { Mark::LeaderDemotedItself } else { Mark::LeaderRemovedItself };
             marks.hit(mark);
         }
-        let promoted = |id: &&NodeId| !first.contains(id);
-        let demoted = first.intersection(&after.learners).count();
+        let promoted = |id: &&NodeId| !old_voters.contains(id);
+        let demoted = old_voters.intersection(&after.learners).count();
         // A new member is a learner first, unless the operator forces the change.
         marks.add(Mark::LearnerPromoted, after.voters.iter().filter(promoted).count() as u64);
         marks.add(Mark::VoterDemoted, demoted as u64);
-        if first.is_disjoint(&after.voters) {
+        if old_voters.is_disjoint(&after.voters) {
             marks.hit(Mark::AllReplaced);
         }
     }
@@ -75,11 +79,11 @@ impl Halves {
             && as_of.term == node.term()
             && ledger.commit() < as_of.index
         {
-            let most = |half: &BTreeSet<NodeId>| {
+            let has_majority = |half: &BTreeSet<NodeId>| {
                 let held = half.iter().filter(|&&id| ledger.attests(members, id, as_of)).count();
                 half.len() < 2 * held
             };
-            if most(&members.voters) != most(&members.outgoing) {
+            if has_majority(&members.voters) != has_majority(&members.outgoing) {
                 self.waiting = Some(as_of);
             }
         }

@@ -44,8 +44,13 @@ impl Invariant for OneStep {
         if earlier.is_some_and(|earlier| node.commit_index() < earlier) {
             return fault("the previous change is not committed");
         }
-        let opened = node.id_at(node.commit_index()).is_some_and(|commit| commit.term == id.term);
-        if opened { Ok(()) } else { fault("no entry of the leader's term is committed") }
+        let has_committed_in_term =
+            node.id_at(node.commit_index()).is_some_and(|commit| commit.term == id.term);
+        if has_committed_in_term {
+            Ok(())
+        } else {
+            fault("no entry of the leader's term is committed")
+        }
     }
 }
 

@@ -34,10 +34,10 @@ impl Invariant for OwnTerm {
             Some((life, led_term, known)) if life == view.life && led_term == term => known,
             _ => return Ok(()),
         };
-        let of = node.id_at(commit).map(|id| id.term);
-        if known < commit && of.is_some_and(|of| of != term) {
+        let entry_term = node.id_at(commit).map(|id| id.term);
+        if known < commit && entry_term.is_some_and(|entry_term| entry_term != term) {
             return Err(format!(
-                "{} leads term {term} and commits {commit}, an entry of term {of:?}",
+                "{} leads term {term} and commits {commit}, an entry of term {entry_term:?}",
                 view.id
             ));
         }

@@ -10,7 +10,7 @@ use crate::scenario::{Fault, Scenario};
 use crate::word::{Salt, Span};
 
 /// The operator's requests. Frequent requests are in the list several times.
-const WISHES: &[ChangeKind] = &[
+const CHANGE_KINDS: &[ChangeKind] = &[
     ChangeKind::AddLearner,
     ChangeKind::AddVoter,
     ChangeKind::AddVoter,
@@ -34,10 +34,10 @@ impl Plan {
     pub fn of(scenario: Scenario) -> Self {
         let mut nemesis = Rng::stream(scenario.seed, "nemesis");
         let mut acts = Vec::new();
-        mishaps(&scenario, &mut nemesis, &mut acts);
-        wishes(&scenario, &mut acts);
-        singular(&scenario, &mut acts);
-        upgrades(&scenario, &mut acts);
+        draw_faults(&scenario, &mut nemesis, &mut acts);
+        draw_operator_commands(&scenario, &mut acts);
+        draw_singular_faults(&scenario, &mut acts);
+        draw_upgrades(&scenario, &mut acts);
         acts.sort_by_key(|planned| planned.at);
         let recovery = if nemesis.chance(500) {
             Recovery::Majority { salt: Salt(nemesis.draw()), down: nemesis.chance(500) }
@@ -49,7 +49,12 @@ impl Plan {
 }
 
 /// Calls `draw` with times that are `gap_us` apart on average.
-fn each(rng: &mut Rng, scenario: &Scenario, gap_us: u64, mut draw: impl FnMut(&mut Rng, u64)) {
+fn at_random_times(
+    rng: &mut Rng,
+    scenario: &Scenario,
+    gap_us: u64,
+    mut draw: impl FnMut(&mut Rng, u64),
+) {
     let mut at_us = gap_us;
     while at_us < scenario.faults_us {
         draw(rng, at_us);
@@ -57,7 +62,7 @@ fn each(rng: &mut Rng, scenario: &Scenario, gap_us: u64, mut draw: impl FnMut(&m
     }
 }
 
-fn mishaps(scenario: &Scenario, rng: &mut Rng, acts: &mut Vec<Planned>) {
+fn draw_faults(scenario: &Scenario, rng: &mut Rng, acts: &mut Vec<Planned>) {
     let classes: Vec<Fault> = scenario
         .faults
         .iter()
@@ -68,13 +73,13 @@ fn mishaps(scenario: &Scenario, rng: &mut Rng, acts: &mut Vec<Planned>) {
         return;
     }
     let ids = scenario.ids();
-    each(rng, scenario, scenario.fault_gap_us, |rng, at_us| {
+    at_random_times(rng, scenario, scenario.fault_gap_us, |rng, at_us| {
         let fault = rng.pick(&classes);
         if fault == Fault::Swizzle {
             swizzle(rng, &ids, at_us, acts);
             return;
         }
-        let act = mishap(rng, scenario, &ids, fault);
+        let act = draw_fault(rng, scenario, &ids, fault);
         // A new disk may be too small for a while.
         let small = match act {
             Some(Act::DiskLost { who, .. }) if scenario.has(Fault::Full) && rng.chance(400) => {
@@ -86,7 +91,7 @@ fn mishaps(scenario: &Scenario, rng: &mut Rng, acts: &mut Vec<Planned>) {
     });
 }
 
-fn mishap(rng: &mut Rng, scenario: &Scenario, ids: &[NodeId], fault: Fault) -> Option<Act> {
+fn draw_fault(rng: &mut Rng, scenario: &Scenario, ids: &[NodeId], fault: Fault) -> Option<Act> {
     let someone = |rng: &mut Rng| Who::Node(rng.pick(ids));
     let who = if rng.chance(400) { Who::Leader } else { someone(rng) };
     let span = |rng: &mut Rng, low, high| Span(rng.between(low, high));
@@ -134,11 +139,11 @@ fn mishap(rng: &mut Rng, scenario: &Scenario, ids: &[NodeId], fault: Fault) -> O
 }
 
 /// Draws the faults that concern a disk or a cluster as a whole.
-fn singular(scenario: &Scenario, acts: &mut Vec<Planned>) {
+fn draw_singular_faults(scenario: &Scenario, acts: &mut Vec<Planned>) {
     let mut rng = Rng::stream(scenario.seed, "singular acts");
     let ids = scenario.ids();
     if scenario.has(Fault::Copy) {
-        each(&mut rng, scenario, 900_000, |rng, at_us| {
+        at_random_times(&mut rng, scenario, 900_000, |rng, at_us| {
             let who = if rng.chance(300) { Who::Leader } else { Who::Node(rng.pick(&ids)) };
             let down = Span(if rng.chance(400) { 0 } else { rng.between(1_000, 2_000_000) });
             let lasts = Span(rng.between(200_000, 2_500_000));
@@ -171,21 +176,21 @@ fn swizzle(rng: &mut Rng, ids: &[NodeId], at_us: u64, acts: &mut Vec<Planned>) {
 }
 
 /// Draws the upgrades of the level and of the state machine.
-fn upgrades(scenario: &Scenario, acts: &mut Vec<Planned>) {
+fn draw_upgrades(scenario: &Scenario, acts: &mut Vec<Planned>) {
     let mut rng = Rng::stream(scenario.seed, "upgrades");
     let is_needed = scenario.level < raft_replica::LEVEL_MAX || scenario.workload.has_revisions;
     if rng.chance(500) || is_needed {
-        each(&mut rng, scenario, 700_000, |rng, at_us| {
+        at_random_times(&mut rng, scenario, 700_000, |rng, at_us| {
             let act = Act::Upgrade { salt: Salt(rng.draw()) };
             acts.push(Planned { at: Span(at_us), act });
         });
     }
 }
 
-fn wishes(scenario: &Scenario, acts: &mut Vec<Planned>) {
+fn draw_operator_commands(scenario: &Scenario, acts: &mut Vec<Planned>) {
     let mut rng = Rng::stream(scenario.seed, "operator");
     let habits = scenario.habits;
-    each(&mut rng, scenario, habits.gap_us, |rng, at_us| {
+    at_random_times(&mut rng, scenario, habits.gap_us, |rng, at_us| {
         let salt = Salt(rng.draw());
         let act = if rng.chance(300) {
             habits.transfers.then_some(Act::Lead { salt })
@@ -194,7 +199,7 @@ fn wishes(scenario: &Scenario, acts: &mut Vec<Planned>) {
         } else if rng.chance(250) {
             Some(Act::PutAway { salt })
         } else {
-            Some(Act::Wish { kind: rng.pick(WISHES), salt })
+            Some(Act::Wish { kind: rng.pick(CHANGE_KINDS), salt })
         };
         acts.extend(act.map(|act| Planned { at: Span(at_us), act }));
     });

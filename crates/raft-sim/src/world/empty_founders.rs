@@ -34,7 +34,7 @@ impl World {
             return Ok(());
         }
         let mut rng = Rng::stream(self.env.scenario.seed, "empty founders");
-        let Some((survivor, lost)) = self.draw_the_lost(&mut rng) else { return Ok(()) };
+        let Some((survivor, lost)) = self.draw_lost_founders(&mut rng) else { return Ok(()) };
         self.env.witness.sometimes.add(Mark::DiskLost, lost.len() as u64);
         self.env.witness.trace.note(
             self.env.now_us,
@@ -50,7 +50,7 @@ impl World {
                 self.on_host(id, |host, env| host.end(env, End::Kill));
             }
         }
-        self.hinder(survivor, &lost, &mut rng)?;
+        self.delay_survivor(survivor, &lost, &mut rng)?;
 
         let leader = |world: &Self| {
             let leads = |id: &&NodeId| {
@@ -66,7 +66,7 @@ impl World {
     }
 
     /// Chooses a member that keeps its disk, and a majority of the initial members without it.
-    fn draw_the_lost(&self, rng: &mut Rng) -> Option<(NodeId, BTreeSet<NodeId>)> {
+    fn draw_lost_founders(&self, rng: &mut Rng) -> Option<(NodeId, BTreeSet<NodeId>)> {
         let founders = self.env.scenario.bootstrap();
         let members = self.env.witness.ledger.membership();
         let staying: Vec<NodeId> =
@@ -89,7 +89,7 @@ impl World {
     }
 
     /// Delays the answers of the survivor in one of several ways.
-    fn hinder(
+    fn delay_survivor(
         &mut self,
         survivor: NodeId,
         lost: &BTreeSet<NodeId>,

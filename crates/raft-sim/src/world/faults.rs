@@ -20,20 +20,20 @@ impl World {
         self.env.witness.trace.note(self.env.now_us, format_args!("act: {act}"));
         match act {
             Act::Wish { kind, salt } => {
-                self.sow(salt);
-                self.wish_for_members(kind);
+                self.reseed_operator(salt);
+                self.request_random_change(kind);
             }
             Act::Lead { salt } => {
-                self.sow(salt);
-                self.wish_for_a_leader();
+                self.reseed_operator(salt);
+                self.request_transfer();
             }
             Act::Upgrade { salt } => {
-                self.sow(salt);
-                self.wish_for_new_rules();
+                self.reseed_operator(salt);
+                self.request_upgrade();
             }
             Act::PutAway { salt } => {
-                self.sow(salt);
-                self.put_away();
+                self.reseed_operator(salt);
+                self.switch_off_non_member();
             }
             Act::AllDown { salt: Salt(salt) } => self.end_all(&mut Rng::stream(salt, "end")),
             Act::Partition { side, lasts } => self.cut_off(&side, lasts),
@@ -71,7 +71,7 @@ impl World {
             | Act::FoundAnew { who, .. }
             | Act::Stall { who, .. } => {
                 if let Some(id) = self.find(who) {
-                    return self.strike(id, &act);
+                    return self.act_on_node(id, &act);
                 }
             }
         }
@@ -79,7 +79,7 @@ impl World {
     }
 
     /// Executes an action that concerns a single node.
-    fn strike(&mut self, id: NodeId, act: &Act) -> Result<(), Violation> {
+    fn act_on_node(&mut self, id: NodeId, act: &Act) -> Result<(), Violation> {
         let now_us = self.env.now_us;
         let Some(host) = self.hosts.get_mut(&id) else { return Ok(()) };
         match *act {

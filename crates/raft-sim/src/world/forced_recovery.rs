@@ -68,7 +68,7 @@ impl World {
         }
 
         let mut rng = Rng::stream(salt, "found anew");
-        let left = self.draw_the_left(id, &mut rng);
+        let left = self.draw_survivors(id, &mut rng);
         let cluster = ClusterId(rng.draw());
         let incarnation = Incarnation(rng.draw());
         let founded = self.on_host(id, |host, env| host.found_anew(env, (cluster, incarnation)));
@@ -100,7 +100,7 @@ impl World {
         let survives = recovered_state.entries.iter().take_while(same).count() as u64;
         self.doubt_after(survives);
         self.env.succeed(Witness::heir(&self.env.scenario, recovered_state));
-        self.forget_wishes();
+        self.forget_changes();
         // Requests to the old cluster get no reply any more.
         self.tokens.clear();
         self.env.after(1_000, Event::Start(id));
@@ -109,13 +109,13 @@ impl World {
 
     /// Chooses the nodes of the old cluster that keep their disks. They have no majority, whatever
     /// the outcome of the changes under way.
-    fn draw_the_left(&mut self, founder: NodeId, rng: &mut Rng) -> BTreeSet<NodeId> {
+    fn draw_survivors(&mut self, founder: NodeId, rng: &mut Rng) -> BTreeSet<NodeId> {
         let mut left = BTreeSet::new();
         for id in self.env.scenario.ids() {
             let more: BTreeSet<NodeId> = left.iter().copied().chain([id]).collect();
             let ledger = &self.env.witness.ledger;
             let decides = |it: &Membership| has_quorum(it, |id| more.contains(&id));
-            let harmless = !ledger.possible().chain(self.wished()).any(decides);
+            let harmless = !ledger.possible().chain(self.requested_memberships()).any(decides);
             let is_on = self.hosts.get(&id).is_some_and(Host::is_on);
             if id != founder && is_on && harmless && rng.chance(700) {
                 left = more;
@@ -139,7 +139,7 @@ impl World {
 
     /// The history without the doubtful replies of the old cluster. Their operations count as
     /// operations with an unknown outcome.
-    pub(crate) fn without_the_doubted(&self) -> History {
+    pub(crate) fn history_without_doubted(&self) -> History {
         let mut history = History::new();
         for (position, operation) in self.history.operations().iter().enumerate() {
             let mut operation = operation.clone();

@@ -75,7 +75,7 @@ impl World {
         }
         // A late request of the operator would change the members during the checks.
         self.run_until(self.env.now_us + self.duration_us(ELECTION), |world| {
-            !world.has_open_wish()
+            !world.has_open_change()
         })?;
         let chunk_bytes = self.begin_conditions()?;
         let mut members = self.env.witness.ledger.membership().members();
@@ -147,10 +147,10 @@ impl World {
 
     /// Checks that a node answers a read in time. The client repeats a read that the node refuses.
     fn demand_read(&mut self, at: NodeId, since_us: u64, bound: Bound) -> Result<(), Violation> {
-        let until_us = since_us + self.duration_us(bound);
-        while self.env.now_us < until_us {
+        let deadline_us = since_us + self.duration_us(bound);
+        while self.env.now_us < deadline_us {
             let token = self.probe(at, read(), 0);
-            self.run_until(until_us, |world| world.probed.contains_key(&token))?;
+            self.run_until(deadline_us, |world| world.probed.contains_key(&token))?;
             if let Some((_, Outcome::Read { .. })) = self.probed.remove(&token) {
                 return Ok(());
             }
@@ -183,9 +183,9 @@ impl World {
         }
 
         for Probe { token, at, what, sent_us, bound } in probes {
-            let until_us = sent_us + self.duration_us(bound);
-            self.run_until(until_us, |world| world.probed.contains_key(&token))?;
-            match self.probed.remove(&token).filter(|(at_us, _)| *at_us <= until_us) {
+            let deadline_us = sent_us + self.duration_us(bound);
+            self.run_until(deadline_us, |world| world.probed.contains_key(&token))?;
+            match self.probed.remove(&token).filter(|(at_us, _)| *at_us <= deadline_us) {
                 Some((_, Outcome::Applied { .. } | Outcome::Read { .. })) => (),
                 Some((_, outcome)) => {
                     let what = format!("{at} has answered a {what} with {outcome:?}");

@@ -27,13 +27,13 @@ const SILENCE_US: (u64, u64) = (150_000, 300_000);
 pub(super) struct Operator {
     rng: Rng,
     /// The requests for membership changes without an outcome.
-    wishes: BTreeMap<Token, Wish>,
+    open_changes: BTreeMap<Token, ChangeRequest>,
 }
 
-struct Wish {
+struct ChangeRequest {
     target: Membership,
     /// Whether the request is still on its way to its node.
-    travels: bool,
+    is_in_flight: bool,
     /// The number of committed memberships at the time of the request.
     known: usize,
 }
@@ -41,65 +41,67 @@ struct Wish {
 impl Operator {
     /// The operator for this seed.
     pub(super) fn new(seed: u64) -> Self {
-        Self { rng: Rng::stream(seed, "operator"), wishes: BTreeMap::new() }
+        Self { rng: Rng::stream(seed, "operator"), open_changes: BTreeMap::new() }
     }
 
     /// Notes that a request has arrived.
     pub(super) fn arrived(&mut self, token: Token) {
-        if let Some(wish) = self.wishes.get_mut(&token) {
-            wish.travels = false;
+        if let Some(change) = self.open_changes.get_mut(&token) {
+            change.is_in_flight = false;
         }
     }
 }
 
 impl World {
     /// Restarts the random numbers of the operator with this salt.
-    pub(super) fn sow(&mut self, Salt(salt): Salt) {
+    pub(super) fn reseed_operator(&mut self, Salt(salt): Salt) {
         self.operator.rng = Rng::stream(salt, "operator");
     }
 
     /// Removes members whose disks are lost, if the operator makes no other changes at this time.
-    pub(super) fn look_after_the_lost(&mut self) {
+    pub(super) fn on_operator_timer(&mut self) {
         let habits = self.env.scenario.habits;
         self.env.after(habits.gap_us, Event::Operator);
         if !self.env.faulty || !habits.changes {
-            self.remove_the_lost();
+            self.remove_lost_members();
         }
     }
 
     /// Whether a majority remains without these nodes, whatever the outcome of the changes under
     /// way.
     pub(super) fn can_do_without(&mut self, these: &BTreeSet<NodeId>) -> bool {
-        self.forget_ended_wishes();
+        self.forget_ended_changes();
         let ledger = &self.env.witness.ledger;
-        let wished = self.operator.wishes.values().map(|wish| &wish.target);
-        ledger.possible().chain(wished).all(|membership| {
+        ledger.possible().chain(self.requested_memberships()).all(|membership| {
             has_quorum(membership, |id| !these.contains(&id) && !self.is_lost(id))
         })
     }
 
     /// Whether a request is on its way to its node, or waits for its outcome.
-    pub(super) fn has_open_wish(&self) -> bool {
+    pub(super) fn has_open_change(&self) -> bool {
         let pending = &self.env.witness.pending;
-        self.operator.wishes.iter().any(|(&token, wish)| wish.travels || pending.contains(token))
+        self.operator
+            .open_changes
+            .iter()
+            .any(|(&token, change)| change.is_in_flight || pending.contains(token))
     }
 
     /// The requested memberships that may still become active.
-    pub(super) fn wished(&self) -> impl Iterator<Item = &Membership> {
-        self.operator.wishes.values().map(|wish| &wish.target)
+    pub(super) fn requested_memberships(&self) -> impl Iterator<Item = &Membership> {
+        self.operator.open_changes.values().map(|change| &change.target)
     }
 
     /// Forgets all requests, because a new cluster does not know them.
-    pub(super) fn forget_wishes(&mut self) {
-        self.operator.wishes.clear();
+    pub(super) fn forget_changes(&mut self) {
+        self.operator.open_changes.clear();
     }
 
     /// Whether a node's disk can be wiped without harm: the node is not a member, and no request
     /// would make it a member.
     fn is_free(&mut self, id: NodeId) -> bool {
-        self.forget_ended_wishes();
-        let wished = self.operator.wishes.values().map(|wish| &wish.target);
-        !self.env.witness.ledger.possible().chain(wished).any(|membership| membership.contains(id))
+        self.forget_ended_changes();
+        let mut possible = self.env.witness.ledger.possible().chain(self.requested_memberships());
+        !possible.any(|membership| membership.contains(id))
     }
 
     fn is_lost(&self, id: NodeId) -> bool {
@@ -108,12 +110,14 @@ impl World {
     }
 
     /// Forgets requests that have an outcome or whose process has ended.
-    fn forget_ended_wishes(&mut self) {
+    fn forget_ended_changes(&mut self) {
         let pending = &self.env.witness.pending;
-        self.operator.wishes.retain(|&token, wish| wish.travels || pending.contains(token));
+        self.operator
+            .open_changes
+            .retain(|&token, change| change.is_in_flight || pending.contains(token));
     }
 
-    pub(super) fn wish_for_a_leader(&mut self) {
+    pub(super) fn request_transfer(&mut self) {
         let ids = self.env.scenario.ids();
         let rng = &mut self.operator.rng;
         let to = rng.chance(600).then(|| rng.pick(&ids));
@@ -123,7 +127,7 @@ impl World {
     }
 
     /// Asks the leader to use newer formats and rules. In this simulation, every program knows them.
-    pub(super) fn wish_for_new_rules(&mut self) {
+    pub(super) fn request_upgrade(&mut self) {
         let ids = self.env.scenario.ids();
         let leader = self.leader();
         let leader = leader.unwrap_or_else(|| self.operator.rng.pick(&ids));
@@ -136,10 +140,10 @@ impl World {
         self.env.witness.sometimes.add(Mark::Upgraded, u64::from(is_raised));
     }
 
-    pub(super) fn wish_for_members(&mut self, kind: ChangeKind) {
+    pub(super) fn request_random_change(&mut self, kind: ChangeKind) {
         let base = self.base();
         let Some(target) = self.draw_target(&base, kind) else { return };
-        self.wish(&base, target, 150);
+        self.request_change(&base, target, 150);
         // The other nodes may then never receive the entry that the leader appends now.
         if self.env.scenario.has(Fault::Cut) && self.operator.rng.chance(100) {
             let side = self.leader().into_iter().collect();
@@ -150,14 +154,14 @@ impl World {
 
     /// Asks for the removal of members whose disks are lost. They never return under their current
     /// membership entry.
-    fn remove_the_lost(&mut self) {
+    fn remove_lost_members(&mut self) {
         let base = self.base();
         let mut target = base.clone();
         target.outgoing.clear();
         target.voters.retain(|&id| !self.is_lost(id));
         target.learners.retain(|&id| !self.is_lost(id));
         if !target.has_roles_of(&base) && !target.voters.is_empty() {
-            self.wish(&base, target, 0);
+            self.request_change(&base, target, 0);
         }
     }
 
@@ -218,7 +222,7 @@ impl World {
 
     /// Prepares new members, and asks for a membership. The request is sent only if the membership
     /// has a majority without the lost disks.
-    fn wish(&mut self, base: &Membership, mut target: Membership, force_permille: u64) {
+    fn request_change(&mut self, base: &Membership, mut target: Membership, force_permille: u64) {
         let ledger = &self.env.witness.ledger;
         let lasts = |id| {
             let keeps_seat = base.contains(id) && self.is_lost(id);
@@ -249,7 +253,9 @@ impl World {
 
         let known = self.env.witness.ledger.memberships().len();
         let token = self.next_token();
-        self.operator.wishes.insert(token, Wish { target: target.clone(), travels: true, known });
+        self.operator
+            .open_changes
+            .insert(token, ChangeRequest { target: target.clone(), is_in_flight: true, known });
         self.tokens.insert(token, Asker::Operator);
         let ask = Ask::Change(target, from, force);
         self.env
@@ -279,7 +285,7 @@ impl World {
     }
 
     /// Switches off a machine that is not a member.
-    pub(super) fn put_away(&mut self) {
+    pub(super) fn switch_off_non_member(&mut self) {
         let ids = self.env.scenario.ids();
         let id = self.operator.rng.pick(&ids);
         if !self.is_free(id) {
@@ -303,11 +309,11 @@ impl World {
             .witness
             .trace
             .note(now_us, format_args!("the operator receives {token:?} {outcome:?}"));
-        let wish = self.operator.wishes.remove(&token);
+        let change = self.operator.open_changes.remove(&token);
         let ledger = &self.env.witness.ledger;
         let marks = &mut self.env.witness.sometimes;
-        match (outcome, wish) {
-            (Outcome::Done, Some(Wish { target, known, .. })) => {
+        match (outcome, change) {
+            (Outcome::Done, Some(ChangeRequest { target, known, .. })) => {
                 let since = ledger.memberships().iter().skip(known.saturating_sub(1));
                 if !since.map(|(_, it)| it).any(|it| it.has_roles_of(&target)) {
                     let what = format!(

@@ -94,16 +94,16 @@ impl World {
     fn demand_progress(&mut self) -> Result<(), Violation> {
         let done = |world: &Self| world.env.witness.sometimes.count(Mark::WriteDone);
         let before = done(self);
-        let until_us = self.env.now_us + RECOVERY_US;
+        let deadline_us = self.env.now_us + RECOVERY_US;
         // Each client may have begun a write before the recovery, so the first writes prove
         // nothing.
         let enough = before + self.clients.len() as u64 + 1;
-        if !self.run_until(until_us, |world| enough <= done(world))? {
+        if !self.run_until(deadline_us, |world| enough <= done(world))? {
             let seconds = RECOVERY_US / 1_000_000;
             let what = format!("no write succeeded within {seconds} s; {}", self.show());
             return Err(Violation::named("writes succeed after the faults")(what));
         }
-        if !self.run_until(until_us, Self::is_settled)? {
+        if !self.run_until(deadline_us, Self::is_settled)? {
             let seconds = RECOVERY_US / 1_000_000;
             let what =
                 format!("a membership change did not end within {seconds} s; {}", self.show());
@@ -119,12 +119,12 @@ impl World {
         if let Some(applications) = &mut self.applications {
             applications.close();
         }
-        let until_us = self.env.now_us + CONVERGENCE_US;
+        let deadline_us = self.env.now_us + CONVERGENCE_US;
         let at_rest = |world: &Self| world.clients_done() && world.agrees();
         // A membership change without an outcome may still change the set of members that must
         // agree.
         let asked = |world: &Self| world.env.witness.pending.waiting().next().is_some();
-        if self.run_until(until_us, |world| at_rest(world) && !asked(world))? {
+        if self.run_until(deadline_us, |world| at_rest(world) && !asked(world))? {
             return Ok(());
         }
         if at_rest(self) {
