@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::certificate::Certificate;
-use crate::conflict::{blocked_in_short, conflict};
+use crate::conflict::{blocked_with_vague_answers, conflict};
 use crate::history::{History, OpId, Operation, Outcome};
 use crate::model::{Input, Output};
 use crate::precondition::Precondition;
@@ -134,9 +134,9 @@ pub(crate) fn examine(history: &History, budget: Budget) -> (Verdict, Option<Cer
                 continue;
             }
         };
-        let held = conflict(&calls, blocked, budget);
-        let held = held.into_iter().map(|position| operations[position].0).collect();
-        return (Verdict::Violation(violation(key, &all, &held)), None);
+        let conflicting = conflict(&calls, blocked, budget);
+        let conflicting = conflicting.into_iter().map(|position| operations[position].0).collect();
+        return (Verdict::Violation(violation(key, &all, &conflicting)), None);
     }
 
     // Even if each key is linearizable, a range may have seen its keys at different instants.
@@ -160,7 +160,7 @@ const USUAL_STEPS: u64 = 64;
 fn decide(calls: &[KeyCall<'_>], mut budget: Budget) -> Found {
     let mut usual = budget.at_most(USUAL_STEPS * calls.len() as u64);
     match search_key(calls, &mut usual) {
-        Found::GaveUp => match blocked_in_short(calls, budget) {
+        Found::GaveUp => match blocked_with_vague_answers(calls, budget) {
             Some(blocked) => Found::Nothing { blocked },
             None => search_key(calls, &mut budget),
         },
@@ -208,12 +208,19 @@ fn call(operation: &Operation) -> KeyCall<'_> {
     Call { input: &operation.input, called_ns: operation.called_ns, answer }
 }
 
-/// Describes the violation: the operations that are `held`, and the possible origins of the values
+/// Describes the violation: the `conflicting` operations, and the possible origins of the values
 /// that they saw.
-fn violation(key: &str, operations: &[(OpId, &Operation)], held: &BTreeSet<OpId>) -> Violation {
-    let is_held = |op: &OpId| held.contains(op);
-    let readers: Vec<&Operation> =
-        operations.iter().filter(|(op, _)| is_held(op)).map(|(_, operation)| *operation).collect();
+fn violation(
+    key: &str,
+    operations: &[(OpId, &Operation)],
+    conflicting: &BTreeSet<OpId>,
+) -> Violation {
+    let is_conflicting = |op: &OpId| conflicting.contains(op);
+    let readers: Vec<&Operation> = operations
+        .iter()
+        .filter(|(op, _)| is_conflicting(op))
+        .map(|(_, operation)| *operation)
+        .collect();
     let is_source = |input: &Input| readers.iter().any(|reader| wrote(input, reader));
     let mut violation = Violation {
         key: String::from(key),
@@ -225,7 +232,7 @@ fn violation(key: &str, operations: &[(OpId, &Operation)], held: &BTreeSet<OpId>
     by_time.sort_by_key(|(op, operation)| (operation.called_ns, *op));
     for (op, operation) in by_time {
         let list = match operation.outcome {
-            _ if is_held(&op) => &mut violation.conflict,
+            _ if is_conflicting(&op) => &mut violation.conflict,
             _ if !is_source(&operation.input) => continue,
             Outcome::Fail => &mut violation.failed,
             Outcome::Ok(_) | Outcome::Unknown => &mut violation.sources,

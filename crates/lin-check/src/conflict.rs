@@ -22,41 +22,45 @@ const MANY: usize = 100;
 pub(crate) fn conflict(calls: &[KeyCall<'_>], blocked: usize, mut budget: Budget) -> Vec<usize> {
     // With many calls, less precise answers make the search fast, because only few of the
     // unanswered calls matter then.
-    let short = if calls.len() > MANY { blocked_in_short(calls, budget) } else { None };
-    let vague = if short.is_some() { vaguer(calls) } else { Vec::new() };
-    let (calls, blocked) = match short {
+    let vague_blocked =
+        if calls.len() > MANY { blocked_with_vague_answers(calls, budget) } else { None };
+    let vague = if vague_blocked.is_some() { vaguer(calls) } else { Vec::new() };
+    let (calls, blocked) = match vague_blocked {
         Some(blocked) => (&vague[..], blocked),
         None => (calls, blocked),
     };
     // Calls after the return that blocked the search could not stand before it, so they do not
     // belong to the explanation.
     let end_ns = calls[blocked].answer.as_ref().map(|answer| answer.returned_ns);
-    let mut held: Vec<usize> = (0..calls.len())
+    let mut kept: Vec<usize> = (0..calls.len())
         .filter(|position| calls[*position].answer.is_some())
         .filter(|position| Some(calls[*position].called_ns) <= end_ns)
         .collect();
 
     // If an answer is needed for the contradiction now, it is also needed later, when fewer answers
     // are left. So one pass with shrinking chunks, down to single calls, is enough.
-    let mut chunk = held.len().div_ceil(2);
+    let mut chunk = kept.len().div_ceil(2);
     while chunk > 0 {
         let mut start = 0;
-        while start < held.len() && !budget.is_spent() {
-            let mut fewer = held.clone();
-            fewer.drain(start..held.len().min(start + chunk));
+        while start < kept.len() && !budget.is_spent() {
+            let mut fewer = kept.clone();
+            fewer.drain(start..kept.len().min(start + chunk));
             match search_key(&weaken(calls, &fewer), &mut budget) {
-                Found::Nothing { .. } => held = fewer,
+                Found::Nothing { .. } => kept = fewer,
                 Found::Linearization(_) | Found::GaveUp => start += chunk,
             }
         }
         chunk = if chunk == 1 { 0 } else { chunk.div_ceil(2) };
     }
-    held
+    kept
 }
 
 /// Searches a weaker problem, with less precise answers. Returns the call that blocked this search,
 /// or `None` if an order exists or if the search takes too long.
-pub(crate) fn blocked_in_short(calls: &[KeyCall<'_>], mut budget: Budget) -> Option<usize> {
+pub(crate) fn blocked_with_vague_answers(
+    calls: &[KeyCall<'_>],
+    mut budget: Budget,
+) -> Option<usize> {
     match search_key(&vaguer(calls), &mut budget) {
         Found::Nothing { blocked } => Some(blocked),
         Found::Linearization(_) | Found::GaveUp => None,
@@ -75,10 +79,10 @@ fn vaguer<'h>(calls: &[KeyCall<'h>]) -> Vec<KeyCall<'h>> {
     vague
 }
 
-/// Keeps the answers of the `held` calls only.
-fn weaken<'h>(calls: &[KeyCall<'h>], held: &[usize]) -> Vec<KeyCall<'h>> {
+/// Keeps the answers of the `kept` calls only.
+fn weaken<'h>(calls: &[KeyCall<'h>], kept: &[usize]) -> Vec<KeyCall<'h>> {
     let mut weakened: Vec<_> = calls.iter().map(|call| Call { answer: None, ..*call }).collect();
-    for &position in held {
+    for &position in kept {
         weakened[position] = calls[position].clone();
     }
     weakened

@@ -214,9 +214,9 @@ impl Clock {
         let called = self.at(operation.called_ns);
         let returned = self.at(operation.returned_ns.unwrap_or(operation.called_ns));
         let mut by = String::new();
-        let whence =
+        let details =
             [("node", operation.node), ("term", operation.term), ("index", operation.index)];
-        for (name, number) in whence {
+        for (name, number) in details {
             if let Some(number) = number {
                 write!(by, ", {name} {number}").expect("a string takes all");
             }

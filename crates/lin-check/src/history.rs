@@ -226,7 +226,7 @@ impl History {
     /// Panics if the operation is not in flight, or if `output` is no answer to its type of
     /// operation.
     pub fn ok(&mut self, op: OpId, output: Output, now_ns: u64) {
-        self.land(op);
+        self.end_flight(op);
         let returned_ns = self.stamp(now_ns);
         let operation = &mut self.operations[op.0];
         operation.returned_ns = Some(returned_ns);
@@ -238,14 +238,14 @@ impl History {
 
     /// Records that the operation never takes effect. Panics if the operation is not in flight.
     pub fn fail(&mut self, op: OpId) {
-        self.land(op);
+        self.end_flight(op);
         self.operations[op.0].outcome = Outcome::Fail;
     }
 
     /// Records that the client gave up on the operation, which may still take effect. The process
     /// may then call another operation. Panics if the operation is not in flight.
     pub fn unknown(&mut self, op: OpId) {
-        self.land(op);
+        self.end_flight(op);
     }
 
     /// Records the log index at which the operation took effect according to the servers. For a
@@ -297,10 +297,10 @@ impl History {
     }
 
     /// Marks `op` as no longer in flight.
-    fn land(&mut self, op: OpId) {
+    fn end_flight(&mut self, op: OpId) {
         let process = self.operations[op.0].process;
-        let landed = self.in_flight.remove(&process);
-        assert_eq!(landed, Some(op), "process {} has another operation in flight", process.0);
+        let ended = self.in_flight.remove(&process);
+        assert_eq!(ended, Some(op), "process {} has another operation in flight", process.0);
     }
 
     /// Returns an instant later than all previous instants, so that the times have the same order

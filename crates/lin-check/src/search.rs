@@ -194,7 +194,7 @@ impl<'c, M: Model> Search<'c, M> {
                 }
                 Kind::Call { .. } | Kind::End => {
                     self.furthest_return = self.furthest_return.max(self.first_return);
-                    match self.take_back() {
+                    match self.backtrack() {
                         Some(entry) => cursor = self.lists.candidate_after(entry),
                         None => {
                             let blocked = self.lists.entries[self.furthest_return].call;
@@ -253,7 +253,7 @@ impl<'c, M: Model> Search<'c, M> {
     }
 
     /// Undoes the last choice, and returns its entry.
-    fn take_back(&mut self) -> Option<usize> {
+    fn backtrack(&mut self) -> Option<usize> {
         let Placed { entry, state_before } = self.placed.pop()?;
         let Entry { call, kind, .. } = self.lists.entries[entry];
         self.lists.unlift(entry);

@@ -332,19 +332,19 @@ impl<'a> Ledger<'a> {
 
     /// Whether a revision above `after`, up to `last`, has no known writer and no watch of `key`.
     pub(super) fn has_unwatched(&self, key: &str, mut after: i64, last: i64) -> bool {
-        let has_free = |after: i64, last: i64| {
+        let lacks_author = |after: i64, last: i64| {
             after < last
                 && (self.authors.range(after + 1..=last).count() as u64) < last.abs_diff(after)
         };
         for watch in &self.covered {
             if watch.last > after && after < last && watch.keys.contains(key) {
-                if has_free(after, last.min(watch.first - 1)) {
+                if lacks_author(after, last.min(watch.first - 1)) {
                     return true;
                 }
                 after = watch.last;
             }
         }
-        has_free(after, last)
+        lacks_author(after, last)
     }
 
     /// Whether a call that began by `by_ns` may have changed `key` unnoticed, at a revision above

@@ -37,12 +37,12 @@ fn histories_get_the_verdict_they_are_named_for() {
             }
             "bad" => {
                 let Verdict::Violation(violation) = verdict else { panic!("{name}: {verdict}") };
-                let said = format!("{}\n\n{violation}\n", violation.in_words());
+                let description = format!("{}\n\n{violation}\n", violation.in_words());
                 let expected = path.with_extension("verdict");
                 if std::env::var_os("UPDATE_GOLDEN").is_some() {
-                    fs::write(&expected, &said).unwrap();
+                    fs::write(&expected, &description).unwrap();
                 }
-                assert_eq!(said, fs::read_to_string(expected).unwrap(), "{name}");
+                assert_eq!(description, fs::read_to_string(expected).unwrap(), "{name}");
                 bad += 1;
             }
             other => panic!("{name}: neither good nor bad but {other}"),

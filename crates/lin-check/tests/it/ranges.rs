@@ -61,13 +61,13 @@ fn range_must_match_the_store_at_its_index() {
     ];
     for (asked, output, right) in table {
         let mut history = two_keys();
-        let told = format!("{asked:?} {output:?}");
+        let case = format!("{asked:?} {output:?}");
         let (start, end, limit) = asked;
         range(&mut history, start, end, limit, output, 2);
-        assert_eq!(certify(&history).is_ok(), right, "{told}");
+        assert_eq!(certify(&history).is_ok(), right, "{case}");
         let judgement = judge(&history, Budget::default());
-        assert_eq!(judgement.verdict.is_pass(), right, "{told}");
-        assert_eq!(judgement.method == Method::Certificate, right, "{told}");
+        assert_eq!(judgement.verdict.is_pass(), right, "{case}");
+        assert_eq!(judgement.method == Method::Certificate, right, "{case}");
     }
 }
 

@@ -81,8 +81,8 @@ fn run_script(dir: &Path, certificate: &Certificate, history: &History) -> (Opti
     std::fs::write(dir.join("certificate.json"), serde_json::to_vec(certificate).unwrap()).unwrap();
     history.save(dir.join("history.jsonl")).unwrap();
     let output = run_files(dir, &["certificate.json", "history.jsonl"]);
-    let said = [output.stdout, output.stderr].concat();
-    (output.status.code(), String::from_utf8(said).unwrap())
+    let printed = [output.stdout, output.stderr].concat();
+    (output.status.code(), String::from_utf8(printed).unwrap())
 }
 
 fn run_files(dir: &Path, files: &[&str]) -> Output {
@@ -122,8 +122,8 @@ fn the_script_agrees_with_the_judge() {
         let certificate = Certificate { order };
         let history = history(&operations);
         let judged = certificate.verify(&history);
-        let (code, said) = run_script(dir.path(), &certificate, &history);
-        prop_assert_eq!(code, Some(expected(&judged, &history)), "{:?}: {}", judged, said);
+        let (code, printed) = run_script(dir.path(), &certificate, &history);
+        prop_assert_eq!(code, Some(expected(&judged, &history)), "{:?}: {}", judged, printed);
         let seen = if judged.is_ok() { &proofs } else { &refused };
         seen.set(seen.get() + 1);
     });
@@ -146,8 +146,8 @@ fn the_script_believes_no_order_of_a_history_that_has_none() {
         let certificate = Certificate { order };
         let history = history(&operations);
         let judged = certificate.verify(&history);
-        let (code, said) = run_script(dir.path(), &certificate, &history);
-        prop_assert_eq!(code, Some(expected(&judged, &history)), "{:?}: {}", judged, said);
+        let (code, printed) = run_script(dir.path(), &certificate, &history);
+        prop_assert_eq!(code, Some(expected(&judged, &history)), "{:?}: {}", judged, printed);
     });
 }
 
@@ -206,9 +206,9 @@ fn lines_that_are_no_operations_are_refused() {
         let judged = History::read(text.as_bytes());
         assert!(judged.is_err() || judged.unwrap().operations().is_empty(), "{text}");
         let output = run_text(dir.path(), &text);
-        let said = String::from_utf8_lossy(&output.stderr);
-        assert_eq!(output.status.code(), Some(2), "{from} -> {to}: {said}");
-        assert!(said.starts_with("error: ") && said.lines().count() == 1, "{said}");
+        let printed = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(2), "{from} -> {to}: {printed}");
+        assert!(printed.starts_with("error: ") && printed.lines().count() == 1, "{printed}");
     }
 }
 
