@@ -53,7 +53,7 @@ pub(crate) fn render(run: &Run, calm: Option<&Part<Run>>) -> String {
     verdict::strip(&mut out, run);
     out.push_str("<main>\n");
     violations::section(&mut out, results);
-    near(&mut out, run);
+    close_up_section(&mut out, run);
     if let Some(calm) = calm {
         compare::calm_and_chaos(&mut out, calm, run);
     }
@@ -61,7 +61,7 @@ pub(crate) fn render(run: &Run, calm: Option<&Part<Run>>) -> String {
     verdict::tiles(&mut out, run);
     verdict::claims(&mut out, results);
     faults::table(&mut out, results);
-    spreads(&mut out, run);
+    distribution_section(&mut out, run);
     integrity::section(&mut out, run);
     environment::environment(&mut out, run);
     environment::not_exercised(&mut out, run);
@@ -128,7 +128,7 @@ fn cell(out: &mut String, column: &str, class: &str, content: impl Display) {
     put!(out, "<td data-column=\"{column}\" class=\"{class}{empty}\">{content}</td>");
 }
 
-fn near(out: &mut String, run: &Run) {
+fn close_up_section(out: &mut String, run: &Run) {
     let Ok(history) = &run.history else { return };
     let Some(figures) = close_ups::draw(run) else { return };
     open(out, "near", "Each fault up close");
@@ -147,7 +147,7 @@ fn near(out: &mut String, run: &Run) {
     close(out);
 }
 
-fn spreads(out: &mut String, run: &Run) {
+fn distribution_section(out: &mut String, run: &Run) {
     open(out, "spreads", "Latency and outages");
     let name = clients::recorded(&run.results).name;
     let retries = if run.results.is_foreign() { "" } else { ", including retries" };

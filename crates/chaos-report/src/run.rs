@@ -43,7 +43,7 @@ pub(crate) struct Run {
     pub(crate) messages: Messages,
     pub(crate) files: Vec<RawFile>,
     /// Indexes into `results.faults`: the faults of the close-ups in `history.windows`.
-    pub(crate) close: Vec<usize>,
+    pub(crate) close_up_faults: Vec<usize>,
 }
 
 impl Run {
@@ -56,8 +56,9 @@ impl Run {
         let results = read_results(dir)?;
         let span = Span::of(&results);
         let span = Span::new(span.from_us, span.length_us.max(length_us));
-        let close = worst(&results.faults);
-        let windows = close.iter().map(|place| Window::around(&results.faults[*place], span));
+        let close_up_faults = worst(&results.faults);
+        let windows =
+            close_up_faults.iter().map(|place| Window::around(&results.faults[*place], span));
         let windows: Vec<Window> = windows.collect();
 
         let recorded = clients::recorded(&results).report;
@@ -84,7 +85,17 @@ impl Run {
         let percentiles = percentiles::read(&dir.join("load").join("bench"));
         let files = files::list(dir);
         let messages = messages::read(dir);
-        Ok(Self { results, span, history, states, percentiles, events, messages, files, close })
+        Ok(Self {
+            results,
+            span,
+            history,
+            states,
+            percentiles,
+            events,
+            messages,
+            files,
+            close_up_faults,
+        })
     }
 
     /// Notes on the files of the charts that are missing or damaged.

@@ -9,9 +9,9 @@ use crate::run::history::{FINE_US, History, Window};
 use crate::run::states::States;
 use crate::text::{self, Escaped, put, px, real};
 
-const WIDE: f64 = 330.0;
+const WIDTH: f64 = 330.0;
 const LEFT: f64 = 26.0;
-const HIGH: f64 = 64.0;
+const HEIGHT: f64 = 64.0;
 const LANE: f64 = 9.0;
 
 /// The maximum number of steps below a chart. After split votes, the last steps remain.
@@ -21,7 +21,7 @@ const STEPS_MAX: usize = 24;
 pub(crate) fn draw(run: &Run) -> Option<String> {
     let history = run.history.as_ref().ok()?;
     let mut out = String::new();
-    for (nth, (place, window)) in run.close.iter().zip(&history.windows).enumerate() {
+    for (nth, (place, window)) in run.close_up_faults.iter().zip(&history.windows).enumerate() {
         figure(&mut out, run, &run.results.faults[*place], window);
         // A wide page has three figures in its first row.
         election(&mut out, run, &run.results.faults[*place], nth < 3);
@@ -33,7 +33,7 @@ pub(crate) fn draw(run: &Run) -> Option<String> {
 fn figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window) {
     let states = run.states.as_ref().ok();
     let lanes = states.map_or(0, |states| states.nodes.len().min(9));
-    let high = HIGH + 6.0 + (LANE + 2.0) * real(lanes as u64) + 16.0;
+    let height = HEIGHT + 6.0 + (LANE + 2.0) * real(lanes as u64) + 16.0;
     let first_us = fault.first_gap_us.or(fault.gap_us).or(fault.pause_us);
     let later = match fault.gap_us {
         Some(us) if Some(us) != first_us => format!(", and later {}", text::micros(us)),
@@ -46,31 +46,31 @@ fn figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window) {
          <svg class=\"chart\" viewBox=\"0 0 {} {}\" role=\"img\" aria-label=\"operations answered around fault {}\">",
         ordinal(fault.number),
         Escaped(&fault.what),
-        px(LEFT + WIDE + 4.0),
-        px(high),
+        px(LEFT + WIDTH + 4.0),
+        px(height),
         ordinal(fault.number)
     );
     bars(out, window);
-    let long_us = window.bins.len() as u64 * FINE_US;
+    let length_us = window.bins.len() as u64 * FINE_US;
     let x = |mono_us: u64| {
-        let after = mono_us.saturating_sub(window.from_us).min(long_us);
-        LEFT + real(after) / real(long_us) * WIDE
+        let after = mono_us.saturating_sub(window.from_us).min(length_us);
+        LEFT + real(after) / real(length_us) * WIDTH
     };
-    let at_us = run.span.held(fault.at_mono_us);
+    let at_us = run.span.clamped(fault.at_mono_us);
     if let Some(states) = states {
         strips(out, run, states, window);
     }
 
-    let floor = high - 16.0;
+    let floor = height - 16.0;
     put!(out, "<path class=\"rule near\" d=\"M{} 0V{}\"/>", px(x(at_us)), px(floor));
-    let step_us = if long_us <= 1_500_000 { 250_000 } else { 1_000_000 };
+    let step_us = if length_us <= 1_500_000 { 250_000 } else { 1_000_000 };
     let mut tick = 0;
-    while at_us + tick < window.from_us + long_us {
+    while at_us + tick < window.from_us + length_us {
         put!(
             out,
             "<text class=\"tick mid\" x=\"{}\" y=\"{}\">{}</text>",
             px(x(at_us + tick)),
-            px(high - 3.0),
+            px(height - 3.0),
             if tick == 0 { "0".to_owned() } else { format!("+{} s", px(real(tick) / 1e6)) }
         );
         tick += step_us;
@@ -106,25 +106,25 @@ fn election(out: &mut String, run: &Run, fault: &FaultResult, is_open: bool) {
 /// outcome.
 fn bars(out: &mut String, window: &Window) {
     let most = window.bins.iter().map(|bin| bin.ok).max().unwrap_or(0).max(1);
-    let across = WIDE / real(window.bins.len() as u64);
+    let across = WIDTH / real(window.bins.len() as u64);
     put!(
         out,
         "<rect class=\"well\" x=\"{0}\" width=\"{1}\" height=\"{2}\"/>\
          <text class=\"tick end\" x=\"{3}\" y=\"10\">{4}</text>\
          <g transform=\"translate({0} 0) scale({5:.5} 1)\">",
         px(LEFT),
-        px(WIDE),
-        px(HIGH),
+        px(WIDTH),
+        px(HEIGHT),
         px(LEFT - 4.0),
         most,
         across
     );
 
-    let mut path = format!("M0 {}", px(HIGH));
+    let mut path = format!("M0 {}", px(HEIGHT));
     let mut unknown = String::new();
     let mut failed = String::new();
     for (place, bin) in window.bins.iter().enumerate() {
-        put!(path, "V{:.0}h1", HIGH - real(bin.ok) / real(most) * (HIGH - 4.0));
+        put!(path, "V{:.0}h1", HEIGHT - real(bin.ok) / real(most) * (HEIGHT - 4.0));
         for (marks, count) in [(&mut unknown, bin.unknown), (&mut failed, bin.failed)] {
             if count > 0 {
                 put!(marks, "M{place} 0v7h1v-7z");
@@ -134,14 +134,14 @@ fn bars(out: &mut String, window: &Window) {
     put!(
         out,
         "<path class=\"ok\" d=\"{path}V{}Z\"/><path class=\"unknown\" d=\"{unknown}\"/><path class=\"failed\" d=\"{failed}\"/></g>",
-        px(HIGH)
+        px(HEIGHT)
     );
 }
 
 fn strips(out: &mut String, run: &Run, states: &States, window: &Window) {
     let from_us = window.from_us - run.span.from_us;
-    let long_us = window.bins.len() as u64 * FINE_US;
-    let mut y = HIGH + 6.0;
+    let length_us = window.bins.len() as u64 * FINE_US;
+    let mut y = HEIGHT + 6.0;
     for (node, intervals) in states.nodes.iter().take(9) {
         put!(
             out,
@@ -150,10 +150,10 @@ fn strips(out: &mut String, run: &Run, states: &States, window: &Window) {
             px(y + 8.0)
         );
         let seen =
-            intervals.iter().filter(|it| from_us < it.to_us && it.from_us < from_us + long_us);
+            intervals.iter().filter(|it| from_us < it.to_us && it.from_us < from_us + length_us);
         for interval in seen.take(100) {
             let place =
-                |us: u64| real(us.saturating_sub(from_us).min(long_us)) / real(long_us) * WIDE;
+                |us: u64| real(us.saturating_sub(from_us).min(length_us)) / real(length_us) * WIDTH;
             let begin = place(interval.from_us);
             let end = place(interval.to_us);
             put!(

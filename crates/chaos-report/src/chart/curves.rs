@@ -5,8 +5,8 @@ use super::palette;
 use crate::run::percentiles::Percentiles;
 use crate::text::{self, Escaped, put, px, real};
 
-const WIDE: f64 = 430.0;
-const HIGH: f64 = 230.0;
+const WIDTH: f64 = 430.0;
+const HEIGHT: f64 = 230.0;
 const LEFT: f64 = 62.0;
 const TOP: f64 = 10.0;
 
@@ -63,32 +63,32 @@ impl Plot {
     fn draw(&self) -> String {
         let mut out = String::new();
         let rows = real(self.curves.len().div_ceil(2) as u64);
-        let total = TOP + HIGH + 26.0 + 18.0 * rows + 4.0;
+        let total = TOP + HEIGHT + 26.0 + 18.0 * rows + 4.0;
         put!(
             out,
             "<svg class=\"chart\" viewBox=\"0 0 {} {}\" role=\"img\" aria-label=\"{}\">",
-            px(LEFT + WIDE + 34.0),
+            px(LEFT + WIDTH + 34.0),
             px(total),
             self.label
         );
         for (x, name) in &self.across {
-            let at = px(LEFT + x * WIDE);
+            let at = px(LEFT + x * WIDTH);
             put!(
                 out,
                 "<path class=\"grid\" d=\"M{at} {}v{}\"/><text class=\"tick mid\" x=\"{at}\" y=\"{}\">{name}</text>",
                 px(TOP),
-                px(HIGH),
-                px(TOP + HIGH + 16.0)
+                px(HEIGHT),
+                px(TOP + HEIGHT + 16.0)
             );
         }
         for (y, name) in &self.down {
-            let at = TOP + HIGH - y * HIGH;
+            let at = TOP + HEIGHT - y * HEIGHT;
             put!(
                 out,
                 "<path class=\"grid\" d=\"M{} {}h{}\"/><text class=\"tick end\" x=\"{}\" y=\"{}\">{name}</text>",
                 px(LEFT),
                 px(at),
-                px(WIDE),
+                px(WIDTH),
                 px(LEFT - 7.0),
                 px(at + 4.0)
             );
@@ -106,8 +106,8 @@ impl Curve {
         let class = palette::curve(place);
         let mut path = String::new();
         for (x, y) in &self.points {
-            let x = px(LEFT + x.clamp(0.0, 1.0) * WIDE);
-            let y = px(TOP + HIGH - y.clamp(0.0, 1.0) * HIGH);
+            let x = px(LEFT + x.clamp(0.0, 1.0) * WIDTH);
+            let y = px(TOP + HEIGHT - y.clamp(0.0, 1.0) * HEIGHT);
             put!(path, "{}{x} {y}", if path.is_empty() { "M" } else { "L" });
         }
         put!(
@@ -115,8 +115,8 @@ impl Curve {
             "<path class=\"curve {class}\" d=\"{path}\"><title>{}</title></path>",
             Escaped(&self.name)
         );
-        let x = LEFT + WIDE / 2.0 * real(place as u64 % 2);
-        let y = TOP + HIGH + 38.0 + 18.0 * real(place as u64 / 2);
+        let x = LEFT + WIDTH / 2.0 * real(place as u64 % 2);
+        let y = TOP + HEIGHT + 38.0 + 18.0 * real(place as u64 / 2);
         put!(
             out,
             "<path class=\"curve {class}\" d=\"M{} {}h26\"/><text class=\"legend\" x=\"{}\" y=\"{}\">{}</text>",

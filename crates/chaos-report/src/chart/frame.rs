@@ -21,7 +21,7 @@ const TICKS: f64 = 80.0;
 pub(crate) struct Frame {
     pub(crate) span: Span,
     /// Width of the plots.
-    pub(crate) wide: f64,
+    pub(crate) width: f64,
     /// Begins the identifiers in this timeline, because a page can have several timelines.
     pub(crate) prefix: &'static str,
     /// Top of the next row.
@@ -30,23 +30,23 @@ pub(crate) struct Frame {
 }
 
 impl Frame {
-    pub(crate) fn new(span: Span, wide: f64, prefix: &'static str) -> Self {
-        Self { span, wide, prefix, y: 0.0, body: String::new() }
+    pub(crate) fn new(span: Span, width: f64, prefix: &'static str) -> Self {
+        Self { span, width, prefix, y: 0.0, body: String::new() }
     }
 
     /// Width of the whole timeline.
     pub(crate) fn total(&self) -> f64 {
-        LEFT + self.wide + RIGHT
+        LEFT + self.width + RIGHT
     }
 
     /// Length of the timeline in milliseconds.
-    pub(crate) fn long(&self) -> f64 {
+    pub(crate) fn length_ms(&self) -> f64 {
         real(self.span.length_us) / 1e3
     }
 
     /// Horizontal position, in pixels, of an instant relative to the start of the run.
     pub(crate) fn x(&self, at_us: u64) -> f64 {
-        LEFT + real(at_us) / 1e3 / self.long() * self.wide
+        LEFT + real(at_us) / 1e3 / self.length_ms() * self.width
     }
 
     /// Writes the title of a row above it.
@@ -71,22 +71,22 @@ impl Frame {
     }
 
     /// Opens the inner SVG of a row.
-    pub(crate) fn open(&mut self, high: f64) {
+    pub(crate) fn open(&mut self, height: f64) {
         let x = px(LEFT);
         let y = px(self.y);
-        let long = px(self.long());
-        let wide = px(self.wide);
-        let high = px(high);
+        let length_ms = px(self.length_ms());
+        let width = px(self.width);
+        let height = px(height);
         put!(
             self.body,
-            "<svg class=\"z\" x=\"{x}\" y=\"{y}\" width=\"{wide}\" height=\"{high}\" \
-             viewBox=\"0 0 {long} {high}\" preserveAspectRatio=\"none\">"
+            "<svg class=\"z\" x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{height}\" \
+             viewBox=\"0 0 {length_ms} {height}\" preserveAspectRatio=\"none\">"
         );
     }
 
-    pub(crate) fn close(&mut self, high: f64) {
+    pub(crate) fn close(&mut self, height: f64) {
         self.body.push_str("</svg>\n");
-        self.y += high;
+        self.y += height;
     }
 
     /// Draws horizontal grid lines with labels on the left.
@@ -94,7 +94,7 @@ impl Frame {
         for (down, text) in lines {
             let y = self.y + down;
             let from = px(LEFT);
-            let to = px(LEFT + self.wide);
+            let to = px(LEFT + self.width);
             let at = px(y);
             put!(self.body, "<path class=\"grid\" d=\"M{from} {at}H{to}\"/>");
             self.side(y + 4.0, "tick", text);
@@ -108,9 +108,9 @@ impl Frame {
             "<g id=\"{}axis\" data-y=\"{y}\"><path class=\"axis\" d=\"M{} {y}h{}\"/>",
             self.prefix,
             px(LEFT),
-            px(self.wide)
+            px(self.width)
         );
-        let step_us = step(self.span.length_us, self.wide);
+        let step_us = step(self.span.length_us, self.width);
         for at_us in (0..=self.span.length_us).step_by(usize::try_from(step_us).expect("64 bits")) {
             let x = px(self.x(at_us));
             let label = label(at_us, step_us);
@@ -127,11 +127,11 @@ impl Frame {
 }
 
 /// Time between the ticks of an axis of this width.
-fn step(length_us: u64, wide: f64) -> u64 {
+fn step(length_us: u64, width: f64) -> u64 {
     let seconds = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7200, 14400, 43200];
     let steps = [1_000, 2_000, 5_000, 10_000, 20_000, 50_000, 100_000, 200_000, 500_000];
     let all = steps.into_iter().chain(seconds.map(|it| it * 1_000_000));
-    let fits = |step: &u64| real(length_us / step) <= wide / TICKS;
+    let fits = |step: &u64| real(length_us / step) <= width / TICKS;
     all.into_iter().find(fits).unwrap_or(length_us / 12)
 }
 

@@ -9,9 +9,9 @@ use super::palette;
 use crate::run::states::{Mode, StateInterval, States};
 use crate::text::{self, Escaped, put, px, real};
 
-const NODE: f64 = 22.0;
-const FAULT: f64 = 16.0;
-const TERMS: f64 = 20.0;
+const NODE_HEIGHT: f64 = 22.0;
+const FAULT_HEIGHT: f64 = 16.0;
+const TERMS_HEIGHT: f64 = 20.0;
 
 /// Maximum number of intervals in all lanes together. Finer detail would be invisible.
 const INTERVALS_MAX: usize = 1_250;
@@ -36,14 +36,14 @@ const LOST_MAX: usize = 2_000;
 pub(crate) fn terms(frame: &mut Frame, states: &States) {
     frame.side(frame.y + 14.0, "tick", "leader");
     let shown = &states.leader_terms[..states.leader_terms.len().min(LEADER_TERMS_MAX)];
-    frame.open(TERMS);
+    frame.open(TERMS_HEIGHT);
     for leader_term in shown {
         let x = px(real(leader_term.at_us) / 1e3);
         let title = text::at(leader_term.at_us);
         put!(
             frame.body,
             "<path class=\"term-start\" d=\"M{x} 0V{}\"><title>n{} leads{}, seen at {title}</title></path>",
-            px(TERMS),
+            px(TERMS_HEIGHT),
             leader_term.node,
             term_text(" term ", leader_term.term)
         );
@@ -53,11 +53,11 @@ pub(crate) fn terms(frame: &mut Frame, states: &States) {
     let mut free = 0.0;
     for (place, leader_term) in shown.iter().enumerate() {
         let name = format!("n{}{}", leader_term.node, term_text(" t", leader_term.term));
-        let wide = 7.0 * real(name.len() as u64) + 8.0;
+        let width = 7.0 * real(name.len() as u64) + 8.0;
         let x = frame.x(leader_term.at_us);
-        let fits = free <= x && x + wide <= LEFT + frame.wide + 40.0;
+        let fits = free <= x && x + width <= LEFT + frame.width + 40.0;
         if fits {
-            free = x + wide;
+            free = x + width;
         }
         let next = shown.get(place + 1).map_or(frame.span.length_us, |next| next.at_us);
         label(
@@ -69,7 +69,7 @@ pub(crate) fn terms(frame: &mut Frame, states: &States) {
             fits,
         );
     }
-    frame.y += TERMS + 4.0;
+    frame.y += TERMS_HEIGHT + 4.0;
 }
 
 /// The term behind a prefix. Empty if the system reports no terms.
@@ -82,12 +82,12 @@ pub(crate) fn nodes(frame: &mut Frame, states: &States, faults: &[FaultResult]) 
     for (node, intervals) in &states.nodes {
         let name = format!("n{node}");
         frame.side(frame.y + 15.0, "name", &name);
-        frame.open(NODE);
+        frame.open(NODE_HEIGHT);
         put!(
             frame.body,
             "<rect class=\"well\" width=\"{}\" height=\"{}\"/>",
-            px(frame.long()),
-            px(NODE)
+            px(frame.length_ms()),
+            px(NODE_HEIGHT)
         );
         let drawn = thinned(intervals, frame.span.length_us, INTERVALS_MAX / states.nodes.len());
         for interval in &drawn {
@@ -96,7 +96,7 @@ pub(crate) fn nodes(frame: &mut Frame, states: &States, faults: &[FaultResult]) 
         let mut hits = String::new();
         for fault in faults.iter().filter(|it| it.nodes.contains(node)).take(FAULTS_MAX) {
             let [from, to] = during(frame, fault).map(|us| px(real(us) / 1e3));
-            put!(hits, "M{from} {}H{to}", px(NODE - 1.5));
+            put!(hits, "M{from} {}H{to}", px(NODE_HEIGHT - 1.5));
         }
         put!(frame.body, "<path class=\"hit\" d=\"{hits}\"/>");
         frame.body.push_str("</svg>\n");
@@ -117,21 +117,21 @@ pub(crate) fn nodes(frame: &mut Frame, states: &States, faults: &[FaultResult]) 
             let class = format!("in {}", interval.mode.word());
             label(frame, [interval.from_us, interval.to_us], at, &class, &name, fits);
         }
-        frame.y += NODE + 4.0;
+        frame.y += NODE_HEIGHT + 4.0;
     }
 }
 
 fn rect(frame: &mut Frame, node: u64, interval: StateInterval) {
     let StateInterval { from_us, to_us, mode, term } = interval;
     let x = px(real(from_us) / 1e3);
-    let wide = px(real(to_us - from_us) / 1e3);
+    let width = px(real(to_us - from_us) / 1e3);
     let fill = palette::fill(mode, frame.prefix);
     let word = mode.word();
     let term = if mode == Mode::Leader { term_text(" in term ", term) } else { String::new() };
     put!(
         frame.body,
-        "<rect x=\"{x}\" width=\"{wide}\" height=\"{}\" {fill}><title>n{node} {word}{term}, {} to {}</title></rect>",
-        px(NODE),
+        "<rect x=\"{x}\" width=\"{width}\" height=\"{}\" {fill}><title>n{node} {word}{term}, {} to {}</title></rect>",
+        px(NODE_HEIGHT),
         text::at(from_us),
         text::at(to_us)
     );
@@ -211,20 +211,20 @@ fn during(frame: &Frame, fault: &FaultResult) -> [u64; 2] {
 pub(crate) fn faults(frame: &mut Frame, results: &Results) {
     for (place, kind) in results.kinds().into_iter().take(16).enumerate() {
         frame.side(frame.y + 12.0, "tick", &shortened(kind.name()));
-        frame.open(FAULT);
+        frame.open(FAULT_HEIGHT);
         put!(
             frame.body,
             "<rect class=\"well\" width=\"{}\" height=\"{}\"/>",
-            px(frame.long()),
-            px(FAULT)
+            px(frame.length_ms()),
+            px(FAULT_HEIGHT)
         );
         let these = results.faults.iter().filter(|it| it.kind == kind);
         for fault in these.take(FAULTS_MAX) {
             let [from, to] = during(frame, fault);
             let x = px(real(from) / 1e3);
-            let wide = px(real(to - from) / 1e3);
+            let width = px(real(to - from) / 1e3);
             let class = palette::curve(place);
-            let high = px(FAULT - 4.0);
+            let height = px(FAULT_HEIGHT - 4.0);
             let doubt = if fault.took_effect() { "" } else { " doubtful" };
             let title = format!(
                 "#{} {}: {}, at {}",
@@ -235,11 +235,11 @@ pub(crate) fn faults(frame: &mut Frame, results: &Results) {
             );
             put!(
                 frame.body,
-                "<path class=\"fault {class}{doubt}\" d=\"M{x} 2h{wide}v{high}h-{wide}z\"><title>{}</title></path>",
+                "<path class=\"fault {class}{doubt}\" d=\"M{x} 2h{width}v{height}h-{width}z\"><title>{}</title></path>",
                 Escaped(title)
             );
         }
-        frame.close(FAULT);
+        frame.close(FAULT_HEIGHT);
         frame.y += 3.0;
     }
 }
@@ -247,20 +247,20 @@ pub(crate) fn faults(frame: &mut Frame, results: &Results) {
 /// Draws a lane with a mark for each lost write, at the time of its acknowledgement.
 pub(crate) fn lost_writes(frame: &mut Frame, lost_mono_us: &[u64]) {
     frame.side(frame.y + 12.0, "tick", "lost");
-    frame.open(FAULT);
-    let long = px(frame.long());
-    let high = px(FAULT);
-    put!(frame.body, "<rect class=\"well\" width=\"{long}\" height=\"{high}\"/>");
+    frame.open(FAULT_HEIGHT);
+    let length_ms = px(frame.length_ms());
+    let height = px(FAULT_HEIGHT);
+    put!(frame.body, "<rect class=\"well\" width=\"{length_ms}\" height=\"{height}\"/>");
     let mut marks = String::new();
     for mono_us in lost_mono_us.iter().take(LOST_MAX) {
-        put!(marks, "M{} 0V{high}", px(real(frame.span.offset(*mono_us)) / 1e3));
+        put!(marks, "M{} 0V{height}", px(real(frame.span.offset(*mono_us)) / 1e3));
     }
     put!(
         frame.body,
         "<path id=\"{}lost\" style=\"stroke:var(--failed);stroke-width:2\" d=\"{marks}\"/>",
         frame.prefix
     );
-    frame.close(FAULT);
+    frame.close(FAULT_HEIGHT);
 }
 
 fn shortened(kind: &str) -> String {
@@ -268,20 +268,20 @@ fn shortened(kind: &str) -> String {
 }
 
 /// Draws the duration of each fault as a band behind all rows.
-pub(crate) fn bands(frame: &Frame, faults: &[FaultResult], high: f64) -> String {
+pub(crate) fn bands(frame: &Frame, faults: &[FaultResult], height: f64) -> String {
     let mut out = String::new();
-    let mut behind = Frame::new(frame.span, frame.wide, frame.prefix);
-    behind.open(high);
+    let mut behind = Frame::new(frame.span, frame.width, frame.prefix);
+    behind.open(height);
     out.push_str(&behind.body);
     let mut areas = String::new();
     let mut rules = String::new();
     for fault in faults.iter().take(FAULTS_MAX) {
         let [from, to] = during(frame, fault);
         let x = px(real(from) / 1e3);
-        let wide = px(real(to - from) / 1e3);
-        let high = px(high);
-        put!(areas, "M{x} 0h{wide}v{high}h-{wide}z");
-        put!(rules, "M{x} 0V{high}");
+        let width = px(real(to - from) / 1e3);
+        let height = px(height);
+        put!(areas, "M{x} 0h{width}v{height}h-{width}z");
+        put!(rules, "M{x} 0V{height}");
     }
     put!(out, "<path class=\"band\" d=\"{areas}\"/>");
     // More lines would hide the rows that they are meant to explain.

@@ -8,7 +8,7 @@ use crate::run::history::{Bin, History};
 use crate::run::latency::Latencies;
 use crate::text::{self, micros, put, px, real};
 
-const HIGH: f64 = 130.0;
+const HEIGHT: f64 = 130.0;
 const STRIP: f64 = 24.0;
 
 /// Selects a figure from a latency histogram, or `None` if the histogram is empty.
@@ -55,21 +55,23 @@ pub(crate) fn draw(frame: &mut Frame, history: &History, clients: &str, scales: 
 }
 
 /// Opens a row whose horizontal unit is one bin.
-fn open(frame: &mut Frame, high: f64) {
+fn open(frame: &mut Frame, height: f64) {
     let bin_ms = px(real(frame.span.bin_us) / 1e3);
-    frame.open(high);
+    frame.open(height);
     put!(frame.body, "<g transform=\"scale({bin_ms} 1)\">");
 }
 
 fn throughput(frame: &mut Frame, history: &History, most: u64) {
     let bin_us = frame.span.bin_us;
     let (top, lines) = scale(real(most) * 1e6 / real(bin_us));
-    let y = |ok: u64| HIGH - real(ok) * 1e6 / real(bin_us) / top * HIGH;
-    let grid: Vec<_> =
-        lines.iter().map(|rate| (HIGH - rate / top * HIGH, text::count(rounded(*rate)))).collect();
+    let y = |ok: u64| HEIGHT - real(ok) * 1e6 / real(bin_us) / top * HEIGHT;
+    let grid: Vec<_> = lines
+        .iter()
+        .map(|rate| (HEIGHT - rate / top * HEIGHT, text::count(rounded(*rate))))
+        .collect();
     frame.grid(&grid);
-    open(frame, HIGH);
-    let mut path = format!("M0 {}", px(HIGH));
+    open(frame, HEIGHT);
+    let mut path = format!("M0 {}", px(HEIGHT));
     let mut last = String::new();
     for bin in &history.bins {
         let next = format!("{:.1}", y(bin.ended.ok));
@@ -79,8 +81,8 @@ fn throughput(frame: &mut Frame, history: &History, most: u64) {
         }
         path.push_str("h1");
     }
-    put!(frame.body, "<path class=\"ok\" d=\"{path}V{}Z\"/></g>", px(HIGH));
-    frame.close(HIGH);
+    put!(frame.body, "<path class=\"ok\" d=\"{path}V{}Z\"/></g>", px(HEIGHT));
+    frame.close(HEIGHT);
 }
 
 /// Draws failed operations and operations with an unknown outcome. They are rare, so they have
@@ -97,14 +99,14 @@ fn not_ok(frame: &mut Frame, history: &History, most: u64) {
              <text class=\"dim\" x=\"{x}\" y=\"{y}\">no failed operations, and none with unknown outcome</text>\n",
             px(LEFT),
             px(frame.y),
-            px(frame.wide),
+            px(frame.width),
             px(STRIP)
         );
         frame.y += STRIP;
         return;
     }
 
-    let x = px(LEFT + frame.wide + 6.0);
+    let x = px(LEFT + frame.width + 6.0);
     let y = px(frame.y + 10.0);
     put!(frame.body, "<text class=\"tick\" x=\"{x}\" y=\"{y}\">≤ {}</text>", text::count(most));
     open(frame, STRIP);
@@ -120,9 +122,9 @@ fn not_ok(frame: &mut Frame, history: &History, most: u64) {
     let mut unknown = String::new();
     let mut failed = String::new();
     for (place, bin) in history.bins.iter().enumerate() {
-        let add_bar = |path: &mut String, bottom: f64, high: f64| {
-            if high > 0.0 {
-                put!(path, "M{place} {}v-{}h1v{}z", px(bottom), px(high), px(high));
+        let add_bar = |path: &mut String, bottom: f64, height: f64| {
+            if height > 0.0 {
+                put!(path, "M{place} {}v-{}h1v{}z", px(bottom), px(height), px(height));
             }
         };
         let unknown_height = bar_height(bin.ended.unknown);
@@ -157,7 +159,7 @@ fn latency(frame: &mut Frame, history: &History, range_us: Option<(u64, u64)>) {
     let decades = most.max(2).ilog10() + 1 - floor;
     let y = |us: u64| {
         let decade = (real(us.max(1)).log10() - f64::from(floor)) / f64::from(decades);
-        HIGH - decade.clamp(0.0, 1.0) * HIGH
+        HEIGHT - decade.clamp(0.0, 1.0) * HEIGHT
     };
     let lines = (0..=decades).map(|up| {
         let us = 10_u64.saturating_pow(floor + up);
@@ -171,7 +173,7 @@ fn latency(frame: &mut Frame, history: &History, range_us: Option<(u64, u64)>) {
         ("p99", |it| it.quantile(0.99)),
         ("p50", |it| it.quantile(0.5)),
     ];
-    open(frame, HIGH);
+    open(frame, HEIGHT);
     let mut ends: Vec<(f64, &str)> = Vec::new();
     for (name, of) in curves {
         let heights = history.bins.iter().map(|bin| value(bin, of).map(y));
@@ -181,7 +183,7 @@ fn latency(frame: &mut Frame, history: &History, range_us: Option<(u64, u64)>) {
     }
     frame.body.push_str("</g></svg>\n");
     names(frame, ends);
-    frame.y += HIGH;
+    frame.y += HEIGHT;
 }
 
 /// Writes the names of the curves at their right ends, with enough distance between them.
@@ -191,7 +193,7 @@ fn names(frame: &mut Frame, mut ends: Vec<(f64, &str)>) {
     for (y, name) in ends {
         let y = f64::max(y + 4.0, lowest);
         lowest = y + 13.0;
-        let x = px(LEFT + frame.wide + 6.0);
+        let x = px(LEFT + frame.width + 6.0);
         let y = px(frame.y + y);
         put!(frame.body, "<text class=\"tag {name}\" x=\"{x}\" y=\"{y}\">{name}</text>\n");
     }

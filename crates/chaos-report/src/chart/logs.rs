@@ -5,7 +5,7 @@ use super::lanes::label;
 use crate::run::logs::{LogPoint, Logs};
 use crate::text::{count, put, px, real};
 
-const HIGH: f64 = 30.0;
+const HEIGHT: f64 = 30.0;
 
 /// The maximum number of labels in a lane.
 const LABELS_MAX: usize = 50;
@@ -33,8 +33,12 @@ pub(crate) fn draw(frame: &mut Frame, logs: &Logs, most: u64) {
     let bin_ms = px(real(frame.span.bin_us) / 1e3);
     for (node, points) in &logs.nodes {
         frame.side(frame.y + 19.0, "name", &format!("n{node}"));
-        frame.open(HIGH);
-        put!(frame.body, "<rect class=\"well\" width=\"{}\" height=\"{HIGH}\"/>", px(frame.long()));
+        frame.open(HEIGHT);
+        put!(
+            frame.body,
+            "<rect class=\"well\" width=\"{}\" height=\"{HEIGHT}\"/>",
+            px(frame.length_ms())
+        );
         let missing = behind(logs, points, |it| it.last);
         let uncommitted = behind(logs, points, |it| it.commit);
         for (class, entries) in [("uncommitted", &uncommitted), ("missing-entries", &missing)] {
@@ -46,29 +50,29 @@ pub(crate) fn draw(frame: &mut Frame, logs: &Logs, most: u64) {
         }
         frame.body.push_str("</svg>\n");
         catch_ups(frame, points, &missing, most);
-        let x = px(LEFT + frame.wide + 4.0);
+        let x = px(LEFT + frame.width + 4.0);
         let y = px(frame.y + 19.0);
         let end = count(points.last().map_or(0, |it| it.last));
         put!(
             frame.body,
             "<text class=\"tick\" x=\"{x}\" y=\"{y}\"><title>the last entry</title>{end}</text>\n"
         );
-        frame.y += HIGH + 3.0;
+        frame.y += HEIGHT + 3.0;
     }
 }
 
 /// An area with a step for each change of its height. Its horizontal unit is one bin.
 fn area(entries: &[u64], most: u64) -> String {
-    let mut path = format!("M0 {HIGH}");
-    let mut before = HIGH.to_string();
+    let mut path = format!("M0 {HEIGHT}");
+    let mut before = HEIGHT.to_string();
     for (bin, entries) in entries.iter().enumerate() {
-        let y = format!("{:.0}", HIGH - real(*entries.min(&most)) / real(most) * HIGH);
+        let y = format!("{:.0}", HEIGHT - real(*entries.min(&most)) / real(most) * HEIGHT);
         if y != before {
             put!(path, "H{bin}V{y}");
             before = y;
         }
     }
-    format!("{path}H{}V{HIGH}Z", entries.len())
+    format!("{path}H{}V{HEIGHT}Z", entries.len())
 }
 
 /// Says how the node has caught up after each time in which it was visibly behind.
@@ -76,18 +80,18 @@ fn catch_ups(frame: &mut Frame, points: &[LogPoint], missing: &[u64], most: u64)
     let is_behind = |entries: &u64| most / 4 < *entries;
     let mut bin = 0;
     let mut labels = 0;
-    for stretch in missing.chunk_by(|one, next| is_behind(one) == is_behind(next)) {
+    for period in missing.chunk_by(|one, next| is_behind(one) == is_behind(next)) {
         let from = bin;
-        bin += stretch.len();
+        bin += period.len();
         let is_over = bin < points.len();
-        if is_behind(&stretch[0]) && stretch.len() > 1 && is_over && labels < LABELS_MAX {
+        if is_behind(&period[0]) && period.len() > 1 && is_over && labels < LABELS_MAX {
             labels += 1;
             let by_snapshot = points[from..=bin].iter().any(|it| it.has_snapshot);
             let name = if by_snapshot { "by snapshot" } else { "by entries" };
             let at_us = bin as u64 * frame.span.bin_us;
             let until_us = at_us + frame.span.length_us / 12;
             let x = f64::midpoint(frame.x(at_us), frame.x(until_us));
-            let fits = until_us <= frame.span.length_us && frame.wide >= 900.0;
+            let fits = until_us <= frame.span.length_us && frame.width >= 900.0;
             label(frame, [at_us, until_us], [x, frame.y + 19.0], "tick mid", name, fits);
         }
     }

@@ -10,7 +10,7 @@ use crate::text::{self, Escaped, micros, put, px, real};
 /// The minimum width of the names, and the width that a character of a longer name needs.
 const NAMES_MIN: f64 = 124.0;
 const CHARACTER: f64 = 7.0;
-const WIDE: f64 = 240.0;
+const WIDTH: f64 = 240.0;
 const RIGHT: f64 = 58.0;
 const TOP: f64 = 20.0;
 const ROW: f64 = 26.0;
@@ -54,7 +54,7 @@ pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
     let longest = rows.iter().map(|row| row.name.chars().count() as u64 + 4).max()?;
     let left = NAMES_MIN.max(real(longest) * CHARACTER);
     let x =
-        |us: u64| left + ((real(us.max(1)).log10() - floor) / decade_count).clamp(0.0, 1.0) * WIDE;
+        |us: u64| left + ((real(us.max(1)).log10() - floor) / decade_count).clamp(0.0, 1.0) * WIDTH;
     let bottom = TOP + ROW * real(rows.len() as u64);
 
     let mut out = String::new();
@@ -62,15 +62,15 @@ pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
         out,
         "<svg class=\"chart outages\" viewBox=\"0 0 {} {}\" role=\"img\" \
          aria-label=\"Outages by kind of fault, on a logarithmic time axis\">\n",
-        px(left + WIDE + RIGHT),
+        px(left + WIDTH + RIGHT),
         px(bottom + 24.0)
     );
     if rows.iter().any(|row| row.faults.len() >= MEDIAN_FROM) {
-        let right = px(left + WIDE + RIGHT);
+        let right = px(left + WIDTH + RIGHT);
         put!(out, "<text class=\"tick end\" x=\"{right}\" y=\"12\">median</text>");
     }
     for (place, name) in lines(floor, decade_count) {
-        let at = px(left + place * WIDE);
+        let at = px(left + place * WIDTH);
         put!(
             out,
             "<path class=\"grid\" d=\"M{at} {}V{}\"/><text class=\"tick mid\" x=\"{at}\" y=\"{}\">{name}</text>",
@@ -98,7 +98,7 @@ impl Row<'_> {
             "<path class=\"grid\" d=\"M{} {at}h{}\"/>\
              <text class=\"end\" x=\"{}\" y=\"{}\">{}<tspan class=\"dim\" dx=\"5\">{count}</tspan></text>",
             px(left),
-            px(WIDE),
+            px(WIDTH),
             px(left - 10.0),
             px(y + 4.0),
             Escaped(&self.name),
@@ -112,7 +112,7 @@ impl Row<'_> {
                 px(x(median_us)),
                 px(y - ROW / 2.0 + 2.0),
                 px(ROW - 4.0),
-                px(left + WIDE + RIGHT),
+                px(left + WIDTH + RIGHT),
                 px(y + 4.0),
                 micros(median_us)
             );
@@ -141,8 +141,12 @@ impl Row<'_> {
             );
         }
         if !named {
-            let wide = px(2.0 * RADIUS);
-            put!(out, "<path class=\"{} many\" stroke-width=\"{wide}\" d=\"{dots}\"/>", self.class);
+            let width = px(2.0 * RADIUS);
+            put!(
+                out,
+                "<path class=\"{} many\" stroke-width=\"{width}\" d=\"{dots}\"/>",
+                self.class
+            );
         }
         out.push('\n');
     }

@@ -24,12 +24,12 @@ pub(crate) fn patterns(out: &mut String, prefix: &str, unit: f64) {
     ];
     for (mode, path) in stripes {
         let word = mode.word();
-        let wide = px(7.0 * unit);
+        let width = px(7.0 * unit);
         put!(
             out,
-            "<pattern id=\"{prefix}{word}\" width=\"{wide}\" height=\"7\" \
-             patternUnits=\"userSpaceOnUse\"><rect class=\"{word}\" width=\"{wide}\" height=\"7\"/>\
-             <path class=\"{word}-sign\" transform=\"scale({wide} 7)\" d=\"{path}\"/></pattern>"
+            "<pattern id=\"{prefix}{word}\" width=\"{width}\" height=\"7\" \
+             patternUnits=\"userSpaceOnUse\"><rect class=\"{word}\" width=\"{width}\" height=\"7\"/>\
+             <path class=\"{word}-sign\" transform=\"scale({width} 7)\" d=\"{path}\"/></pattern>"
         );
     }
 }

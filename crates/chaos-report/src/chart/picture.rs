@@ -7,7 +7,7 @@ use crate::run::Run;
 use crate::text::{Escaped, put, px, real, shortened};
 
 /// Width of the plots. The whole picture fits into a README without being scaled down.
-const WIDE: f64 = 740.0;
+const WIDTH: f64 = 740.0;
 const MARGIN: f64 = 14.0;
 /// Height of the title and the legend.
 const HEAD: f64 = 62.0;
@@ -21,10 +21,10 @@ pub(crate) enum Scheme {
 
 /// Draws the picture. It contains its style and loads nothing.
 pub(crate) fn draw(run: &Run, scheme: Scheme) -> String {
-    let layout = Layout { wide: WIDE, prefix: "t-", scales: timeline::scales(&[run]) };
+    let layout = Layout { width: WIDTH, prefix: "t-", scales: timeline::scales(&[run]) };
     let rows = timeline::rows(run, layout);
-    let wide = rows.wide + 2.0 * MARGIN;
-    let high = rows.high + HEAD + MARGIN;
+    let width = rows.width + 2.0 * MARGIN;
+    let height = rows.height + HEAD + MARGIN;
     let dark = match scheme {
         Scheme::Light => "",
         Scheme::Dark => DARK,
@@ -32,7 +32,7 @@ pub(crate) fn draw(run: &Run, scheme: Scheme) -> String {
     let results = &run.results;
     let name = crate::run_name(results);
     // The average widths of a character in both sizes of the title.
-    let room_px = wide - 2.0 * MARGIN - 8.5 * real(name.chars().count() as u64) - 10.0;
+    let room_px = width - 2.0 * MARGIN - 8.5 * real(name.chars().count() as u64) - 10.0;
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most hundreds")]
     let characters = (room_px / 6.8) as usize;
     let verdict = shortened(&format!("{}: {}", results.verdict, results.why), characters);
@@ -40,13 +40,13 @@ pub(crate) fn draw(run: &Run, scheme: Scheme) -> String {
     let mut out = String::new();
     put!(
         out,
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" class=\"chart\" width=\"{wide}\" height=\"{high}\" \
-         viewBox=\"0 0 {wide} {high}\" role=\"img\" aria-labelledby=\"title words\">\n\
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" class=\"chart\" width=\"{width}\" height=\"{height}\" \
+         viewBox=\"0 0 {width} {height}\" role=\"img\" aria-labelledby=\"title words\">\n\
          <title id=\"title\">Timeline of {name}</title><desc id=\"words\">{}</desc>\n\
          <style>\n{LIGHT}{dark}{CHART}</style>\n<defs>",
         timeline::words(run),
-        wide = px(wide),
-        high = px(high),
+        width = px(width),
+        height = px(height),
         name = Escaped(&name)
     );
     super::palette::patterns(&mut out, "c-", 1.0);
@@ -54,8 +54,8 @@ pub(crate) fn draw(run: &Run, scheme: Scheme) -> String {
         out,
         "</defs>\n<rect class=\"card\" width=\"{}\" height=\"{}\" rx=\"10\"/>\n\
          <text class=\"heading\" x=\"{MARGIN}\" y=\"25\">{}<tspan class=\"dim\" dx=\"10\">{}</tspan></text>\n",
-        px(wide),
-        px(high),
+        px(width),
+        px(height),
         Escaped(&name),
         Escaped(verdict)
     );

@@ -9,7 +9,7 @@ use crate::run::{Run, clients};
 use crate::text::{self, put, px, real};
 
 /// Width of the plots in the report.
-const WIDE: f64 = 1000.0;
+const WIDTH: f64 = 1000.0;
 
 /// The page lists the indexes of all nodes in all bins, unless they are more.
 const LOG_POINTS_MAX: usize = 6000;
@@ -18,7 +18,7 @@ const LOG_POINTS_MAX: usize = 6000;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Layout {
     /// Width of the plots.
-    pub(crate) wide: f64,
+    pub(crate) width: f64,
     /// Begins the identifiers in this timeline.
     pub(crate) prefix: &'static str,
     pub(crate) scales: Scales,
@@ -28,15 +28,15 @@ pub(crate) struct Layout {
 pub(crate) struct Rows {
     /// The shapes and texts, without the SVG element around them.
     pub(crate) body: String,
-    pub(crate) wide: f64,
-    pub(crate) high: f64,
+    pub(crate) width: f64,
+    pub(crate) height: f64,
     /// Height without the time axis.
     plots: f64,
 }
 
 /// Draws the rows. Leaves out the rows whose file is missing; [`crate::page`] says why.
 pub(crate) fn rows(run: &Run, layout: Layout) -> Rows {
-    let mut frame = Frame::new(run.span, layout.wide, layout.prefix);
+    let mut frame = Frame::new(run.span, layout.width, layout.prefix);
     frame.y = 4.0;
     if let Some(states) = run.states_with_leaders() {
         lanes::terms(&mut frame, states);
@@ -65,11 +65,11 @@ pub(crate) fn rows(run: &Run, layout: Layout) -> Rows {
     frame.axis();
 
     let mut body = "<defs>".to_owned();
-    palette::patterns(&mut body, layout.prefix, frame.long() / layout.wide);
+    palette::patterns(&mut body, layout.prefix, frame.length_ms() / layout.width);
     body.push_str("</defs>\n");
     body.push_str(&lanes::bands(&frame, &run.results.faults, plots));
     body.push_str(&frame.body);
-    Rows { body, wide: frame.total(), high: frame.y, plots }
+    Rows { body, width: frame.total(), height: frame.y, plots }
 }
 
 /// Scales that fit these runs.
@@ -82,8 +82,8 @@ pub(crate) fn scales(runs: &[&Run]) -> Scales {
 
 /// Draws the timeline of the report, which the script can zoom.
 pub(crate) fn draw(run: &Run) -> String {
-    let layout = Layout { wide: WIDE, prefix: "t-", scales: scales(&[run]) };
-    let Rows { body, wide, high, plots } = rows(run, layout);
+    let layout = Layout { width: WIDTH, prefix: "t-", scales: scales(&[run]) };
+    let Rows { body, width, height, plots } = rows(run, layout);
     let mut out = String::new();
     put!(
         out,
@@ -92,10 +92,10 @@ pub(crate) fn draw(run: &Run) -> String {
          data-long=\"{}\">\n<title id=\"timeline-title\">Timeline of the run</title>\
          <desc id=\"timeline-words\">{} The tables below have the same data.</desc>\n{body}\
          <rect id=\"brush\" y=\"0\" width=\"0\" height=\"{plots}\"/><path id=\"cross\" d=\"M0 0V{plots}\"/>\n</svg>\n",
-        px(wide),
-        px(high),
+        px(width),
+        px(height),
         px(LEFT),
-        px(WIDE),
+        px(WIDTH),
         px(real(run.span.length_us) / 1e3),
         words(run),
         plots = px(plots)
@@ -107,13 +107,13 @@ pub(crate) fn draw(run: &Run) -> String {
 pub(crate) fn words(run: &Run) -> String {
     let faults = text::counted(run.results.faults.len() as u64, "fault");
     // The time axis can be longer than the run.
-    let long = text::micros(Span::of(&run.results).length_us);
+    let duration = text::micros(Span::of(&run.results).length_us);
     if run.results.is_foreign() && run.states_with_leaders().is_none() {
-        return format!("{long} with {faults}.");
+        return format!("{duration} with {faults}.");
     }
     let leaders = run.states.as_ref().map_or(0, |states| states.leader_terms.len() as u64);
     let leaders = text::counted(leaders, "leader");
-    format!("{long} with {faults} and {leaders}.")
+    format!("{duration} with {faults} and {leaders}.")
 }
 
 /// The values of the bins as JSON. The script shows them beside the pointer.

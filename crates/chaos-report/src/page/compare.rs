@@ -10,7 +10,7 @@ use crate::run::{Part, Run, clients};
 use crate::text::{Escaped, put, px};
 
 /// Width of the plots of a timeline.
-const WIDE: f64 = 500.0;
+const WIDTH: f64 = 500.0;
 
 pub(crate) fn render(comparison: &Comparison) -> String {
     let mut out = String::with_capacity(1 << 18);
@@ -138,15 +138,15 @@ fn timelines(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
     let scales = timeline::scales(&runs);
     out.push_str("<div class=\"pair\">\n");
     for (place, run) in runs.into_iter().enumerate() {
-        let layout = Layout { wide: WIDE, prefix: ["a-", "b-"][place], scales };
+        let layout = Layout { width: WIDTH, prefix: ["a-", "b-"][place], scales };
         let rows = timeline::rows(run, layout);
         let name = Escaped(names[place]);
         put!(
             out,
             "<figure><figcaption><b>{name}</b></figcaption><div class=\"wide\"><svg class=\"chart side\" viewBox=\"0 0 {} {}\" role=\"img\" \
              aria-label=\"Timeline of {name}: {}\">\n{}</svg></div></figure>\n",
-            px(rows.wide),
-            px(rows.high),
+            px(rows.width),
+            px(rows.height),
             timeline::words(run),
             rows.body
         );

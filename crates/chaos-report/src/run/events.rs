@@ -51,10 +51,10 @@ struct AnyEvent {
 
 /// Fields that the page leaves out, because they do not help a reader. The `number` of a fault
 /// counts from 0, unlike the numbers on the page.
-const PLAIN: [&str; 3] = ["pid", "config", "number"];
+const OMITTED_FIELDS: [&str; 3] = ["pid", "config", "number"];
 
 /// Fields that are 0 if the system does not report them.
-const REPORTED: [&str; 3] = ["node", "term", "entries"];
+const OPTIONAL_FIELDS: [&str; 3] = ["node", "term", "entries"];
 
 pub(crate) fn read(path: &Path, span: Span) -> Part<Events> {
     let mut events = Events::default();
@@ -113,9 +113,10 @@ impl AnyEvent {
 
     fn shown(self, at_us: u64) -> Event {
         let more = self.more.iter().filter(|(name, value)| {
-            let is_unreported = REPORTED.contains(&name.as_str()) && value.as_u64() == Some(0);
+            let is_unreported =
+                OPTIONAL_FIELDS.contains(&name.as_str()) && value.as_u64() == Some(0);
             let is_empty = value.is_null() || value.as_str() == Some("");
-            !PLAIN.contains(&name.as_str()) && !is_empty && !is_unreported
+            !OMITTED_FIELDS.contains(&name.as_str()) && !is_empty && !is_unreported
         });
         let field_text = |(name, value): (&String, &Value)| match (name.as_str(), value) {
             ("node", Value::Number(node)) => format!("n{node}"),

@@ -49,7 +49,7 @@ impl Window {
         let before_us = 250_000;
         let gaps_us = fault.gap_us.map_or(0, |gap_us| gap_us.saturating_add(gap_us / 2));
         let after_us = gaps_us.clamp(750_000, 4_000_000 - before_us);
-        let at_us = span.held(fault.at_mono_us);
+        let at_us = span.clamped(fault.at_mono_us);
         let from_us = at_us.saturating_sub(before_us).max(span.from_us);
         let bins = (at_us - from_us + after_us).div_ceil(FINE_US);
         let bins = usize::try_from(bins.min(400)).expect("at most 400");

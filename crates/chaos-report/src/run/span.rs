@@ -57,7 +57,7 @@ impl Span {
     }
 
     /// Limits an instant to the span.
-    pub(crate) fn held(self, mono_us: u64) -> u64 {
+    pub(crate) fn clamped(self, mono_us: u64) -> u64 {
         self.from_us + self.offset(mono_us)
     }
 

@@ -18,7 +18,7 @@ fn missing_file_drops_only_its_section() {
         ("events.jsonl", "events.jsonl cannot be read: ", "the scenario is over"),
         ("load/bench", "load/bench cannot be read: ", "put (44)"),
     ];
-    for (name, said, lost) in parts {
+    for (name, note, lost) in parts {
         let dir = copy();
         assert!(report(dir.path()).contains(lost), "{lost} belongs to the page");
         let path = dir.path().join(name);
@@ -29,7 +29,7 @@ fn missing_file_drops_only_its_section() {
         };
         removed.unwrap();
         let page = report(dir.path());
-        assert!(page.contains(said), "{name}");
+        assert!(page.contains(note), "{name}");
         assert!(!page.contains(lost), "{name}");
         assert!(
             page.contains(CLAIM) && page.contains(">Faults<"),
@@ -74,12 +74,12 @@ fn unreadable_files_count_as_missing() {
         std::fs::write(dir.path().join(name), [0, 159, 146, 150].repeat(1000)).unwrap();
     }
     let page = report(dir.path());
-    for said in [
+    for note in [
         "history.jsonl contains no readable operations",
         "states.jsonl contains no readable lines",
         "load/bench contains no readable .hgrm file",
     ] {
-        assert!(page.contains(said), "{said}");
+        assert!(page.contains(note), "{note}");
     }
 }
 

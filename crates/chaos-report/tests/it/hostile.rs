@@ -71,9 +71,9 @@ fn violation_precedes_the_checks() {
     results["claims"][0]["evidence"] = words.into();
     set_results(dir.path(), &results);
     let page = report(dir.path());
-    let told = page.find(words).expect("the words of the judge");
+    let account = page.find(words).expect("the words of the judge");
     let claims = page.find("id=\"claims\"").expect("the claims");
-    assert!(told < claims, "the account comes first");
+    assert!(account < claims, "the account comes first");
     assert_eq!(page.matches(words).count(), 2, "in the account, and as evidence of the claim");
     assert!(page.contains("<header class=\"fail\">"));
 }

@@ -59,8 +59,8 @@ fn the_costs_count_confirmed_faults() {
     let dir = crate::support::copy();
     let results = results(dir.path());
     let faults = results["faults"].as_array().unwrap();
-    let bit = faults.iter().filter(|fault| fault["outcome"] == "installed");
-    let mut gaps: Vec<u64> = bit.map(|fault| fault["gap_us"].as_u64().unwrap()).collect();
+    let confirmed = faults.iter().filter(|fault| fault["outcome"] == "installed");
+    let mut gaps: Vec<u64> = confirmed.map(|fault| fault["gap_us"].as_u64().unwrap()).collect();
     gaps.sort_unstable();
     assert_eq!(gaps, [30_000, 50_000, 240_000]);
     assert_eq!(results["gaps"]["median_us"], gaps[1], "and as the run itself says");
