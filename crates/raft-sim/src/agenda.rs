@@ -105,9 +105,10 @@ pub struct Env {
     saboteur: Rng,
     /// Whether faults still happen.
     pub faulty: bool,
-    /// Check the invariants of the other parties.
+    /// The witnesses of the other parties.
     others: BTreeMap<Party, Witness>,
     queue: BTreeMap<(u64, u64), Event>,
+    /// The number of events scheduled so far. `queue` is sorted by time, and then by this number.
     scheduled: u64,
 }
 

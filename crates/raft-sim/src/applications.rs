@@ -60,6 +60,7 @@ pub(crate) struct Applications {
     watchers: Vec<Watcher>,
     services: BTreeMap<NodeId, Services>,
     revisions: Revisions,
+    /// Sorted by the due time, and then by the order of scheduling.
     timers: BTreeMap<(u64, u64), Timer>,
     scheduled: u64,
     /// Decides how long requests travel.
@@ -91,7 +92,7 @@ struct Common {
 
 /// A scheduled event.
 enum Timer {
-    /// A caller acts, unless it has left this step.
+    /// The caller at this position acts, unless its [`Caller::step`] has changed since.
     Caller(usize, u64),
     /// A watcher reads its stream.
     Watcher(usize),
@@ -365,12 +366,12 @@ impl Common {
     }
 }
 
-/// Whether a machine accepts connections of applications. They refuse the nodes of a former cluster.
+/// Whether applications can connect to a machine: its process runs, and is in the current cluster.
 fn accepts(host: &Host) -> bool {
     host.party == Party::Cluster && host.replica().is_some()
 }
 
-/// The property that the checker's rules for a subject make up.
+/// The name under which the simulator reports a violation of the checker's rules for `subject`.
 fn property(subject: Subject) -> &'static str {
     match subject {
         Subject::Transactions => "transactions are atomic and linearizable",

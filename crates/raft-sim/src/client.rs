@@ -58,8 +58,9 @@ pub struct Client {
     session: Option<u64>,
     /// The sequence number of the last write in the session.
     sequence: u64,
-    /// Decides when the client restarts and needs a new session. Some clients of a lost cluster
-    /// keep their sessions, and these clients have to open new sessions.
+    /// Decides when the client restarts and needs a new session. Clients restart only in runs
+    /// that lose a majority, so that some clients open sessions in the new cluster while others
+    /// still use their sessions from the lost cluster.
     restarts: Option<Rng>,
     restart_us: u64,
     target: NodeId,

@@ -35,7 +35,7 @@ struct VersionTrail {
     hash: u64,
 }
 
-/// After this many commands, there is a program with newer rules.
+/// The number of commands after which [`SimStore`] knows one more version of the rules.
 const COMMANDS_OF_A_VERSION: u32 = 20;
 
 /// The first byte of a command for the second store.
@@ -103,9 +103,9 @@ impl StateMachine for SimStore {
         store.apply(&command)
     }
 
-    /// A real program knows a fixed version. This number stands for nodes that are restarted with newer
-    /// programs during the run. A replica that applies an upgrade has applied all commands before it, so
-    /// it knows the version.
+    /// A real program knows a fixed version. Here the version grows with the applied commands, to
+    /// simulate nodes that restart with newer programs. A replica that applies an upgrade has
+    /// applied all earlier commands, so it knows the version of that upgrade.
     fn version(&self) -> u32 {
         self.applied.commands / COMMANDS_OF_A_VERSION + 1
     }

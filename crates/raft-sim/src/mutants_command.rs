@@ -49,7 +49,7 @@ pub(crate) struct Mutants {
     copy: bool,
 }
 
-/// What the simulation says about a bug.
+/// The first violation that the simulation finds with a bug.
 struct Kill {
     property: String,
     seed: u64,

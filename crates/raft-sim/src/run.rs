@@ -160,6 +160,7 @@ fn place_unknown_writes(world: &mut World) {
 /// may have learned that a key exists without seeing its value, so one of the unseen writes must
 /// come before that operation. It does not matter which of them.
 fn place_unseen_creators(history: &mut History, unseen: &[(u64, OpId)]) {
+    // For each key: the index of its first placed write, and whether that write replaced a value.
     let mut first: BTreeMap<&str, (u64, bool)> = BTreeMap::new();
     for operation in history.operations() {
         let found = match &operation.outcome {
@@ -174,6 +175,7 @@ fn place_unseen_creators(history: &mut History, unseen: &[(u64, OpId)]) {
             *earliest = (index, found).min(*earliest);
         }
     }
+
     let came_before = |&&(index, op): &&(u64, OpId)| {
         let key = &*history.operations()[op.0].key;
         first.get(key).is_some_and(|&(earliest, found)| found && index < earliest)

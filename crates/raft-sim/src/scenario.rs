@@ -242,7 +242,8 @@ impl Scenario {
         if !scenario.can_serve_many_clients() {
             scenario.clients.retain(|&number| number <= 4);
         }
-        // If a snapshot hardly arrives in time, it cannot also contain a history.
+        // Applications add a history to the snapshots. So a seed whose snapshots already need
+        // larger chunks to arrive in time gets no applications.
         if !scenario.enlarge_chunks() {
             scenario.draw_workload();
         }
@@ -256,7 +257,8 @@ impl Scenario {
     fn enlarge_chunks(&mut self) -> bool {
         // The sessions of a client keep about three answers with a value.
         let size = (self.keys + 3 * self.clients.len() as u64) * self.padding as u64;
-        // On average, two messages, two operations of disks, their notices, and repetitions after losses.
+        // The average time for a chunk: two messages, two disk operations with their notices, and
+        // repetitions after losses.
         let repetitions_us = self.loss_permille * 200;
         let (_, delay_max_us) = self.delay_us;
         let (write_min_us, write_max_us) = self.write_us;

@@ -23,7 +23,7 @@ const BACKOFF_US: u64 = 40_000;
 /// The minimum time that a caller waits after a call has failed.
 const FAILURE_US: u64 = 100_000;
 
-/// The subject of a call.
+/// What a call asks for. The checker audits only the recorded calls.
 pub(super) enum Intent {
     /// A recorded transaction.
     Txn(Txn),
@@ -35,7 +35,8 @@ pub(super) enum Intent {
     Revoke(i64),
     /// A command without a record.
     Write(Request),
-    /// An encoded command without a record. A change of the users ends like a put, or fails as malformed.
+    /// An encoded command without a record. If the command changes the users, the role sees
+    /// success as [`Response::Put`], and any error as [`StoreError::Malformed`].
     Command(Bytes),
     /// A linearizable read without a record.
     Read(TxnRequest),
@@ -64,7 +65,7 @@ pub(super) struct Caller {
     /// The node that the caller takes for the leader.
     leader: Option<NodeId>,
     call: Option<Call>,
-    /// Timers and answers of earlier steps do not count.
+    /// Grows with each timer and each answer. Timers and answers of an earlier step are ignored.
     step: u64,
 }
 

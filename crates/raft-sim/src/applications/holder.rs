@@ -41,7 +41,7 @@ enum Phase {
     Grant,
     Attach,
     Enqueue,
-    /// The holder checks its claim. The bytes are the key before its own.
+    /// The holder checks its claim. The bytes are the key of its predecessor in the lock's queue.
     Wait(Claim, Option<Bytes>),
     /// The holder reads its keys until this time.
     Hold(u64),
@@ -94,7 +94,7 @@ impl Holder {
         self.hold(env)
     }
 
-    /// Revokes the lease, or leaves it to the cluster.
+    /// Revokes the lease, or abandons it, so that it expires.
     fn leave(&mut self, env: &mut Env, common: &mut Common) -> Phase {
         self.end_contention(env, common, Reply::Unknown);
         if self.rng.chance(600) {

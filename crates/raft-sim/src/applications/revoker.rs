@@ -44,7 +44,8 @@ enum Step {
 
 pub(super) struct Revoker {
     rng: Rng,
-    /// The name of the user and of its role. Each round has a new name, so a late change does not concern it.
+    /// The name of the user and of its role. Each round has a new name, so a delayed change from
+    /// an earlier round cannot affect this user.
     name: Arc<str>,
     rounds: u64,
     /// The remaining calls of the round, in reverse order.
@@ -86,7 +87,8 @@ impl Revoker {
         self.steps.reverse();
     }
 
-    /// A node that may lag prepares the write. Half of the writes are long commands.
+    /// The command that a node with the users `auth`, which may be outdated, appends for a write.
+    /// Half of the writes delete a range, which the store treats as a long command.
     fn write(&mut self, identity: &Identity, auth: &Auth) -> Bytes {
         let request = if self.rng.chance(500) {
             Request::Put(PutRequest { key: KEY, ..PutRequest::default() })

@@ -82,7 +82,7 @@ impl Services {
         host.store().is_some_and(|store| self.watchers.advance(store, self.work))
     }
 
-    /// Passes the time of the machine's clock on, and returns the expiries to propose.
+    /// Passes the machine's time to the watchers and the leases. Returns the expiries to propose.
     pub(super) fn tick(&mut self, env: &Env, host: &Host) -> Vec<Revoke> {
         let now = host.time(env);
         self.watchers.tick(now);

@@ -104,7 +104,7 @@ fn try_step(
             tried += 1;
         }
     }
-    // This part is not true after a crash.
+    // Tests the same for the messages that are dead only until their recipient crashes.
     if action.kind != ActionKind::Crash && !tables.view(after).is_doomed {
         for message in tables.dead_until_crash(before).clone().iter() {
             let (_, known) = deliver(tables, before, message)?;

@@ -1,4 +1,9 @@
 //! The search. It is breadth-first, so the first violation has a shortest path.
+//!
+//! [`Search::expand`] tries every action that is possible in a state. [`Search::successor`]
+//! computes the next state, together with the events that the reductions let follow at once.
+//! [`Search::keep`] checks the rules on that state and adds it to the frontier, unless a visited
+//! state dominates it. [`super`] explains why the reductions lose no violation.
 
 use std::collections::{HashMap, HashSet};
 use std::mem;
@@ -86,7 +91,7 @@ pub(super) struct Search {
     pub(super) tables: Tables,
     pub(super) sets: Sets,
     visited: VisitedStates,
-    /// The name of each set of messages in each lane.
+    /// The cached results of [`Search::rename`].
     renamed: HashMap<u64, Number, Hashed>,
     /// The next history for each history and outcome.
     learnt: HashMap<u64, Number, Hashed>,
@@ -436,8 +441,8 @@ impl Search {
         }
     }
 
-    /// Executes an action. The function adds the messages to `fresh` that may get an answer now and
-    /// did not get it before.
+    /// Executes an action. Adds to `fresh` the messages that may now get a new answer: the newly
+    /// sent messages and, if the node has changed, all messages under way to that node.
     fn act(
         &mut self,
         state: &mut ClusterState,
@@ -537,7 +542,7 @@ impl Search {
         Identity { key, allowed: [0; 4], network: 0 }
     }
 
-    /// The name of a set of messages in a lane.
+    /// The set that these messages become if the nodes are renamed as in `lane`.
     fn rename(&mut self, set: Number, lane: usize) -> Number {
         let key = u64::from(set) << 8 | u64::try_from(lane).expect("lanes are few");
         if let Some(&renamed) = self.renamed.get(&key) {

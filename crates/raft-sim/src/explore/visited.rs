@@ -62,8 +62,8 @@ impl VisitedStates {
         true
     }
 
-    /// Removes the entries that `by` dominates from the list that begins at `first`, and returns
-    /// the new first entry.
+    /// Removes the entries that `by_allowed` and `by_set` dominate from the list that begins at
+    /// `first`, and returns the new first entry.
     fn remove_covered(
         &mut self,
         sets: &Sets,

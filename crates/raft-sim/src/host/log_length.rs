@@ -1,4 +1,4 @@
-//! Checks that the length of the log does not depend on a pause in the load.
+//! Checks that a node takes snapshots even if the load never pauses, so that its log stays bounded.
 //!
 //! When a snapshot is overdue, the node may still apply the entries that are committed by then, and
 //! wait until the entries that it has then applied are durable. After that, it must write a snapshot.
@@ -15,8 +15,11 @@ use crate::machine::SimStore;
 enum Step {
     #[default]
     NotDue,
+    /// A snapshot is overdue, but the node may first apply its log up to this index.
     Applies(Index),
+    /// The node may still wait until its log is durable up to this index.
     Syncs(Index),
+    /// The node is writing the snapshot.
     Writes,
     /// The disk had no space, and the node pauses before its next attempt.
     Pauses,

@@ -100,7 +100,8 @@ impl Process {
         let mut requests = Vec::new();
         for arrival in std::mem::take(&mut self.inbox) {
             match arrival {
-                // A server lets such an append wait, and drops it if too many wait.
+                // If the replica has no room for entries, a server queues the append, and drops it
+                // if too many are queued. The simulator always drops it.
                 Arrival::Message(message) if has_entries(&message) && self.replica.room() == 0 => {}
                 Arrival::Message(message) => self.replica.receive(now, message),
                 Arrival::Persisted(seq) => self.replica.persisted(now, seq),

@@ -1,4 +1,4 @@
-//! What a process does in runs with revisions, and what its services need of it.
+//! The parts of a host that watches and leases need: the store, its history, and the clock.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Reads from the committed memberships which events have happened.
+//! Counts the marks that the ledger reveals, mostly the kinds of committed membership changes.
 
 use std::collections::BTreeSet;
 

@@ -10,6 +10,7 @@ use super::{Invariant, Ledger, Life, View};
 
 #[derive(Default)]
 pub(super) struct Monotony {
+    /// The term, commit index and applied index of each process after its last turn.
     last: BTreeMap<NodeId, (Life, [u64; 3])>,
     /// The latest term in which each node has promised something, for each of its disks.
     promised: BTreeMap<(NodeId, Incarnation), Term>,

@@ -1,4 +1,5 @@
-//! Rights never go back. A node that starts with older users than it has applied before must know that they may be old.
+//! Rights never go back. If a node restarts with older users than it had applied before, its log
+//! must contain an unapplied change of rights, so that the node knows its users to be outdated.
 
 use std::collections::BTreeMap;
 
@@ -46,7 +47,8 @@ impl Invariant for Rights {
     }
 }
 
-/// A write without any user also creates the store, whose users then have their first revision.
+/// The users of the second store. A missing store counts as one with the first revision of the
+/// users, because any write creates such a store, even without a change of the users.
 fn users_of(view: &View<'_>) -> Users {
     view.replica.machine().auth().map_or((1, false), |auth| (auth.revision(), auth.is_enabled()))
 }

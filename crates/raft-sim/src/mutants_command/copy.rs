@@ -10,7 +10,8 @@ use std::{fs, io};
 use super::bugs::{Bug, Finder, additions};
 use super::choices::{replace, with_choices};
 
-/// The crates that contain a switch. All other crates with bugs import the first.
+/// The crates that get the module `deliberate_bug`, which says which bug is switched on. All other
+/// crates with bugs use the module in raft-core.
 const SWITCHES: [&str; 2] = ["crates/raft-core/src/", "crates/raft-kv/src/"];
 
 /// A copy of the source tree.

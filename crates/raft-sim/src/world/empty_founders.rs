@@ -2,7 +2,7 @@
 //! member runs with the data. They must not elect a leader.
 //!
 //! The cluster may have no majority afterwards, so this fault comes after all other checks of a
-//! run. It meets the memberships that the run has left.
+//! run. The membership is then whatever the operator's changes have made of it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,8 +20,8 @@ use crate::word::Span;
 /// The maximum time until a node starts with its empty disk.
 const START_MAX_US: u64 = 1_000_000;
 
-/// The maximum time for which the survivor gives no sign. A node waits 5 s by its own clock, which
-/// may be fast.
+/// The maximum time for which the survivor is unreachable. An empty node waits 5 s for a silent
+/// member, but by its own clock, which may be fast.
 const SILENCE_MAX_US: u64 = 3_500_000;
 
 /// How long the simulator watches the empty nodes. It is longer than they wait for a silent member.
@@ -71,7 +71,8 @@ impl World {
         let members = self.env.witness.ledger.membership();
         let staying: Vec<NodeId> =
             founders.members().intersection(&members.members()).copied().collect();
-        // A single voter leads at once. The cluster file of a server has no learners that it could ask.
+        // A single initial voter leads at once, without asking another node: a real cluster file
+        // has no learners.
         if staying.is_empty() || founders.voters.len() < 2 {
             return None;
         }

@@ -196,7 +196,7 @@ impl World {
                 }
             }
         }
-        // The leader's last snapshot needs its disk.
+        // Gives the leader time to write its last snapshot.
         self.run_until(self.env.now_us + 2 * self.duration_us(WRITE), |_| false)?;
         Ok(())
     }

@@ -144,7 +144,7 @@ impl World {
         let base = self.base();
         let Some(target) = self.draw_target(&base, kind) else { return };
         self.request_change(&base, target, 150);
-        // The other nodes may then never receive the entry that the leader appends now.
+        // Sometimes the leader is cut off, so that the other nodes may never receive its new entry.
         if self.env.scenario.has(Fault::Cut) && self.operator.rng.chance(100) {
             let side = self.leader().into_iter().collect();
             let lasts = Span(self.operator.rng.between(50_000, 2_000_000));
