@@ -155,8 +155,8 @@ pub(crate) fn examine(history: &History, budget: Budget) -> (Verdict, Option<Cer
 const USUAL_STEPS: u64 = 64;
 
 /// Searches for an order of the calls on one key. To show that none exists, the search must try all
-/// orders, and that is much faster with less precise answers. So it tries these before it spends
-/// the whole budget.
+/// orders, and that is much faster with less precise answers. So if a short search does not
+/// decide, this function tries the less precise answers before it spends the whole budget.
 fn decide(calls: &[KeyCall<'_>], mut budget: Budget) -> Found {
     let mut usual = budget.at_most(USUAL_STEPS * calls.len() as u64);
     match search_key(calls, &mut usual) {

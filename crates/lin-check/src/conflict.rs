@@ -67,7 +67,8 @@ pub(crate) fn blocked_with_vague_answers(
     }
 }
 
-/// Makes all answers less precise, so that none of them only excludes a value.
+/// Makes answers less precise: drops "not swapped", and whether a put or a delete found a value.
+/// Afterwards, no answer merely excludes a value.
 fn vaguer<'h>(calls: &[KeyCall<'h>]) -> Vec<KeyCall<'h>> {
     let mut vague = calls.to_vec();
     for call in &mut vague {

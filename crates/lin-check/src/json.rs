@@ -149,8 +149,8 @@ impl History {
             if text.trim().is_empty() {
                 continue;
             }
-            // Without its line end. Otherwise the parser would report a truncated line one line too
-            // late.
+            // The line end is trimmed. Otherwise the parser would report a truncated line one line
+            // too late.
             let read: OperationLine = serde_json::from_str(text.trim_end())
                 .map_err(|source| ReadError::Syntax { line, source })?;
             let operation = Operation {

@@ -135,7 +135,8 @@ fn needed<'h>(
             Input::Cas { expected, .. } if !excluded.contains(&expected.as_deref()) => (),
             _ if is_distinct => kept.push(position),
             Input::Cas { expected, .. } => {
-                // Each write of the expected value, and the start, lets one swap succeed.
+                // Each write of the expected value lets one swap succeed. So does the initial
+                // state, if the swap expects no value.
                 let expected = expected.as_deref();
                 let chances = writers.get(&expected).map_or(0, |writers| writers.count);
                 let earlier = swaps.entry(expected).or_default();

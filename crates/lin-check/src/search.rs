@@ -359,7 +359,8 @@ impl Lists {
         let end = |list| Entry { call: 0, list, kind: Kind::End, previous: list, next: list };
         let mut lists = Lists { entries: vec![end(ANSWERED), end(UNANSWERED), end(POOL)] };
         let mut called_at = vec![0; calls.len()];
-        // The pool shares a set with the other unanswered calls.
+        // The next free bit for each list. The pool shares a set with the other unanswered calls,
+        // so its bits begin after theirs.
         let mut bits = [0, 0, calls[..pool_start].iter().filter(|it| it.answer.is_none()).count()];
         for (_, is_return, call) in events {
             let entry = lists.entries.len();

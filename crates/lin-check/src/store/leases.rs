@@ -32,10 +32,11 @@ struct Life<'a> {
     alive: Vec<&'a Record>,
     /// The calls that were told that the lease does not exist.
     missing: Vec<&'a Record>,
+    /// Times by which the lease had ended, each with the call that shows it.
     ends: Vec<(u64, &'a Record)>,
 }
 
-/// `ends` are the ends that the deletion of keys has shown.
+/// Checks all leases. `ends` are the ends of leases that the replay has inferred from deleted keys.
 pub(super) fn check<'a>(
     records: &'a [Record],
     ends: &[LeaseEnd<'a>],

@@ -10,7 +10,7 @@ use super::{
     TxnResult, Unfit, Watch, lock_key,
 };
 
-/// A transaction with one of its branches, or a call for a lock.
+/// The writer of a revision: a transaction with the branch that it took, or a call for a lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Author {
     /// Position in the history.
@@ -32,7 +32,7 @@ struct Coverage<'a> {
     keys: &'a Keys,
 }
 
-/// Indexes of a history.
+/// A history with lookup tables for its writes and revisions.
 pub(super) struct Ledger<'a> {
     pub(super) records: &'a [Record],
     /// The writer of each revision, as far as it is known.
@@ -200,7 +200,8 @@ impl<'a> Ledger<'a> {
         Ok(())
     }
 
-    /// Fills `authors`.
+    /// Finds the writer of each revision: first from the answers to writes, and then from the
+    /// versions of keys that clients saw.
     pub(super) fn place_writes(&mut self) -> Result<(), StoreViolation> {
         let mut placed = BTreeMap::new();
         for (position, record) in self.records.iter().enumerate() {
