@@ -243,7 +243,8 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
         plain("longest_without_write_us", "longest time without a write", without_write),
         plain("writes_lost", "writes lost", results.map(|it| it.writes_lost)),
     ];
-    // Other programs slow a run down in a way that its own spread does not show.
+    // Other programs on the machine slow a run down, and the variation within that run does not
+    // show by how much.
     if results.into_iter().any(|it| it.busy.is_some()) {
         for figure in &mut figures {
             figure.verdict = Trend::NotCompared;
@@ -252,7 +253,7 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
     figures
 }
 
-/// The rate of all clients. It varies as the rate of the first load generator does.
+/// The rate of all clients. Its variation is taken from the first load generator.
 fn rate(results: &Results) -> Option<Estimate> {
     let clients = results.clients();
     let count = clients.iter().map(|it| it.ok).fold(0, u64::saturating_add);

@@ -51,7 +51,7 @@ impl Run {
         Self::read_at_least(dir, 0)
     }
 
-    /// The same with a longer time axis, if the run is shorter than this.
+    /// Reads a run, and extends its time axis to `length_us` if the run is shorter.
     pub(crate) fn read_at_least(dir: &Path, length_us: u64) -> Result<Self, ReportError> {
         let results = read_results(dir)?;
         let span = Span::of(&results);

@@ -78,7 +78,7 @@ fn figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window) {
     out.push_str("</svg>");
 }
 
-/// Lists the steps from the fault until the first commit of a new leader, or else until its end.
+/// Lists the election steps during the fault, up to the first commit of a new leader.
 fn election(out: &mut String, run: &Run, fault: &FaultResult, is_open: bool) {
     let all = run.events.as_ref().map_or(&[][..], |events| &events.steps);
     let during = fault.at_mono_us..fault.until_mono_us.unwrap_or(fault.at_mono_us);
@@ -138,6 +138,7 @@ fn bars(out: &mut String, window: &Window) {
     );
 }
 
+/// Draws a lane with the states of each node below the bars.
 fn strips(out: &mut String, run: &Run, states: &States, window: &Window) {
     let from_us = window.from_us - run.span.from_us;
     let length_us = window.bins.len() as u64 * FINE_US;

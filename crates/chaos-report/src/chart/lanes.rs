@@ -200,7 +200,7 @@ fn join(intervals: impl Iterator<Item = StateInterval>) -> Vec<StateInterval> {
     joined
 }
 
-/// The start and the end of a fault. A fault without an end has twice the same instant.
+/// The start and the end of a fault. For a fault without an end, both are its start.
 fn during(frame: &Frame, fault: &FaultResult) -> [u64; 2] {
     let from = frame.span.offset(fault.at_mono_us);
     let to = fault.until_mono_us.map_or(from, |until| frame.span.offset(until));

@@ -11,10 +11,11 @@ use crate::text::{self, put, px, real};
 /// Width of the plots in the report.
 const WIDTH: f64 = 1000.0;
 
-/// The page lists the indexes of all nodes in all bins, unless they are more.
+/// The page contains the log indexes of each node in each bin, unless there are more such points
+/// than this.
 const LOG_POINTS_MAX: usize = 6000;
 
-/// What two timelines of a page have in common or apart.
+/// How to draw a timeline. Two timelines side by side differ only in their prefix.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Layout {
     /// Width of the plots.

@@ -131,8 +131,8 @@ fn duration(us: Option<u64>) -> String {
     us.map_or_else(|| NO_VALUE.to_owned(), micros)
 }
 
-/// The outage that began with the fault, and a longer one that followed. A bar compares the longer one
-/// with the longest of the run.
+/// The outage that began with the fault, and a longer outage if one followed. A bar compares the
+/// fault's longest outage with the longest outage of the run.
 fn outage(fault: &FaultResult, longest: u64) -> String {
     if let Some(other) = fault.same_outage_as
         && fault.has_evidence()

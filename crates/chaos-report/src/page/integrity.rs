@@ -89,7 +89,8 @@ fn reported(clients: &LoadReport, is_foreign: bool) -> Vec<(&'static str, String
             ("unexpected values", count(verified.unexpected)),
         ]);
     }
-    // These clients never repeat a write, and a key does not show whether a write was applied twice.
+    // For a foreign system, a zero says nothing here: its clients never repeat a write, and its
+    // keys do not show whether a write was applied twice.
     lines.retain(|(name, value)| {
         !is_foreign || value != "0" || !["retries", "applied twice"].contains(name)
     });

@@ -112,7 +112,7 @@ pub(super) fn tiles(out: &mut String, run: &Run) {
     out.push_str("</ul>\n");
 }
 
-/// The table of checks with their results. Their methods are folded.
+/// The table of checks with their results. A collapsed list below says how each check works.
 pub(super) fn claims(out: &mut String, results: &Results) {
     open(out, "claims", "Checks");
     if results.checks.is_empty() {

@@ -1,6 +1,6 @@
-//! Names the groups of clients of a run. Our server has clients that read and write, and clients
-//! that append to lists. A foreign system has clients that write each key once in place of the
-//! latter, or only clients that append.
+//! Names the groups of clients of a run. A run of our server has read-write clients and append
+//! clients. A run of a foreign system has either read-write clients and write-once clients, which
+//! write each key once, or only append clients.
 
 use chaos_files::load_report::{LoadReport, Verification};
 use chaos_files::results::Results;
@@ -60,11 +60,11 @@ pub fn client_findings(results: &Results) -> Vec<&str> {
     findings.flatten().map(String::as_str).collect()
 }
 
-/// The clients of a foreign system start late. From this delay on, readers must know it.
+/// The clients of a foreign system start late. The page mentions a delay of at least this length.
 const LATE_US_MIN: u64 = 100_000;
 
-/// Relates the times in the clients' findings to the times of the faults, if they differ
-/// as in the runs of earlier versions.
+/// A note for readers if the times in the clients' findings count from the start of the clients,
+/// unlike the times of the faults. This is so in the runs of earlier versions.
 pub(crate) fn clock_note(results: &Results) -> Option<String> {
     let late_us = recorded(results).report?.started_mono_us.saturating_sub(results.begun_mono_us);
     let is_shifted = results.judgement.as_ref().is_some_and(|it| it.offset_us.is_some());

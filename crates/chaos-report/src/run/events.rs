@@ -37,7 +37,7 @@ pub(crate) struct Events {
     pub(crate) line_counts: lines::LineCounts,
     /// The steps of elections, in the order of their times.
     pub(crate) steps: Vec<ElectionStep>,
-    /// The states that signals and steps have caused, with their true times and in their order.
+    /// The state of a node after each kill, pause or change of its role, sorted by the exact time.
     pub(crate) changes: Vec<StateLine>,
 }
 

@@ -119,7 +119,8 @@ pub(crate) struct States {
 }
 
 impl States {
-    /// `changes` are the states whose true times are known. The file sees them only at the next poll.
+    /// Reads the polled states, and merges `changes` into them. `changes` have exact times, while
+    /// the file shows a change only at the next poll.
     pub(crate) fn read(path: &Path, span: Span, changes: &[StateLine]) -> Result<Self, String> {
         let mut states = Self::default();
         let mut changes = changes.iter().peekable();
