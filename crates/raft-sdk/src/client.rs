@@ -93,12 +93,13 @@ pub async fn connect(
 /// # }
 /// ```
 #[derive(Clone, Debug)]
-pub struct Client(
-    Arc<Shared>,
+pub struct Client {
+    shared: Arc<Shared>,
     /// The deadline of the [`Call`](crate::Call) that uses this clone.
-    Option<Instant>,
-);
+    deadline: Option<Instant>,
+}
 
+/// The state that all clones of a client share.
 #[derive(Debug)]
 struct Shared {
     options: Options,
@@ -130,29 +131,27 @@ impl Client {
     #[must_use]
     pub fn with_login(self, login: impl Into<Option<Login>>) -> Self {
         if let Some(login) = login.into() {
-            self.0.directory.authenticator().get_or_init(|| Authenticator::new(login));
+            self.shared.directory.authenticator().get_or_init(|| Authenticator::new(login));
         }
         self
     }
 
     fn with(directory: Directory, options: Options) -> Self {
-        Self(
-            Arc::new(Shared {
-                directory,
-                session: Mutex::new(None),
-                opening: tokio::sync::Mutex::new(()),
-                probe: Mutex::default(),
-                releases: Mutex::default(),
-                tally: Tally::default(),
-                options,
-            }),
-            None,
-        )
+        let shared = Shared {
+            directory,
+            session: Mutex::new(None),
+            opening: tokio::sync::Mutex::new(()),
+            probe: Mutex::default(),
+            releases: Mutex::default(),
+            tally: Tally::default(),
+            options,
+        };
+        Self { shared: Arc::new(shared), deadline: None }
     }
 
     /// Checks the addresses, and waits until the client has found the leader. An invalid address fails at once.
     pub async fn connect(self) -> Result<Self, ClientError> {
-        let endpoints = &self.0.options.endpoints;
+        let endpoints = &self.shared.options.endpoints;
         if endpoints.is_empty() {
             return Err(ClientError::out_of_bounds("the list of addresses is empty".to_owned()));
         }
@@ -165,35 +164,37 @@ impl Client {
 
     /// A clone whose reads and writes all end after this time from now, or after the usual time.
     pub(crate) fn ending_after(&self, limit: Option<Duration>) -> Self {
-        let limit = limit.unwrap_or(self.0.options.operation_timeout).min(LIMIT_MAX);
-        Self(Arc::clone(&self.0), Some(Instant::now() + limit))
+        let limit = limit.unwrap_or(self.shared.options.operation_timeout).min(LIMIT_MAX);
+        Self { shared: Arc::clone(&self.shared), deadline: Some(Instant::now() + limit) }
     }
 
     /// A clone for work that continues after the call.
     pub(crate) fn without_deadline(&self) -> Self {
-        Self(Arc::clone(&self.0), None)
+        Self { shared: Arc::clone(&self.shared), deadline: None }
     }
 
     /// The time limit of a read or a write that begins now.
     pub(crate) fn time_limit(&self) -> Duration {
-        let left = |deadline: Instant| deadline.saturating_duration_since(Instant::now());
-        self.1.map_or(self.0.options.operation_timeout, left)
+        match self.deadline {
+            Some(deadline) => deadline.saturating_duration_since(Instant::now()),
+            None => self.shared.options.operation_timeout,
+        }
     }
 
     /// The options of this client.
     pub fn options(&self) -> &Options {
-        &self.0.options
+        &self.shared.options
     }
 
     /// The number of failed attempts so far, by their reason.
     pub fn counters(&self) -> Counters {
-        self.0.tally.read()
+        self.shared.tally.read()
     }
 
     /// Finds the leader, opens the session and all connections to the leader. So the first write
     /// has no such delay.
     pub async fn ready(&self, within: Duration) -> Result<LeaderInfo, ClientError> {
-        let mut tries = RetryState::new(&self.0.options, within);
+        let mut tries = RetryState::new(&self.shared.options, within);
         tries.attempt_timeout = tries.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN);
         self.session(&mut tries).await?;
         let leader = self.route(&mut tries).await?;
@@ -209,7 +210,8 @@ impl Client {
     /// Save this state before a write that must not be done twice, even if this process ends before
     /// it knows the outcome. [`Client::resume`] shows how to continue.
     pub async fn session_state(&self) -> Result<SessionState, ClientError> {
-        let mut tries = RetryState::new(&self.0.options, self.0.options.operation_timeout);
+        let mut tries =
+            RetryState::new(&self.shared.options, self.shared.options.operation_timeout);
         Ok(self.session(&mut tries).await?.state())
     }
 
@@ -268,7 +270,7 @@ impl Client {
                 format!("the command has {} bytes, more than a server accepts", command.len());
             return Err(ClientError::out_of_bounds(why));
         }
-        let mut tries = RetryState::new(&self.0.options, within);
+        let mut tries = RetryState::new(&self.shared.options, within);
         // An attempt without any time would have an unknown outcome.
         if within.is_zero() {
             return Err(tries.end(FailedKind::Unserved));
@@ -293,7 +295,7 @@ impl Client {
         tries: &mut RetryState,
         mut first: Handover,
     ) -> Result<Applied, ClientError> {
-        let logins = || self.0.directory.authenticator().get().map(Authenticator::logins);
+        let logins = || self.shared.directory.authenticator().get().map(Authenticator::logins);
         let mut denied_after = None;
         loop {
             let (ticket, attempt) = match first.take().map(|first| *first) {
@@ -348,7 +350,7 @@ impl Client {
         within: Duration,
     ) -> Result<Found<Bytes>, ClientError> {
         let ask = LeaderRequest::Query { query: &query, consistency };
-        let mut tries = RetryState::new(&self.0.options, within);
+        let mut tries = RetryState::new(&self.shared.options, within);
         let reply = match (from, consistency) {
             (ReadFrom::Leader, Consistency::Linearizable) => {
                 match self.query_at_once(&query, &mut tries).await {
@@ -375,28 +377,28 @@ impl Client {
     #[doc(hidden)]
     #[must_use]
     pub fn with_timeout(&self, operation_timeout: Duration) -> Self {
-        let links = self.0.directory.links();
+        let links = self.shared.directory.links();
         let options = Options {
             endpoints: links.iter().map(|link| link.addr().to_string()).collect(),
             operation_timeout,
-            attempt_timeout: self.0.options.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN),
+            attempt_timeout: self.shared.options.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN),
             observer: None,
-            ..self.0.options.clone()
+            ..self.shared.options.clone()
         };
-        Self::with(self.0.directory.sibling(options.clone()), options)
+        Self::with(self.shared.directory.sibling(options.clone()), options)
     }
 
     /// Creates a client with the same options and login, but with its own connections and session. Internal.
     #[doc(hidden)]
     #[must_use]
     pub fn separate(&self) -> Self {
-        let options = self.0.options.clone();
-        Self::with(self.0.directory.sibling(options.clone()), options)
+        let options = self.shared.options.clone();
+        Self::with(self.shared.directory.sibling(options.clone()), options)
     }
 
     /// Releases a dropped lock in the background. Without a runtime, its lease must expire.
     pub(crate) fn release_later(&self, release: impl Future<Output = ()> + Send + 'static) {
-        let mut releases = self.0.releases.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut releases = self.shared.releases.lock().unwrap_or_else(PoisonError::into_inner);
         while releases.try_join_next().is_some() {}
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
             releases.spawn_on(release, &runtime);
@@ -406,17 +408,18 @@ impl Client {
     /// Waits until the client has tried to release all dropped locks. Internal.
     #[doc(hidden)]
     pub async fn finish_releases(&self) {
-        let mut releases =
-            std::mem::take(&mut *self.0.releases.lock().unwrap_or_else(PoisonError::into_inner));
+        let mut releases = std::mem::take(
+            &mut *self.shared.releases.lock().unwrap_or_else(PoisonError::into_inner),
+        );
         while releases.join_next().await.is_some() {}
     }
 
     pub(crate) fn directory(&self) -> &Directory {
-        &self.0.directory
+        &self.shared.directory
     }
 
     pub(crate) fn tally(&self) -> &Tally {
-        &self.0.tally
+        &self.shared.tally
     }
 
     /// The session. Opens a session if there is none.
@@ -424,7 +427,7 @@ impl Client {
         if let Some(session) = self.current_session().clone() {
             return Ok(session);
         }
-        let Ok(_alone) = timeout_at(tries.deadline, self.0.opening.lock()).await else {
+        let Ok(_alone) = timeout_at(tries.deadline, self.shared.opening.lock()).await else {
             return Err(tries.end(FailedKind::Unserved));
         };
         if let Some(session) = self.current_session().clone() {
@@ -451,6 +454,6 @@ impl Client {
     }
 
     fn current_session(&self) -> std::sync::MutexGuard<'_, Option<Arc<Session>>> {
-        self.0.session.lock().unwrap_or_else(PoisonError::into_inner)
+        self.shared.session.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -45,7 +45,7 @@ impl Client {
     /// tries to find a node that can send the file for the time `within`. The node can take longer
     /// to write its snapshot.
     pub async fn backup(&self, within: Duration) -> Result<BackupStream, ClientError> {
-        let mut tries = RetryState::new(&self.0.options, within);
+        let mut tries = RetryState::new(&self.shared.options, within);
         match self.begin_backup(&mut tries).await {
             Ok(stream) => Ok(stream),
             Err(RequestError::Over(error)) => Err(error),
@@ -59,7 +59,7 @@ impl Client {
         self.route(tries).await.map_err(RequestError::Over)?;
         loop {
             let mut links = self.readers(ReadFrom::Followers);
-            let leader = self.0.directory.leader().map(|leader| leader.link);
+            let leader = self.shared.directory.leader().map(|leader| leader.link);
             links.extend(leader.filter(|leader| links.iter().all(|it| it.addr() != leader.addr())));
             for link in links {
                 tries.attempts += 1;
@@ -71,7 +71,7 @@ impl Client {
             if tries.reasons.are_final() {
                 return Err(RequestError::Over(tries.end(FailedKind::Rejected)));
             }
-            self.0.directory.redial_stand_ins(tries.started);
+            self.shared.directory.redial_stand_ins(tries.started);
             tries.pause(FailedKind::Unserved).await.map_err(RequestError::Over)?;
         }
     }

@@ -36,7 +36,7 @@ impl Client {
         command: &Bytes,
         tries: &mut RetryState,
     ) -> Result<Applied, Handover> {
-        let (directory, began) = (&self.0.directory, tries.started);
+        let (directory, began) = (&self.shared.directory, tries.started);
         let leader = directory.leader().filter(|_| !directory.must_relearn(began)).ok_or(None)?;
         let connection = leader.link.ready_for(command.len(), leader.node).ok_or(None)?;
         let ticket = self.current_session().as_ref().and_then(Session::try_ticket).ok_or(None)?;
@@ -79,7 +79,7 @@ impl Client {
         let consistency = Consistency::Linearizable;
         let ask = LeaderRequest::Query { query, consistency };
         let began = tries.started;
-        let directory = &self.0.directory;
+        let directory = &self.shared.directory;
         let leader = directory.leader().filter(|_| !directory.must_relearn(began)).ok_or(None)?;
         let connection = leader.link.ready_for(ask.bytes(&leader.link), leader.node);
         let connection = connection.filter(|it| it.identity.has_query_stream).ok_or(None)?;

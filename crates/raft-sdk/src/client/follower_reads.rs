@@ -16,8 +16,8 @@ impl Client {
     /// The members that may answer a read, in the order in which the client asks them. The order
     /// begins at a random member. Stand-ins follow, and members that did not answer lately come last.
     pub(super) fn readers(&self, from: ReadFrom) -> Vec<Arc<Link>> {
-        let mut links = self.0.directory.members();
-        if let Some(leader) = self.0.directory.leader() {
+        let mut links = self.shared.directory.members();
+        if let Some(leader) = self.shared.directory.leader() {
             let leads = |link: &Arc<Link>| link.addr() == leader.link.addr();
             if from == ReadFrom::Followers && links.len() > 1 {
                 links.retain(|link| !leads(link));
@@ -25,14 +25,14 @@ impl Client {
                 links.push(leader.link); // Its address is not in the configuration.
             }
         }
-        let stand_ins = self.0.directory.stand_ins();
+        let stand_ins = self.shared.directory.stand_ins();
         links.retain(|link| stand_ins.iter().all(|(other, _)| other.addr() != link.addr()));
         if !links.is_empty() {
             let first = crate::random::below(links.len());
             links.rotate_left(first);
         }
         // Behind a load balancer, the members' addresses fail every time, perhaps slowly.
-        let has_other_way = !stand_ins.is_empty() || self.0.directory.uses_relay();
+        let has_other_way = !stand_ins.is_empty() || self.shared.directory.uses_relay();
         links.extend(stand_ins.into_iter().map(|(link, _)| link));
         links.sort_by_key(|link| (has_other_way && link.is_out_of_reach(), link.is_avoided()));
         links
@@ -45,7 +45,7 @@ impl Client {
         ask: LeaderRequest<'_>,
         tries: &mut RetryState,
     ) -> Result<Reply, RequestError> {
-        let mut others = RetryState::new(&self.0.options, tries.left());
+        let mut others = RetryState::new(&self.shared.options, tries.left());
         let alone_until = tries.started + LEADER_ALONE;
         let asking_others = async {
             sleep_until(alone_until).await;
@@ -77,7 +77,7 @@ impl Client {
             for (place, link) in links.into_iter().enumerate() {
                 tries.attempts += 1;
                 if tries.attempts > 1 {
-                    self.0.tally.retry();
+                    self.shared.tally.retry();
                 }
                 let (began, usual) = (Instant::now(), tries.attempt_ends());
                 // Leave time to ask the other members before the deadline.
@@ -106,7 +106,7 @@ impl Client {
                             && tries.reasons.knows(link.addr()) =>
                     {
                         link.avoid();
-                        self.0.tally.fault(FaultKind::TimedOut);
+                        self.shared.tally.fault(FaultKind::TimedOut);
                     }
                     Err(error) => self.on_member_error(&link, error, tries)?,
                 }
@@ -114,7 +114,7 @@ impl Client {
             if tries.reasons.are_final() {
                 return Err(RequestError::Over(tries.end(FailedKind::Rejected)));
             }
-            self.0.directory.redial_stand_ins(tries.started);
+            self.shared.directory.redial_stand_ins(tries.started);
             tries.pause(FailedKind::Unserved).await.map_err(RequestError::Over)?;
         }
     }
@@ -122,7 +122,7 @@ impl Client {
     /// Determines the cluster before the client reads from any node. The cluster may have no
     /// leader.
     async fn find_cluster(&self, tries: &mut RetryState) -> Result<(), RequestError> {
-        let directory = &self.0.directory;
+        let directory = &self.shared.directory;
         if directory.knows_cluster() || directory.links().len() < 2 {
             return Ok(());
         }
@@ -148,10 +148,10 @@ impl Client {
             link.avoid();
         }
         if !is_strange {
-            return tries.note(&self.0.tally, link, fault);
+            return tries.note(&self.shared.tally, link, fault);
         }
         // Another service at this address does not stop the client from asking the other members.
-        self.0.tally.fault(fault.kind);
+        self.shared.tally.fault(fault.kind);
         tries.reasons.add(link.addr(), fault);
         Ok(())
     }

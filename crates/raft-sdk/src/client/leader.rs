@@ -50,7 +50,7 @@ impl Client {
         known: fn(&Directory) -> Option<Leader>,
         tries: &mut RetryState,
     ) -> Result<Leader, ClientError> {
-        let directory = &self.0.directory;
+        let directory = &self.shared.directory;
         loop {
             if let Some(leader) = known(directory) {
                 return Ok(leader);
@@ -155,7 +155,7 @@ impl Client {
         };
         tries.attempts += 1;
         if tries.attempts > 1 {
-            self.0.tally.retry();
+            self.shared.tally.retry();
         }
         tries.under_way = ask.is_write();
         let ends = tries.attempt_begun_ends(began);
@@ -169,7 +169,7 @@ impl Client {
         };
         let waited = {
             let waiting = pin!(self.await_answer(request.as_mut(), &leader, began, ends));
-            self.0.directory.learning_beside(&leader, waiting).await
+            self.shared.directory.learning_beside(&leader, waiting).await
         };
         let overdue = matches!(waited, Err(FaultKind::TimedOut)).then_some(request);
         let answer = waited.unwrap_or_else(|kind| Err(Fault::new(kind, "").into()));
@@ -187,7 +187,7 @@ impl Client {
         tries: &mut RetryState,
     ) -> Result<bool, RequestError> {
         let kind = error.fault.kind;
-        self.0.tally.fault(kind);
+        self.shared.tally.fault(kind);
         tries.doubt |= ask.is_write() && kind.may_have_happened();
         // A relay gives up shortly before the end of the attempt.
         let is_relayed = leader.is_behind_relay();
@@ -223,7 +223,7 @@ impl Client {
         began: Instant,
         answer: &Result<Reply, AttemptError>,
     ) {
-        let Some(observer) = &self.0.options.observer else { return };
+        let Some(observer) = &self.shared.options.observer else { return };
         let (fault, term, leader) = match answer {
             Ok(reply) => (None, reply.receipt.term, reply.receipt.leader),
             Err(error) => {
@@ -249,7 +249,7 @@ impl Client {
         error: AttemptError,
         tries: &mut RetryState,
     ) -> bool {
-        let directory = &self.0.directory;
+        let directory = &self.shared.directory;
         if error.refusal != pb::Refusal::None {
             directory.note_members_as_of(error.members_as_of);
         }
@@ -295,10 +295,10 @@ impl Client {
     ) -> Reply {
         reply.receipt.attempts = tries.attempts;
         if reply.receipt.duplicate {
-            self.0.tally.duplicate();
+            self.shared.tally.duplicate();
         }
         if reply.etcd.is_none() {
-            self.0.directory.note_members_as_of(reply.receipt.members_as_of);
+            self.shared.directory.note_members_as_of(reply.receipt.members_as_of);
         }
         if !leader.is_behind_relay() {
             leader.link.note_leader(leader.term.max(reply.receipt.term));
@@ -306,7 +306,7 @@ impl Client {
         // If the leader itself answered, the term in its answer is certain.
         if leader.term < reply.receipt.term && reply.receipt.node == reply.receipt.leader {
             let link = Arc::clone(&leader.link);
-            self.0.directory.adopt(Leader::at(link, reply.receipt.node, reply.receipt.term));
+            self.shared.directory.adopt(Leader::at(link, reply.receipt.node, reply.receipt.term));
         } else if leader.is_behind_relay() {
             self.probe_leader(leader, reply.receipt.term);
         }
@@ -336,7 +336,7 @@ impl Client {
         began: Instant,
         ends: Instant,
     ) -> Result<Result<Reply, AttemptError>, FaultKind> {
-        let directory = &self.0.directory;
+        let directory = &self.shared.directory;
         let first_look = began + SILENCE;
         if let Ok(answer) = timeout_at(first_look.min(ends), &mut request).await {
             return Ok(answer);

@@ -21,7 +21,7 @@ impl Client {
     /// connected to another node. This suits only a client in the network of the nodes. Internal.
     #[doc(hidden)]
     pub fn use_detours(&self) {
-        self.0.directory.use_detours();
+        self.shared.directory.use_detours();
     }
 
     /// Announces that the node at this address will stop, or withdraws the announcement. Internal.
@@ -45,7 +45,7 @@ impl Client {
         addr: &str,
         call: impl AsyncFn(ClusterRpcClient<Channel>) -> Result<Response<T>, Status>,
     ) -> Result<T, Fault> {
-        let link = self.0.directory.link(addr);
+        let link = self.shared.directory.link(addr);
         let attempt = async || {
             let connection = link.any_connection().await?;
             let answer = call(ClusterRpcClient::new((*connection.channel).clone())).await;
@@ -58,6 +58,6 @@ impl Client {
                 answer => answer,
             }
         };
-        Ok(link.answer_within(self.0.options.attempt_timeout, asking).await?)
+        Ok(link.answer_within(self.shared.options.attempt_timeout, asking).await?)
     }
 }

@@ -36,7 +36,7 @@ pub struct NodeMemory {
 impl Client {
     /// The memory that the node at this address uses. Programs of older versions do not report it.
     pub async fn memory(&self, addr: &str) -> Result<NodeMemory, Fault> {
-        let link = self.0.directory.link(addr);
+        let link = self.shared.directory.link(addr);
         let asking = async {
             let connection = link.any_connection().await?;
             let mut cluster = ClusterRpcClient::new((*connection.channel).clone());
@@ -46,7 +46,7 @@ impl Client {
             let history = history.and_then(|it| it.to_str().ok()?.parse().ok()).unwrap_or(0);
             Ok(NodeMemory { history, ..answer.into_inner().into() })
         };
-        link.answer_within(self.0.options.attempt_timeout, asking).await
+        link.answer_within(self.shared.options.attempt_timeout, asking).await
     }
 }
 

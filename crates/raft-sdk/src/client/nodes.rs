@@ -18,7 +18,8 @@ use crate::{ClientError, FailedKind, Fault};
 impl Client {
     /// Finds the leader.
     pub async fn get_leader(&self) -> Result<LeaderInfo, ClientError> {
-        let mut tries = RetryState::new(&self.0.options, self.0.options.operation_timeout);
+        let mut tries =
+            RetryState::new(&self.shared.options, self.shared.options.operation_timeout);
         Ok(self.route(&mut tries).await?.info())
     }
 
@@ -27,7 +28,7 @@ impl Client {
     /// removed node only if no other node answers, including the members that the removed node
     /// knew.
     pub async fn get_configuration(&self) -> Result<pb::GetConfigurationResponse, ClientError> {
-        self.get_configuration_within(self.0.options.operation_timeout).await
+        self.get_configuration_within(self.shared.options.operation_timeout).await
     }
 
     /// Like [`Client::get_configuration`], with another time limit.
@@ -44,10 +45,10 @@ impl Client {
         within: Duration,
         ends: Instant,
     ) -> Result<pb::GetConfigurationResponse, ClientError> {
-        let mut tries = RetryState::new(&self.0.options, within);
+        let mut tries = RetryState::new(&self.shared.options, within);
         loop {
             let within = tries.attempt_ends().saturating_duration_since(Instant::now());
-            match self.0.directory.configuration(within, ends).await {
+            match self.shared.directory.configuration(within, ends).await {
                 Ok(answer) => return Ok(answer),
                 Err(reasons) => tries.reasons.renew(reasons),
             }
@@ -61,71 +62,71 @@ impl Client {
     /// The endpoints that lead to no member, if a leader has named the members. The client
     /// reads only from members.
     pub fn strange_endpoints(&self) -> Vec<String> {
-        self.0.directory.strangers()
+        self.shared.directory.strangers()
     }
 
     /// The endpoints whose nodes reported that they have been removed.
     pub fn removed_endpoints(&self) -> Vec<String> {
-        self.0.directory.removed_endpoints()
+        self.shared.directory.removed_endpoints()
     }
 
     /// The status of the node at this address.
     pub async fn status(&self, addr: &str) -> NodeStatus {
-        let within = self.0.options.attempt_timeout;
-        status_of(&self.0.directory.link(addr), within, pb::StatusRequest::default()).await
+        let within = self.shared.options.attempt_timeout;
+        status_of(&self.shared.directory.link(addr), within, pb::StatusRequest::default()).await
     }
 
     /// The status of the node, including histograms of the durations of its writes' steps.
     pub async fn status_with_stages(&self, addr: &str) -> NodeStatus {
-        let within = self.0.options.attempt_timeout;
+        let within = self.shared.options.attempt_timeout;
         let request = pb::StatusRequest { stages: true };
-        status_of(&self.0.directory.link(addr), within, request).await
+        status_of(&self.shared.directory.link(addr), within, request).await
     }
 
     /// Whether the client refused the certificate of the last node at this address. Internal.
     #[doc(hidden)]
     pub fn distrusts(&self, addr: &str) -> bool {
-        self.0.directory.link(addr).is_untrusted()
+        self.shared.directory.link(addr).is_untrusted()
     }
 
     /// Declares whether the following requests of this client and its clones are for the key-value
     /// store. If so, the client does not send them to a node that names another state machine. Internal.
     #[doc(hidden)]
     pub fn set_needs_store(&self, needs_store: bool) {
-        self.0.directory.set_needs_store(needs_store);
+        self.shared.directory.set_needs_store(needs_store);
     }
 
     /// The error for a refused request to the key-value store, if the cluster has another state machine.
     pub(crate) fn lack_of_store(&self) -> Option<ClientError> {
-        let fault = NodeFault::of_other_state_machine(self.0.directory.other_machine()?);
+        let fault = NodeFault::of_other_state_machine(self.shared.directory.other_machine()?);
         Some(ClientError::refusal(FailedKind::Rejected, fault))
     }
 
     /// The identity of the node at this address: its process and its cluster.
     pub async fn identity(&self, addr: &str) -> Result<NodeIdentity, Fault> {
-        let link = self.0.directory.link(addr);
+        let link = self.shared.directory.link(addr);
         let since = Instant::now();
         let asking = async {
             let connection = link.any_connection().await?;
             let identity = link.identity_since(since, &connection).await?;
             Ok(NodeIdentity::clone(&identity))
         };
-        link.answer_within(self.0.options.attempt_timeout, asking).await
+        link.answer_within(self.shared.options.attempt_timeout, asking).await
     }
 
     /// Measures the round-trip time of a request to the node at this address. The request is an
     /// invalid write, which the node refuses immediately.
     pub async fn knock(&self, addr: &str) -> Result<Duration, Fault> {
-        Ok(knock(&self.0.directory.link(addr), self.0.options.attempt_timeout).await?)
+        Ok(knock(&self.shared.directory.link(addr), self.shared.options.attempt_timeout).await?)
     }
 
     /// Sends the cheapest request to the leader or its relay. `None` if the client knows neither. Internal.
     #[doc(hidden)]
     pub async fn ping_leader(&self) -> Option<Result<(), Fault>> {
-        let leader = self.0.directory.route()?;
+        let leader = self.shared.directory.route()?;
         let ask = async |mut api: Api| api.get_leader(pb::GetLeaderRequest {}).await;
         Some(
-            ask_node(&leader.link, self.0.options.attempt_timeout, ask)
+            ask_node(&leader.link, self.shared.options.attempt_timeout, ask)
                 .await
                 .map(drop)
                 .map_err(Fault::from),
@@ -136,10 +137,10 @@ impl Client {
     /// has found the leader, the list contains all members, and no endpoints of former members. A
     /// member that answers only at an endpoint, such as a load balancer, has the address of the endpoint.
     pub async fn status_all(&self) -> Vec<NodeStatus> {
-        let within = self.0.options.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN);
+        let within = self.shared.options.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN);
         let status = |link| status_of(link, within, pb::StatusRequest::default());
         let (mut members, mut stand_ins) =
-            (self.0.directory.members(), self.0.directory.stand_ins());
+            (self.shared.directory.members(), self.shared.directory.stand_ins());
         stand_ins.retain(|(_, own)| members.iter().any(|member| **member.addr() == **own));
         members.retain(|member| stand_ins.iter().all(|(link, _)| link.addr() != member.addr()));
         let (mut nodes, others) = join(

@@ -24,13 +24,13 @@ impl Client {
     /// Called after a relay has answered in this term. Tries the leader's own address if the term is
     /// new, or if the interval has passed.
     pub(super) fn probe_leader(&self, relay: &Leader, term: u64) {
-        let mut probe = self.0.probe.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut probe = self.shared.probe.lock().unwrap_or_else(PoisonError::into_inner);
         drop(probe.task.try_join_next());
         let is_due = probe.last.get_or_insert_with(Instant::now).elapsed() >= INTERVAL;
         if probe.task.is_empty() && (is_due || relay.term < term) {
             probe.last = Some(Instant::now());
             let (client, link) = (self.clone(), Arc::clone(&relay.link));
-            probe.task.spawn(async move { client.0.directory.try_leader_again(link).await });
+            probe.task.spawn(async move { client.shared.directory.try_leader_again(link).await });
         }
     }
 }
