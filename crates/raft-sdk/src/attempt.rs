@@ -192,14 +192,14 @@ impl<'a> LeaderRequest<'a> {
         let connection = link.connection(self.bytes(link)).await.map_err(before_request)?;
         // The connection decides, because each connection to a load balancer can lead to another node.
         let relayed = meant.filter(|(leader, _)| *leader != connection.identity.node);
-        let forward_until = relayed.map(|(_, until)| until);
+        let forward_deadline = relayed.map(|(_, deadline)| deadline);
         let answer = match self {
             // Rare calls are boxed. Their futures would make that of every write several times larger.
-            Self::OpenSession => Box::pin(open_session(connection.api(), forward_until)).await,
+            Self::OpenSession => Box::pin(open_session(connection.api(), forward_deadline)).await,
             Self::Propose { command, ticket } => {
                 let request = propose_request(command, ticket);
-                if forward_until.is_some() {
-                    Box::pin(propose_forwarded(connection.api(), request, forward_until)).await
+                if forward_deadline.is_some() {
+                    Box::pin(propose_forwarded(connection.api(), request, forward_deadline)).await
                 } else if link.shares_stream(command.len()) {
                     let answer = connection.streams.writes.call(request).await;
                     return streamed_reply(link, &connection, answer);
@@ -243,13 +243,13 @@ impl<'a> LeaderRequest<'a> {
     }
 }
 
-/// Creates a request. With `forward_until`, a follower passes it to the leader, and answers before this
-/// time.
-fn request<T>(message: T, forward_until: Option<Instant>) -> Request<T> {
+/// Creates a request. With `forward_deadline`, a follower passes it to the leader, and answers
+/// before this time.
+fn request<T>(message: T, forward_deadline: Option<Instant>) -> Request<T> {
     let mut request = Request::new(message);
-    if let Some(until) = forward_until {
+    if let Some(deadline) = forward_deadline {
         request.metadata_mut().insert(FORWARD, MetadataValue::from_static("1"));
-        request.set_timeout(until.saturating_duration_since(Instant::now()));
+        request.set_timeout(deadline.saturating_duration_since(Instant::now()));
     }
     request
 }
@@ -269,12 +269,12 @@ fn before_request(mut error: NodeFault) -> NodeFault {
 
 async fn open_session(
     mut api: Api,
-    forward_until: Option<Instant>,
+    forward_deadline: Option<Instant>,
 ) -> Result<Result<Reply, AttemptError>, Status> {
-    let request = request(pb::OpenSessionRequest {}, forward_until);
+    let request = request(pb::OpenSessionRequest {}, forward_deadline);
     let answer = api.open_session(request).await?.into_inner();
     let header = answer.header.unwrap_or_default();
-    Ok(judge(header, Reason::Other)
+    Ok(receipt_of(header, Reason::Other)
         .map(|receipt| Reply { session: answer.session_id, ..Reply::bare(receipt) }))
 }
 
@@ -284,13 +284,13 @@ async fn set_configuration(
 ) -> Result<Result<Reply, AttemptError>, Status> {
     let answer = api.set_configuration(request.clone()).await?.into_inner();
     let header = answer.header.unwrap_or_default();
-    Ok(judge(header, Reason::Other).map(Reply::bare))
+    Ok(receipt_of(header, Reason::Other).map(Reply::bare))
 }
 
 async fn transfer(mut api: Api, to: u64) -> Result<Result<Reply, AttemptError>, Status> {
     let answer = api.transfer_leadership(pb::TransferLeadershipRequest { to }).await?;
     let header = answer.into_inner().header.unwrap_or_default();
-    Ok(judge(header, Reason::Other).map(Reply::bare))
+    Ok(receipt_of(header, Reason::Other).map(Reply::bare))
 }
 
 async fn upgrade(channel: &Channel) -> Result<Result<Reply, AttemptError>, Status> {
@@ -299,7 +299,7 @@ async fn upgrade(channel: &Channel) -> Result<Result<Reply, AttemptError>, Statu
         channel.unary(PATH, &pb::UpgradeRequest {}, MESSAGE_BYTES_MAX).await?;
     let pb::UpgradeResponse { header, level, level_before, rules, rules_before } = answer;
     let upgraded = Upgraded { level, level_before, rules, rules_before };
-    Ok(judge(header.unwrap_or_default(), Reason::Other)
+    Ok(receipt_of(header.unwrap_or_default(), Reason::Other)
         .map(|receipt| Reply { upgraded, ..Reply::bare(receipt) }))
 }
 
@@ -308,15 +308,15 @@ async fn propose(
     request: pb::ProposeRequest,
 ) -> Result<Result<Reply, AttemptError>, Status> {
     const PATH: PathAndQuery = PathAndQuery::from_static("/raft.v1.ManagementRpc/Propose");
-    Ok(proposed(channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?))
+    Ok(reply_of(channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?))
 }
 
 async fn propose_forwarded(
     mut api: Api,
     write: pb::ProposeRequest,
-    until: Option<Instant>,
+    deadline: Option<Instant>,
 ) -> Result<Result<Reply, AttemptError>, Status> {
-    Ok(proposed(api.propose(request(write, until)).await?.into()))
+    Ok(reply_of(api.propose(request(write, deadline)).await?.into()))
 }
 
 /// The message for the next attempt at a write.
@@ -331,7 +331,7 @@ pub(crate) fn streamed_reply(
     answer: Result<Bytes, Loss>,
 ) -> Result<Reply, AttemptError> {
     let status = match answer.map(ProposeAnswer::decode) {
-        Ok(Ok(answer)) => return proposed(answer),
+        Ok(Ok(answer)) => return reply_of(answer),
         Ok(Err(error)) => Status::internal(format!("invalid answer: {error}")),
         Err(Loss::NotSent) => return Err(Fault::new(FaultKind::NotTakenUp, "").into()),
         Err(Loss::Broken(status)) => status,
@@ -341,7 +341,7 @@ pub(crate) fn streamed_reply(
 
 /// Returns the answer to a read in a stream, if the read has succeeded.
 pub(crate) fn streamed_read(link: &Link, answer: Result<Bytes, Loss>) -> Option<Reply> {
-    let reply = proposed(ProposeAnswer::decode(answer.ok()?).ok()?).ok()?;
+    let reply = reply_of(ProposeAnswer::decode(answer.ok()?).ok()?).ok()?;
     link.choice.note_read(reply.result.len());
     Some(reply)
 }
@@ -354,10 +354,10 @@ fn failed_on(link: &Link, connection: &Connection, fault: NodeFault) -> AttemptE
     fault.into()
 }
 
-fn proposed(answer: ProposeAnswer) -> Result<Reply, AttemptError> {
+fn reply_of(answer: ProposeAnswer) -> Result<Reply, AttemptError> {
     let (reason, duplicate) = (answer.reason(), answer.response.duplicate);
     let (header, result) = answer.into_header_and_result();
-    judge(header, reason)
+    receipt_of(header, reason)
         .map(|receipt| Reply { result, ..Reply::bare(Receipt { duplicate, ..receipt }) })
 }
 
@@ -374,11 +374,11 @@ async fn read(
     let request = pb::QueryRequest { data: query.clone(), consistency: consistency.into() };
     let answer: pb::QueryResponse = channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?;
     let header = answer.header.unwrap_or_default();
-    Ok(judge(header, Reason::Other)
+    Ok(receipt_of(header, Reason::Other)
         .map(|receipt| Reply { result: answer.result, ..Reply::bare(receipt) }))
 }
 
-pub(crate) fn judge(header: pb::Header, reason: Reason) -> Result<Receipt, AttemptError> {
+pub(crate) fn receipt_of(header: pb::Header, reason: Reason) -> Result<Receipt, AttemptError> {
     let refusal = header.refusal();
     if header.success {
         return Ok(Receipt {
@@ -440,7 +440,7 @@ pub(crate) async fn traced<T: TracedAnswer>(
 ) -> Result<(T, Arc<NodeIdentity>), NodeFault> {
     let span = link.span(T::WHAT);
     let answer = asking.await;
-    span.end(answer.as_ref().map(|(answer, _)| answer), T::words);
+    span.end(answer.as_ref().map(|(answer, _)| answer), T::summary);
     answer
 }
 

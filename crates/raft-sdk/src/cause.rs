@@ -60,9 +60,9 @@ impl NodeFault {
         Self { fault, cause }
     }
 
-    /// The node serves the cluster `found`, and the user named the cluster `meant`.
-    pub(crate) fn of_other_name(found: &str, meant: &str) -> Self {
-        let detail = format!("it serves '{found}', not '{meant}'");
+    /// The node serves the cluster `found`, and the user named the cluster `expected`.
+    pub(crate) fn of_other_name(found: &str, expected: &str) -> Self {
+        let detail = format!("it serves '{found}', not '{expected}'");
         Self::new(FaultKind::OtherCluster, FaultCause::OtherName, detail)
     }
 

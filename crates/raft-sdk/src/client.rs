@@ -36,7 +36,7 @@ use crate::{ClientCertificate, ClientError, FailedKind, FaultCause, Login, Optio
 
 /// If the leader has not answered a linearizable read for this time, the client asks the other
 /// members too. They may reach a leader that this client cannot reach.
-const LEADER_ALONE: Duration = Duration::from_secs(1);
+const HEDGE_DELAY: Duration = Duration::from_secs(1);
 
 /// The longest time limit of a call. A longer limit could overflow the clock.
 const LIMIT_MAX: Duration = Duration::from_hours(365 * 24);
@@ -123,7 +123,7 @@ impl Client {
     /// use TLS.
     pub fn with_certificate(options: Options, certificate: Option<ClientCertificate>) -> Self {
         let directory = Directory::new(options.clone(), certificate);
-        Self::with(directory, options)
+        Self::with_directory(directory, options)
     }
 
     /// Lets the client log in as this user before its first request, and again whenever its token has ended. Call it
@@ -136,7 +136,7 @@ impl Client {
         self
     }
 
-    fn with(directory: Directory, options: Options) -> Self {
+    fn with_directory(directory: Directory, options: Options) -> Self {
         let shared = Shared {
             directory,
             session: Mutex::new(None),
@@ -276,9 +276,11 @@ impl Client {
             return Err(tries.end(FailedKind::Unserved));
         }
         let proposing = async {
-            match self.propose_at_once(&command, &mut tries).await {
+            match self.propose_fast(&command, &mut tries).await {
                 Ok(applied) => Ok(applied),
-                Err(first) => Box::pin(self.propose_with(&command, &mut tries, first)).await,
+                Err(first) => {
+                    Box::pin(self.propose_with_retries(&command, &mut tries, first)).await
+                }
             }
         };
         let ended = tokio::select! {
@@ -289,7 +291,7 @@ impl Client {
         ended.unwrap_or_else(|| Err(tries.abandon()))
     }
 
-    async fn propose_with(
+    async fn propose_with_retries(
         &self,
         command: &Bytes,
         tries: &mut RetryState,
@@ -308,19 +310,19 @@ impl Client {
                     (ticket, None)
                 }
             };
-            tries.doubt |= ticket.may_be_a_repeat();
-            let ask = LeaderRequest::Propose { command, ticket: &ticket };
-            match self.ask_leader_after(attempt, ask, tries).await {
+            tries.may_have_happened |= ticket.may_be_a_repeat();
+            let request = LeaderRequest::Propose { command, ticket: &ticket };
+            match self.ask_leader_after(attempt, request, tries).await {
                 Ok(Reply { result, receipt, .. }) => return Ok(Applied { result, receipt }),
                 // The session may have stored this denial, so the write needs another sequence number. Only a new
                 // token can change the result.
-                Err(RequestError::Over(ClientError::Failed(failed)))
+                Err(RequestError::Final(ClientError::Failed(failed)))
                     if logins() != denied_after
                         && failed.reasons.have_cause(FaultCause::Credentials) =>
                 {
                     denied_after = logins();
                 }
-                Err(RequestError::Over(error)) => return Err(error),
+                Err(RequestError::Final(error)) => return Err(error),
                 // No log contains this write, so the client may send it again in a new session.
                 Err(RequestError::SessionGone) => self.forget_session(&ticket),
             }
@@ -349,25 +351,28 @@ impl Client {
         from: ReadFrom,
         within: Duration,
     ) -> Result<Found<Bytes>, ClientError> {
-        let ask = LeaderRequest::Query { query: &query, consistency };
+        let request = LeaderRequest::Query { query: &query, consistency };
         let mut tries = RetryState::new(&self.shared.options, within);
         let reply = match (from, consistency) {
             (ReadFrom::Leader, Consistency::Linearizable) => {
-                match self.query_at_once(&query, &mut tries).await {
+                match self.query_fast(&query, &mut tries).await {
                     Ok(reply) => Ok(reply),
                     Err(first) => {
-                        Box::pin(self.read_from_leader(first.map(|it| *it), ask, &mut tries)).await
+                        Box::pin(self.read_from_leader(first.map(|it| *it), request, &mut tries))
+                            .await
                     }
                 }
             }
-            (ReadFrom::Leader, _) => Box::pin(self.read_from_leader(None, ask, &mut tries)).await,
+            (ReadFrom::Leader, _) => {
+                Box::pin(self.read_from_leader(None, request, &mut tries)).await
+            }
             (ReadFrom::Any | ReadFrom::Followers, _) => {
-                Box::pin(self.ask_any_member(ask, from, &mut tries)).await
+                Box::pin(self.ask_any_member(request, from, &mut tries)).await
             }
         };
         match reply {
             Ok(Reply { result, receipt, .. }) => Ok(Found { value: result, receipt }),
-            Err(RequestError::Over(error)) => Err(error),
+            Err(RequestError::Final(error)) => Err(error),
             Err(RequestError::SessionGone) => Err(tries.end(FailedKind::Rejected)),
         }
     }
@@ -385,7 +390,7 @@ impl Client {
             observer: None,
             ..self.shared.options.clone()
         };
-        Self::with(self.shared.directory.sibling(options.clone()), options)
+        Self::with_directory(self.shared.directory.sibling(options.clone()), options)
     }
 
     /// Creates a client with the same options and login, but with its own connections and session. Internal.
@@ -393,7 +398,7 @@ impl Client {
     #[must_use]
     pub fn separate(&self) -> Self {
         let options = self.shared.options.clone();
-        Self::with(self.shared.directory.sibling(options.clone()), options)
+        Self::with_directory(self.shared.directory.sibling(options.clone()), options)
     }
 
     /// Releases a dropped lock in the background. Without a runtime, its lease must expire.
@@ -427,7 +432,7 @@ impl Client {
         if let Some(session) = self.current_session().clone() {
             return Ok(session);
         }
-        let Ok(_alone) = timeout_at(tries.deadline, self.shared.opening.lock()).await else {
+        let Ok(_guard) = timeout_at(tries.deadline, self.shared.opening.lock()).await else {
             return Err(tries.end(FailedKind::Unserved));
         };
         if let Some(session) = self.current_session().clone() {
@@ -441,7 +446,7 @@ impl Client {
                 tries.attempts = 0;
                 Ok(session)
             }
-            Err(RequestError::Over(error)) => Err(error),
+            Err(RequestError::Final(error)) => Err(error),
             Err(RequestError::SessionGone) => Err(tries.end(FailedKind::Rejected)),
         }
     }

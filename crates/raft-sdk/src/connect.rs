@@ -33,7 +33,7 @@ const STREAM_WINDOW: u32 = 4 << 20;
 const CONNECTION_WINDOW: u32 = 8 << 20;
 
 /// Largest HTTP/2 frame, in bytes. A message that arrives in a single frame needs no reassembly.
-const PIECE_BYTES_MAX: u32 = 1 << 20;
+const FRAME_BYTES_MAX: u32 = 1 << 20;
 
 /// On an idle connection, the client notices after at most twice this time that a node is gone
 /// without closing the connection (power loss, cut cable, stopped process).
@@ -81,7 +81,7 @@ pub(crate) async fn channel_in_steps(
     let options = raft_rpc::client::Options {
         stream_window: STREAM_WINDOW,
         connection_window: CONNECTION_WINDOW,
-        frame_bytes_max: PIECE_BYTES_MAX,
+        frame_bytes_max: FRAME_BYTES_MAX,
         keepalive,
     };
     #[cfg(not(feature = "tls"))]

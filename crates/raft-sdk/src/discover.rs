@@ -24,18 +24,18 @@ use crate::{ClientCertificate, LeaderInfo, Options, Reasons};
 
 /// After the first node has answered a search, the client waits this much longer for the other
 /// nodes.
-const STRAGGLERS: Duration = Duration::from_millis(20);
+const STRAGGLER_WAIT: Duration = Duration::from_millis(20);
 
 /// How long a search waits for the members' addresses, unless the nodes have been slower than that. The client can
 /// do without them for now.
-const LEARNING: Duration = Duration::from_millis(300);
+const MEMBERS_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Interval at which the client reads the members again while it uses a leader.
-const RELEARNING: Duration = Duration::from_secs(1);
+const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The same interval while no leader is known. It is short, because all known nodes may have been
 /// replaced and may soon be gone.
-const RELEARNING_LEADERLESS: Duration = Duration::from_millis(100);
+const REFRESH_INTERVAL_LEADERLESS: Duration = Duration::from_millis(100);
 
 /// A node that is believed to lead.
 #[derive(Clone, Debug)]
@@ -45,26 +45,26 @@ pub(crate) struct Leader {
     pub(crate) node: u64,
     pub(crate) term: u64,
     /// The leader's own address, if `link` leads to a relay.
-    unreached: Option<Arc<str>>,
+    own_addr: Option<Arc<str>>,
 }
 
 impl Leader {
     pub(crate) fn at(link: Arc<Link>, node: u64, term: u64) -> Self {
-        Self { link, node, term, unreached: None }
+        Self { link, node, term, own_addr: None }
     }
 
     /// The leader that a relay has named.
-    fn behind(relay: &Arc<Link>, told: &pb::GetLeaderResponse) -> Self {
-        let unreached = Some(told.leader_addr.as_str().into());
-        Self { link: Arc::clone(relay), node: told.leader_id, term: told.term, unreached }
+    fn behind(relay: &Arc<Link>, hint: &pb::GetLeaderResponse) -> Self {
+        let own_addr = Some(hint.leader_addr.as_str().into());
+        Self { link: Arc::clone(relay), node: hint.leader_id, term: hint.term, own_addr }
     }
 
     pub(crate) fn is_behind_relay(&self) -> bool {
-        self.unreached.is_some()
+        self.own_addr.is_some()
     }
 
     pub(crate) fn info(&self) -> LeaderInfo {
-        let addr = self.unreached.as_ref().unwrap_or(self.link.addr()).to_string();
+        let addr = self.own_addr.as_ref().unwrap_or(self.link.addr()).to_string();
         LeaderInfo { node: self.node, addr, term: self.term }
     }
 }
@@ -99,7 +99,7 @@ pub(crate) struct KnownCluster {
     /// The time from which the client may use a relay to the suspect.
     relay_from: Option<Instant>,
     /// Whether the client has read the members' addresses.
-    learnt: bool,
+    has_read_members: bool,
     /// Client addresses of the members, according to a leader, and the term of that leader.
     members: Vec<String>,
     members_term: u64,
@@ -228,7 +228,7 @@ impl Directory {
             if failed.is_behind_relay() {
                 known.relay.take_if(|relay| same(relay));
             } else if known.leader.as_ref().is_some_and(same) {
-                let time_limit = failed.link.has_led_in(failed.term).then_some(relay::TIME_LIMIT);
+                let time_limit = failed.link.has_led_in(failed.term).then_some(relay::RELAY_DELAY);
                 known.relay_from = Some(Instant::now() + time_limit.unwrap_or_default());
                 known.leader = None;
                 known.suspect = Some((Arc::clone(failed.link.addr()), failed.term));
@@ -259,13 +259,13 @@ impl Directory {
             // The other search ended without a result, for example at its caller's deadline. The oldest
             // operation has the least time for the next search, so younger operations go first.
             drop(last);
-            sleep(STRAGGLERS.min(since.elapsed() / 8)).await;
+            sleep(STRAGGLER_WAIT.min(since.elapsed() / 8)).await;
         };
         match self.ask_all(within, Instant::now() + limit).await {
             Ok(leader) => {
                 self.adopt(leader.clone());
-                if !self.known.borrow().learnt && self.is_to_relearn(RELEARNING) {
-                    let within = LEARNING.max(since.elapsed()).min(within);
+                if !self.known.borrow().has_read_members && self.is_to_relearn(REFRESH_INTERVAL) {
+                    let within = MEMBERS_TIMEOUT.max(since.elapsed()).min(within);
                     drop(Box::pin(self.members_from(&leader, within)).await);
                 }
                 Ok(())
@@ -275,9 +275,9 @@ impl Directory {
                 *last = Some((Instant::now(), reasons.clone()));
                 // Former members may know the current members.
                 let answered = reasons.iter().any(|(_, fault)| fault.kind.is_answer());
-                if answered && self.is_to_relearn(RELEARNING_LEADERLESS) {
+                if answered && self.is_to_relearn(REFRESH_INTERVAL_LEADERLESS) {
                     // The next search waits for this, and the old leader may never answer.
-                    let within = since.elapsed().clamp(STRAGGLERS, LEARNING);
+                    let within = since.elapsed().clamp(STRAGGLER_WAIT, MEMBERS_TIMEOUT);
                     drop(Box::pin(self.configuration(within, Instant::now() + within)).await);
                 }
                 *last = Some((Instant::now(), reasons.clone()));
@@ -295,7 +295,7 @@ impl Directory {
 
     /// Searches for another leader while the known leader does not answer.
     pub(crate) async fn search_other_leader(&self) {
-        let Ok(_alone) = self.searching.try_lock() else { return };
+        let Ok(_guard) = self.searching.try_lock() else { return };
         let within = self.options.attempt_timeout;
         if let Ok(leader) = self.ask_all(within, Instant::now() + within).await {
             self.adopt(leader);
@@ -304,19 +304,19 @@ impl Directory {
 
     /// Does the work, and reads the members at the same time if they were not read lately. So the
     /// client knows new members before the old ones are gone.
-    pub(crate) async fn learning_beside<T>(
+    pub(crate) async fn refresh_members_during<T>(
         &self,
         leader: &Leader,
         mut work: impl Future<Output = T> + Unpin,
     ) -> T {
-        if !self.is_to_relearn(RELEARNING) {
+        if !self.is_to_relearn(REFRESH_INTERVAL) {
             return work.await;
         }
         let mut reading = Box::pin(self.members_from(leader, self.options.attempt_timeout));
         tokio::select! {
             biased;
             done = &mut work => {
-                if timeout(STRAGGLERS, reading).await.is_err() {
+                if timeout(STRAGGLER_WAIT, reading).await.is_err() {
                     // Read them again with the next operation: the old members may soon be gone.
                     self.learnt_at_ms.store(0, Ordering::Relaxed);
                 }
@@ -361,9 +361,9 @@ impl Directory {
         self.learnt_at_ms.compare_exchange(at, now, Ordering::Relaxed, Ordering::Relaxed).is_ok()
     }
 
-    /// Whether the next operation must use [`Directory::learning_beside`].
-    pub(crate) fn must_relearn(&self, now: Instant) -> bool {
-        self.overdue(RELEARNING, now).is_some()
+    /// Whether the next operation must use [`Directory::refresh_members_during`].
+    pub(crate) fn must_refresh_members(&self, now: Instant) -> bool {
+        self.overdue(REFRESH_INTERVAL, now).is_some()
     }
 
     /// When the members were read, and the present time, if they were not read within `every`.
@@ -408,7 +408,7 @@ impl Directory {
         let mut keep: Option<Arc<Link>> = None;
         let mut all = false;
         self.known.send_if_modified(|known| {
-            known.learnt |= !answer.removed;
+            known.has_read_members |= !answer.removed;
             if is_leader_itself && known.members_term <= answer.term {
                 let members = answer.members.iter();
                 let members = members.map(|member| (member.id, member.client_addr.clone()));

@@ -396,7 +396,7 @@ mod tests {
         [report(1, Role::Leader, leader), report(2, Role::Follower, follower)]
     }
 
-    fn told(now: &[StatusResponse; 2], earlier: &[StatusResponse; 2]) -> Vec<String> {
+    fn messages(now: &[StatusResponse; 2], earlier: &[StatusResponse; 2]) -> Vec<String> {
         let problems = replication_problems(&now.each_ref(), &earlier.each_ref());
         problems.iter().map(ToString::to_string).collect()
     }
@@ -419,20 +419,20 @@ mod tests {
 
     #[test]
     fn a_busy_node_has_no_problem_and_a_stuck_node_has_one() {
-        assert!(told(&pair(30, 20), &pair(20, 10)).is_empty());
-        assert!(told(&pair(30, 20), &pair(20, 20)).is_empty(), "n2 was level a moment ago");
+        assert!(messages(&pair(30, 20), &pair(20, 10)).is_empty());
+        assert!(messages(&pair(30, 20), &pair(20, 20)).is_empty(), "n2 was level a moment ago");
         let stuck = "n2 answers, but makes no progress at index 10 of 30";
-        assert_eq!(told(&pair(30, 10), &pair(20, 10)), [stuck]);
+        assert_eq!(messages(&pair(30, 10), &pair(20, 10)), [stuck]);
         let empty = "n2 answers, but makes no progress at index 0 of 30: its data directory may have \
                      been replaced";
-        assert_eq!(told(&pair(30, 0), &pair(30, 0)), [empty]);
+        assert_eq!(messages(&pair(30, 0), &pair(30, 0)), [empty]);
         let mut receives = pair(30, 10);
         receives[1].snapshot_bytes_received = 5;
         let busy = format!("{stuck} yet, because it is receiving a snapshot from the leader");
-        assert_eq!(told(&receives, &pair(20, 10)), [busy]);
+        assert_eq!(messages(&receives, &pair(20, 10)), [busy]);
         let mut removed = pair(30, 10);
         removed[1].removed = true;
-        assert!(told(&removed, &pair(20, 10)).is_empty(), "a removed node gets no entries");
+        assert!(messages(&removed, &pair(20, 10)).is_empty(), "a removed node gets no entries");
     }
 
     #[test]
@@ -441,13 +441,13 @@ mod tests {
         unheard[0].peers[0].heard_ms = 12_345;
         let replaced = "n2 answers, but the leader has not heard from it for 12 s: its data \
                         directory may have been replaced";
-        assert_eq!(told(&unheard, &unheard), [replaced]);
+        assert_eq!(messages(&unheard, &unheard), [replaced]);
         unheard[0].messages_dropped = 0;
         let no_connection = "n2 answers, but the leader has not heard from it for 12 s: n1 may be \
                              unable to connect to n2; the log of n1 has the reason";
-        assert_eq!(told(&unheard, &unheard), [no_connection]);
+        assert_eq!(messages(&unheard, &unheard), [no_connection]);
         unheard[0].peers[0].heard_ms = 2_000;
-        assert!(!told(&unheard, &unheard).contains(&no_connection.to_owned()));
+        assert!(!messages(&unheard, &unheard).contains(&no_connection.to_owned()));
     }
 
     /// The node is reported even if the cluster is idle. It is not reported if its answer may be
@@ -463,11 +463,14 @@ mod tests {
         };
         let line = "n2 has lost entries: its log ends at index 402, but n2 had acknowledged index \
                     703. Its data directory may be an older copy";
-        assert_eq!(told(&seen(2, 703, 402), &seen(2, 703, 402)), [line]);
-        assert!(told(&seen(2, 703, 703), &seen(2, 703, 402)).is_empty(), "n2 has the entries");
-        assert!(told(&seen(2, 703, 402), &seen(2, 402, 402)).is_empty(), "n2 may have them by now");
+        assert_eq!(messages(&seen(2, 703, 402), &seen(2, 703, 402)), [line]);
+        assert!(messages(&seen(2, 703, 703), &seen(2, 703, 402)).is_empty(), "n2 has the entries");
         assert!(
-            told(&seen(3, 703, 402), &seen(2, 703, 402)).is_empty(),
+            messages(&seen(2, 703, 402), &seen(2, 402, 402)).is_empty(),
+            "n2 may have them by now"
+        );
+        assert!(
+            messages(&seen(3, 703, 402), &seen(2, 703, 402)).is_empty(),
             "n1 may have removed them"
         );
     }
@@ -483,20 +486,21 @@ mod tests {
 
     #[test]
     fn a_node_is_behind_until_it_has_applied_the_index() {
-        let told = |node: &StatusResponse| behind(node, 4006).map(|problem| problem.to_string());
+        let messages =
+            |node: &StatusResponse| behind(node, 4006).map(|problem| problem.to_string());
         let [leader, mut follower] = pair(4006, 0);
-        assert_eq!(told(&leader), None);
+        assert_eq!(messages(&leader), None);
         let replaced = "n2 answers, but is at index 0 of 4006: its data directory may have been \
                         replaced";
-        assert_eq!(told(&follower).as_deref(), Some(replaced));
+        assert_eq!(messages(&follower).as_deref(), Some(replaced));
         // The other nodes lost their directories, and this node has the remaining log.
         follower.last_index = 22;
         let refused = "n2 answers, but is at index 0 of 4006: the other nodes refuse it, but its log \
                        has entries, so keep its data directory";
-        assert_eq!(told(&follower).as_deref(), Some(refused));
+        assert_eq!(messages(&follower).as_deref(), Some(refused));
         (follower.commit_index, follower.applied_index) = (22, 22);
-        assert_eq!(told(&follower).as_deref(), Some("n2 answers, but is at index 22 of 4006"));
+        assert_eq!(messages(&follower).as_deref(), Some("n2 answers, but is at index 22 of 4006"));
         follower.removed = true;
-        assert_eq!(told(&follower), None);
+        assert_eq!(messages(&follower), None);
     }
 }

@@ -83,12 +83,12 @@ impl NodeIdentity {
         if self.cluster_id != 0 && other.cluster_id != 0 {
             return self.cluster_id == other.cluster_id;
         }
-        let same_seat = self.node == other.node;
+        let same_id = self.node == other.node;
         let same_directory = self.incarnation == other.incarnation;
-        if same_seat && self.incarnation != 0 && other.incarnation != 0 {
+        if same_id && self.incarnation != 0 && other.incarnation != 0 {
             return same_directory;
         }
-        self.counts(other) && other.counts(self)
+        self.has_member(other) && other.has_member(self)
     }
 
     /// Whether the node belongs to a cluster.
@@ -102,7 +102,7 @@ impl NodeIdentity {
     }
 
     /// Whether this node has the other node among its members.
-    fn counts(&self, other: &Self) -> bool {
+    fn has_member(&self, other: &Self) -> bool {
         let Some(addr) = self.members.get(&other.node) else { return false };
         other.own_address().is_none_or(|own| addr.is_empty() || own == addr)
     }
@@ -351,8 +351,8 @@ impl ClusterBinding {
     /// Whether a node's cluster has the name that the user has given.
     fn check_name(&self, found: &str) -> Result<(), NodeFault> {
         match &self.name {
-            Some(meant) if !found.is_empty() && meant != found => {
-                Err(NodeFault::of_other_name(found, meant))
+            Some(expected) if !found.is_empty() && expected != found => {
+                Err(NodeFault::of_other_name(found, expected))
             }
             _ => Ok(()),
         }
@@ -517,10 +517,10 @@ mod tests {
         let stranger = node(3, 8, &[3]);
         binding.check(&stranger).expect("nothing is known yet");
         binding.choose(&node(1, 0, &[1, 2, 3]));
-        let says = binding.check(&stranger).unwrap_err().to_string();
+        let message = binding.check(&stranger).unwrap_err().to_string();
         assert!(
-            says.contains("n3 belongs to another cluster that is also called 'shop'"),
-            "{says}"
+            message.contains("n3 belongs to another cluster that is also called 'shop'"),
+            "{message}"
         );
         binding.check(&node(2, 0, &[1, 2])).expect("it knows n1");
         // The cluster has been upgraded meanwhile.
@@ -528,7 +528,7 @@ mod tests {
         binding.choose(&stranger);
         assert_eq!(binding.cluster_id(), 7);
         binding.check(&node(3, 7, &[3])).expect("the id decides");
-        let says = binding.check(&node(1, 0, &[1, 2, 3])).unwrap_err().to_string();
-        assert!(says.contains("n1 does not know the id of this cluster"), "{says}");
+        let message = binding.check(&node(1, 0, &[1, 2, 3])).unwrap_err().to_string();
+        assert!(message.contains("n1 does not know the id of this cluster"), "{message}");
     }
 }

@@ -153,7 +153,7 @@ impl Link {
     }
 
     /// A link to the same node with a connection of its own.
-    pub(crate) fn apart(&self) -> Self {
+    pub(crate) fn with_own_connection(&self) -> Self {
         let connect_timeout = self.dialer.connect_timeout;
         let tracer = self.dialer.tracer.clone();
         let options = Options { connect_timeout, tracer, ..Options::new([&*self.addr]) };
@@ -256,12 +256,12 @@ impl Link {
         self.binding.authenticator.get().map_or(0, Authenticator::logins)
     }
 
-    /// Logs in again if the node has refused a request for its token, which was that after `seen` logins. Returns
-    /// whether the request should be repeated.
+    /// Logs in again if the node has refused a request for its token, which was that after
+    /// `logins_seen` logins. Returns whether the request should be repeated.
     pub(crate) async fn renew_token(
         &self,
         fault: &NodeFault,
-        seen: u64,
+        logins_seen: u64,
     ) -> Result<bool, NodeFault> {
         let authenticator = self.binding.authenticator.get();
         let Some(authenticator) =
@@ -269,17 +269,17 @@ impl Link {
         else {
             return Ok(false);
         };
-        self.log_in(authenticator, &self.connection(0).await?, seen).await.map(|()| true)
+        self.log_in(authenticator, &self.connection(0).await?, logins_seen).await.map(|()| true)
     }
 
     async fn log_in(
         &self,
         authenticator: &Authenticator,
         connection: &Connection,
-        seen: u64,
+        logins_seen: u64,
     ) -> Result<(), NodeFault> {
         let span = self.span("login");
-        let ended = authenticator.log_in(&connection.channel, seen).await;
+        let ended = authenticator.log_in(&connection.channel, logins_seen).await;
         span.end(ended.as_ref(), |()| "accepted".to_owned());
         ended.inspect_err(|fault| {
             if !fault.kind.is_answer() {

@@ -144,7 +144,7 @@ impl Authenticator {
 
     /// Logs in, unless another task has done so since the caller has seen this number of logins.
     pub async fn log_in(&self, channel: &Channel, seen: u64) -> Result<(), NodeFault> {
-        let _alone = self.logging_in.lock().await;
+        let _guard = self.logging_in.lock().await;
         if self.logins() != seen {
             return Ok(());
         }

@@ -21,11 +21,11 @@ pub(crate) struct RetryState {
     /// How many attempts got no answer in time.
     pub(crate) timeouts: u32,
     /// Whether the client followed the last refusal's hint about the leader.
-    pub(crate) followed: bool,
+    pub(crate) has_followed_hint: bool,
     /// Whether an attempt may have taken effect.
-    pub(crate) doubt: bool,
+    pub(crate) may_have_happened: bool,
     /// Whether an attempt at a write is under way now.
-    pub(crate) under_way: bool,
+    pub(crate) is_write_in_flight: bool,
     pub(crate) reasons: Reasons,
     pub(crate) backoff: Backoff,
     tracer: Option<Tracer>,
@@ -33,7 +33,7 @@ pub(crate) struct RetryState {
 
 /// Why the client stopped asking the leader without an answer.
 pub(crate) enum RequestError {
-    Over(ClientError),
+    Final(ClientError),
     /// The leader no longer knows the session, and no attempt in this session can have taken
     /// effect.
     SessionGone,
@@ -48,9 +48,9 @@ impl RetryState {
             attempt_timeout: options.attempt_timeout,
             attempts: 0,
             timeouts: 0,
-            followed: false,
-            doubt: false,
-            under_way: false,
+            has_followed_hint: false,
+            may_have_happened: false,
+            is_write_in_flight: false,
             reasons: Reasons::default(),
             backoff: Backoff::new(options),
             tracer: options.tracer.clone(),
@@ -62,12 +62,12 @@ impl RetryState {
     }
 
     /// The time limit of an attempt that begins now.
-    pub(crate) fn attempt_ends(&self) -> Instant {
-        self.attempt_begun_ends(Instant::now())
+    pub(crate) fn attempt_deadline(&self) -> Instant {
+        self.attempt_deadline_from(Instant::now())
     }
 
     /// The time limit of an attempt that began at this time.
-    pub(crate) fn attempt_begun_ends(&self, began: Instant) -> Instant {
+    pub(crate) fn attempt_deadline_from(&self, began: Instant) -> Instant {
         let factor = 2_u32.saturating_pow(self.timeouts.min(8));
         self.deadline.min(began + self.attempt_timeout.saturating_mul(factor))
     }
@@ -89,7 +89,7 @@ impl RetryState {
     }
 
     /// The error, if this kind of fault ends the operation.
-    pub(crate) fn final_ending(&mut self, kind: FaultKind) -> Option<ClientError> {
+    pub(crate) fn final_error(&mut self, kind: FaultKind) -> Option<ClientError> {
         Some(match kind {
             FaultKind::TooLarge => self.end(FailedKind::TooLarge),
             FaultKind::Invalid => self.end(FailedKind::Invalid),
@@ -110,7 +110,7 @@ impl RetryState {
     pub(crate) fn end(&mut self, kind: FailedKind) -> ClientError {
         let reasons = std::mem::take(&mut self.reasons);
         let after = self.started.elapsed();
-        if self.doubt {
+        if self.may_have_happened {
             return ClientError::Unknown(Unknown { after, session_lost: false, reasons });
         }
         let mut faults = reasons.by_addr.values().map(|fault| fault.kind);
@@ -127,7 +127,7 @@ impl RetryState {
 
     /// Ends the operation early, because the caller gave up.
     pub(crate) fn abandon(&mut self) -> ClientError {
-        self.doubt |= self.under_way;
+        self.may_have_happened |= self.is_write_in_flight;
         self.end(FailedKind::Unserved)
     }
 
@@ -151,7 +151,7 @@ impl RetryState {
         let kind = fault.kind;
         tally.fault(kind);
         self.note_reason(link.addr(), fault);
-        self.final_ending(kind).map_or(Ok(()), |error| Err(RequestError::Over(error)))
+        self.final_error(kind).map_or(Ok(()), |error| Err(RequestError::Final(error)))
     }
 }
 

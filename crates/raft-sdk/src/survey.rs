@@ -29,8 +29,8 @@ pub fn optional_timeout(client: &Client) -> Duration {
 
 /// The members of the cluster. The list is empty if no node names them in time.
 pub async fn members(client: &Client) -> GetConfigurationResponse {
-    let ends = Instant::now() + client.options().operation_timeout / 2;
-    client.get_configuration_until(optional_timeout(client), ends).await.unwrap_or_default()
+    let deadline = Instant::now() + client.options().operation_timeout / 2;
+    client.get_configuration_until(optional_timeout(client), deadline).await.unwrap_or_default()
 }
 
 /// Asks all these nodes at once.

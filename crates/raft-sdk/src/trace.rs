@@ -74,24 +74,24 @@ impl fmt::Debug for Tracer {
 pub(crate) struct Span<'a> {
     /// The tracer, and the start of the request. Without a tracer, the client does not read the
     /// clock.
-    followed: Option<(&'a Tracer, Instant)>,
+    tracing: Option<(&'a Tracer, Instant)>,
     addr: &'a str,
     what: &'static str,
 }
 
 impl<'a> Span<'a> {
     pub(crate) fn begin(tracer: Option<&'a Tracer>, addr: &'a str, what: &'static str) -> Self {
-        Self { followed: tracer.map(|tracer| (tracer, Instant::now())), addr, what }
+        Self { tracing: tracer.map(|tracer| (tracer, Instant::now())), addr, what }
     }
 
     pub(crate) fn end<T>(
         mut self,
         answer: Result<&T, &NodeFault>,
-        words: impl FnOnce(&T) -> String,
+        summary: impl FnOnce(&T) -> String,
     ) {
-        if let Some((tracer, began)) = self.followed.take() {
+        if let Some((tracer, began)) = self.tracing.take() {
             let outcome = match answer {
-                Ok(answer) => Outcome::Answered(words(answer)),
+                Ok(answer) => Outcome::Answered(summary(answer)),
                 Err(fault) => Outcome::Failed(fault),
             };
             self.notify(tracer, began, outcome);
@@ -106,7 +106,7 @@ impl<'a> Span<'a> {
 
 impl Drop for Span<'_> {
     fn drop(&mut self) {
-        if let Some((tracer, began)) = self.followed {
+        if let Some((tracer, began)) = self.tracing {
             self.notify(tracer, began, Outcome::GivenUp);
         }
     }
@@ -118,13 +118,13 @@ pub(crate) trait TracedAnswer {
     const WHAT: &'static str;
 
     /// A summary of the answer.
-    fn words(&self) -> String;
+    fn summary(&self) -> String;
 }
 
 impl TracedAnswer for pb::GetLeaderResponse {
     const WHAT: &'static str = "leader";
 
-    fn words(&self) -> String {
+    fn summary(&self) -> String {
         let Self { leader_id, leader_addr, term, node_id, .. } = self;
         match *leader_id {
             _ if self.removed => format!("n{node_id} was removed"),
@@ -138,7 +138,7 @@ impl TracedAnswer for pb::GetLeaderResponse {
 impl TracedAnswer for pb::GetConfigurationResponse {
     const WHAT: &'static str = "members";
 
-    fn words(&self) -> String {
+    fn summary(&self) -> String {
         crate::health::names(self.members.iter().map(|member| member.id))
     }
 }
@@ -146,14 +146,14 @@ impl TracedAnswer for pb::GetConfigurationResponse {
 impl TracedAnswer for pb::StatusResponse {
     const WHAT: &'static str = "status";
 
-    fn words(&self) -> String {
+    fn summary(&self) -> String {
         format!("n{} at index {}, term {}", self.node_id, self.applied_index, self.term)
     }
 }
 
 impl NodeIdentity {
     /// A summary of the identity.
-    pub(crate) fn words(&self) -> String {
+    pub(crate) fn summary(&self) -> String {
         let Self { cluster, node, .. } = self;
         if cluster.is_empty() { "no identity".to_owned() } else { format!("n{node} of {cluster}") }
     }

@@ -14,7 +14,7 @@ use crate::{Client, ClientError, FailedKind, FaultKind, LeaderInfo};
 const ROUNDS_MAX: u32 = 3;
 
 /// After this time, a transfer that a leader began has either succeeded or failed.
-const DOUBT: Duration = Duration::from_secs(2);
+const TRANSFER_TIME_MAX: Duration = Duration::from_secs(2);
 
 /// The result of a request to transfer leadership.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,7 +64,7 @@ impl Client {
         to: Option<u64>,
         within: Duration,
     ) -> Result<Transferred, TransferError> {
-        let course = RunningTransfer {
+        let running = RunningTransfer {
             client: self,
             to,
             tries: RetryState::new(self.options(), within),
@@ -72,7 +72,7 @@ impl Client {
             in_doubt_since: None,
             rounds: 0,
         };
-        Box::pin(course.run()).await
+        Box::pin(running.run()).await
     }
 }
 
@@ -146,14 +146,14 @@ impl RunningTransfer<'_> {
         }
         if error.refusal == Refusal::Transfer {
             // The transfer that is under way may be the result of this client's earlier request.
-            if self.in_doubt_since.is_none_or(|since| since.elapsed() > DOUBT) {
+            if self.in_doubt_since.is_none_or(|since| since.elapsed() > TRANSFER_TIME_MAX) {
                 let message = error.fault.detail.clone();
                 return Err(TransferError::Refused { by: leader.info(), message });
             }
             self.tries.pause(FailedKind::Unserved).await?;
             return Ok(false);
         }
-        if let Some(error) = self.tries.final_ending(kind) {
+        if let Some(error) = self.tries.final_error(kind) {
             return Err(error.into());
         }
         if self.client.on_leader_error(leader, error, &mut self.tries) {
@@ -164,7 +164,7 @@ impl RunningTransfer<'_> {
 
     /// Asks the node whether it leads. If it does not, the client forgets this leader.
     async fn leads(&mut self, leader: &Leader) -> Result<bool, ClientError> {
-        let within = self.tries.attempt_ends().saturating_duration_since(Instant::now());
+        let within = self.tries.attempt_deadline().saturating_duration_since(Instant::now());
         match self.client.directory().members_from(leader, within).await {
             Ok(answer) if answer.leader_id == answer.node_id => return Ok(true),
             Ok(_) => (),

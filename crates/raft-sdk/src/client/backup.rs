@@ -11,7 +11,7 @@ use tokio::time::timeout;
 use tonic::Streaming;
 
 use super::{Client, ReadFrom};
-use crate::attempt::{AttemptError, judge};
+use crate::attempt::{AttemptError, receipt_of};
 use crate::cause::NodeFault;
 use crate::connect::MESSAGE_BYTES_MAX;
 use crate::link::Link;
@@ -20,7 +20,7 @@ use crate::{ClientError, FailedKind, Fault, FaultKind};
 
 /// How long the client waits for the next part. While a node prepares its snapshot, it sends an
 /// empty part every second.
-const PART_MAX: Duration = Duration::from_secs(20);
+const PART_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A backup that is arriving. [`BackupStream::next`] returns the parts of the file.
 #[derive(Debug)]
@@ -48,7 +48,7 @@ impl Client {
         let mut tries = RetryState::new(&self.shared.options, within);
         match self.begin_backup(&mut tries).await {
             Ok(stream) => Ok(stream),
-            Err(RequestError::Over(error)) => Err(error),
+            Err(RequestError::Final(error)) => Err(error),
             Err(RequestError::SessionGone) => Err(tries.end(FailedKind::Rejected)),
         }
     }
@@ -56,7 +56,7 @@ impl Client {
     async fn begin_backup(&self, tries: &mut RetryState) -> Result<BackupStream, RequestError> {
         // The client learns who leads. Without a leader, no node knows which writes were
         // acknowledged.
-        self.route(tries).await.map_err(RequestError::Over)?;
+        self.route(tries).await.map_err(RequestError::Final)?;
         loop {
             let mut links = self.readers(ReadFrom::Followers);
             let leader = self.shared.directory.leader().map(|leader| leader.link);
@@ -69,10 +69,10 @@ impl Client {
                 }
             }
             if tries.reasons.are_final() {
-                return Err(RequestError::Over(tries.end(FailedKind::Rejected)));
+                return Err(RequestError::Final(tries.end(FailedKind::Rejected)));
             }
             self.shared.directory.redial_stand_ins(tries.started);
-            tries.pause(FailedKind::Unserved).await.map_err(RequestError::Over)?;
+            tries.pause(FailedKind::Unserved).await.map_err(RequestError::Final)?;
         }
     }
 }
@@ -97,7 +97,7 @@ async fn begin_at(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
     let mut api = ClusterRpcClient::new((*connection.channel).clone())
         .max_decoding_message_size(MESSAGE_BYTES_MAX);
     let silent = |_elapsed| Fault::new(FaultKind::TimedOut, "");
-    let asked = timeout(PART_MAX, api.backup(pb::BackupRequest {})).await.map_err(silent)?;
+    let asked = timeout(PART_TIMEOUT, api.backup(pb::BackupRequest {})).await.map_err(silent)?;
     let parts = asked.map_err(|status| link.fault(&status))?.into_inner();
     let cluster = connection.identity.cluster.clone();
     let cluster_id = connection.identity.cluster_id;
@@ -116,7 +116,7 @@ async fn begin_at(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
     loop {
         let part = stream.part().await?;
         if let Some(header) = part.header {
-            let receipt = judge(header, Reason::Other)?;
+            let receipt = receipt_of(header, Reason::Other)?;
             (stream.node, stream.index, stream.bytes) = (receipt.node, receipt.index, part.size);
             return Ok(stream);
         }
@@ -171,7 +171,7 @@ impl BackupStream {
     }
 
     async fn part(&mut self) -> Result<pb::BackupResponse, NodeFault> {
-        match timeout(PART_MAX, self.parts.message()).await {
+        match timeout(PART_TIMEOUT, self.parts.message()).await {
             Ok(Ok(Some(part))) => Ok(part),
             Ok(Ok(None)) => {
                 Err(Fault::new(FaultKind::ConnectionLost, "the backup is incomplete").into())

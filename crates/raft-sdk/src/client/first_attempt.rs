@@ -10,7 +10,7 @@ use futures_util::future::{BoxFuture, ready};
 use raft_api::pb;
 use raft_rpc::StreamedCall;
 
-use super::leader::SILENCE;
+use super::leader::SILENCE_BEFORE_SEARCH;
 use super::{Applied, Client, Consistency};
 use crate::attempt::{
     AttemptError, LeaderRequest, Reply, propose_request, streamed_read, streamed_reply,
@@ -31,26 +31,27 @@ pub(super) type Handover = Option<Box<(Ticket, UnfinishedAttempt)>>;
 
 impl Client {
     /// Sends a write if that needs no preparation, and returns its result if it succeeds soon.
-    pub(super) async fn propose_at_once(
+    pub(super) async fn propose_fast(
         &self,
         command: &Bytes,
         tries: &mut RetryState,
     ) -> Result<Applied, Handover> {
         let (directory, began) = (&self.shared.directory, tries.started);
-        let leader = directory.leader().filter(|_| !directory.must_relearn(began)).ok_or(None)?;
+        let leader =
+            directory.leader().filter(|_| !directory.must_refresh_members(began)).ok_or(None)?;
         let connection = leader.link.ready_for(command.len(), leader.node).ok_or(None)?;
         let ticket = self.current_session().as_ref().and_then(Session::try_ticket).ok_or(None)?;
-        tries.doubt |= ticket.may_be_a_repeat();
-        tries.under_way = true;
-        let request = propose_request(command, &ticket);
-        let limit = tries.attempt_begun_ends(began).min(began + SILENCE);
+        tries.may_have_happened |= ticket.may_be_a_repeat();
+        tries.is_write_in_flight = true;
+        let message = propose_request(command, &ticket);
+        let limit = tries.attempt_deadline_from(began).min(began + SILENCE_BEFORE_SEARCH);
         let answer: BoxFuture<'static, _> =
-            match connection.streams.writes.call_until(request, limit).await {
+            match connection.streams.writes.call_until(message, limit).await {
                 Ok(answer) => {
                     let answer = streamed_reply(&leader.link, &connection, answer);
                     if answer.is_ok() {
-                        let ask = LeaderRequest::Propose { command, ticket: &ticket };
-                        self.notify(&leader.link, ask, began, &answer);
+                        let request = LeaderRequest::Propose { command, ticket: &ticket };
+                        self.notify(&leader.link, request, began, &answer);
                     }
                     match answer {
                         Ok(reply) => {
@@ -71,22 +72,23 @@ impl Client {
 
     /// Sends a linearizable read in the stream of the connection, and returns its result if it succeeds soon. A read that
     /// fails there is repeated in a call of its own, which can wait for memory and can renew a token.
-    pub(super) async fn query_at_once(
+    pub(super) async fn query_fast(
         &self,
         query: &Bytes,
         tries: &mut RetryState,
     ) -> Result<Reply, Option<Box<UnfinishedAttempt>>> {
         let consistency = Consistency::Linearizable;
-        let ask = LeaderRequest::Query { query, consistency };
+        let request = LeaderRequest::Query { query, consistency };
         let began = tries.started;
         let directory = &self.shared.directory;
-        let leader = directory.leader().filter(|_| !directory.must_relearn(began)).ok_or(None)?;
-        let connection = leader.link.ready_for(ask.bytes(&leader.link), leader.node);
+        let leader =
+            directory.leader().filter(|_| !directory.must_refresh_members(began)).ok_or(None)?;
+        let connection = leader.link.ready_for(request.bytes(&leader.link), leader.node);
         let connection = connection.filter(|it| it.identity.has_query_stream).ok_or(None)?;
 
-        let request = pb::QueryRequest { data: query.clone(), ..pb::QueryRequest::default() };
-        let limit = tries.attempt_begun_ends(began).min(began + SILENCE);
-        let answer = match connection.streams.reads.call_until(request, limit).await {
+        let message = pb::QueryRequest { data: query.clone(), ..pb::QueryRequest::default() };
+        let limit = tries.attempt_deadline_from(began).min(began + SILENCE_BEFORE_SEARCH);
+        let answer = match connection.streams.reads.call_until(message, limit).await {
             Ok(answer) => answer,
             Err(call) => {
                 let answer = Box::pin(finish_read(leader.link.clone(), query.clone(), call));
@@ -94,7 +96,7 @@ impl Client {
             }
         };
         let answer = Ok(streamed_read(&leader.link, answer).ok_or(None)?);
-        self.notify(&leader.link, ask, began, &answer);
+        self.notify(&leader.link, request, began, &answer);
         tries.attempts = 1;
         answer.map(|reply| self.receive(reply, &leader, tries)).or(Err(None))
     }
@@ -109,6 +111,6 @@ async fn finish_read(
     if let Some(reply) = streamed_read(&link, call.await) {
         return Ok(reply);
     }
-    let ask = LeaderRequest::Query { query: &query, consistency: Consistency::Linearizable };
-    ask.send(&link, None).await
+    let request = LeaderRequest::Query { query: &query, consistency: Consistency::Linearizable };
+    request.send(&link, None).await
 }

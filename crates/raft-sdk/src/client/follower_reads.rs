@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tokio::time::{Instant, sleep_until};
 
 use super::first_attempt::UnfinishedAttempt;
-use super::{Client, LEADER_ALONE, ReadFrom};
+use super::{Client, HEDGE_DELAY, ReadFrom};
 use crate::attempt::{AttemptError, LeaderRequest, Reply};
 use crate::late::OverdueAttempts;
 use crate::link::Link;
@@ -42,14 +42,14 @@ impl Client {
     pub(crate) async fn read_from_leader(
         &self,
         first: Option<UnfinishedAttempt>,
-        ask: LeaderRequest<'_>,
+        request: LeaderRequest<'_>,
         tries: &mut RetryState,
     ) -> Result<Reply, RequestError> {
         let mut others = RetryState::new(&self.shared.options, tries.left());
-        let alone_until = tries.started + LEADER_ALONE;
+        let hedge_at = tries.started + HEDGE_DELAY;
         let asking_others = async {
-            sleep_until(alone_until).await;
-            match self.ask_any_member(ask, ReadFrom::Followers, &mut others).await {
+            sleep_until(hedge_at).await;
+            match self.ask_any_member(request, ReadFrom::Followers, &mut others).await {
                 Ok(reply) => reply,
                 // The attempts at the leader have the more useful error.
                 Err(_) => std::future::pending().await,
@@ -57,7 +57,7 @@ impl Client {
         };
         tokio::select! {
             biased;
-            reply = self.ask_leader_after(first, ask, tries) => reply,
+            reply = self.ask_leader_after(first, request, tries) => reply,
             reply = asking_others => Ok(reply),
         }
     }
@@ -65,7 +65,7 @@ impl Client {
     /// Asks one member after the other, beginning at a random member.
     pub(crate) async fn ask_any_member(
         &self,
-        ask: LeaderRequest<'_>,
+        request: LeaderRequest<'_>,
         from: ReadFrom,
         tries: &mut RetryState,
     ) -> Result<Reply, RequestError> {
@@ -79,21 +79,24 @@ impl Client {
                 if tries.attempts > 1 {
                     self.shared.tally.retry();
                 }
-                let (began, usual) = (Instant::now(), tries.attempt_ends());
+                let (began, usual_deadline) = (Instant::now(), tries.attempt_deadline());
                 // Leave time to ask the other members before the deadline.
-                let ends =
-                    if place + 1 < count { usual.min(began + tries.left() / 2) } else { usual };
-                let mut request = ask.send_boxed(Arc::clone(&link), None);
+                let deadline = if place + 1 < count {
+                    usual_deadline.min(began + tries.left() / 2)
+                } else {
+                    usual_deadline
+                };
+                let mut pending = request.send_boxed(Arc::clone(&link), None);
                 let (link, began, answer) = tokio::select! {
                     biased;
                     ((link, began), reply) = overdue.success() => (link, began, Ok(reply)),
-                    answer = &mut request => (link, began, answer),
-                    () = sleep_until(ends) => {
-                        overdue.push((Arc::clone(&link), began), request);
+                    answer = &mut pending => (link, began, answer),
+                    () = sleep_until(deadline) => {
+                        overdue.push((Arc::clone(&link), began), pending);
                         (link, began, Err(Fault::new(FaultKind::TimedOut, "").into()))
                     }
                 };
-                self.notify(&link, ask, began, &answer);
+                self.notify(&link, request, began, &answer);
                 match answer {
                     Ok(mut reply) => {
                         reply.receipt.attempts = tries.attempts;
@@ -101,7 +104,7 @@ impl Client {
                     }
                     // Near the deadline, an attempt has almost no time. The earlier reason says more.
                     Err(error)
-                        if ends < usual
+                        if deadline < usual_deadline
                             && error.fault.kind == FaultKind::TimedOut
                             && tries.reasons.knows(link.addr()) =>
                     {
@@ -112,10 +115,10 @@ impl Client {
                 }
             }
             if tries.reasons.are_final() {
-                return Err(RequestError::Over(tries.end(FailedKind::Rejected)));
+                return Err(RequestError::Final(tries.end(FailedKind::Rejected)));
             }
             self.shared.directory.redial_stand_ins(tries.started);
-            tries.pause(FailedKind::Unserved).await.map_err(RequestError::Over)?;
+            tries.pause(FailedKind::Unserved).await.map_err(RequestError::Final)?;
         }
     }
 
@@ -130,7 +133,7 @@ impl Client {
             && reasons.conflict().is_some()
         {
             tries.reasons.renew(reasons);
-            return Err(RequestError::Over(tries.end(FailedKind::NoLeader)));
+            return Err(RequestError::Final(tries.end(FailedKind::NoLeader)));
         }
         Ok(())
     }
@@ -143,11 +146,11 @@ impl Client {
         tries: &mut RetryState,
     ) -> Result<(), RequestError> {
         let fault = error.fault;
-        let is_strange = fault.kind == FaultKind::OtherService;
-        if is_strange || !fault.kind.is_answer() {
+        let is_other_service = fault.kind == FaultKind::OtherService;
+        if is_other_service || !fault.kind.is_answer() {
             link.avoid();
         }
-        if !is_strange {
+        if !is_other_service {
             return tries.note(&self.shared.tally, link, fault);
         }
         // Another service at this address does not stop the client from asking the other members.

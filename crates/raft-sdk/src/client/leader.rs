@@ -18,17 +18,17 @@ use crate::retry::{RequestError, RetryState};
 use crate::{Attempt, ClientError, FailedKind, Fault, FaultKind, Step};
 
 /// After the leader has not answered for this time, the client searches for another leader.
-pub(super) const SILENCE: Duration = Duration::from_millis(250);
+pub(super) const SILENCE_BEFORE_SEARCH: Duration = Duration::from_millis(250);
 
 /// The interval of these searches. The other nodes need an election timeout to notice that the
 /// leader's host is gone, and elect the next leader between two searches.
-const SEARCH_AGAIN: Duration = Duration::from_millis(20);
+const SEARCH_INTERVAL: Duration = Duration::from_millis(20);
 
 /// An attempt at the leader that has ended, or for which the client has stopped waiting.
 struct EndedAttempt<'a> {
     leader: Leader,
     began: Instant,
-    ends: Instant,
+    deadline: Instant,
     answer: Result<Reply, AttemptError>,
     /// The answer that may still arrive.
     overdue: Option<PendingAnswer<'a>>,
@@ -96,17 +96,17 @@ impl Client {
     /// Asks the leader until it answers or the time limit has passed.
     pub(crate) fn ask_leader(
         &self,
-        ask: LeaderRequest<'_>,
+        request: LeaderRequest<'_>,
         tries: &mut RetryState,
     ) -> impl Future<Output = Result<Reply, RequestError>> {
-        self.ask_leader_after(None, ask, tries)
+        self.ask_leader_after(None, request, tries)
     }
 
     /// Like [`Client::ask_leader`], if the first attempt may have begun already.
     pub(super) async fn ask_leader_after(
         &self,
         mut first: Option<UnfinishedAttempt>,
-        ask: LeaderRequest<'_>,
+        request: LeaderRequest<'_>,
         tries: &mut RetryState,
     ) -> Result<Reply, RequestError> {
         let mut overdue = OverdueAttempts::new();
@@ -116,27 +116,29 @@ impl Client {
                 if must_pause {
                     tries.pause(FailedKind::Unserved).await?;
                 }
-                self.next_attempt(first.take(), ask, tries).await
+                self.next_attempt(first.take(), request, tries).await
             };
             let attempt = tokio::select! {
                 biased;
-                ((leader, began, ends), reply) = overdue.success() => {
-                    EndedAttempt { leader, began, ends, answer: Ok(reply), overdue: None }
+                ((leader, began, deadline), reply) = overdue.success() => {
+                    EndedAttempt { leader, began, deadline, answer: Ok(reply), overdue: None }
                 }
-                attempt = next => attempt.map_err(RequestError::Over)?,
+                attempt = next => attempt.map_err(RequestError::Final)?,
             };
-            let EndedAttempt { leader, began, ends, answer, overdue: pending } = attempt;
-            tries.under_way = false;
-            self.notify(&leader.link, ask, began, &answer);
+            let EndedAttempt { leader, began, deadline, answer, overdue: pending } = attempt;
+            tries.is_write_in_flight = false;
+            self.notify(&leader.link, request, began, &answer);
             must_pause = match answer {
                 Ok(reply) => return Ok(self.receive(reply, &leader, tries)),
-                Err(error) => self.on_failed_attempt(ask, &leader, began..ends, error, tries)?,
+                Err(error) => {
+                    self.on_failed_attempt(request, &leader, began..deadline, error, tries)?
+                }
             };
             if let Some(pending) = pending {
-                if matches!(ask, LeaderRequest::Propose { .. }) {
+                if matches!(request, LeaderRequest::Propose { .. }) {
                     leader.link.replace_streams(began);
                 }
-                overdue.push((leader, began, ends), pending);
+                overdue.push((leader, began, deadline), pending);
             }
         }
     }
@@ -145,10 +147,11 @@ impl Client {
     async fn next_attempt<'a>(
         &self,
         first: Option<UnfinishedAttempt>,
-        ask: LeaderRequest<'a>,
+        request: LeaderRequest<'a>,
         tries: &mut RetryState,
     ) -> Result<EndedAttempt<'a>, ClientError> {
-        let known = if ask.needs_leader_itself() { Directory::leader } else { Directory::route };
+        let known =
+            if request.needs_leader_itself() { Directory::leader } else { Directory::route };
         let (leader, began, sent) = match first {
             Some(UnfinishedAttempt { leader, answer }) => (leader, tries.started, Some(answer)),
             None => (self.find(known, tries).await?, Instant::now(), None),
@@ -157,30 +160,31 @@ impl Client {
         if tries.attempts > 1 {
             self.shared.tally.retry();
         }
-        tries.under_way = ask.is_write();
-        let ends = tries.attempt_begun_ends(began);
+        tries.is_write_in_flight = request.is_write();
+        let deadline = tries.attempt_deadline_from(began);
         // A relay refuses before its time limit, so that a write can end as failed. Once the cluster has been
         // slow and no such certainty is at stake, the relay gets all the time.
-        let is_patient = tries.timeouts > 0 && (tries.doubt || !ask.is_write());
-        let meant = (leader.node, if is_patient { tries.deadline } else { ends });
-        let mut request: PendingAnswer<'a> = match sent {
+        let may_use_all_time =
+            tries.timeouts > 0 && (tries.may_have_happened || !request.is_write());
+        let meant = (leader.node, if may_use_all_time { tries.deadline } else { deadline });
+        let mut pending: PendingAnswer<'a> = match sent {
             Some(answer) => answer,
-            None => ask.send_boxed(Arc::clone(&leader.link), Some(meant)),
+            None => request.send_boxed(Arc::clone(&leader.link), Some(meant)),
         };
         let waited = {
-            let waiting = pin!(self.await_answer(request.as_mut(), &leader, began, ends));
-            self.shared.directory.learning_beside(&leader, waiting).await
+            let waiting = pin!(self.await_answer(pending.as_mut(), &leader, began, deadline));
+            self.shared.directory.refresh_members_during(&leader, waiting).await
         };
-        let overdue = matches!(waited, Err(FaultKind::TimedOut)).then_some(request);
+        let overdue = matches!(waited, Err(FaultKind::TimedOut)).then_some(pending);
         let answer = waited.unwrap_or_else(|kind| Err(Fault::new(kind, "").into()));
-        Ok(EndedAttempt { leader, began, ends, answer, overdue })
+        Ok(EndedAttempt { leader, began, deadline, answer, overdue })
     }
 
     /// Records the failure of an attempt that had this time. Returns whether the client should pause before
     /// the next attempt, or the error that ends the operation.
     fn on_failed_attempt(
         &self,
-        ask: LeaderRequest<'_>,
+        request: LeaderRequest<'_>,
         leader: &Leader,
         time: Range<Instant>,
         error: AttemptError,
@@ -188,7 +192,7 @@ impl Client {
     ) -> Result<bool, RequestError> {
         let kind = error.fault.kind;
         self.shared.tally.fault(kind);
-        tries.doubt |= ask.is_write() && kind.may_have_happened();
+        tries.may_have_happened |= request.is_write() && kind.may_have_happened();
         // A relay gives up shortly before the end of the attempt.
         let is_relayed = leader.is_behind_relay();
         let was_slow = is_relayed && (time.end - time.start) / 2 < time.start.elapsed();
@@ -197,11 +201,11 @@ impl Client {
         if !kind.is_answer() {
             leader.link.avoid();
         }
-        if kind == FaultKind::SessionUnknown && !tries.doubt {
+        if kind == FaultKind::SessionUnknown && !tries.may_have_happened {
             return Err(RequestError::SessionGone);
         }
-        if let Some(ending) = tries.final_ending(kind) {
-            return Err(RequestError::Over(ending));
+        if let Some(error) = tries.final_error(kind) {
+            return Err(RequestError::Final(error));
         }
         // After the first broken connection or stream, the search for the leader begins at once. Without
         // any time left, the search would only blame nodes that had no time to answer.
@@ -209,8 +213,12 @@ impl Client {
         let is_first_loss = tries.attempts == 1 && is_lost && !tries.left().is_zero();
         let must_pause = self.on_leader_error(leader, error, tries) && !is_first_loss;
         // An attempt without time for its answer would turn this refusal into a doubt.
-        if must_pause && is_relayed && kind == FaultKind::NotLeader && tries.left() < SILENCE {
-            return Err(RequestError::Over(tries.end(FailedKind::NoLeader)));
+        if must_pause
+            && is_relayed
+            && kind == FaultKind::NotLeader
+            && tries.left() < SILENCE_BEFORE_SEARCH
+        {
+            return Err(RequestError::Final(tries.end(FailedKind::NoLeader)));
         }
         Ok(must_pause)
     }
@@ -219,7 +227,7 @@ impl Client {
     pub(super) fn notify(
         &self,
         link: &Link,
-        ask: LeaderRequest<'_>,
+        request: LeaderRequest<'_>,
         began: Instant,
         answer: &Result<Reply, AttemptError>,
     ) {
@@ -233,7 +241,7 @@ impl Client {
         };
         observer.notify(&Attempt {
             addr: link.addr(),
-            write: ask.is_write(),
+            write: request.is_write(),
             took: began.elapsed(),
             fault,
             term,
@@ -269,10 +277,10 @@ impl Client {
                 directory.suspect(leader);
                 // The client follows a hint immediately. If the next node refuses too, neither node
                 // knows the leader, and the client pauses.
-                let follow = !std::mem::replace(&mut tries.followed, true);
+                let follow = !std::mem::replace(&mut tries.has_followed_hint, true);
                 let hint = error.hint.filter(|(_, addr)| follow && **leader.link.addr() != **addr);
                 let Some((node, addr)) = hint else {
-                    tries.followed = false;
+                    tries.has_followed_hint = false;
                     return true;
                 };
                 let link = directory.link(&addr);
@@ -317,13 +325,13 @@ impl Client {
     /// another leader.
     pub(crate) async fn attempt(
         &self,
-        ask: LeaderRequest<'_>,
+        request: LeaderRequest<'_>,
         leader: &Leader,
         began: Instant,
-        ends: Instant,
+        deadline: Instant,
     ) -> Result<Reply, AttemptError> {
-        let request = pin!(ask.send(&leader.link, Some((leader.node, ends))));
-        self.await_answer(request, leader, began, ends)
+        let pending = pin!(request.send(&leader.link, Some((leader.node, deadline))));
+        self.await_answer(pending, leader, began, deadline)
             .await
             .unwrap_or_else(|kind| Err(Fault::new(kind, "").into()))
     }
@@ -331,24 +339,24 @@ impl Client {
     /// Returns the answer, or why the client has stopped waiting for it.
     async fn await_answer(
         &self,
-        mut request: Pin<&mut (impl Future<Output = Result<Reply, AttemptError>> + ?Sized)>,
+        mut pending: Pin<&mut (impl Future<Output = Result<Reply, AttemptError>> + ?Sized)>,
         leader: &Leader,
         began: Instant,
-        ends: Instant,
+        deadline: Instant,
     ) -> Result<Result<Reply, AttemptError>, FaultKind> {
         let directory = &self.shared.directory;
-        let first_look = began + SILENCE;
-        if let Ok(answer) = timeout_at(first_look.min(ends), &mut request).await {
+        let first_search = began + SILENCE_BEFORE_SEARCH;
+        if let Ok(answer) = timeout_at(first_search.min(deadline), &mut pending).await {
             return Ok(answer);
         }
         let mut watch = directory.watch();
         let watching = async {
-            while Instant::now() < ends {
-                let next_search = Instant::now() + SEARCH_AGAIN;
+            while Instant::now() < deadline {
+                let next_search = Instant::now() + SEARCH_INTERVAL;
                 Box::pin(directory.search_other_leader()).await;
                 let supersedes = watch.wait_for(|known| known.supersedes(leader));
                 // Do not keep the guard: the next search may have to write.
-                if timeout_at(ends.min(next_search), supersedes).await.is_ok() {
+                if timeout_at(deadline.min(next_search), supersedes).await.is_ok() {
                     return FaultKind::Superseded;
                 }
             }
@@ -356,8 +364,8 @@ impl Client {
         };
         tokio::select! {
             biased;
-            answer = &mut request => Ok(answer),
-            () = sleep_until(ends) => Err(FaultKind::TimedOut),
+            answer = &mut pending => Ok(answer),
+            () = sleep_until(deadline) => Err(FaultKind::TimedOut),
             kind = watching => Err(kind),
         }
     }

@@ -39,16 +39,17 @@ impl Client {
         self.get_configuration_until(within, Instant::now() + within).await
     }
 
-    /// Like [`Client::get_configuration_within`], but a distant node that makes progress has time until `ends`.
+    /// Like [`Client::get_configuration_within`], but a distant node that makes progress has time
+    /// until `deadline`.
     pub(crate) async fn get_configuration_until(
         &self,
         within: Duration,
-        ends: Instant,
+        deadline: Instant,
     ) -> Result<pb::GetConfigurationResponse, ClientError> {
         let mut tries = RetryState::new(&self.shared.options, within);
         loop {
-            let within = tries.attempt_ends().saturating_duration_since(Instant::now());
-            match self.shared.directory.configuration(within, ends).await {
+            let within = tries.attempt_deadline().saturating_duration_since(Instant::now());
+            match self.shared.directory.configuration(within, deadline).await {
                 Ok(answer) => return Ok(answer),
                 Err(reasons) => tries.reasons.renew(reasons),
             }

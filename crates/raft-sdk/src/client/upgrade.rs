@@ -51,14 +51,14 @@ impl Client {
         let mut tries = RetryState::new(self.options(), within);
         match self.ask_leader(LeaderRequest::Upgrade, &mut tries).await {
             Ok(reply) => Ok(reply.upgraded),
-            Err(RequestError::Over(error)) => Err(judge(error)),
+            Err(RequestError::Final(error)) => Err(classify(error)),
             Err(RequestError::SessionGone) => Err(tries.end(FailedKind::Rejected).into()),
         }
     }
 }
 
 /// Finds out whether the leader refused the upgrade, does not know it, or could not be asked.
-fn judge(error: ClientError) -> UpgradeError {
+fn classify(error: ClientError) -> UpgradeError {
     let (ClientError::Failed(Failed { reasons, .. })
     | ClientError::Unknown(Unknown { reasons, .. })) = &error;
     let find = |reasons: &Reasons, kind| {

@@ -14,10 +14,10 @@ use crate::link::Link;
 
 /// If the client has reached a failed leader in its term, it waits this long before it uses a relay. Such
 /// a leader has usually ended, and the client finds the next leader sooner by itself.
-pub(super) const TIME_LIMIT: Duration = Duration::from_secs(1);
+pub(super) const RELAY_DELAY: Duration = Duration::from_secs(1);
 
 /// After this time without a leader, the client opens another connection to each stand-in.
-const REDIAL: Duration = Duration::from_millis(100);
+const REDIAL_DELAY: Duration = Duration::from_millis(100);
 
 impl Directory {
     /// The way for writes and reads: to the leader if it is known, or else to a relay.
@@ -44,15 +44,15 @@ impl Directory {
     /// Asks a relay who leads now, and ends the use of the relay if this leader answers.
     pub(crate) async fn try_leader_again(&self, relay: Arc<Link>) {
         let within = self.options.attempt_timeout;
-        let (relay, Ok((told, _))) = self.who_leads(relay, within).await else { return };
-        if told.leader_addr.is_empty() {
+        let (relay, Ok((hint, _))) = self.who_leads(relay, within).await else { return };
+        if hint.leader_addr.is_empty() {
             return;
         }
-        let link = self.link(&told.leader_addr);
+        let link = self.link(&hint.leader_addr);
         self.known.send_if_modified(|known| {
             if known.relay.as_ref().is_some_and(|known| Arc::ptr_eq(&known.link, &relay)) {
-                known.suspect = Some((Arc::clone(link.addr()), told.term));
-                known.relay = Some(Leader::behind(&relay, &told));
+                known.suspect = Some((Arc::clone(link.addr()), hint.term));
+                known.relay = Some(Leader::behind(&relay, &hint));
             }
             false
         });
@@ -77,8 +77,8 @@ impl Directory {
     /// Lets the next search open new connections to the stand-ins, for an operation that began at this
     /// time and has found no leader. A load balancer may then choose a node that leads or knows more.
     pub(crate) fn redial_stand_ins(&self, began: Instant) {
-        if began.elapsed() >= REDIAL {
-            self.links().iter().for_each(|link| link.redial(REDIAL));
+        if began.elapsed() >= REDIAL_DELAY {
+            self.links().iter().for_each(|link| link.redial(REDIAL_DELAY));
         }
     }
 }
@@ -91,7 +91,7 @@ mod tests {
     /// After a restart, the name of a node can lead to its old address for as long as DNS caches it.
     #[test]
     fn relay_is_due_at_once_if_leader_was_reached_only_in_earlier_term() {
-        for (term, wait) in [(1, TIME_LIMIT), (3, Duration::ZERO)] {
+        for (term, wait) in [(1, RELAY_DELAY), (3, Duration::ZERO)] {
             let directory = Directory::new(Options::new(["n1:7101"]), None);
             let leader = Leader::at(directory.link("n1:7101"), 1, term);
             leader.link.note_leader(1);

@@ -12,7 +12,7 @@ use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use raft_api::pb;
 use tokio::time::{Instant, timeout_at};
 
-use super::{Directory, Leader, STRAGGLERS};
+use super::{Directory, Leader, STRAGGLER_WAIT};
 use crate::attempt::{ask_untraced, ask_with_identity, traced};
 use crate::cause::NodeFault;
 use crate::connect::Api;
@@ -30,7 +30,7 @@ type LeaderCandidate = (Leader, Arc<NodeIdentity>);
 struct Search<'a> {
     directory: &'a Directory,
     /// The latest term that is known to have had a leader.
-    floor: u64,
+    known_term: u64,
     responders: Responders,
     /// Possible leaders. The client only has to check that they belong to its cluster.
     candidates: Vec<LeaderCandidate>,
@@ -42,34 +42,41 @@ struct Search<'a> {
 }
 
 impl Directory {
-    /// Asks all known nodes for the leader. Waits until `ends`, but not for a node that is silent for `within`.
-    pub(super) async fn ask_all(&self, within: Duration, ends: Instant) -> Result<Leader, Reasons> {
-        let (floor, suspect) = {
+    /// Asks all known nodes for the leader. Waits until `deadline`, but not for a node that is
+    /// silent for `within`.
+    pub(super) async fn ask_all(
+        &self,
+        within: Duration,
+        deadline: Instant,
+    ) -> Result<Leader, Reasons> {
+        let (known_term, suspect) = {
             let known = self.known.borrow();
             (known.term, known.suspect.clone())
         };
         let links = self.links();
-        let mut names: BTreeSet<Arc<str>> =
+        let mut asked_addrs: BTreeSet<Arc<str>> =
             links.iter().map(|link| Arc::clone(link.addr())).collect();
-        let mut asked: FuturesUnordered<_> =
+        let mut pending: FuturesUnordered<_> =
             links.into_iter().map(|link| self.who_leads(link, within)).collect();
         let mut search = Search {
             directory: self,
-            floor,
+            known_term,
             responders: Responders::new(self.addresses_of_cluster()),
             candidates: Vec::new(),
             relays: Vec::new(),
             removed: None,
             reasons: Reasons::default(),
         };
-        let is_cut_short = ends < Instant::now() + self.options.attempt_timeout;
+        let is_cut_short = deadline < Instant::now() + self.options.attempt_timeout;
         let mut first_answer: Option<Instant> = None;
         loop {
-            let until = match first_answer {
-                Some(first) if !search.needs_all_answers() => ends.min(first + STRAGGLERS),
-                _ => ends,
+            let wait_until = match first_answer {
+                Some(first) if !search.needs_all_answers() => deadline.min(first + STRAGGLER_WAIT),
+                _ => deadline,
             };
-            let Ok(Some((link, answer))) = timeout_at(until, asked.next()).await else { break };
+            let Ok(Some((link, answer))) = timeout_at(wait_until, pending.next()).await else {
+                break;
+            };
             let (answer, identity) = match answer {
                 Ok(answer) => answer,
                 Err(fault) => {
@@ -83,8 +90,8 @@ impl Directory {
                 // removed too.
                 let others = answer.member_addrs.iter().chain([&answer.leader_addr]);
                 let others = others.filter(|addr| !addr.is_empty()).map(|addr| self.link(addr));
-                for other in others.filter(|other| names.insert(Arc::clone(other.addr()))) {
-                    asked.push(self.who_leads(other, within));
+                for other in others.filter(|other| asked_addrs.insert(Arc::clone(other.addr()))) {
+                    pending.push(self.who_leads(other, within));
                     first_answer = None;
                 }
                 search.on_removed_answer(link, &answer);
@@ -98,7 +105,7 @@ impl Directory {
             first_answer.get_or_insert_with(Instant::now);
         }
         // A search that the operation's deadline cuts short does not show that the other nodes are gone.
-        let has_silent = !asked.is_empty() || search.reasons.have(FaultKind::TimedOut);
+        let has_silent = !pending.is_empty() || search.reasons.have(FaultKind::TimedOut);
         if has_silent && is_cut_short && self.binding.is_chosen() {
             let mut candidates = std::mem::take(&mut search.candidates);
             candidates.retain(|(_, identity)| search.is_ours(identity));
@@ -122,24 +129,26 @@ impl Directory {
     pub(crate) async fn configuration(
         &self,
         within: Duration,
-        ends: Instant,
+        deadline: Instant,
     ) -> Result<pb::GetConfigurationResponse, Reasons> {
-        let mut asked = FuturesUnordered::new();
-        let mut names = BTreeSet::new();
+        let mut pending = FuturesUnordered::new();
+        let mut asked_addrs = BTreeSet::new();
         let mut silent = BTreeSet::new();
         let mut reasons = Reasons::default();
         let mut responders = Responders::new(self.addresses_of_cluster());
         let mut answers: Vec<(pb::GetConfigurationResponse, Arc<NodeIdentity>)> = Vec::new();
-        let mut until = ends;
+        let mut wait_until = deadline;
         loop {
             // Ask the members in the answers too, because all nodes known before may have been
             // removed.
             let links = self.links().into_iter();
-            for link in links.filter(|link| names.insert(Arc::clone(link.addr()))) {
+            for link in links.filter(|link| asked_addrs.insert(Arc::clone(link.addr()))) {
                 silent.insert(Arc::clone(link.addr()));
-                asked.push(self.ask_members(link, within));
+                pending.push(self.ask_members(link, within));
             }
-            let Ok(Some((link, answer))) = timeout_at(until, asked.next()).await else { break };
+            let Ok(Some((link, answer))) = timeout_at(wait_until, pending.next()).await else {
+                break;
+            };
             // The time limit of the request may pass before that of this loop.
             if !answer.as_ref().is_err_and(|fault| fault.kind == FaultKind::TimedOut) {
                 silent.remove(link.addr());
@@ -157,7 +166,7 @@ impl Directory {
                 // A node without a leader may be the rest of a cluster that was founded anew.
                 let is_certain = answer.leader_id != 0 && responders.is_backed(&identity);
                 if is_certain {
-                    until = until.min(Instant::now() + STRAGGLERS);
+                    wait_until = wait_until.min(Instant::now() + STRAGGLER_WAIT);
                 }
             }
             for member in &answer.members {
@@ -198,7 +207,7 @@ impl Directory {
     ) -> NodeAnswer<pb::GetLeaderResponse> {
         let asking = link.who_leads.ask(|| ask_who_leads(Arc::clone(&link), within));
         let answer = traced(&link, asking).await;
-        (link, answer.and_then(|answer| self.of_ours(answer, |it| &it.cluster)))
+        (link, answer.and_then(|answer| self.check_cluster(answer, |it| &it.cluster)))
     }
 
     pub(super) async fn ask_members(
@@ -208,19 +217,21 @@ impl Directory {
     ) -> NodeAnswer<pb::GetConfigurationResponse> {
         let call = async |mut api: Api| api.get_configuration(pb::GetConfigurationRequest {}).await;
         let answer = ask_with_identity(&link, within, call).await;
-        (link, answer.and_then(|answer| self.of_ours(answer, |it| &it.cluster)))
+        (link, answer.and_then(|answer| self.check_cluster(answer, |it| &it.cluster)))
     }
 
     /// Accepts an answer only if its node belongs to the client's cluster, as far as the client knows
     /// its cluster.
-    fn of_ours<T>(
+    fn check_cluster<T>(
         &self,
         (answer, identity): (T, Arc<NodeIdentity>),
         cluster: impl Fn(&T) -> &str,
     ) -> Result<(T, Arc<NodeIdentity>), NodeFault> {
         let found = cluster(&answer);
-        if let Some(meant) = self.meant().filter(|meant| !found.is_empty() && meant != found) {
-            return Err(NodeFault::of_other_name(found, &meant));
+        if let Some(expected_name) =
+            self.expected_name().filter(|expected_name| !found.is_empty() && expected_name != found)
+        {
+            return Err(NodeFault::of_other_name(found, &expected_name));
         }
         // The client may have chosen its cluster after it connected to this node.
         if self.binding.is_chosen() {
@@ -230,7 +241,7 @@ impl Directory {
     }
 
     /// The name of the client's cluster: from the options, or that of the first leader found.
-    fn meant(&self) -> Option<String> {
+    fn expected_name(&self) -> Option<String> {
         let named = self.options.cluster.clone();
         named.or_else(|| self.known.borrow().cluster.clone())
     }
@@ -306,7 +317,7 @@ impl Search<'_> {
     /// A leader that the client can use without waiting for other answers.
     fn certain_leader(&self) -> Option<Leader> {
         let is_certain = |(leader, identity): &&LeaderCandidate| {
-            self.floor <= leader.term && self.is_ours(identity)
+            self.known_term <= leader.term && self.is_ours(identity)
         };
         let (leader, identity) = self.candidates.iter().find(is_certain)?;
         self.directory.choose(identity);
@@ -324,7 +335,7 @@ impl Search<'_> {
             .is_some_and(|(addr, term)| (&**addr, *term) == (&**leader.link.addr(), leader.term));
         !known.members.is_empty()
             && !self.is_ours(identity)
-            && leader.term <= self.floor
+            && leader.term <= self.known_term
             && !led_before
     }
 
@@ -362,7 +373,7 @@ impl Search<'_> {
         let ours = self.candidates.iter().filter(|(leader, node)| {
             is_chosen(&self.responders, &choice, node) && !self.contradicts(leader, node)
         });
-        match ours.max_by_key(|(leader, _)| (self.floor <= leader.term, leader.term)) {
+        match ours.max_by_key(|(leader, _)| (self.known_term <= leader.term, leader.term)) {
             Some((leader, identity)) => {
                 self.directory.choose(identity);
                 Ok(leader.clone())

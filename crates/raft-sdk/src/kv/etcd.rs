@@ -83,7 +83,7 @@ impl EtcdRequest {
                 unary(channel, "/etcdserverpb.KV/Range", range).await.map(EtcdReply::Range)
             }
             Self::Txn(txn) => unary(channel, "/etcdserverpb.KV/Txn", txn).await.map(EtcdReply::Txn),
-            Self::Watch(create) => match link.apart().connection(0).await {
+            Self::Watch(create) => match link.with_own_connection().connection(0).await {
                 Ok(own) => WatchStream::open(&own.channel, create.clone())
                     .await
                     .map(|stream| EtcdReply::Watch(Box::new(stream))),
@@ -115,7 +115,7 @@ impl EtcdRequest {
                     .map(EtcdReply::Leases)
             }
         };
-        answer.map(Ok).or_else(judge)
+        answer.map(Ok).or_else(classify)
     }
 }
 
@@ -128,7 +128,7 @@ async fn unary<A: prost::Message + Default>(
 }
 
 /// Interprets a status. The texts are part of etcd's protocol.
-fn judge(status: Status) -> Result<Result<EtcdReply, AttemptError>, Status> {
+fn classify(status: Status) -> Result<Result<EtcdReply, AttemptError>, Status> {
     let refused = |refusal| Ok(Ok(EtcdReply::Refused(refusal)));
     let failed = |kind, reason| {
         Ok(Err(NodeFault::with_reason(Fault::new(kind, status.message()), reason).into()))
@@ -195,7 +195,7 @@ impl Client {
                 }
                 reply => Ok(reply),
             },
-            Err(RequestError::Over(error)) => Err(error.into()),
+            Err(RequestError::Final(error)) => Err(error.into()),
             Err(RequestError::SessionGone) => Err(tries.end(FailedKind::Rejected).into()),
         }
     }

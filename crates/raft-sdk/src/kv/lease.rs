@@ -118,7 +118,7 @@ impl Client {
         match self.call_with(&EtcdRequest::Revoke(id.0.get()), &mut tries).await? {
             EtcdReply::Revoked => Ok(()),
             // An earlier attempt may have ended the lease.
-            EtcdReply::Refused(Refusal::LeaseNotFound) if tries.doubt => Ok(()),
+            EtcdReply::Refused(Refusal::LeaseNotFound) if tries.may_have_happened => Ok(()),
             other => Err(other.into_error()),
         }
     }

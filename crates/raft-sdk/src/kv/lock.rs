@@ -177,7 +177,7 @@ impl Client {
 
     async fn wait_for_turn(&self, name: &[u8], claim: &Claim) -> Result<(), StoreError> {
         loop {
-            let standing = match self.call(&EtcdRequest::Txn(claim.check(name))).await {
+            let state = match self.call(&EtcdRequest::Txn(claim.check(name))).await {
                 Ok(EtcdReply::Txn(response)) => LockState::from_response(&response),
                 Ok(other) => return Err(other.into_error()),
                 Err(error) if error.is_transient() => {
@@ -186,7 +186,7 @@ impl Client {
                 }
                 Err(error) => return Err(error),
             };
-            match standing.ok_or_else(|| undecodable_answer(&"an answer of another kind"))? {
+            match state.ok_or_else(|| undecodable_answer(&"an answer of another kind"))? {
                 LockState::Holds => return Ok(()),
                 LockState::Behind { key, revision } => self.deleted(key, revision).await?,
                 LockState::Lost => return Err(StoreError::LeaseLost),

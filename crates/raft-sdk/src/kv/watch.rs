@@ -83,7 +83,7 @@ pub struct Watch {
     revision: i64,
     stream: Option<Box<WatchStream>>,
     /// Whether the watch hides transient errors.
-    is_patient: bool,
+    waits_through_outages: bool,
 }
 
 impl Watch {
@@ -97,7 +97,7 @@ impl Watch {
     pub async fn next(&mut self) -> Result<Vec<Event>, StoreError> {
         loop {
             match self.next_events().await {
-                Err(error) if self.is_patient && error.is_transient() => {
+                Err(error) if self.waits_through_outages && error.is_transient() => {
                     tracing::debug!(%error, "the watch waits for the cluster");
                     sleep(self.client.options().backoff_max).await;
                 }
@@ -107,7 +107,7 @@ impl Watch {
     }
 
     pub(crate) fn through_outages(self) -> Self {
-        Self { client: self.client.without_deadline(), is_patient: true, ..self }
+        Self { client: self.client.without_deadline(), waits_through_outages: true, ..self }
     }
 
     async fn next_events(&mut self) -> Result<Vec<Event>, StoreError> {
@@ -179,8 +179,13 @@ impl Client {
     }
 
     pub(crate) async fn watch_after(&self, keys: Keys, revision: i64) -> Result<Watch, StoreError> {
-        let mut watch =
-            Watch { client: self.clone(), keys, revision, stream: None, is_patient: false };
+        let mut watch = Watch {
+            client: self.clone(),
+            keys,
+            revision,
+            stream: None,
+            waits_through_outages: false,
+        };
         watch.open().await?;
         Ok(watch)
     }

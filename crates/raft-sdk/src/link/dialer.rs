@@ -142,7 +142,7 @@ impl Dialer {
             };
         }
         let answer = answer.map_err(|status| self.fault(&status));
-        span.end(answer.as_ref(), NodeIdentity::words);
+        span.end(answer.as_ref(), NodeIdentity::summary);
         answer
     }
 }

@@ -23,7 +23,7 @@ use crate::{Client, ClientError, FailedKind, Reasons};
 
 /// Time that remains after the last attempt, in which the client reads the configuration that was
 /// reached.
-const LAST_LOOK_MAX: Duration = Duration::from_millis(200);
+const FINAL_READ_TIME_MAX: Duration = Duration::from_millis(200);
 
 /// A change from the configuration that was read to another configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -104,13 +104,13 @@ pub enum ChangeError {
 enum ChangeProgress {
     /// The members are still those before the change, perhaps with the new members as learners. The
     /// client can request the target.
-    OnTheWay,
+    Pending,
     /// The leader is completing the change. The client can only wait.
     Joint,
     /// The members and their roles are those of the target.
     Reached,
     /// The configuration is not a step of this change.
-    Elsewhere,
+    Diverged,
 }
 
 impl MembershipChange {
@@ -140,7 +140,7 @@ impl MembershipChange {
         !self.differences().iter().any(Difference::is_change)
     }
 
-    fn standing(&self, found: &Configuration) -> ChangeProgress {
+    fn progress(&self, found: &Configuration) -> ChangeProgress {
         let (base, target) = (Roles::of(&self.base.members), Roles::of(&self.target));
         let now = Roles::of(&found.members);
         if found.is_joint {
@@ -151,16 +151,16 @@ impl MembershipChange {
                 learners: target.learners.difference(&base.voters).copied().collect(),
                 voters: target.voters,
             };
-            return if now == joint { ChangeProgress::Joint } else { ChangeProgress::Elsewhere };
+            return if now == joint { ChangeProgress::Joint } else { ChangeProgress::Diverged };
         }
         let newcomers = target.everybody().difference(&base.everybody()).copied().collect();
         let staged = Roles { learners: &base.learners | &newcomers, ..base.clone() };
         if now == target {
             ChangeProgress::Reached
         } else if now == base || now == staged {
-            ChangeProgress::OnTheWay
+            ChangeProgress::Pending
         } else {
-            ChangeProgress::Elsewhere
+            ChangeProgress::Diverged
         }
     }
 
@@ -221,19 +221,19 @@ impl Client {
         within: Duration,
     ) -> Result<Changed, ChangeError> {
         let tries = RetryState::new(self.options(), within);
-        let last_attempt_ends = tries.deadline - LAST_LOOK_MAX.min(within / 4);
+        let last_attempt_deadline = tries.deadline - FINAL_READ_TIME_MAX.min(within / 4);
         let found = change.base.clone();
         let term = found.term;
-        let course = RunningChange {
+        let running = RunningChange {
             client: self,
             change,
             tries,
-            last_attempt_ends,
+            last_attempt_deadline,
             found,
             term,
             attempts: 0,
         };
-        Box::pin(course.run()).await
+        Box::pin(running.run()).await
     }
 }
 
@@ -242,7 +242,7 @@ struct RunningChange<'a> {
     client: &'a Client,
     change: &'a MembershipChange,
     tries: RetryState,
-    last_attempt_ends: Instant,
+    last_attempt_deadline: Instant,
     /// The last configuration that the client read.
     found: Configuration,
     /// The latest term that the client has seen. Answers of earlier leaders are outdated.
@@ -254,11 +254,11 @@ impl RunningChange<'_> {
     async fn run(mut self) -> Result<Changed, ChangeError> {
         loop {
             self.refresh().await?;
-            match self.change.standing(&self.found) {
-                ChangeProgress::Elsewhere => return Err(self.interfered()),
+            match self.change.progress(&self.found) {
+                ChangeProgress::Diverged => return Err(self.interfered()),
                 ChangeProgress::Joint => self.pause().await?,
                 // Only the leader's answer shows that the target is committed.
-                ChangeProgress::OnTheWay | ChangeProgress::Reached => {
+                ChangeProgress::Pending | ChangeProgress::Reached => {
                     if self.ask().await? {
                         break;
                     }
@@ -270,7 +270,7 @@ impl RunningChange<'_> {
             self.pause().await?;
             self.refresh().await?;
         }
-        if self.change.standing(&self.found) != ChangeProgress::Reached {
+        if self.change.progress(&self.found) != ChangeProgress::Reached {
             return Err(self.interfered());
         }
         let took = self.tries.started.elapsed();
@@ -285,7 +285,7 @@ impl RunningChange<'_> {
     async fn refresh(&mut self) -> Result<(), ChangeError> {
         loop {
             let read = self.client.read_configuration(&mut self.tries).await;
-            let found = read.map_err(|error| self.over(error))?;
+            let found = read.map_err(|error| self.convert_error(error))?;
             if self.term <= found.term {
                 self.term = found.term;
                 self.found = found;
@@ -298,14 +298,14 @@ impl RunningChange<'_> {
     /// Requests the target. Returns whether the cluster has reached it.
     async fn ask(&mut self) -> Result<bool, ChangeError> {
         let leader = self.client.leader(&mut self.tries).await;
-        let leader = leader.map_err(|error| self.over(error))?;
-        if self.last_attempt_ends <= Instant::now() {
+        let leader = leader.map_err(|error| self.convert_error(error))?;
+        if self.last_attempt_deadline <= Instant::now() {
             return Err(self.unfinished());
         }
         self.attempts += 1;
         let request = self.change.request(&self.found);
         let ask = LeaderRequest::SetConfiguration(&request);
-        let attempt = self.client.attempt(ask, &leader, Instant::now(), self.last_attempt_ends);
+        let attempt = self.client.attempt(ask, &leader, Instant::now(), self.last_attempt_deadline);
         let error = match attempt.await {
             Ok(reply) => {
                 self.term = self.term.max(reply.receipt.term);
@@ -327,7 +327,7 @@ impl RunningChange<'_> {
             | Refusal::MembershipInProgress
             | Refusal::MembershipChanged => self.pause().await?,
             _ => {
-                if let Some(error) = self.tries.final_ending(error.fault.kind) {
+                if let Some(error) = self.tries.final_error(error.fault.kind) {
                     return Err(error.into());
                 }
                 if self.client.on_leader_error(&leader, error, &mut self.tries) {
@@ -345,12 +345,12 @@ impl RunningChange<'_> {
 
     async fn pause(&mut self) -> Result<(), ChangeError> {
         let paused = self.tries.pause(FailedKind::Unserved).await;
-        paused.map_err(|error| self.over(error))
+        paused.map_err(|error| self.convert_error(error))
     }
 
     /// Converts the error that ended the client's attempts. After a request, the change may still
     /// complete.
-    fn over(&mut self, error: ClientError) -> ChangeError {
+    fn convert_error(&mut self, error: ClientError) -> ChangeError {
         match error {
             ClientError::Failed(failed) if self.attempts > 0 && !failed.kind.is_refusal() => {
                 self.tries.reasons = failed.reasons;
@@ -383,22 +383,22 @@ mod tests {
     #[test]
     fn change_progress_of_each_configuration() {
         let table = [
-            (members(&[1, 2, 3], &[4], &[]), false, ChangeProgress::OnTheWay),
-            (members(&[1, 2, 3], &[4, 5, 6], &[]), false, ChangeProgress::OnTheWay),
+            (members(&[1, 2, 3], &[4], &[]), false, ChangeProgress::Pending),
+            (members(&[1, 2, 3], &[4, 5, 6], &[]), false, ChangeProgress::Pending),
             (members(&[1, 4, 5], &[6], &[2, 3]), true, ChangeProgress::Joint),
             (members(&[1, 4, 5], &[3, 6], &[]), false, ChangeProgress::Reached),
             // Changes of another client: another learner, another voter, another set of leaving
             // voters.
-            (members(&[1, 2, 3], &[4, 5], &[]), false, ChangeProgress::Elsewhere),
-            (members(&[1, 2, 3], &[4, 5, 6, 7], &[]), false, ChangeProgress::Elsewhere),
-            (members(&[1, 2, 3, 4], &[], &[]), false, ChangeProgress::Elsewhere),
-            (members(&[1, 4, 5], &[6], &[2]), true, ChangeProgress::Elsewhere),
-            (members(&[1, 4, 5], &[3, 6], &[]), true, ChangeProgress::Elsewhere),
-            (members(&[1, 2, 3], &[4], &[]), true, ChangeProgress::Elsewhere),
+            (members(&[1, 2, 3], &[4, 5], &[]), false, ChangeProgress::Diverged),
+            (members(&[1, 2, 3], &[4, 5, 6, 7], &[]), false, ChangeProgress::Diverged),
+            (members(&[1, 2, 3, 4], &[], &[]), false, ChangeProgress::Diverged),
+            (members(&[1, 4, 5], &[6], &[2]), true, ChangeProgress::Diverged),
+            (members(&[1, 4, 5], &[3, 6], &[]), true, ChangeProgress::Diverged),
+            (members(&[1, 2, 3], &[4], &[]), true, ChangeProgress::Diverged),
         ];
         for (members, is_joint, expected) in table {
             let found = configuration(members, is_joint);
-            assert_eq!(change().standing(&found), expected, "{found:?}");
+            assert_eq!(change().progress(&found), expected, "{found:?}");
         }
     }
 
@@ -408,7 +408,7 @@ mod tests {
         let base = configuration(members(&[1], &[], &[]), false);
         let change = MembershipChange::new(base, members(&[1, 2, 3], &[], &[])).unwrap();
         let joint = configuration(members(&[1, 2, 3], &[], &[]), true);
-        assert_eq!(change.standing(&joint), ChangeProgress::Joint);
+        assert_eq!(change.progress(&joint), ChangeProgress::Joint);
     }
 
     /// The request names all members, expects the configuration that was found, and omits addresses

@@ -102,8 +102,8 @@ pub fn edited(base: &Configuration, edits: &[Edit]) -> Result<Vec<Member>, PlanE
             Edit::Remove(id) => {
                 members.remove(id).ok_or(PlanError::NotAMember(*id))?;
             }
-            Edit::Promote(id) => cast(&mut members, *id, MemberRole::Voter)?,
-            Edit::Demote(id) => cast(&mut members, *id, MemberRole::Learner)?,
+            Edit::Promote(id) => set_role(&mut members, *id, MemberRole::Voter)?,
+            Edit::Demote(id) => set_role(&mut members, *id, MemberRole::Learner)?,
         }
     }
     let members: Vec<Member> = members.into_values().collect();
@@ -111,7 +111,11 @@ pub fn edited(base: &Configuration, edits: &[Edit]) -> Result<Vec<Member>, PlanE
     Ok(members)
 }
 
-fn cast(members: &mut BTreeMap<u64, Member>, id: u64, role: MemberRole) -> Result<(), PlanError> {
+fn set_role(
+    members: &mut BTreeMap<u64, Member>,
+    id: u64,
+    role: MemberRole,
+) -> Result<(), PlanError> {
     let member = members.get_mut(&id).ok_or(PlanError::NotAMember(id))?;
     if member.role == role {
         return Err(PlanError::AlreadyThat { id, role });

@@ -57,7 +57,7 @@ impl Client {
         let directory = self.directory();
         loop {
             let leader = self.leader(tries).await?;
-            let within = tries.attempt_ends().saturating_duration_since(Instant::now());
+            let within = tries.attempt_deadline().saturating_duration_since(Instant::now());
             let fault = match directory.members_from(&leader, within).await {
                 Ok(answer) if answer.leader_id == answer.node_id => {
                     return Ok(answer.into());
@@ -68,7 +68,7 @@ impl Client {
             let kind = fault.kind;
             tries.timeouts += u32::from(kind == FaultKind::TimedOut);
             tries.note_reason(leader.link.addr(), fault);
-            if let Some(error) = tries.final_ending(kind) {
+            if let Some(error) = tries.final_error(kind) {
                 return Err(error);
             }
             directory.suspect(&leader);
@@ -117,7 +117,7 @@ impl Client {
     async fn commit_index(&self, tries: &mut RetryState) -> Result<u64, ClientError> {
         loop {
             let leader = self.leader(tries).await?;
-            let within = tries.attempt_ends().saturating_duration_since(Instant::now());
+            let within = tries.attempt_deadline().saturating_duration_since(Instant::now());
             let call = async |mut api: Api| api.status(pb::StatusRequest::default()).await;
             let fault = match ask_node(&leader.link, within, call).await {
                 Ok(status) if status.role() == pb::Role::Leader => return Ok(status.commit_index),
