@@ -1,4 +1,7 @@
 //! Sends a request to a node and interprets the answer or the error.
+//!
+//! The functions for single RPCs return nested results. The outer error is the gRPC status of a
+//! failed call. The inner error is a refusal in the node's answer.
 
 use std::error::Error as _;
 use std::sync::Arc;
@@ -45,7 +48,16 @@ pub(crate) enum LeaderRequest<'a> {
     Etcd(&'a EtcdRequest),
 }
 
-/// The answer to an [`LeaderRequest`].
+/// The leader that should get a request. If the connection leads to another node, that node acts as
+/// a relay.
+#[derive(Clone, Copy)]
+pub(crate) struct Target {
+    pub(crate) leader: u64,
+    /// The time before which a relay must answer.
+    pub(crate) relay_deadline: Instant,
+}
+
+/// The answer to a [`LeaderRequest`].
 pub(crate) struct Reply {
     /// The result of the state machine. Empty for other requests.
     pub(crate) result: Bytes,
@@ -83,12 +95,18 @@ impl Reply {
     }
 }
 
+/// The leader, according to a node that has refused a request.
+#[derive(Clone, Debug)]
+pub(crate) struct LeaderHint {
+    pub(crate) node: u64,
+    pub(crate) addr: String,
+}
+
 /// A failed attempt.
 #[derive(Clone, Debug)]
 pub(crate) struct AttemptError {
     pub(crate) fault: NodeFault,
-    /// The leader's id and address, according to the node that refused.
-    pub(crate) hint: Option<(u64, String)>,
+    pub(crate) hint: Option<LeaderHint>,
     /// The term of the node that refused.
     pub(crate) term: u64,
     /// The reason for which the node refused. `Refusal::None` if it did not refuse.
@@ -106,12 +124,8 @@ impl<F: Into<NodeFault>> From<F> for AttemptError {
 
 impl<'a> LeaderRequest<'a> {
     /// Like [`LeaderRequest::send`], for an answer that can outlast its attempt.
-    pub(crate) fn send_boxed(
-        self,
-        link: Arc<Link>,
-        meant: Option<(u64, Instant)>,
-    ) -> PendingAnswer<'a> {
-        Box::pin(async move { self.send(&link, meant).await })
+    pub(crate) fn send_boxed(self, link: Arc<Link>, target: Option<Target>) -> PendingAnswer<'a> {
+        Box::pin(async move { self.send(&link, target).await })
     }
 
     /// Whether the request changes the replicated state, so that an attempt without an answer has
@@ -131,29 +145,36 @@ impl<'a> LeaderRequest<'a> {
         )
     }
 
-    /// Sends the request to a node and waits for the answer. The caller limits the wait. `meant` is the
-    /// leader that should get the request, and the end of the attempt.
+    /// Sends the request to a node and waits for the answer. The caller limits the wait. If the
+    /// node refuses the client's token, the client logs in again and repeats the request.
     pub(crate) async fn send(
         self,
         link: &Link,
-        meant: Option<(u64, Instant)>,
+        target: Option<Target>,
     ) -> Result<Reply, AttemptError> {
         let span = link.span(self.name());
         let mut is_repeat = false;
         let answer = loop {
             let logins = link.logins();
-            let answer = self.send_on(link, meant).await;
-            // Before the first login, the fault is that of this login. A session repeats the denial of a write.
-            let is_final = link.logins() == 0 || is_repeat && matches!(self, Self::Propose { .. });
-            let (Err(error), false) = (&answer, is_final) else { break answer };
+            let answer = self.send_on(link, target).await;
+            let Err(error) = &answer else { break answer };
+            // There is no token to renew: the client has no user, or its first login has failed.
+            if link.logins() == 0 {
+                break answer;
+            }
+            // The session may have stored the denial of a write, and would only repeat the denial.
+            if is_repeat && matches!(self, Self::Propose { .. }) {
+                break answer;
+            }
             match Box::pin(link.renew_token(&error.fault, logins)).await {
                 Ok(true) => is_repeat = true,
                 Ok(false) => break answer,
                 Err(fault) => break Err(before_request(fault).into()),
             }
         };
-        let fault = answer.as_ref().map_err(|error| &error.fault);
-        span.end(fault, |reply| {
+
+        let outcome = answer.as_ref().map_err(|error| &error.fault);
+        span.end(outcome, |reply| {
             let Receipt { index, term, node, .. } = reply.receipt;
             match reply.etcd {
                 Some(_) => "answered".to_owned(),
@@ -184,17 +205,15 @@ impl<'a> LeaderRequest<'a> {
         }
     }
 
-    async fn send_on(
-        self,
-        link: &Link,
-        meant: Option<(u64, Instant)>,
-    ) -> Result<Reply, AttemptError> {
+    async fn send_on(self, link: &Link, target: Option<Target>) -> Result<Reply, AttemptError> {
         let connection = link.connection(self.bytes(link)).await.map_err(before_request)?;
-        // The connection decides, because each connection to a load balancer can lead to another node.
-        let relayed = meant.filter(|(leader, _)| *leader != connection.identity.node);
-        let forward_deadline = relayed.map(|(_, deadline)| deadline);
+        // Compare the leader with the node of this connection, because each connection to a load
+        // balancer can lead to another node.
+        let relayed = target.filter(|target| target.leader != connection.identity.node);
+        let forward_deadline = relayed.map(|target| target.relay_deadline);
+
         let answer = match self {
-            // Rare calls are boxed. Their futures would make that of every write several times larger.
+            // Rare calls are boxed, or the future of every write would be several times larger.
             Self::OpenSession => Box::pin(open_session(connection.api(), forward_deadline)).await,
             Self::Propose { command, ticket } => {
                 let request = propose_request(command, ticket);
@@ -224,19 +243,21 @@ impl<'a> LeaderRequest<'a> {
                 answer.map(|answer| answer.map(Reply::of_etcd))
             }
         };
+
         let mut answer = answer.unwrap_or_else(|status| {
             // Do not blame the service at this address for a lost write: another connection may
             // have carried the write to a node.
             let fault = if self.is_write() { of_status(&status) } else { link.fault(&status) };
             Err(failed_on(link, &connection, fault))
         });
-        if let (Some(_), Err(error)) = (relayed, &mut answer)
+        if relayed.is_some()
+            && let Err(error) = &mut answer
             && error.refusal == Refusal::NotLeader
         {
             // The node does not reach the leader either, or its program is older and forwards nothing.
             link.redial(Duration::ZERO);
-            if let Some((leader, _)) = error.hint {
-                error.fault = NodeFault::of_failed_leader(leader, &error.fault.detail);
+            if let Some(hint) = &error.hint {
+                error.fault = NodeFault::of_failed_leader(hint.node, &error.fault.detail);
             }
         }
         answer
@@ -355,7 +376,8 @@ fn failed_on(link: &Link, connection: &Connection, fault: NodeFault) -> AttemptE
 }
 
 fn reply_of(answer: ProposeAnswer) -> Result<Reply, AttemptError> {
-    let (reason, duplicate) = (answer.reason(), answer.response.duplicate);
+    let reason = answer.reason();
+    let duplicate = answer.response.duplicate;
     let (header, result) = answer.into_header_and_result();
     receipt_of(header, reason)
         .map(|receipt| Reply { result, ..Reply::bare(Receipt { duplicate, ..receipt }) })
@@ -378,6 +400,7 @@ async fn read(
         .map(|receipt| Reply { result: answer.result, ..Reply::bare(receipt) }))
 }
 
+/// Converts the header of an answer into a receipt, or into the node's refusal.
 pub(crate) fn receipt_of(header: pb::Header, reason: Reason) -> Result<Receipt, AttemptError> {
     let refusal = header.refusal();
     if header.success {
@@ -391,7 +414,12 @@ pub(crate) fn receipt_of(header: pb::Header, reason: Reason) -> Result<Receipt, 
             members_as_of: header.members_as_of,
         });
     }
-    let hint = (!header.leader_addr.is_empty()).then_some((header.leader_id, header.leader_addr));
+
+    let hint = if header.leader_addr.is_empty() {
+        None
+    } else {
+        Some(LeaderHint { node: header.leader_id, addr: header.leader_addr })
+    };
     let fault = Fault::new(FaultKind::of_refusal(refusal, reason), header.message);
     let fault = NodeFault::with_reason(fault, reason);
     let members_as_of = header.members_as_of;
@@ -464,7 +492,7 @@ pub(crate) async fn ask_untraced<T>(
     if connection.identity.cluster_id != 0 {
         return Ok((answer, connection.identity));
     }
-    // Meanwhile the cluster may have got an id or other members.
+    // Since the connection was opened, the cluster may have got an id or other members.
     let identity = link.answer_within(within, link.identity_since(began, &connection)).await?;
     Ok((answer, identity))
 }

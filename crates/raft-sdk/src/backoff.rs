@@ -14,9 +14,11 @@ pub(crate) struct Backoff {
 }
 
 /// After the leader's process has exited, the election takes a few milliseconds. Pauses that double
-/// would add half of this time, so the first pauses are a fifth of the usual ones.
+/// would lengthen the outage by half, so this many pauses are short.
 const SHORT_PAUSES: u32 = 16;
-const SHORT_PARTS: u32 = 5;
+
+/// A short pause is the usual pause divided by this number.
+const SHORT_DIVISOR: u32 = 5;
 
 impl Backoff {
     pub(crate) fn new(options: &Options) -> Self {
@@ -29,7 +31,7 @@ impl Backoff {
             return self.pause();
         }
         self.short += 1;
-        with_jitter(self.next.min(self.max) / SHORT_PARTS)
+        with_jitter(self.next.min(self.max) / SHORT_DIVISOR)
     }
 
     /// The next pause. It is random, between half of the current step and the whole step.

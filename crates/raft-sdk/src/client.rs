@@ -1,4 +1,15 @@
 //! The client, its session, and its reads and writes.
+//!
+//! A write takes these steps:
+//!
+//! 1. The write gets a [`Ticket`], which is its sequence number in the client's session. By this
+//!    number the cluster recognises a repeated write, so the client may send the write again.
+//! 2. If the write is small and a connection to the leader is open, the client sends the write on
+//!    the fast path in [`first_attempt`].
+//! 3. Otherwise, or if that attempt fails or is slow, the retry loop in [`leader`] takes over. The
+//!    loop gets the leader from the [`Directory`], and makes attempts until the deadline.
+//! 4. If no attempt succeeds, [`RetryState`] decides whether the write has failed or has an
+//!    unknown outcome.
 
 mod backup;
 mod digest;
@@ -162,7 +173,8 @@ impl Client {
         Ok(self)
     }
 
-    /// A clone whose reads and writes all end after this time from now, or after the usual time.
+    /// A clone whose reads and writes share one deadline: `limit` from now, or the operation
+    /// timeout from now if there is no limit.
     pub(crate) fn ending_after(&self, limit: Option<Duration>) -> Self {
         let limit = limit.unwrap_or(self.shared.options.operation_timeout).min(LIMIT_MAX);
         Self { shared: Arc::clone(&self.shared), deadline: Some(Instant::now() + limit) }
@@ -228,7 +240,7 @@ impl Client {
     /// # fn write_down(state: SessionState) {}
     /// # async fn pay(client: &Client) -> Result<(), ClientError> {
     /// if let Some(state) = written_down() {
-    ///     client.resume(state); // An earlier process came so far, and perhaps further.
+    ///     client.resume(state); // An earlier process may have made the payment already.
     /// } else {
     ///     write_down(client.session_state().await?);
     /// }
@@ -275,6 +287,7 @@ impl Client {
         if within.is_zero() {
             return Err(tries.end(FailedKind::Unserved));
         }
+
         let proposing = async {
             match self.propose_fast(&command, &mut tries).await {
                 Ok(applied) => Ok(applied),
@@ -291,6 +304,8 @@ impl Client {
         ended.unwrap_or_else(|| Err(tries.abandon()))
     }
 
+    /// Sends a write through the retry loop. Starts again with a new ticket if the cluster has
+    /// forgotten the session or has refused the client's token.
     async fn propose_with_retries(
         &self,
         command: &Bytes,
@@ -298,7 +313,7 @@ impl Client {
         mut first: Handover,
     ) -> Result<Applied, ClientError> {
         let logins = || self.shared.directory.authenticator().get().map(Authenticator::logins);
-        let mut denied_after = None;
+        let mut logins_at_last_denial = None;
         loop {
             let (ticket, attempt) = match first.take().map(|first| *first) {
                 Some((ticket, attempt)) => (ticket, Some(attempt)),
@@ -314,13 +329,13 @@ impl Client {
             let request = LeaderRequest::Propose { command, ticket: &ticket };
             match self.ask_leader_after(attempt, request, tries).await {
                 Ok(Reply { result, receipt, .. }) => return Ok(Applied { result, receipt }),
-                // The session may have stored this denial, so the write needs another sequence number. Only a new
-                // token can change the result.
+                // The cluster may have stored the denial as the answer for this sequence number, so
+                // the write needs a new ticket. That helps only if the client has a new token.
                 Err(RequestError::Final(ClientError::Failed(failed)))
-                    if logins() != denied_after
+                    if logins() != logins_at_last_denial
                         && failed.reasons.have_cause(FaultCause::Credentials) =>
                 {
-                    denied_after = logins();
+                    logins_at_last_denial = logins();
                 }
                 Err(RequestError::Final(error)) => return Err(error),
                 // No log contains this write, so the client may send it again in a new session.

@@ -59,7 +59,8 @@ pub(crate) struct Question<T>(Mutex<JoinSet<TimedAnswer<T>>>);
 
 #[derive(Debug)]
 struct TimedAnswer<T> {
-    /// An answer stays valid for as long as it took. So a caller never gets an old answer from a near node.
+    /// After its arrival, an answer stays valid for as long as the node took to answer. So a caller
+    /// never gets an old answer from a near node.
     valid_until: Instant,
     result: Result<T, NodeFault>,
 }
@@ -80,13 +81,17 @@ impl<T: Send + 'static> Question<T> {
         {
             return Ok(answer);
         }
+
         if task.is_empty() {
+            // Ask in a task, which continues if this caller stops waiting.
             task.spawn(timed(asking()));
             return match task.join_next().await {
                 Some(Ok(answer)) => answer.result,
                 Some(Err(_)) | None => asking().await,
             };
         }
+
+        // The request of an earlier caller is still in flight.
         let result = tokio::select! {
             biased;
             Some(Ok(TimedAnswer { result: Ok(answer), .. })) = task.join_next() => Ok(answer),

@@ -24,7 +24,6 @@ pub(crate) struct RetryState {
     pub(crate) has_followed_hint: bool,
     /// Whether an attempt may have taken effect.
     pub(crate) may_have_happened: bool,
-    /// Whether an attempt at a write is under way now.
     pub(crate) is_write_in_flight: bool,
     pub(crate) reasons: Reasons,
     pub(crate) backoff: Backoff,
@@ -33,6 +32,7 @@ pub(crate) struct RetryState {
 
 /// Why the client stopped asking the leader without an answer.
 pub(crate) enum RequestError {
+    /// The operation ends with this error.
     Final(ClientError),
     /// The leader no longer knows the session, and no attempt in this session can have taken
     /// effect.
@@ -61,12 +61,12 @@ impl RetryState {
         self.deadline.saturating_duration_since(Instant::now())
     }
 
-    /// The time limit of an attempt that begins now.
+    /// The deadline of an attempt that begins now.
     pub(crate) fn attempt_deadline(&self) -> Instant {
         self.attempt_deadline_from(Instant::now())
     }
 
-    /// The time limit of an attempt that began at this time.
+    /// The deadline of an attempt that began at this time.
     pub(crate) fn attempt_deadline_from(&self, began: Instant) -> Instant {
         let factor = 2_u32.saturating_pow(self.timeouts.min(8));
         self.deadline.min(began + self.attempt_timeout.saturating_mul(factor))
@@ -106,21 +106,24 @@ impl RetryState {
         })
     }
 
-    /// Ends the operation without an answer.
+    /// Ends the operation without an answer. The outcome is unknown if an attempt may have taken
+    /// effect. Otherwise the operation has failed.
     pub(crate) fn end(&mut self, kind: FailedKind) -> ClientError {
         let reasons = std::mem::take(&mut self.reasons);
         let after = self.started.elapsed();
         if self.may_have_happened {
             return ClientError::Unknown(Unknown { after, session_lost: false, reasons });
         }
+
         let mut faults = reasons.by_addr.values().map(|fault| fault.kind);
-        let undecided = matches!(kind, FailedKind::NoLeader | FailedKind::Unserved);
-        let nobody = undecided && !reasons.by_addr.is_empty() && !faults.any(FaultKind::is_answer);
-        let kind = match nobody {
-            // There was a leader, and it took a request. So the cluster is not missing.
-            true if self.timeouts > 0 && reasons.have(FaultKind::TimedOut) => FailedKind::Unserved,
-            true => FailedKind::NoCluster,
-            false => kind,
+        let is_unavailable = matches!(kind, FailedKind::NoLeader | FailedKind::Unserved);
+        let no_node_answered = !reasons.by_addr.is_empty() && !faults.any(FaultKind::is_answer);
+        let kind = if is_unavailable && no_node_answered {
+            // If a request to a leader has timed out, the cluster is not missing.
+            let had_leader = self.timeouts > 0 && reasons.have(FaultKind::TimedOut);
+            if had_leader { FailedKind::Unserved } else { FailedKind::NoCluster }
+        } else {
+            kind
         };
         ClientError::Failed(Failed { kind, after, reasons })
     }
@@ -142,6 +145,7 @@ impl RetryState {
         }
     }
 
+    /// Counts and stores the fault of a node. Returns an error if the fault ends the operation.
     pub(crate) fn note(
         &mut self,
         tally: &Tally,
@@ -151,7 +155,10 @@ impl RetryState {
         let kind = fault.kind;
         tally.fault(kind);
         self.note_reason(link.addr(), fault);
-        self.final_error(kind).map_or(Ok(()), |error| Err(RequestError::Final(error)))
+        match self.final_error(kind) {
+            Some(error) => Err(RequestError::Final(error)),
+            None => Ok(()),
+        }
     }
 }
 
@@ -163,7 +170,8 @@ mod tests {
     #[test]
     fn timeout_at_the_deadline_keeps_the_earlier_reason() {
         let message = |tries: &mut RetryState| tries.end(FailedKind::Unserved).to_string();
-        let (known, unknown): (Arc<str>, Arc<str>) = ("n1:7101".into(), "n2:7102".into());
+        let known: Arc<str> = "n1:7101".into();
+        let unknown: Arc<str> = "n2:7102".into();
         let mut tries = RetryState::new(&Options::new(["n1:7101"]), Duration::from_mins(1));
         tries.note_reason(&known, Fault::new(FaultKind::Unreachable, "no route to host"));
         tries.note_reason(&known, Fault::new(FaultKind::TimedOut, ""));
@@ -171,7 +179,8 @@ mod tests {
         tries.deadline = Instant::now();
         tries.note_reason(&unknown, Fault::new(FaultKind::TimedOut, ""));
         let end = message(&mut tries);
-        let (one, other) = ("(n1:7101: no answer in time", "; n2:7102: connection refused)");
+        let one = "(n1:7101: no answer in time";
+        let other = "; n2:7102: connection refused)";
         assert!(end.contains(one), "had its time: {end}");
         assert!(end.contains(other), "had none left: {end}");
         tries.note_reason(&known, Fault::new(FaultKind::TimedOut, ""));

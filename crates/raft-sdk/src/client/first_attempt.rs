@@ -1,7 +1,9 @@
-//! The first attempt at a small write or a linearizable read, when the client has a connection to the leader.
+//! The fast path: the first attempt at a small write or a linearizable read, when the client has a
+//! connection to the leader.
 //!
-//! Nearly all requests end here. The general way keeps kilobytes of state for each request, and a thousand
-//! concurrent requests would spend most of their time in misses of the processor's cache.
+//! Nearly all requests end here, and never enter the retry loop. That loop keeps kilobytes of state
+//! for each request, so a thousand concurrent requests would spend most of their time in cache
+//! misses.
 
 use std::sync::Arc;
 
@@ -9,6 +11,7 @@ use bytes::Bytes;
 use futures_util::future::{BoxFuture, ready};
 use raft_api::pb;
 use raft_rpc::StreamedCall;
+use tokio::time::Instant;
 
 use super::leader::SILENCE_BEFORE_SEARCH;
 use super::{Applied, Client, Consistency};
@@ -20,33 +23,34 @@ use crate::link::Link;
 use crate::retry::RetryState;
 use crate::session::{Session, Ticket};
 
-/// A first attempt that has failed or is slow. The general way continues it.
+/// A first attempt that has failed or is slow. The retry loop continues the attempt.
 pub(crate) struct UnfinishedAttempt {
     pub(super) leader: Leader,
     pub(super) answer: BoxFuture<'static, Result<Reply, AttemptError>>,
 }
 
-/// What the general way takes over. `None` if nothing was sent.
+/// The write that the retry loop takes over. `None` if the fast path has sent nothing.
 pub(super) type Handover = Option<Box<(Ticket, UnfinishedAttempt)>>;
 
 impl Client {
-    /// Sends a write if that needs no preparation, and returns its result if it succeeds soon.
+    /// Sends a write if the leader, a connection and a ticket are available without waiting.
+    /// Returns the result if the write succeeds soon, and otherwise hands the write over.
     pub(super) async fn propose_fast(
         &self,
         command: &Bytes,
         tries: &mut RetryState,
     ) -> Result<Applied, Handover> {
-        let (directory, began) = (&self.shared.directory, tries.started);
-        let leader =
-            directory.leader().filter(|_| !directory.must_refresh_members(began)).ok_or(None)?;
+        let began = tries.started;
+        let leader = self.fast_path_leader(began).ok_or(None)?;
         let connection = leader.link.ready_for(command.len(), leader.node).ok_or(None)?;
         let ticket = self.current_session().as_ref().and_then(Session::try_ticket).ok_or(None)?;
         tries.may_have_happened |= ticket.may_be_a_repeat();
         tries.is_write_in_flight = true;
+
         let message = propose_request(command, &ticket);
-        let limit = tries.attempt_deadline_from(began).min(began + SILENCE_BEFORE_SEARCH);
+        let deadline = tries.attempt_deadline_from(began).min(began + SILENCE_BEFORE_SEARCH);
         let answer: BoxFuture<'static, _> =
-            match connection.streams.writes.call_until(message, limit).await {
+            match connection.streams.writes.call_until(message, deadline).await {
                 Ok(answer) => {
                     let answer = streamed_reply(&leader.link, &connection, answer);
                     if answer.is_ok() {
@@ -62,6 +66,7 @@ impl Client {
                         failed => Box::pin(ready(failed)),
                     }
                 }
+                // The answer is slow, and the call is still in flight.
                 Err(call) => {
                     let link = leader.link.clone();
                     Box::pin(async move { streamed_reply(&link, &connection, call.await) })
@@ -70,8 +75,9 @@ impl Client {
         Err(Some(Box::new((ticket, UnfinishedAttempt { leader, answer }))))
     }
 
-    /// Sends a linearizable read in the stream of the connection, and returns its result if it succeeds soon. A read that
-    /// fails there is repeated in a call of its own, which can wait for memory and can renew a token.
+    /// Sends a linearizable read in the stream of the connection, and returns the result if the
+    /// read succeeds soon. The client repeats a failed read as a unary call, which can wait for the
+    /// node's memory and can renew a token.
     pub(super) async fn query_fast(
         &self,
         query: &Bytes,
@@ -80,15 +86,13 @@ impl Client {
         let consistency = Consistency::Linearizable;
         let request = LeaderRequest::Query { query, consistency };
         let began = tries.started;
-        let directory = &self.shared.directory;
-        let leader =
-            directory.leader().filter(|_| !directory.must_refresh_members(began)).ok_or(None)?;
+        let leader = self.fast_path_leader(began).ok_or(None)?;
         let connection = leader.link.ready_for(request.bytes(&leader.link), leader.node);
         let connection = connection.filter(|it| it.identity.has_query_stream).ok_or(None)?;
 
         let message = pb::QueryRequest { data: query.clone(), ..pb::QueryRequest::default() };
-        let limit = tries.attempt_deadline_from(began).min(began + SILENCE_BEFORE_SEARCH);
-        let answer = match connection.streams.reads.call_until(message, limit).await {
+        let deadline = tries.attempt_deadline_from(began).min(began + SILENCE_BEFORE_SEARCH);
+        let answer = match connection.streams.reads.call_until(message, deadline).await {
             Ok(answer) => answer,
             Err(call) => {
                 let answer = Box::pin(finish_read(leader.link.clone(), query.clone(), call));
@@ -100,9 +104,16 @@ impl Client {
         tries.attempts = 1;
         answer.map(|reply| self.receive(reply, &leader, tries)).or(Err(None))
     }
+
+    /// The known leader. `None` if a refresh of the members is due, which the retry loop makes.
+    fn fast_path_leader(&self, now: Instant) -> Option<Leader> {
+        let directory = &self.shared.directory;
+        let leader = directory.leader()?;
+        if directory.must_refresh_members(now) { None } else { Some(leader) }
+    }
 }
 
-/// Waits for a slow read in the stream, and repeats it in a call of its own if it fails there.
+/// Waits for a slow read in the stream, and repeats a failed read as a unary call.
 async fn finish_read(
     link: Arc<Link>,
     query: Bytes,

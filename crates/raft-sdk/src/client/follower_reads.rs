@@ -79,7 +79,9 @@ impl Client {
                 if tries.attempts > 1 {
                     self.shared.tally.retry();
                 }
-                let (began, usual_deadline) = (Instant::now(), tries.attempt_deadline());
+
+                let began = Instant::now();
+                let usual_deadline = tries.attempt_deadline();
                 // Leave time to ask the other members before the deadline.
                 let deadline = if place + 1 < count {
                     usual_deadline.min(began + tries.left() / 2)
@@ -96,6 +98,7 @@ impl Client {
                         (link, began, Err(Fault::new(FaultKind::TimedOut, "").into()))
                     }
                 };
+
                 self.notify(&link, request, began, &answer);
                 match answer {
                     Ok(mut reply) => {

@@ -1,4 +1,8 @@
-//! Finds the leader, and sends requests to it until it answers.
+//! The retry loop: finds the leader, and sends a request until a leader answers.
+//!
+//! While an attempt has no answer, the client searches for a leader of a later term, and gives up
+//! the attempt if it finds one. An attempt that only times out stays open beside the next attempts,
+//! and its late success ends the operation too.
 
 use std::ops::Range;
 use std::pin::{Pin, pin};
@@ -10,7 +14,7 @@ use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
 use super::Client;
 use super::first_attempt::UnfinishedAttempt;
-use crate::attempt::{AttemptError, LeaderRequest, Reply};
+use crate::attempt::{AttemptError, LeaderRequest, Reply, Target};
 use crate::discover::{Directory, Leader};
 use crate::late::{OverdueAttempts, PendingAnswer};
 use crate::link::Link;
@@ -45,6 +49,7 @@ impl Client {
         self.find(Directory::route, tries).await
     }
 
+    /// Searches until `known` returns a leader, or until the operation has to end.
     async fn find(
         &self,
         known: fn(&Directory) -> Option<Leader>,
@@ -55,6 +60,7 @@ impl Client {
             if let Some(leader) = known(directory) {
                 return Ok(leader);
             }
+
             // The search ends shortly before the deadline, so that the error can contain its
             // results.
             let search = directory.search(tries.attempt_timeout, tries.left().mul_f64(0.9));
@@ -77,6 +83,7 @@ impl Client {
             if let Some(leader) = known(directory) {
                 return Ok(leader);
             }
+
             directory.redial_stand_ins(tries.started);
             let mut watch = directory.watch();
             let had_leader = tries.attempts > 0;
@@ -125,6 +132,7 @@ impl Client {
                 }
                 attempt = next => attempt.map_err(RequestError::Final)?,
             };
+
             let EndedAttempt { leader, began, deadline, answer, overdue: pending } = attempt;
             tries.is_write_in_flight = false;
             self.notify(&leader.link, request, began, &answer);
@@ -161,16 +169,20 @@ impl Client {
             self.shared.tally.retry();
         }
         tries.is_write_in_flight = request.is_write();
+
         let deadline = tries.attempt_deadline_from(began);
-        // A relay refuses before its time limit, so that a write can end as failed. Once the cluster has been
-        // slow and no such certainty is at stake, the relay gets all the time.
+        // A relay refuses before its deadline, so that a write can end as failed and not as
+        // unknown. After a timeout, the relay gets the deadline of the whole operation instead,
+        // unless the request is a write that can still end as failed.
         let may_use_all_time =
             tries.timeouts > 0 && (tries.may_have_happened || !request.is_write());
-        let meant = (leader.node, if may_use_all_time { tries.deadline } else { deadline });
+        let relay_deadline = if may_use_all_time { tries.deadline } else { deadline };
+        let target = Target { leader: leader.node, relay_deadline };
         let mut pending: PendingAnswer<'a> = match sent {
             Some(answer) => answer,
-            None => request.send_boxed(Arc::clone(&leader.link), Some(meant)),
+            None => request.send_boxed(Arc::clone(&leader.link), Some(target)),
         };
+
         let waited = {
             let waiting = pin!(self.await_answer(pending.as_mut(), &leader, began, deadline));
             self.shared.directory.refresh_members_during(&leader, waiting).await
@@ -180,8 +192,9 @@ impl Client {
         Ok(EndedAttempt { leader, began, deadline, answer, overdue })
     }
 
-    /// Records the failure of an attempt that had this time. Returns whether the client should pause before
-    /// the next attempt, or the error that ends the operation.
+    /// Records a failed attempt. `time` runs from the attempt's start to its deadline. Returns
+    /// whether the client should pause before the next attempt, or the error that ends the
+    /// operation.
     fn on_failed_attempt(
         &self,
         request: LeaderRequest<'_>,
@@ -201,18 +214,21 @@ impl Client {
         if !kind.is_answer() {
             leader.link.avoid();
         }
+
         if kind == FaultKind::SessionUnknown && !tries.may_have_happened {
             return Err(RequestError::SessionGone);
         }
         if let Some(error) = tries.final_error(kind) {
             return Err(RequestError::Final(error));
         }
+
         // After the first broken connection or stream, the search for the leader begins at once. Without
         // any time left, the search would only blame nodes that had no time to answer.
         let is_lost = !kind.is_answer() || kind == FaultKind::NotTakenUp;
         let is_first_loss = tries.attempts == 1 && is_lost && !tries.left().is_zero();
         let must_pause = self.on_leader_error(leader, error, tries) && !is_first_loss;
-        // An attempt without time for its answer would turn this refusal into a doubt.
+        // Another attempt would have no time for its answer, so a refused write would end as
+        // unknown.
         if must_pause
             && is_relayed
             && kind == FaultKind::NotLeader
@@ -235,7 +251,7 @@ impl Client {
         let (fault, term, leader) = match answer {
             Ok(reply) => (None, reply.receipt.term, reply.receipt.leader),
             Err(error) => {
-                let leader = error.hint.as_ref().map_or(0, |(node, _)| *node);
+                let leader = error.hint.as_ref().map_or(0, |hint| hint.node);
                 (Some(&*error.fault), error.term, leader)
             }
         };
@@ -249,8 +265,8 @@ impl Client {
         });
     }
 
-    /// Handles the failure of an attempt. Returns whether the client should pause before the next
-    /// attempt.
+    /// Updates the known leader after a failed attempt. Returns whether the client should pause
+    /// before the next attempt.
     pub(crate) fn on_leader_error(
         &self,
         leader: &Leader,
@@ -277,16 +293,18 @@ impl Client {
                 directory.suspect(leader);
                 // The client follows a hint immediately. If the next node refuses too, neither node
                 // knows the leader, and the client pauses.
-                let follow = !std::mem::replace(&mut tries.has_followed_hint, true);
-                let hint = error.hint.filter(|(_, addr)| follow && **leader.link.addr() != **addr);
-                let Some((node, addr)) = hint else {
-                    tries.has_followed_hint = false;
-                    return true;
-                };
-                let link = directory.link(&addr);
-                tries.notify(&Step::Follow { node, addr: &addr });
-                directory.adopt(Leader::at(link, node, error.term));
-                false
+                if let Some(hint) = error.hint
+                    && !tries.has_followed_hint
+                    && **leader.link.addr() != *hint.addr
+                {
+                    tries.has_followed_hint = true;
+                    let link = directory.link(&hint.addr);
+                    tries.notify(&Step::Follow { node: hint.node, addr: &hint.addr });
+                    directory.adopt(Leader::at(link, hint.node, error.term));
+                    return false;
+                }
+                tries.has_followed_hint = false;
+                true
             }
             _ => {
                 directory.suspect(leader);
@@ -295,6 +313,8 @@ impl Client {
         }
     }
 
+    /// Completes the receipt of a successful attempt, and records what the reply shows about the
+    /// leader and the members.
     pub(super) fn receive(
         &self,
         mut reply: Reply,
@@ -330,7 +350,8 @@ impl Client {
         began: Instant,
         deadline: Instant,
     ) -> Result<Reply, AttemptError> {
-        let pending = pin!(request.send(&leader.link, Some((leader.node, deadline))));
+        let target = Target { leader: leader.node, relay_deadline: deadline };
+        let pending = pin!(request.send(&leader.link, Some(target)));
         self.await_answer(pending, leader, began, deadline)
             .await
             .unwrap_or_else(|kind| Err(Fault::new(kind, "").into()))
@@ -349,13 +370,14 @@ impl Client {
         if let Ok(answer) = timeout_at(first_search.min(deadline), &mut pending).await {
             return Ok(answer);
         }
+
         let mut watch = directory.watch();
         let watching = async {
             while Instant::now() < deadline {
                 let next_search = Instant::now() + SEARCH_INTERVAL;
                 Box::pin(directory.search_other_leader()).await;
                 let supersedes = watch.wait_for(|known| known.supersedes(leader));
-                // Do not keep the guard: the next search may have to write.
+                // `wait_for` returns a read guard. Drop it, because the next search may write.
                 if timeout_at(deadline.min(next_search), supersedes).await.is_ok() {
                     return FaultKind::Superseded;
                 }

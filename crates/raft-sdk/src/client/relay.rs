@@ -29,7 +29,8 @@ impl Client {
         let is_due = probe.last.get_or_insert_with(Instant::now).elapsed() >= INTERVAL;
         if probe.task.is_empty() && (is_due || relay.term < term) {
             probe.last = Some(Instant::now());
-            let (client, link) = (self.clone(), Arc::clone(&relay.link));
+            let client = self.clone();
+            let link = Arc::clone(&relay.link);
             probe.task.spawn(async move { client.shared.directory.try_leader_again(link).await });
         }
     }
