@@ -1,4 +1,4 @@
-//! The cause of a failed attempt, which a [`Fault`] has only in words.
+//! The cause of a failed attempt, as a value. A [`Fault`] has the cause only in its text.
 
 use std::ops::Deref;
 

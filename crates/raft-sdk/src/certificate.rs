@@ -32,7 +32,7 @@ struct CertificateContent {
     /// The last valid content of the file.
     pem: Vec<u8>,
     former: FormerAuthorities,
-    /// The content with the former authorities, from which the credentials come.
+    /// `pem` together with the former authorities. `credentials` is built from these bytes.
     trusted: Vec<u8>,
     credentials: Credentials,
 }
@@ -113,8 +113,12 @@ impl ClientCertificate {
     }
 
     fn new(pem: &[u8], node_name: Option<String>, credentials: Credentials) -> Self {
-        let (pem, former) = (pem.to_vec(), FormerAuthorities::default());
-        let content = CertificateContent { trusted: pem.clone(), pem, former, credentials };
+        let content = CertificateContent {
+            pem: pem.to_vec(),
+            former: FormerAuthorities::default(),
+            trusted: pem.to_vec(),
+            credentials,
+        };
         let current = Arc::new(Mutex::new(content));
         Self { path: None, current, node_name, is_optional: false }
     }
@@ -128,24 +132,29 @@ impl ClientCertificate {
     /// client uses it.
     pub(crate) fn credentials(&self) -> Credentials {
         let mut current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
-        let (current, now) = (&mut *current, Instant::now());
+        let current = &mut *current;
+        let now = Instant::now();
         let Some(path) = &self.path else { return current.credentials.clone() };
         let parse = if self.node_name.is_some() { Self::from_pem } else { Self::for_hosts };
         let valid = |pem: &[u8]| parse(pem).ok().filter(|new| new.node_name == self.node_name);
+
         if let Some(pem) = content(path).ok().filter(|pem| *pem != current.pem)
             && let Some(new) = valid(&pem)
         {
-            // The client may notice the change days later.
+            // The overlap begins when the file changes, which the client may notice days later.
             let age = path.metadata().ok().and_then(|it| it.modified().ok()?.elapsed().ok());
             current.former.keep(&current.pem, now, OVERLAP.saturating_sub(age.unwrap_or(OVERLAP)));
-            (current.trusted, current.credentials) = (pem.clone(), new.credentials());
+            current.trusted = pem.clone();
+            current.credentials = new.credentials();
             current.pem = pem;
         }
+
         let trusted = current.former.added_to(&current.pem, now);
         if trusted != current.trusted
             && let Some(new) = valid(&trusted)
         {
-            (current.trusted, current.credentials) = (trusted, new.credentials());
+            current.trusted = trusted;
+            current.credentials = new.credentials();
         }
         current.credentials.clone()
     }

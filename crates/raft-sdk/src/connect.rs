@@ -40,8 +40,8 @@ const FRAME_BYTES_MAX: u32 = 1 << 20;
 pub(crate) const KEEPALIVE: KeepAlive =
     KeepAlive { interval: Duration::from_secs(1), patience: Duration::from_secs(1) };
 
-/// A TLS handshake may take this many times the limit for opening a connection. The node has answered by then, and
-/// may be busy with the handshakes of other clients, which a new attempt would only add to.
+/// A TLS handshake may take this many times the connect timeout. The node has accepted the TCP
+/// connection, but may be busy with other handshakes, and a new attempt would only add to its load.
 #[cfg(feature = "tls")]
 const HANDSHAKE_FACTOR: u32 = 8;
 
@@ -84,6 +84,7 @@ pub(crate) async fn channel_in_steps(
         frame_bytes_max: FRAME_BYTES_MAX,
         keepalive,
     };
+
     #[cfg(not(feature = "tls"))]
     if let Some(certificate) = certificate {
         match *certificate {}
@@ -107,6 +108,7 @@ pub(crate) async fn channel_in_steps(
             Err(error) => return Err(NodeFault::of_handshake(&error)),
         }
     }
+
     let stream = dial(&authority, within).await?;
     on_step();
     let stream = PlainStream { stream, greeting: Some(Arc::clone(greeting)) };
@@ -120,6 +122,8 @@ pub(crate) async fn channel_in_steps(
 #[derive(Debug, Default)]
 pub struct Greeting(AtomicU8);
 
+/// The values of a [`Greeting`]. Until the first frame arrives, the client assumes HTTP/2.
+const HTTP2: u8 = 0;
 const NO_HTTP2: u8 = 1;
 const TLS: u8 = 2;
 
@@ -127,7 +131,7 @@ impl Greeting {
     /// The fault if the service does not speak HTTP/2.
     pub fn fault(&self) -> Option<NodeFault> {
         match self.0.load(Ordering::Relaxed) {
-            0 => None,
+            HTTP2 => None,
             TLS => {
                 let why = if cfg!(feature = "tls") {
                     "it requires TLS: name your certificate with --cert or RAFT_CERT"
@@ -142,7 +146,7 @@ impl Greeting {
 
     fn note(&self, frame: [u8; 4]) {
         let protocol = match frame {
-            [_, _, _, SETTINGS] => 0,
+            [_, _, _, SETTINGS] => HTTP2,
             [TLS_ALERT, TLS_VERSION, ..] => TLS,
             _ => NO_HTTP2,
         };

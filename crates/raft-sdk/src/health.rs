@@ -143,7 +143,8 @@ impl fmt::Display for Problem {
                 write!(f, "n{leader} is the leader, but has committed no entry")
             }
             Self::NewDirectories { new, old, last_index } => {
-                let (new, old) = (names(new), names(old));
+                let new = names(new);
+                let old = names(old);
                 write!(
                     f,
                     "{new} have new data directories, and only {old} has the earlier log, up to \
@@ -301,8 +302,11 @@ fn problem_of_follower(
 ) -> Option<Problem> {
     let id = node.node_id;
     let before = |id: u64| earlier.iter().copied().find(|report| report.node_id == id);
-    let (node_before, leader_before) = (before(id), before(leader.node_id));
-    if let (Some(node_before), Some(leader_before)) = (node_before, leader_before)
+    let node_before = before(id);
+    let leader_before = before(leader.node_id);
+
+    if let Some(node_before) = node_before
+        && let Some(leader_before) = leader_before
         && has_earlier_log(node_before, leader_before)
         && has_earlier_log(node, leader)
     {
@@ -310,12 +314,14 @@ fn problem_of_follower(
         let new = followers.map(|report| report.node_id).collect();
         return Some(Problem::NewDirectories { new, old: vec![id], last_index: node.last_index });
     }
+
     let is_empty = node.last_index == 0 && leader.commit_index > 0;
     let cause = if is_empty { Cause::DirectoryReplaced } else { Cause::Unknown };
     if !is_empty && let Some(acknowledged) = lost_entries(node, leader, leader_before) {
         let last_index = node.last_index;
         return Some(Problem::LostEntries { node: id, last_index, acknowledged });
     }
+
     let peer = leader.peers.iter().find(|peer| peer.id == id);
     let silence = peer.map_or(Duration::ZERO, |peer| Duration::from_millis(peer.heard_ms));
     if silence > SILENCE_MAX {
@@ -324,16 +330,25 @@ fn problem_of_follower(
         let cause = if leader.messages_dropped == 0 { Cause::NoConnection } else { cause };
         return Some(Problem::Unheard { node: id, leader: leader.node_id, silence, cause });
     }
-    let (node_before, leader_before) = (node_before?, leader_before?);
+
+    let node_before = node_before?;
+    let leader_before = leader_before?;
     let has_committed_nothing = node_before.commit_index == 0 && node.commit_index == 0;
     let makes_no_progress = node.applied_index == node_before.applied_index
         && node.applied_index < leader_before.applied_index
         && leader_before.applied_index < leader.applied_index;
-    let (applied, committed) = (node.applied_index, leader.commit_index);
+    let is_stuck = (has_committed_nothing && leader_before.commit_index > 0) || makes_no_progress;
+    if !is_stuck {
+        return None;
+    }
     let receives = node_before.snapshot_bytes_received < node.snapshot_bytes_received;
     let cause = if receives { Cause::ReceivesSnapshot } else { cause };
-    (has_committed_nothing && leader_before.commit_index > 0 || makes_no_progress)
-        .then_some(Problem::Stuck { node: id, applied, committed, cause })
+    Some(Problem::Stuck {
+        node: id,
+        applied: node.applied_index,
+        committed: leader.commit_index,
+        cause,
+    })
 }
 
 /// Whether a node has a longer log than the leader and does not follow it. The log then belongs to
@@ -405,7 +420,8 @@ mod tests {
     fn the_leader_of_the_highest_term_counts() {
         let [mut stale, mut fresh] = pair(9, 9);
         fresh.role = Role::Leader.into();
-        (stale.term, fresh.term) = (4, 5);
+        stale.term = 4;
+        fresh.term = 5;
         assert_eq!(leader(&[&stale, &fresh]).map(|report| report.node_id), Some(2));
         assert_eq!(leader(&[]), None);
     }
@@ -458,7 +474,9 @@ mod tests {
         let seen = |term, acknowledged, last| {
             let [mut leader, mut follower] = pair(703, 402);
             leader.peers[0].match_index = acknowledged;
-            (leader.term, follower.term, follower.last_index) = (term, term, last);
+            leader.term = term;
+            follower.term = term;
+            follower.last_index = last;
             [leader, follower]
         };
         let line = "n2 has lost entries: its log ends at index 402, but n2 had acknowledged index \
@@ -498,7 +516,8 @@ mod tests {
         let refused = "n2 answers, but is at index 0 of 4006: the other nodes refuse it, but its log \
                        has entries, so keep its data directory";
         assert_eq!(messages(&follower).as_deref(), Some(refused));
-        (follower.commit_index, follower.applied_index) = (22, 22);
+        follower.commit_index = 22;
+        follower.applied_index = 22;
         assert_eq!(messages(&follower).as_deref(), Some("n2 answers, but is at index 22 of 4006"));
         follower.removed = true;
         assert_eq!(messages(&follower), None);

@@ -504,7 +504,8 @@ mod tests {
 
     #[test]
     fn two_directories_with_one_number_are_two_clusters() {
-        let (one, other) = (node(1, 0, &[1]), NodeIdentity { incarnation: 5, ..node(1, 0, &[1]) });
+        let one = node(1, 0, &[1]);
+        let other = NodeIdentity { incarnation: 5, ..node(1, 0, &[1]) };
         assert!(!one.shares_cluster_with(&other));
         assert!(one.shares_cluster_with(&one.clone()));
         let unknown = NodeIdentity { incarnation: 0, ..node(1, 0, &[1]) };

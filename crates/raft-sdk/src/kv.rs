@@ -108,7 +108,8 @@ impl Kv {
 
     /// Sets a key, and detaches it from its lease.
     pub fn put(&self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Call<'static, ()> {
-        let (key, value) = (copy(key), copy(value));
+        let key = copy(key);
+        let value = copy(value);
         Call::new(&self.0, |client| async move { Ok(client.put(key, value).await.map(drop)?) })
     }
 
@@ -125,7 +126,8 @@ impl Kv {
 
     /// Appends to the value of a key. Returns the new length.
     pub fn append(&self, key: impl AsRef<[u8]>, data: impl AsRef<[u8]>) -> Call<'static, u64> {
-        let (key, data) = (copy(key), copy(data));
+        let key = copy(key);
+        let data = copy(data);
         Call::new(&self.0, |client| async move { Ok(client.append(key, data).await?.value) })
     }
 
@@ -147,7 +149,8 @@ impl Kv {
     ) -> Call<'a, Option<Bytes>> {
         let key = copy(key);
         Call::new(&self.0, |client| async move {
-            let (began, mut conflicts) = (Instant::now(), 0);
+            let began = Instant::now();
+            let mut conflicts = 0;
             let mut old = client.get(key.clone(), Consistency::Linearizable).await?.value;
             loop {
                 let new = change(old.as_deref()).map(copy);
@@ -157,7 +160,10 @@ impl Kv {
                 let swapped = client.cas(key.clone(), old, new.clone()).await;
                 match swapped.map_err(|error| after_conflicts(error, began, conflicts))?.value {
                     CasOutcome::Swapped => return Ok(new),
-                    CasOutcome::Mismatch(actual) => (old, conflicts) = (actual, conflicts + 1),
+                    CasOutcome::Mismatch(actual) => {
+                        old = actual;
+                        conflicts += 1;
+                    }
                 }
             }
         })
@@ -226,7 +232,8 @@ impl Kv {
         value: impl AsRef<[u8]>,
         lease: LeaseId,
     ) -> Call<'static, ()> {
-        let (key, value) = (copy(key), copy(value));
+        let key = copy(key);
+        let value = copy(value);
         Call::new(&self.0, move |client| async move {
             client.put_with_lease(key, value, lease).await.map(drop)
         })
@@ -242,7 +249,8 @@ impl Kv {
     ///
     /// The wait has no time limit, unless [`Call::within`] sets one. Then it can end with [`StoreError::LockTimeout`].
     pub fn lock(&self, name: impl AsRef<[u8]>, ttl: Duration) -> Call<'static, Lock> {
-        let (client, name) = (self.0.clone(), copy(name));
+        let client = self.0.clone();
+        let name = copy(name);
         waiting(async move { client.lock(name, ttl).await })
     }
 
@@ -254,7 +262,9 @@ impl Kv {
         value: impl AsRef<[u8]>,
         ttl: Duration,
     ) -> Call<'static, Lock> {
-        let (client, name, value) = (self.0.clone(), copy(name), copy(value));
+        let client = self.0.clone();
+        let name = copy(name);
+        let value = copy(value);
         waiting(async move { client.campaign(name, value, ttl).await })
     }
 
@@ -285,7 +295,8 @@ fn after_conflicts(mut error: ClientError, began: Instant, conflicts: u64) -> Cl
     error
 }
 
-/// A dropped wait leaves the queue of the lock, so a timeout can end it at any point.
+/// Applies the caller's time limit to the wait for a lock. The timeout may drop `lock` at any
+/// point, because the client then leaves the queue of the lock.
 fn waiting(
     lock: impl Future<Output = Result<Lock, StoreError>> + Send + 'static,
 ) -> Call<'static, Lock> {

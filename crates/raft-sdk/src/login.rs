@@ -1,5 +1,6 @@
 //! The user and the password of a client, and the token that it gets for them.
 
+use std::env::VarError;
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -78,37 +79,55 @@ impl Login {
         Self::from_options(None, None)
     }
 
-    /// Like [`Login::from_env`], if the options of a command line take precedence. Internal.
+    /// Like [`Login::from_env`], but the options of a command line take precedence. Internal.
     #[doc(hidden)]
     pub fn from_options(
         user: Option<&str>,
         file: Option<&Path>,
     ) -> Result<Option<Self>, LoginError> {
         let error = |text: &str| LoginError(text.to_owned());
-        let text = |name: &str| match std::env::var_os(name).filter(|value| !value.is_empty()) {
-            Some(value) => {
-                value.into_string().map(Some).or(Err(error(&format!("{name} is not in UTF-8"))))
+        let user = match user {
+            Some(user) => Some(user.to_owned()),
+            None => env_var("RAFT_USER")?,
+        };
+        let Some(user) = user else {
+            if file.is_some() {
+                return Err(error("a password file needs a user"));
             }
-            None => Ok(None),
+            return Ok(None);
         };
-        let Some(user) =
-            user.map_or_else(|| text("RAFT_USER"), |user| Ok(Some(user.to_owned())))?
-        else {
-            return file.map_or(Ok(None), |_| Err(error("a password file needs a user")));
+        let (name, inline_password) = match user.split_once(':') {
+            Some((name, password)) => (name, Some(password)),
+            None => (&*user, None),
         };
-        let (name, inline) =
-            user.split_once(':').map_or((&*user, None), |(name, it)| (name, Some(it)));
         if name.is_empty() {
             return Err(error("the name of the user is empty"));
         }
-        Ok(Some(match (file, inline, text("RAFT_PASSWORD")?, text("RAFT_PASSWORD_FILE")?) {
-            (Some(file), ..) => Self::from_file(name, file)?,
-            (_, Some(password), ..) => Self::new(name, password),
-            (.., Some(password), _) => Self::new(name, password),
-            (.., Some(file)) => Self::from_file(name, file)?,
-            // The name may be the password.
-            _ => return Err(error("the user has no password")),
-        }))
+
+        let env_password = env_var("RAFT_PASSWORD")?;
+        let env_file = env_var("RAFT_PASSWORD_FILE")?;
+        let login = if let Some(file) = file {
+            Self::from_file(name, file)?
+        } else if let Some(password) = inline_password {
+            Self::new(name, password)
+        } else if let Some(password) = env_password {
+            Self::new(name, password)
+        } else if let Some(file) = env_file {
+            Self::from_file(name, file)?
+        } else {
+            // The message leaves out the name, which may be a misplaced password.
+            return Err(error("the user has no password"));
+        };
+        Ok(Some(login))
+    }
+}
+
+/// The value of an environment variable. An empty variable counts as unset.
+fn env_var(name: &str) -> Result<Option<String>, LoginError> {
+    match std::env::var(name) {
+        Ok(value) if !value.is_empty() => Ok(Some(value)),
+        Ok(_) | Err(VarError::NotPresent) => Ok(None),
+        Err(VarError::NotUnicode(_)) => Err(LoginError(format!("{name} is not in UTF-8"))),
     }
 }
 
@@ -124,7 +143,7 @@ pub struct Authenticator {
     login: Login,
     /// The token of the last login.
     pub token: SharedToken,
-    /// The number of logins so far. A cluster without authentication counts, too.
+    /// The number of logins so far. A login at a cluster without authentication counts, too.
     logins: AtomicU64,
     /// Held by the task that logs in.
     logging_in: tokio::sync::Mutex<()>,

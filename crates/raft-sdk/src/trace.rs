@@ -99,8 +99,8 @@ impl<'a> Span<'a> {
     }
 
     fn notify(&self, tracer: &Tracer, began: Instant, outcome: Outcome<'_>) {
-        let (addr, what, took) = (self.addr, self.what, began.elapsed());
-        tracer.notify(&Step::Asked { addr, what, took, outcome });
+        let took = began.elapsed();
+        tracer.notify(&Step::Asked { addr: self.addr, what: self.what, took, outcome });
     }
 }
 

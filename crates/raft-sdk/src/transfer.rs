@@ -94,21 +94,24 @@ impl RunningTransfer<'_> {
     async fn run(mut self) -> Result<Transferred, TransferError> {
         loop {
             let leader = self.client.leader(&mut self.tries).await?;
-            let now = leader.info();
-            let from = self.from.get_or_insert_with(|| now.clone()).clone();
-            if self.is_wanted(&now, &from) {
+            let current = leader.info();
+            let from = self.from.get_or_insert_with(|| current.clone()).clone();
+            if self.is_wanted(&current, &from) {
                 if !self.leads(&leader).await? {
                     continue;
                 }
-                let to = if now.node == from.node { from.clone() } else { now };
+                let to = if current.node == from.node { from.clone() } else { current };
                 return Ok(self.done(from, to));
             }
             if !self.ask(&leader).await? {
                 continue;
             }
             let successor = self.successor(&leader).await?;
-            let as_wished = self.to.map_or(successor.node != now.node, |to| to == successor.node);
-            if as_wished {
+            let has_succeeded = match self.to {
+                Some(to) => to == successor.node,
+                None => successor.node != current.node,
+            };
+            if has_succeeded {
                 return Ok(self.done(from, successor));
             }
             self.rounds += 1;
@@ -120,8 +123,11 @@ impl RunningTransfer<'_> {
 
     /// Whether the goal is reached: the requested node leads, or, if the client requested no
     /// particular node, another node leads after a request without an answer.
-    fn is_wanted(&self, now: &LeaderInfo, from: &LeaderInfo) -> bool {
-        self.to.map_or(self.in_doubt_since.is_some() && now.node != from.node, |to| to == now.node)
+    fn is_wanted(&self, current: &LeaderInfo, from: &LeaderInfo) -> bool {
+        match self.to {
+            Some(to) => to == current.node,
+            None => self.in_doubt_since.is_some() && current.node != from.node,
+        }
     }
 
     fn done(&self, from: LeaderInfo, to: LeaderInfo) -> Transferred {
@@ -132,7 +138,8 @@ impl RunningTransfer<'_> {
     async fn ask(&mut self, leader: &Leader) -> Result<bool, TransferError> {
         self.tries.attempts += 1;
         let ask = LeaderRequest::TransferLeadership(self.to.unwrap_or(0));
-        // The leader would refuse a second request while it works on the first, which takes several syncs.
+        // The attempt may use all the remaining time. A transfer takes several syncs, and the
+        // leader would refuse a second request meanwhile.
         let attempt = self.client.attempt(ask, leader, Instant::now(), self.tries.deadline);
         let Err(error) = attempt.await else {
             return Ok(true);

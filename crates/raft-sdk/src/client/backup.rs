@@ -54,8 +54,7 @@ impl Client {
     }
 
     async fn begin_backup(&self, tries: &mut RetryState) -> Result<BackupStream, RequestError> {
-        // The client learns who leads. Without a leader, no node knows which writes were
-        // acknowledged.
+        // Wait for a leader, because without one no node knows which writes were acknowledged.
         self.route(tries).await.map_err(RequestError::Final)?;
         loop {
             let mut links = self.readers(ReadFrom::Followers);
@@ -117,7 +116,9 @@ async fn begin_at(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
         let part = stream.part().await?;
         if let Some(header) = part.header {
             let receipt = receipt_of(header, Reason::Other)?;
-            (stream.node, stream.index, stream.bytes) = (receipt.node, receipt.index, part.size);
+            stream.node = receipt.node;
+            stream.index = receipt.index;
+            stream.bytes = part.size;
             return Ok(stream);
         }
     }

@@ -140,8 +140,8 @@ impl Client {
     pub async fn status_all(&self) -> Vec<NodeStatus> {
         let within = self.shared.options.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN);
         let status = |link| status_of(link, within, pb::StatusRequest::default());
-        let (mut members, mut stand_ins) =
-            (self.shared.directory.members(), self.shared.directory.stand_ins());
+        let mut members = self.shared.directory.members();
+        let mut stand_ins = self.shared.directory.stand_ins();
         stand_ins.retain(|(_, own)| members.iter().any(|member| **member.addr() == **own));
         members.retain(|member| stand_ins.iter().all(|(link, _)| link.addr() != member.addr()));
         let (mut nodes, others) = join(
@@ -149,9 +149,14 @@ impl Client {
             join_all(stand_ins.iter().map(|(link, _)| status(link))),
         )
         .await;
+
+        // The answer of a stand-in replaces the error at the member's own address.
         for (other, (link, _)) in others.into_iter().zip(&stand_ins) {
+            if other.status.is_err() {
+                continue;
+            }
             // A new connection may have led to another node than before.
-            let own = link.stands_in_for().filter(|_| other.status.is_ok());
+            let own = link.stands_in_for();
             let is_missed =
                 |node: &&mut NodeStatus| node.status.is_err() && Some(&node.addr) == own.as_ref();
             if let Some(node) = nodes.iter_mut().find(is_missed) {

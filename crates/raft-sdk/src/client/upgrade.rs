@@ -68,9 +68,10 @@ fn classify(error: ClientError) -> UpgradeError {
     if let Some((_, message)) = find(reasons, FaultKind::Invalid) {
         return UpgradeError::Refused { message };
     }
-    let is_over = matches!(&error, ClientError::Failed(Failed { kind: FailedKind::Rejected, .. }));
-    match find(reasons, FaultKind::OtherService).filter(|_| is_over) {
-        Some((addr, _)) => UpgradeError::OldLeader { addr },
-        None => error.into(),
+    let is_rejected =
+        matches!(&error, ClientError::Failed(Failed { kind: FailedKind::Rejected, .. }));
+    if is_rejected && let Some((addr, _)) = find(reasons, FaultKind::OtherService) {
+        return UpgradeError::OldLeader { addr };
     }
+    error.into()
 }

@@ -133,11 +133,12 @@ impl Client {
         Ok(Found { value, receipt })
     }
 
-    /// Another state machine refuses the requests of the store as invalid, in its own words.
+    /// Another state machine refuses the requests of the store as invalid. Replaces such a refusal
+    /// by an error that names the state machine.
     pub(super) fn with_cause(&self, error: ClientError) -> ClientError {
         let is_invalid =
             matches!(&error, ClientError::Failed(it) if it.kind == FailedKind::Invalid);
-        self.lack_of_store().filter(|_| is_invalid).unwrap_or(error)
+        if is_invalid { self.lack_of_store().unwrap_or(error) } else { error }
     }
 
     async fn look_up<T>(

@@ -29,10 +29,12 @@ impl Keys {
 
     /// The keys from `start` up to `end`, without `end` itself. An empty `end` means the end of the store.
     pub fn range(start: impl AsRef<[u8]>, end: impl AsRef<[u8]>) -> Self {
-        let (key, end) = (copy(start), copy(end));
+        let key = copy(start);
+        let end = copy(end);
         match *end {
             [] => Self { key, ..Self::all() },
-            // No key lies before this end, which has the opposite meaning in a request.
+            // No key lies before the byte 0, so the range is empty. In a request, that end would
+            // mean the end of the store.
             [0] => Self { key: Bytes::from_static(&[1]), range_end: Bytes::from_static(&[1]) },
             _ => Self { key, range_end: end },
         }

@@ -37,7 +37,7 @@ impl FromStr for LeaseId {
     type Err = ParseIntError;
 
     fn from_str(text: &str) -> Result<Self, ParseIntError> {
-        // The parser of `NonZeroI64` knows only decimal numbers, and has the error for 0.
+        // The parser of `NonZeroI64` returns the right error for 0, but reads only decimal text.
         u64::from_str_radix(text, 16)?.cast_signed().to_string().parse().map(Self)
     }
 }
@@ -127,10 +127,11 @@ impl Client {
     pub async fn lease_status(&self, id: LeaseId) -> Result<LeaseStatus, StoreError> {
         match self.call(&EtcdRequest::TimeToLive(id.0.get())).await? {
             EtcdReply::TimeToLive(found) if found.ttl < 0 => Err(StoreError::LeaseNotFound),
-            EtcdReply::TimeToLive(found) => {
-                let (ttl, remaining) = (seconds(found.granted_ttl), seconds(found.ttl));
-                Ok(LeaseStatus { ttl, remaining, keys: found.keys })
-            }
+            EtcdReply::TimeToLive(found) => Ok(LeaseStatus {
+                ttl: seconds(found.granted_ttl),
+                remaining: seconds(found.ttl),
+                keys: found.keys,
+            }),
             other => Err(other.into_error()),
         }
     }
@@ -168,7 +169,8 @@ pub struct KeepAlive {
 
 impl KeepAlive {
     pub(crate) fn start(client: &Client, lease: Lease) -> Self {
-        let (lease, mut tasks) = (watch::Sender::new(lease), JoinSet::new());
+        let lease = watch::Sender::new(lease);
+        let mut tasks = JoinSet::new();
         tasks.spawn(renew_until_lost(client.without_deadline(), lease.clone()));
         Self { lease, tasks }
     }

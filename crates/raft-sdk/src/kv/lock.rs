@@ -1,4 +1,5 @@
-//! Locks and elections. Their keys are those of etcd's clients, so they exclude these clients too.
+//! Locks and elections. They use the same keys as etcd's clients, so a lock also excludes those
+//! clients.
 
 use std::time::Duration;
 
@@ -57,7 +58,8 @@ struct OwnedLease {
 impl Drop for OwnedLease {
     fn drop(&mut self) {
         if !self.is_revoked {
-            let (client, id) = (self.client.clone(), self.keep_alive.id());
+            let client = self.client.clone();
+            let id = self.keep_alive.id();
             // If the revocation fails, the lease expires.
             self.client.release_later(async move { drop(client.revoke_lease(id).await) });
         }
@@ -150,17 +152,21 @@ impl Client {
         if name.is_empty() {
             return Err(StoreError::Invalid("the name of the lock is empty".to_owned()));
         }
+
         let id = self.grant_lease(ttl).await?.id;
         let keep_alive = self.keep_alive(id).await?;
         let mut lease = OwnedLease { client: self.clone(), keep_alive, is_revoked: false };
+
         let response = self.run_txn(locks::enqueue(&name, id.0.get(), value)).await?.value;
         let (claim, is_first) = Claim::from_response(&name, id.0.get(), &response)
             .ok_or_else(|| undecodable_result(&"an answer of another kind"))?;
         if let Some(OpResult::ResponseRange(first)) = &response.responses[1].response {
             check_holder(first)?;
         }
-        let (client, Claim { key, revision }) = (self.clone(), claim.clone());
-        // A holder that cannot observe its key must not rely on it either.
+
+        let client = self.clone();
+        let Claim { key, revision } = claim.clone();
+        // The lock is lost when its key is deleted, and also if the holder cannot watch the key.
         lease.keep_alive.lose_after(async move { drop(client.deleted(key, revision).await) });
         if !is_first {
             tokio::select! {

@@ -104,7 +104,8 @@ impl Pages {
         check_range(range).map_err(StoreError::of_refusal)?;
         let found = loop {
             let keys = self.page_keys.min(*limit);
-            (range.limit, range.count_only) = (keys.cast_signed(), keys == 0);
+            range.limit = keys.cast_signed();
+            range.count_only = keys == 0;
             match self.client.call(&EtcdRequest::Range(range.clone())).await? {
                 EtcdReply::Range(found) => break found,
                 EtcdReply::Refused(Refusal::ReadsTooMuch) if keys > 1 => {
@@ -117,6 +118,7 @@ impl Pages {
                 other => return Err(other.into_error()),
             }
         };
+
         let RangeResponse { header, kvs, more, count } = found;
         if range.revision <= 0 {
             range.revision = revision_of(header);
@@ -125,6 +127,7 @@ impl Pages {
         *limit = limit.saturating_sub(kvs.len() as u64);
         match kvs.last() {
             Some(last) if more && *limit > 0 => {
+                // The next page begins at the smallest possible key after `last`.
                 range.key = Bytes::from([&last.key[..], &[0]].concat());
                 let sizes = kvs.iter().map(|it| KEY_OVERHEAD + it.key.len() + it.value.len());
                 let fitting = PAGE_BYTES / (sizes.sum::<usize>() / kvs.len());

@@ -23,8 +23,8 @@ use crate::{Client, KeyValue, Keys, Listing, Pages, StoreError};
 /// # }
 /// ```
 ///
-/// The scan is also a `Stream`, which ends after its first error. A scan that is slower than the node's history is long
-/// ends with [`StoreError::Compacted`].
+/// The scan is also a `Stream`, which ends after its first error. If the node compacts the scan's
+/// revision meanwhile, the scan ends with [`StoreError::Compacted`].
 #[must_use = "a scan does nothing unless it is read"]
 pub struct Scan {
     limit: Option<Duration>,
@@ -90,7 +90,8 @@ impl Scan {
         let Some(page) = page.transpose() else { return Poll::Ready(Ok(false)) };
         self.revision
             .get_or_insert_with(|| page.as_ref().map(|it| it.revision).map_err(Clone::clone));
-        (self.page, self.pages) = (page?.pairs.into_iter(), Some(pages));
+        self.page = page?.pairs.into_iter();
+        self.pages = Some(pages);
         Poll::Ready(Ok(true))
     }
 }

@@ -10,7 +10,8 @@ use raft_kv::request::{OPERATIONS_MAX, Request, Response};
 use super::{KeyValue, Keys, LeaseId, StoreError, copy, revision_of, undecodable_result};
 use crate::{Applied, Client, ClientError, FailedKind, Found};
 
-/// Conditions, and the operations that the store runs as one step if all of them hold, or otherwise.
+/// Conditions and two lists of operations. In one step, the store runs the first list if all
+/// conditions hold, and the second list otherwise.
 ///
 /// ```no_run
 /// use raft_sdk::{Condition, Keys, Kv, Op, StoreError, Txn};
@@ -113,8 +114,13 @@ impl Condition {
             Relation::Less => CompareResult::Less,
             Relation::Greater => CompareResult::Greater,
         };
-        let (result, target, target_union) = (result.into(), target.into(), Some(operand));
-        Self(Compare { result, target, key, range_end: Bytes::new(), target_union })
+        Self(Compare {
+            result: result.into(),
+            target: target.into(),
+            key,
+            range_end: Bytes::new(),
+            target_union: Some(operand),
+        })
     }
 }
 
@@ -190,8 +196,11 @@ impl TxnResult {
             }
             response_op::Response::ResponseTxn(_) => None,
         });
-        let (succeeded, revision) = (response.succeeded, revision_of(response.header));
-        Some(Self { succeeded, revision, results: results.collect::<Option<_>>()? })
+        Some(Self {
+            succeeded: response.succeeded,
+            revision: revision_of(response.header),
+            results: results.collect::<Option<_>>()?,
+        })
     }
 }
 

@@ -152,7 +152,8 @@ impl Watch {
     }
 
     async fn open(&mut self) -> Result<(), StoreError> {
-        let (Keys { key, range_end }, start_revision) = (self.keys.clone(), self.revision + 1);
+        let Keys { key, range_end } = self.keys.clone();
+        let start_revision = self.revision + 1;
         let create = WatchCreateRequest { key, range_end, start_revision, ..Default::default() };
         match self.client.call(&EtcdRequest::Watch(create)).await? {
             EtcdReply::Watch(stream) => self.stream = Some(stream),
@@ -190,7 +191,7 @@ impl Client {
         Ok(watch)
     }
 
-    /// Reads the revision of the store, with the rights for these keys.
+    /// Reads the revision of the store. The read needs no other rights than a watch of `keys`.
     async fn current_revision(&self, keys: &Keys) -> Result<i64, StoreError> {
         Ok(self.read(Read::new(Keys::one(keys.key.clone())).limit(0)).await?.revision)
     }

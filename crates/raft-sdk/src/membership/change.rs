@@ -141,7 +141,8 @@ impl MembershipChange {
     }
 
     fn progress(&self, found: &Configuration) -> ChangeProgress {
-        let (base, target) = (Roles::of(&self.base.members), Roles::of(&self.target));
+        let base = Roles::of(&self.base.members);
+        let target = Roles::of(&self.target);
         let now = Roles::of(&found.members);
         if found.is_joint {
             // A joint configuration shows a leaving voter as outgoing, even if it becomes a

@@ -91,12 +91,16 @@ pub fn edited(base: &Configuration, edits: &[Edit]) -> Result<Vec<Member>, PlanE
     for edit in edits {
         match edit {
             Edit::Add(new) => {
-                let (id, role) = (new.id, new.role);
+                let id = new.id;
+                let role = new.role;
                 let before = members.get(&id);
                 if before.is_some_and(|before| before.role == role) {
                     return Err(PlanError::AlreadyThat { id, role });
                 }
-                let member = before.map_or_else(|| new.clone(), |old| new.completed_from(old));
+                let member = match before {
+                    Some(old) => new.completed_from(old),
+                    None => new.clone(),
+                };
                 members.insert(id, member);
             }
             Edit::Remove(id) => {
@@ -146,8 +150,11 @@ pub(super) fn check(members: &[Member]) -> Result<(), PlanError> {
             address::check(addr).map_err(bad)?;
             let place = addr.to_ascii_lowercase().replace("localhost:", "127.0.0.1:");
             if let Some(first) = places.insert(place, member.id) {
-                let (second, addr) = (member.id, addr.to_owned());
-                return Err(PlanError::SharedAddress { first, second, addr });
+                return Err(PlanError::SharedAddress {
+                    first,
+                    second: member.id,
+                    addr: addr.to_owned(),
+                });
             }
         }
     }
@@ -192,7 +199,8 @@ mod tests {
 
     #[test]
     fn invalid_edits_have_distinct_errors() {
-        let (voter, learner) = (MemberRole::Voter, MemberRole::Learner);
+        let voter = MemberRole::Voter;
+        let learner = MemberRole::Learner;
         let shared = Member { http: "LOCALHOST:7103".to_owned(), ..member(5, voter) };
         let inward = Member { http: "127.0.0.1:7005".to_owned(), ..member(5, voter) };
         let table = [

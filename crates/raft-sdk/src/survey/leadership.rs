@@ -17,7 +17,7 @@ pub enum Leadership {
         is_known_to_all: bool,
     },
     /// Several nodes call themselves leader, each in its own term. Only the last of them can commit
-    /// entries.
+    /// entries. Each pair is a node and its term.
     Several(Vec<(u64, u64)>),
     /// The nodes follow a leader that does not answer this client.
     Silent { node: u64, term: u64, voters: VoterCount },
@@ -48,9 +48,8 @@ impl Leadership {
         let latest = reports.iter().map(|report| (report.term, report.leader_id)).max();
         let Some((term, node @ 1..)) = latest else { return Self::Nobody(voters) };
         if reports.iter().any(|report| report.node_id == node) {
-            let follows =
-                |report: &&&&StatusResponse| (report.term, report.leader_id) == (term, node);
-            let is_known_to_all = reports.iter().filter(follows).count() == reports.len();
+            let is_known_to_all =
+                reports.iter().all(|report| report.term == term && report.leader_id == node);
             Self::Leader { node, term, is_known_to_all }
         } else {
             Self::Silent { node, term, voters }
@@ -105,7 +104,9 @@ mod tests {
 
     #[test]
     fn leadership_names_the_leader_or_the_reason_for_none() {
-        let (leader, follower, candidate) = (Role::Leader, Role::Follower, Role::Candidate);
+        let leader = Role::Leader;
+        let follower = Role::Follower;
+        let candidate = Role::Candidate;
         let text = |reports: &[StatusResponse]| {
             let reports: Vec<_> = reports.iter().collect();
             let voters = [1, 2, 3].into();
