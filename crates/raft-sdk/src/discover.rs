@@ -26,8 +26,8 @@ use crate::{ClientCertificate, LeaderInfo, Options, Reasons};
 /// nodes.
 const STRAGGLER_WAIT: Duration = Duration::from_millis(20);
 
-/// How long a search waits for the members' addresses, unless the nodes have been slower than that. The client can
-/// do without them for now.
+/// How long a search waits for the members' addresses, unless the search itself took longer. The
+/// operation can continue without these addresses.
 const MEMBERS_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Interval at which the client reads the members again while it uses a leader.
@@ -77,13 +77,19 @@ pub(crate) struct Directory {
     binding: Arc<ClusterBinding>,
     links: RwLock<Vec<Arc<Link>>>,
     known: watch::Sender<KnownCluster>,
-    /// Held during a search. Contains the time at which the last search ended, and why it failed.
-    searching: tokio::sync::Mutex<Option<(Instant, Reasons)>>,
+    /// Held during a search. Contains the last search that found no leader.
+    searching: tokio::sync::Mutex<Option<FailedSearch>>,
     born: Instant,
     /// When the client last read the members: milliseconds since `born`, plus 1. 0 means never.
     learnt_at_ms: AtomicU64,
     /// Index of the entry that made the current configuration, according to the last answer.
     members_as_of: AtomicU64,
+}
+
+#[derive(Debug)]
+struct FailedSearch {
+    ended: Instant,
+    reasons: Reasons,
 }
 
 #[derive(Debug, Default)]
@@ -250,8 +256,10 @@ impl Directory {
             if self.known.borrow().leader.is_some() {
                 return Ok(());
             }
-            if let Some((_, reasons)) = last.as_ref().filter(|(ended, _)| since <= *ended) {
-                return Err(reasons.clone());
+            if let Some(failed) = &*last
+                && since <= failed.ended
+            {
+                return Err(failed.reasons.clone());
             }
             if !has_waited {
                 break last;
@@ -261,6 +269,7 @@ impl Directory {
             drop(last);
             sleep(STRAGGLER_WAIT.min(since.elapsed() / 8)).await;
         };
+
         match self.ask_all(within, Instant::now() + limit).await {
             Ok(leader) => {
                 self.adopt(leader.clone());
@@ -272,15 +281,16 @@ impl Directory {
             }
             Err(reasons) => {
                 // Store the reasons first: the caller may drop this future during the next request.
-                *last = Some((Instant::now(), reasons.clone()));
+                *last = Some(FailedSearch { ended: Instant::now(), reasons: reasons.clone() });
                 // Former members may know the current members.
                 let answered = reasons.iter().any(|(_, fault)| fault.kind.is_answer());
                 if answered && self.is_to_relearn(REFRESH_INTERVAL_LEADERLESS) {
-                    // The next search waits for this, and the old leader may never answer.
+                    // Wait only briefly: this request delays the next search, and the old leader
+                    // may never answer.
                     let within = since.elapsed().clamp(STRAGGLER_WAIT, MEMBERS_TIMEOUT);
                     drop(Box::pin(self.configuration(within, Instant::now() + within)).await);
                 }
-                *last = Some((Instant::now(), reasons.clone()));
+                *last = Some(FailedSearch { ended: Instant::now(), reasons: reasons.clone() });
                 Err(reasons)
             }
         }
@@ -288,9 +298,10 @@ impl Directory {
 
     /// Each node's reason from the last search. Empty while a search is running.
     pub(crate) fn last_reasons(&self) -> Reasons {
-        let last = self.searching.try_lock();
-        let last = last.ok().and_then(|last| last.as_ref().map(|(_, reasons)| reasons.clone()));
-        last.unwrap_or_default()
+        match self.searching.try_lock().as_deref() {
+            Ok(Some(failed)) => failed.reasons.clone(),
+            Ok(None) | Err(_) => Reasons::default(),
+        }
     }
 
     /// Searches for another leader while the known leader does not answer.
@@ -380,7 +391,9 @@ impl Directory {
         within: Duration,
     ) -> Result<pb::GetConfigurationResponse, NodeFault> {
         let (_link, answer) = self.ask_members(Arc::clone(&leader.link), within).await;
-        answer.map(|(answer, _identity)| answer).inspect(|answer| self.note_members(answer))
+        let (configuration, _identity) = answer?;
+        self.note_members(&configuration);
+        Ok(configuration)
     }
 
     /// The endpoints that lead to no member, if a leader has named the members.
@@ -404,9 +417,10 @@ impl Directory {
         for addr in &addrs {
             self.link(addr);
         }
+
         let is_leader_itself = answer.leader_id == answer.node_id;
-        let mut keep: Option<Arc<Link>> = None;
-        let mut all = false;
+        let mut leader_link: Option<Arc<Link>> = None;
+        let mut may_forget_others = false;
         self.known.send_if_modified(|known| {
             known.has_read_members |= !answer.removed;
             if is_leader_itself && known.members_term <= answer.term {
@@ -415,18 +429,19 @@ impl Directory {
                 self.binding.note_members(members.collect());
                 known.members_term = answer.term;
                 known.members.clone_from(&addrs);
-                keep = known.leader.as_ref().map(|leader| Arc::clone(&leader.link));
-                all = !answer.joint;
+                leader_link = known.leader.as_ref().map(|leader| Arc::clone(&leader.link));
+                may_forget_others = !answer.joint;
             }
             false
         });
-        if all {
+
+        if may_forget_others {
             let mut links = self.links.write().unwrap_or_else(PoisonError::into_inner);
             links.retain(|link| {
-                let is = |addr: &String| **addr == **link.addr();
-                addrs.iter().any(is)
-                    || self.options.endpoints.iter().any(is)
-                    || keep.as_ref().is_some_and(|kept| Arc::ptr_eq(kept, link))
+                let is_this_link = |addr: &String| **addr == **link.addr();
+                addrs.iter().any(is_this_link)
+                    || self.options.endpoints.iter().any(is_this_link)
+                    || leader_link.as_ref().is_some_and(|kept| Arc::ptr_eq(kept, link))
             });
         }
     }

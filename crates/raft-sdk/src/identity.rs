@@ -66,7 +66,8 @@ pub struct NodeIdentity {
     pub rules: u32,
     /// The newest version of these rules that the node's program knows.
     pub rules_max: u32,
-    /// The name of the file with this certificate. `None` if the node does not report it.
+    /// The name of the file with the certificate that expires soon. `None` if the node does not
+    /// report it.
     pub expiring_file: Option<String>,
     /// The name of the node's state machine. `None` if the node does not report it.
     pub state_machine: Option<String>,
@@ -294,7 +295,8 @@ pub(crate) struct ClusterBinding {
     pub(crate) needs_store: AtomicBool,
     /// The state machine that a node has named, if it is not the key-value store.
     pub(crate) other_machine: OnceLock<String>,
-    /// Other ways to the client addresses of members. It is set only if the client uses them.
+    /// For the client address of a member, another address at which the client may reach the
+    /// member. Unset unless the client uses detours.
     pub(crate) detours: OnceLock<Mutex<BTreeMap<String, String>>>,
 }
 

@@ -263,13 +263,12 @@ impl Link {
         fault: &NodeFault,
         logins_seen: u64,
     ) -> Result<bool, NodeFault> {
-        let authenticator = self.binding.authenticator.get();
-        let Some(authenticator) =
-            authenticator.filter(|_| fault.cause == Some(FaultCause::Credentials))
-        else {
+        let Some(authenticator) = self.binding.authenticator.get() else { return Ok(false) };
+        if fault.cause != Some(FaultCause::Credentials) {
             return Ok(false);
-        };
-        self.log_in(authenticator, &self.connection(0).await?, logins_seen).await.map(|()| true)
+        }
+        self.log_in(authenticator, &self.connection(0).await?, logins_seen).await?;
+        Ok(true)
     }
 
     async fn log_in(
@@ -441,8 +440,8 @@ impl Link {
         }
     }
 
-    /// Gives later writes another stream than an overdue write that began at this time, because a stream
-    /// answers in order. The writes in the old stream continue.
+    /// Replaces the streams after a write that began at `began` has timed out. A stream answers in
+    /// order, so later writes would wait behind that write. The writes in the old stream continue.
     pub(crate) fn replace_streams(&self, began: Instant) {
         for slot in 0..self.slots.len() {
             let mut current = self.lock(slot);
@@ -458,15 +457,17 @@ impl Link {
         self.pipelined || bytes <= SHARED_BYTES_MAX
     }
 
-    /// The connection for a small request, if it is open, is trusted, and leads to this node itself. A
-    /// tracer needs the general way.
+    /// The connection for the fast path, if it is open, is trusted, and leads to `node` itself. The
+    /// fast path takes only small requests, and reports nothing to a tracer.
     pub(crate) fn ready_for(&self, bytes: usize, node: u64) -> Option<Connection> {
-        let connection =
-            (bytes <= SHARED_BYTES_MAX && self.dialer.tracer.is_none()).then(|| self.current(0))?;
-        let cluster_id = Some(self.binding.cluster_id());
-        connection
-            .filter(|it| it.trusted_for == cluster_id && it.identity.node == node)
-            .filter(|it| self.binding.check_state_machine(&it.identity).is_ok())
+        if bytes > SHARED_BYTES_MAX || self.dialer.tracer.is_some() {
+            return None;
+        }
+        let connection = self.current(0)?;
+        let is_ready = connection.trusted_for == Some(self.binding.cluster_id())
+            && connection.identity.node == node
+            && self.binding.check_state_machine(&connection.identity).is_ok();
+        is_ready.then_some(connection)
     }
 
     fn current(&self, slot: usize) -> Option<Connection> {

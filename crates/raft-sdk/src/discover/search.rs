@@ -67,6 +67,7 @@ impl Directory {
             removed: None,
             reasons: Reasons::default(),
         };
+
         let is_cut_short = deadline < Instant::now() + self.options.attempt_timeout;
         let mut first_answer: Option<Instant> = None;
         loop {
@@ -104,6 +105,7 @@ impl Directory {
             }
             first_answer.get_or_insert_with(Instant::now);
         }
+
         // A search that the operation's deadline cuts short does not show that the other nodes are gone.
         let has_silent = !pending.is_empty() || search.reasons.have(FaultKind::TimedOut);
         if has_silent && is_cut_short && self.binding.is_chosen() {
@@ -163,7 +165,7 @@ impl Directory {
             self.note_removed(&link, answer.removed);
             if !answer.removed {
                 responders.add(link.addr(), &identity);
-                // A node without a leader may be the rest of a cluster that was founded anew.
+                // A node without a leader may be left over from a cluster that was founded anew.
                 let is_certain = answer.leader_id != 0 && responders.is_backed(&identity);
                 if is_certain {
                     wait_until = wait_until.min(Instant::now() + STRAGGLER_WAIT);
@@ -176,6 +178,7 @@ impl Directory {
             }
             answers.push((answer, identity));
         }
+
         for addr in &silent {
             reasons.add(addr, Fault::new(FaultKind::TimedOut, ""));
         }
@@ -184,7 +187,9 @@ impl Directory {
             return Err(responders.conflict(reasons));
         }
         answers.retain(|(answer, node)| answer.removed || is_chosen(&responders, &choice, node));
-        // Without an id, only the late answer of another node may show that a node is of another cluster.
+
+        // While the client knows no cluster id, a silent node could still show that an answer came
+        // from another cluster.
         let has_heard_enough = silent.is_empty() || self.binding.cluster_id() != 0;
         for (answer, _) in
             answers.iter().filter(|(_, it)| has_heard_enough || responders.is_backed(it))
@@ -199,7 +204,8 @@ impl Directory {
         best.max_by_key(rank).ok_or(reasons)
     }
 
-    /// A search does not wait for a distant node after a near node has answered, so the next search gets that answer.
+    /// Asks a node for the leader. A search stops waiting for a distant node soon after a near node
+    /// has answered. The request then continues, and the next search gets its answer.
     pub(super) async fn who_leads(
         &self,
         link: Arc<Link>,
@@ -207,7 +213,9 @@ impl Directory {
     ) -> NodeAnswer<pb::GetLeaderResponse> {
         let asking = link.who_leads.ask(|| ask_who_leads(Arc::clone(&link), within));
         let answer = traced(&link, asking).await;
-        (link, answer.and_then(|answer| self.check_cluster(answer, |it| &it.cluster)))
+        let checked = answer
+            .and_then(|(answer, identity)| self.check_cluster(answer, identity, |it| &it.cluster));
+        (link, checked)
     }
 
     pub(super) async fn ask_members(
@@ -217,14 +225,17 @@ impl Directory {
     ) -> NodeAnswer<pb::GetConfigurationResponse> {
         let call = async |mut api: Api| api.get_configuration(pb::GetConfigurationRequest {}).await;
         let answer = ask_with_identity(&link, within, call).await;
-        (link, answer.and_then(|answer| self.check_cluster(answer, |it| &it.cluster)))
+        let checked = answer
+            .and_then(|(answer, identity)| self.check_cluster(answer, identity, |it| &it.cluster));
+        (link, checked)
     }
 
     /// Accepts an answer only if its node belongs to the client's cluster, as far as the client knows
     /// its cluster.
     fn check_cluster<T>(
         &self,
-        (answer, identity): (T, Arc<NodeIdentity>),
+        answer: T,
+        identity: Arc<NodeIdentity>,
         cluster: impl Fn(&T) -> &str,
     ) -> Result<(T, Arc<NodeIdentity>), NodeFault> {
         let found = cluster(&answer);
@@ -308,8 +319,8 @@ impl Search<'_> {
     /// lead its writes into the wrong cluster.
     fn needs_all_answers(&self) -> bool {
         let is_suspicious = self.candidates.iter().any(|(_, identity)| !self.is_ours(identity));
-        // Before the client has chosen a cluster, the first node may be the rest of a cluster that
-        // the others have founded anew. Such a node knows no leader.
+        // Before the client has chosen a cluster, the first node may be left over from a cluster
+        // that the others have founded anew. Such a node knows no leader.
         let is_unsure = self.candidates.is_empty() && !self.directory.binding.is_chosen();
         is_suspicious || is_unsure
     }
@@ -358,6 +369,7 @@ impl Search<'_> {
                 self.reasons.add(addr, foreign(node));
             }
         }
+
         // Select the cluster even if it has no leader now, so that the client's writes never reach
         // another cluster that answers later.
         let nodes = self.responders.nodes();
@@ -368,6 +380,7 @@ impl Search<'_> {
         if let Some(node) = known {
             self.directory.choose(node);
         }
+
         // A leader of an earlier term is accepted if there is no other leader, because the cluster
         // may have been created again.
         let ours = self.candidates.iter().filter(|(leader, node)| {

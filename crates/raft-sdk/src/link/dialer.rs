@@ -6,9 +6,10 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
+use raft_api::status_warnings::{DETOURS, EXPIRING_FILE, HAS_QUERY_STREAM, STATE_MACHINE};
 use raft_rpc::client::Channel;
 use tokio::time::Instant;
-use tonic::{Code, Status};
+use tonic::{Code, Response, Status};
 
 use super::api;
 use crate::attempt::of_status;
@@ -96,7 +97,7 @@ impl Dialer {
     /// See [`Link::fault`](super::Link::fault).
     pub(super) fn fault(&self, status: &Status) -> NodeFault {
         let fault = of_status(status);
-        self.greeting.fault().filter(|_| !fault.kind.is_answer()).unwrap_or(fault)
+        if fault.kind.is_answer() { fault } else { self.greeting.fault().unwrap_or(fault) }
     }
 
     /// Asks for the node's identity. Programs of older versions only name the members.
@@ -105,33 +106,10 @@ impl Dialer {
         let mut cluster =
             ClusterRpcClient::new(channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX);
         let asked = SystemTime::now();
-        let mut answer = match cluster.get_identity(pb::GetIdentityRequest {}).await {
-            Ok(answer) => {
-                let file = answer.metadata().get(raft_api::status_warnings::EXPIRING_FILE);
-                let expiring_file = file.and_then(|file| file.to_str().ok()).map(str::to_owned);
-                let name = answer.metadata().get_bin(raft_api::status_warnings::STATE_MACHINE);
-                let state_machine =
-                    name.and_then(|name| String::from_utf8(name.to_bytes().ok()?.into()).ok());
-                let detours = answer.metadata().get_all(raft_api::status_warnings::DETOURS).iter();
-                self.binding
-                    .note_detours(detours.filter_map(|it| it.to_str().ok()?.split_once('=')));
-                let has_query_stream =
-                    answer.metadata().contains_key(raft_api::status_warnings::HAS_QUERY_STREAM);
-                let answer = answer.into_inner();
-                let clock_ahead_ms = clock_ahead(answer.clock_ms, asked);
-                let identity = NodeIdentity::from(answer);
-                let own = identity.own_address().map(|own| (own, &*self.addr));
-                self.binding.note_detours(own.into_iter());
-                Ok(NodeIdentity {
-                    clock_ahead_ms,
-                    expiring_file,
-                    state_machine,
-                    has_query_stream,
-                    ..identity
-                })
-            }
-            Err(status) => Err(status),
-        };
+        let mut answer = cluster
+            .get_identity(pb::GetIdentityRequest {})
+            .await
+            .map(|response| self.identity_of(response, asked));
         if answer.as_ref().is_err_and(|status| status.code() == Code::Unimplemented) {
             let request = pb::GetConfigurationRequest {};
             answer = match api(channel).get_configuration(request).await {
@@ -144,5 +122,29 @@ impl Dialer {
         let answer = answer.map_err(|status| self.fault(&status));
         span.end(answer.as_ref(), NodeIdentity::summary);
         answer
+    }
+
+    /// Reads the identity from a response and its metadata, and records the detours that they show.
+    fn identity_of(
+        &self,
+        response: Response<pb::GetIdentityResponse>,
+        asked: SystemTime,
+    ) -> NodeIdentity {
+        let metadata = response.metadata();
+        let file = metadata.get(EXPIRING_FILE);
+        let expiring_file = file.and_then(|file| file.to_str().ok()).map(str::to_owned);
+        let name = metadata.get_bin(STATE_MACHINE);
+        let state_machine =
+            name.and_then(|name| String::from_utf8(name.to_bytes().ok()?.into()).ok());
+        let detours = metadata.get_all(DETOURS).iter();
+        self.binding.note_detours(detours.filter_map(|it| it.to_str().ok()?.split_once('=')));
+        let has_query_stream = metadata.contains_key(HAS_QUERY_STREAM);
+
+        let answer = response.into_inner();
+        let clock_ahead_ms = clock_ahead(answer.clock_ms, asked);
+        let identity = NodeIdentity::from(answer);
+        let own = identity.own_address().map(|own| (own, &*self.addr));
+        self.binding.note_detours(own.into_iter());
+        NodeIdentity { clock_ahead_ms, expiring_file, state_machine, has_query_stream, ..identity }
     }
 }
