@@ -2,7 +2,7 @@
 //!
 //! A write takes these steps:
 //!
-//! 1. The write gets a [`Ticket`], which is its sequence number in the client's session. By this
+//! 1. The write gets a ticket, which is its sequence number in the client's session. By this
 //!    number the cluster recognises a repeated write, so the client may send the write again.
 //! 2. If the write is small and a connection to the leader is open, the client sends the write on
 //!    the fast path in [`first_attempt`].
@@ -12,6 +12,7 @@
 //!    unknown outcome.
 
 mod backup;
+mod current_session;
 mod digest;
 mod first_attempt;
 mod follower_reads;
@@ -31,6 +32,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
 
 pub use self::backup::BackupStream;
+use self::current_session::CurrentSession;
 use self::first_attempt::Handover;
 pub use self::memory::NodeMemory;
 use self::relay::LeaderProbe;
@@ -42,7 +44,7 @@ use crate::counters::{Counters, Tally};
 use crate::discover::Directory;
 use crate::login::Authenticator;
 use crate::retry::{RequestError, RetryState};
-use crate::session::{Session, SessionState, Ticket};
+use crate::session::{Session, SessionState};
 use crate::{ClientCertificate, ClientError, FailedKind, FaultCause, Login, Options};
 
 /// If the leader has not answered a linearizable read for this time, the client asks the other
@@ -115,9 +117,7 @@ pub struct Client {
 struct Shared {
     options: Options,
     directory: Directory,
-    session: Mutex<Option<Arc<Session>>>,
-    /// Held by the task that opens a session.
-    opening: tokio::sync::Mutex<()>,
+    session: CurrentSession,
     probe: Mutex<LeaderProbe>,
     /// The tasks that release dropped locks.
     releases: Mutex<JoinSet<()>>,
@@ -150,8 +150,7 @@ impl Client {
     fn with_directory(directory: Directory, options: Options) -> Self {
         let shared = Shared {
             directory,
-            session: Mutex::new(None),
-            opening: tokio::sync::Mutex::new(()),
+            session: CurrentSession::default(),
             probe: Mutex::default(),
             releases: Mutex::default(),
             tally: Tally::default(),
@@ -252,7 +251,7 @@ impl Client {
     /// # }
     /// ```
     pub fn resume(&self, state: SessionState) {
-        *self.current_session() = Some(Session::resumed(state));
+        self.shared.session.resume(state);
     }
 
     /// Appends a command to the log, once, and waits until it has been applied.
@@ -339,7 +338,7 @@ impl Client {
                 }
                 Err(RequestError::Final(error)) => return Err(error),
                 // No log contains this write, so the client may send it again in a new session.
-                Err(RequestError::SessionGone) => self.forget_session(&ticket),
+                Err(RequestError::SessionGone) => self.shared.session.discard(&ticket),
             }
         }
     }
@@ -444,36 +443,26 @@ impl Client {
 
     /// The session. Opens a session if there is none.
     async fn session(&self, tries: &mut RetryState) -> Result<Arc<Session>, ClientError> {
-        if let Some(session) = self.current_session().clone() {
+        if let Some(session) = self.shared.session.get() {
             return Ok(session);
         }
-        let Ok(_guard) = timeout_at(tries.deadline, self.shared.opening.lock()).await else {
+        let Ok(permit) = timeout_at(tries.deadline, self.shared.session.permit_to_open()).await
+        else {
             return Err(tries.end(FailedKind::Unserved));
         };
-        if let Some(session) = self.current_session().clone() {
+        // Another task may have opened a session meanwhile.
+        if let Some(session) = self.shared.session.get() {
             return Ok(session);
         }
         // A repeated request may open a second session, which expires unused.
         match Box::pin(self.ask_leader(LeaderRequest::OpenSession, tries)).await {
             Ok(reply) => {
-                let session = Session::new(reply.session, crate::session::WINDOW);
-                *self.current_session() = Some(Arc::clone(&session));
+                let session = permit.store(reply.session);
                 tries.attempts = 0;
                 Ok(session)
             }
             Err(RequestError::Final(error)) => Err(error),
             Err(RequestError::SessionGone) => Err(tries.end(FailedKind::Rejected)),
         }
-    }
-
-    fn forget_session(&self, ticket: &Ticket) {
-        let mut current = self.current_session();
-        if current.as_ref().is_some_and(|session| ticket.is_of(session)) {
-            *current = None;
-        }
-    }
-
-    fn current_session(&self) -> std::sync::MutexGuard<'_, Option<Arc<Session>>> {
-        self.shared.session.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -21,7 +21,7 @@ use crate::attempt::{
 use crate::discover::Leader;
 use crate::link::Link;
 use crate::retry::RetryState;
-use crate::session::{Session, Ticket};
+use crate::session::Ticket;
 
 /// A first attempt that has failed or is slow. The retry loop continues the attempt.
 pub(crate) struct UnfinishedAttempt {
@@ -43,7 +43,7 @@ impl Client {
         let began = tries.started;
         let leader = self.fast_path_leader(began).ok_or(None)?;
         let connection = leader.link.ready_for(command.len(), leader.node).ok_or(None)?;
-        let ticket = self.current_session().as_ref().and_then(Session::try_ticket).ok_or(None)?;
+        let ticket = self.shared.session.try_ticket().ok_or(None)?;
         tries.may_have_happened |= ticket.may_be_a_repeat();
         tries.is_write_in_flight = true;
 
