@@ -4,11 +4,12 @@
 //! once. It believes a node that leads itself, and a node that names another leader, unless that
 //! leader has just failed in the same term. Operations that fail at the same time share one search.
 
+mod refresh;
 mod relay;
 mod search;
 
 use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 use std::time::Duration;
 
@@ -16,6 +17,7 @@ use raft_api::pb;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
+use self::refresh::RefreshSchedule;
 use crate::cause::NodeFault;
 use crate::identity::ClusterBinding;
 use crate::link::Link;
@@ -79,11 +81,7 @@ pub(crate) struct Directory {
     known: watch::Sender<KnownCluster>,
     /// Held during a search. Contains the last search that found no leader.
     searching: tokio::sync::Mutex<Option<FailedSearch>>,
-    born: Instant,
-    /// When the client last read the members: milliseconds since `born`, plus 1. 0 means never.
-    learnt_at_ms: AtomicU64,
-    /// Index of the entry that made the current configuration, according to the last answer.
-    members_as_of: AtomicU64,
+    refresh: RefreshSchedule,
 }
 
 #[derive(Debug)]
@@ -140,9 +138,7 @@ impl Directory {
             binding,
             known: watch::Sender::new(KnownCluster::default()),
             searching: tokio::sync::Mutex::new(None),
-            born: Instant::now(),
-            learnt_at_ms: AtomicU64::new(0),
-            members_as_of: AtomicU64::new(0),
+            refresh: RefreshSchedule::new(Instant::now()),
             options,
         }
     }
@@ -218,7 +214,7 @@ impl Directory {
             let news = known.leader.as_ref().is_none_or(|old| old.node != leader.node);
             let changed = news || known.term < leader.term;
             if changed {
-                self.learnt_at_ms.store(0, Ordering::Relaxed); // The members may have changed.
+                self.refresh.make_due(); // The members may have changed.
             }
             known.term = leader.term;
             known.leader = Some(leader);
@@ -273,7 +269,9 @@ impl Directory {
         match self.ask_all(within, Instant::now() + limit).await {
             Ok(leader) => {
                 self.adopt(leader.clone());
-                if !self.known.borrow().has_read_members && self.is_to_relearn(REFRESH_INTERVAL) {
+                if !self.known.borrow().has_read_members
+                    && self.refresh.try_claim(REFRESH_INTERVAL, Instant::now())
+                {
                     let within = MEMBERS_TIMEOUT.max(since.elapsed()).min(within);
                     drop(Box::pin(self.members_from(&leader, within)).await);
                 }
@@ -284,7 +282,7 @@ impl Directory {
                 *last = Some(FailedSearch { ended: Instant::now(), reasons: reasons.clone() });
                 // Former members may know the current members.
                 let answered = reasons.iter().any(|(_, fault)| fault.kind.is_answer());
-                if answered && self.is_to_relearn(REFRESH_INTERVAL_LEADERLESS) {
+                if answered && self.refresh.try_claim(REFRESH_INTERVAL_LEADERLESS, Instant::now()) {
                     // Wait only briefly: this request delays the next search, and the old leader
                     // may never answer.
                     let within = since.elapsed().clamp(STRAGGLER_WAIT, MEMBERS_TIMEOUT);
@@ -320,7 +318,7 @@ impl Directory {
         leader: &Leader,
         mut work: impl Future<Output = T> + Unpin,
     ) -> T {
-        if !self.is_to_relearn(REFRESH_INTERVAL) {
+        if !self.refresh.try_claim(REFRESH_INTERVAL, Instant::now()) {
             return work.await;
         }
         let mut reading = Box::pin(self.members_from(leader, self.options.attempt_timeout));
@@ -329,7 +327,7 @@ impl Directory {
             done = &mut work => {
                 if timeout(STRAGGLER_WAIT, reading).await.is_err() {
                     // Read them again with the next operation: the old members may soon be gone.
-                    self.learnt_at_ms.store(0, Ordering::Relaxed);
+                    self.refresh.make_due();
                 }
                 done
             }
@@ -340,9 +338,7 @@ impl Directory {
     /// Compares the configuration's index in an answer with the index in the previous answer. If it
     /// is new, the next operation reads the members again, even if they were read lately.
     pub(crate) fn note_members_as_of(&self, as_of: u64) {
-        if self.members_as_of.swap(as_of, Ordering::Relaxed) != as_of {
-            self.learnt_at_ms.store(0, Ordering::Relaxed);
-        }
+        self.refresh.note_members_as_of(as_of);
     }
 
     fn note_removed(&self, link: &Link, removed: bool) {
@@ -366,22 +362,9 @@ impl Directory {
         self.options.endpoints.iter().filter(removed).cloned().collect()
     }
 
-    /// Whether it is time to read the members again. Returns `true` to one caller only.
-    fn is_to_relearn(&self, every: Duration) -> bool {
-        let Some((at, now)) = self.overdue(every, Instant::now()) else { return false };
-        self.learnt_at_ms.compare_exchange(at, now, Ordering::Relaxed, Ordering::Relaxed).is_ok()
-    }
-
     /// Whether the next operation must use [`Directory::refresh_members_during`].
     pub(crate) fn must_refresh_members(&self, now: Instant) -> bool {
-        self.overdue(REFRESH_INTERVAL, now).is_some()
-    }
-
-    /// When the members were read, and the present time, if they were not read within `every`.
-    fn overdue(&self, every: Duration, now: Instant) -> Option<(u64, u64)> {
-        let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
-        let (at, now) = (self.learnt_at_ms.load(Ordering::Relaxed), millis(now - self.born) + 1);
-        (at == 0 || at + millis(every) <= now).then_some((at, now))
+        self.refresh.is_due(REFRESH_INTERVAL, now)
     }
 
     /// Asks this leader for the members and stores them.
