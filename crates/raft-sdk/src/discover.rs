@@ -6,6 +6,7 @@
 
 mod refresh;
 mod relay;
+mod route;
 mod search;
 
 use std::collections::BTreeSet;
@@ -18,6 +19,7 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
 use self::refresh::RefreshSchedule;
+use self::route::Route;
 use crate::cause::NodeFault;
 use crate::identity::ClusterBinding;
 use crate::link::Link;
@@ -92,16 +94,7 @@ struct FailedSearch {
 
 #[derive(Debug, Default)]
 pub(crate) struct KnownCluster {
-    leader: Option<Leader>,
-    /// The highest term that is known to have a leader.
-    term: u64,
-    /// Address and term of a leader that failed. If other nodes name it as the leader of this term,
-    /// the client ignores them.
-    suspect: Option<(Arc<str>, u64)>,
-    /// The way through a relay, while there is no `leader`.
-    relay: Option<Leader>,
-    /// The time from which the client may use a relay to the suspect.
-    relay_from: Option<Instant>,
+    route: Route,
     /// Whether the client has read the members' addresses.
     has_read_members: bool,
     /// Client addresses of the members, according to a leader, and the term of that leader.
@@ -196,7 +189,7 @@ impl Directory {
 
     /// The leader, if it is known.
     pub(crate) fn leader(&self) -> Option<Leader> {
-        self.known.borrow().leader.clone()
+        self.known.borrow().route.leader().cloned()
     }
 
     /// Notifies the receiver when the client finds another leader.
@@ -208,17 +201,10 @@ impl Directory {
     /// earlier term is accepted too, because the cluster may have been created again.
     pub(crate) fn adopt(&self, leader: Leader) {
         self.known.send_if_modified(|known| {
-            if known.leader.is_some() && leader.term < known.term {
-                return false;
-            }
-            let news = known.leader.as_ref().is_none_or(|old| old.node != leader.node);
-            let changed = news || known.term < leader.term;
+            let changed = known.route.adopt(leader);
             if changed {
                 self.refresh.make_due(); // The members may have changed.
             }
-            known.term = leader.term;
-            known.leader = Some(leader);
-            known.relay = None;
             changed
         });
     }
@@ -226,15 +212,7 @@ impl Directory {
     /// Forgets this leader or relay because a request to it failed, unless another is known by now.
     pub(crate) fn suspect(&self, failed: &Leader) {
         self.known.send_if_modified(|known| {
-            let same = |leader: &Leader| Arc::ptr_eq(&leader.link, &failed.link);
-            if failed.is_behind_relay() {
-                known.relay.take_if(|relay| same(relay));
-            } else if known.leader.as_ref().is_some_and(same) {
-                let time_limit = failed.link.has_led_in(failed.term).then_some(relay::RELAY_DELAY);
-                known.relay_from = Some(Instant::now() + time_limit.unwrap_or_default());
-                known.leader = None;
-                known.suspect = Some((Arc::clone(failed.link.addr()), failed.term));
-            }
+            known.route.forget(failed);
             false
         });
     }
@@ -249,7 +227,7 @@ impl Directory {
                 Ok(last) => (last, false),
                 Err(_busy) => (self.searching.lock().await, true),
             };
-            if self.known.borrow().leader.is_some() {
+            if self.known.borrow().route.leader().is_some() {
                 return Ok(());
             }
             if let Some(failed) = &*last
@@ -412,7 +390,7 @@ impl Directory {
                 self.binding.note_members(members.collect());
                 known.members_term = answer.term;
                 known.members.clone_from(&addrs);
-                leader_link = known.leader.as_ref().map(|leader| Arc::clone(&leader.link));
+                leader_link = known.route.leader().map(|leader| Arc::clone(&leader.link));
                 may_forget_others = !answer.joint;
             }
             false
@@ -433,6 +411,6 @@ impl Directory {
 impl KnownCluster {
     /// Whether the client knows a leader of a later term.
     pub(crate) fn supersedes(&self, leader: &Leader) -> bool {
-        self.leader.as_ref().is_some_and(|known| leader.term < known.term)
+        self.route.leader().is_some_and(|known| leader.term < known.term)
     }
 }

@@ -12,10 +12,6 @@ use tokio::time::Instant;
 use super::{Directory, Leader};
 use crate::link::Link;
 
-/// If the client has reached a failed leader in its term, it waits this long before it uses a relay. Such
-/// a leader has usually ended, and the client finds the next leader sooner by itself.
-pub(super) const RELAY_DELAY: Duration = Duration::from_secs(1);
-
 /// After this time without a leader, the client opens another connection to each stand-in.
 const REDIAL_DELAY: Duration = Duration::from_millis(100);
 
@@ -23,20 +19,17 @@ impl Directory {
     /// The way for writes and reads: to the leader if it is known, or else to a relay.
     pub(crate) fn route(&self) -> Option<Leader> {
         let known = self.known.borrow();
-        known.leader.as_ref().or(known.relay.as_ref()).cloned()
+        known.route.leader().or(known.route.relay()).cloned()
     }
 
     pub(crate) fn uses_relay(&self) -> bool {
-        self.known.borrow().relay.is_some()
+        self.known.borrow().route.relay().is_some()
     }
 
     /// Stores a relay that a search has found, unless the client still waits for another leader.
     pub(super) fn offer_relay(&self, relay: Leader) {
         self.known.send_if_modified(|known| {
-            let is_due = known.relay_from.is_some_and(|from| from <= Instant::now());
-            if known.leader.is_none() && is_due {
-                known.relay = Some(relay);
-            }
+            known.route.offer_relay(relay);
             false
         });
     }
@@ -50,10 +43,7 @@ impl Directory {
         }
         let link = self.link(&hint.leader_addr);
         self.known.send_if_modified(|known| {
-            if known.relay.as_ref().is_some_and(|known| Arc::ptr_eq(&known.link, &relay)) {
-                known.suspect = Some((Arc::clone(link.addr()), hint.term));
-                known.relay = Some(Leader::behind(&relay, &hint));
-            }
+            known.route.update_relay(Leader::behind(&relay, &hint), link.addr());
             false
         });
         if let (link, Ok((answer, _))) = self.who_leads(link, within).await
@@ -79,27 +69,6 @@ impl Directory {
     pub(crate) fn redial_stand_ins(&self, began: Instant) {
         if began.elapsed() >= REDIAL_DELAY {
             self.links().iter().for_each(|link| link.redial(REDIAL_DELAY));
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::Options;
-
-    /// After a restart, the name of a node can lead to its old address for as long as DNS caches it.
-    #[test]
-    fn relay_is_due_at_once_if_leader_was_reached_only_in_earlier_term() {
-        for (term, wait) in [(1, RELAY_DELAY), (3, Duration::ZERO)] {
-            let directory = Directory::new(Options::new(["n1:7101"]), None);
-            let leader = Leader::at(directory.link("n1:7101"), 1, term);
-            leader.link.note_leader(1);
-            directory.adopt(leader.clone());
-            let before = Instant::now();
-            directory.suspect(&leader);
-            let from = directory.known.borrow().relay_from.unwrap();
-            assert!((before + wait..=Instant::now() + wait).contains(&from), "term {term}");
         }
     }
 }

@@ -12,6 +12,7 @@ use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use raft_api::pb;
 use tokio::time::{Instant, timeout_at};
 
+use super::route::Suspect;
 use super::{Directory, Leader, STRAGGLER_WAIT};
 use crate::attempt::{ask_untraced, ask_with_identity, traced};
 use crate::cause::NodeFault;
@@ -51,7 +52,7 @@ impl Directory {
     ) -> Result<Leader, Reasons> {
         let (known_term, suspect) = {
             let known = self.known.borrow();
-            (known.term, known.suspect.clone())
+            (known.route.term(), known.route.suspect().cloned())
         };
         let links = self.links();
         let mut asked_addrs: BTreeSet<Arc<str>> =
@@ -270,21 +271,22 @@ impl Directory {
 }
 
 impl Search<'_> {
-    /// Stores the answer of a member. `suspect` is the address and term of a leader that has failed.
+    /// Stores the answer of a member.
     fn on_answer(
         &mut self,
         link: &Arc<Link>,
         answer: &pb::GetLeaderResponse,
         identity: Arc<NodeIdentity>,
-        suspect: Option<&(Arc<str>, u64)>,
+        suspect: Option<&Suspect>,
     ) {
         let is_leader_itself = answer.leader_id == answer.node_id;
         if answer.leader_id == 0 || (!is_leader_itself && answer.leader_addr.is_empty()) {
             self.reasons.add(link.addr(), Fault::new(FaultKind::NotLeader, "it knows no leader"));
             return;
         }
-        let has_failed = suspect
-            .is_some_and(|(addr, term)| **addr == *answer.leader_addr && answer.term <= *term);
+        let has_failed = suspect.is_some_and(|suspect| {
+            *suspect.addr == *answer.leader_addr && answer.term <= suspect.term
+        });
         if !is_leader_itself && has_failed {
             self.reasons.add(link.addr(), NodeFault::of_failed_leader(answer.leader_id, ""));
             self.relays.push((Leader::behind(link, answer), identity));
@@ -340,10 +342,9 @@ impl Search<'_> {
     /// of the same term or of a later term.
     fn contradicts(&self, leader: &Leader, identity: &NodeIdentity) -> bool {
         let known = self.directory.known.borrow();
-        let led_before = known
-            .suspect
-            .as_ref()
-            .is_some_and(|(addr, term)| (&**addr, *term) == (&**leader.link.addr(), leader.term));
+        let led_before = known.route.suspect().is_some_and(|suspect| {
+            suspect.addr == *leader.link.addr() && suspect.term == leader.term
+        });
         !known.members.is_empty()
             && !self.is_ours(identity)
             && leader.term <= self.known_term
