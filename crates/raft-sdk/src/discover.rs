@@ -4,6 +4,7 @@
 //! once. It believes a node that leads itself, and a node that names another leader, unless that
 //! leader has just failed in the same term. Operations that fail at the same time share one search.
 
+mod members;
 mod refresh;
 mod relay;
 mod route;
@@ -18,6 +19,7 @@ use raft_api::pb;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
+use self::members::KnownMembers;
 use self::refresh::RefreshSchedule;
 use self::route::Route;
 use crate::cause::NodeFault;
@@ -97,9 +99,7 @@ pub(crate) struct KnownCluster {
     route: Route,
     /// Whether the client has read the members' addresses.
     has_read_members: bool,
-    /// Client addresses of the members, according to a leader, and the term of that leader.
-    members: Vec<String>,
-    members_term: u64,
+    members: KnownMembers,
     /// Nodes that reported that they have been removed.
     removed: BTreeSet<Arc<str>>,
     /// Name of the cluster whose leader the client found first. The client uses this cluster if its
@@ -166,9 +166,7 @@ impl Directory {
     pub(crate) fn members(&self) -> Vec<Arc<Link>> {
         let mut links = self.links();
         let known = self.known.borrow();
-        if !known.members.is_empty() {
-            links.retain(|link| known.members.iter().any(|addr| **addr == **link.addr()));
-        }
+        links.retain(|link| known.members.may_include(link.addr()));
         links
     }
 
@@ -362,8 +360,7 @@ impl Directory {
         let stand_ins = self.stand_ins();
         let stands_in = |addr: &str| stand_ins.iter().any(|(link, _)| **link.addr() == *addr);
         let members = &self.known.borrow().members;
-        let strange =
-            |addr: &&String| !members.is_empty() && !members.contains(addr) && !stands_in(addr);
+        let strange = |addr: &&String| !members.may_include(addr) && !stands_in(addr);
         self.options.endpoints.iter().filter(strange).cloned().collect()
     }
 
@@ -384,12 +381,10 @@ impl Directory {
         let mut may_forget_others = false;
         self.known.send_if_modified(|known| {
             known.has_read_members |= !answer.removed;
-            if is_leader_itself && known.members_term <= answer.term {
+            if is_leader_itself && known.members.update(&addrs, answer.term) {
                 let members = answer.members.iter();
                 let members = members.map(|member| (member.id, member.client_addr.clone()));
                 self.binding.note_members(members.collect());
-                known.members_term = answer.term;
-                known.members.clone_from(&addrs);
                 leader_link = known.route.leader().map(|leader| Arc::clone(&leader.link));
                 may_forget_others = !answer.joint;
             }

@@ -59,7 +59,7 @@ impl Directory {
         let members = &self.known.borrow().members;
         let of_member = |link: Arc<Link>| {
             let own = link.stands_in_for()?;
-            (members.is_empty() || members.contains(&own)).then_some((link, own))
+            members.may_include(&own).then_some((link, own))
         };
         links.into_iter().filter_map(of_member).collect()
     }

@@ -121,7 +121,7 @@ impl Directory {
     /// cluster, these are the addresses that the user named: the members that one node names may have
     /// founded another cluster after they lost their data.
     fn addresses_of_cluster(&self) -> Vec<String> {
-        let members = self.known.borrow().members.clone();
+        let members = self.known.borrow().members.addrs().to_vec();
         let has_chosen = self.binding.is_chosen();
         if has_chosen && !members.is_empty() { members } else { self.options.endpoints.clone() }
     }
@@ -345,7 +345,7 @@ impl Search<'_> {
         let led_before = known.route.suspect().is_some_and(|suspect| {
             suspect.addr == *leader.link.addr() && suspect.term == leader.term
         });
-        !known.members.is_empty()
+        !known.members.addrs().is_empty()
             && !self.is_ours(identity)
             && leader.term <= self.known_term
             && !led_before
