@@ -4,6 +4,7 @@
 //! immediately. Only the retry loop makes pauses: a pause here would lengthen every failover. On
 //! each new connection, the client first asks for the node's identity.
 
+mod current;
 mod dialer;
 
 use std::panic::resume_unwind;
@@ -19,6 +20,7 @@ use tokio::time::{Instant, timeout};
 use tonic::Status;
 use tonic::codegen::http::uri::PathAndQuery;
 
+use self::current::CurrentConnection;
 use self::dialer::Dialer;
 use crate::cause::NodeFault;
 use crate::choice::ConnectionChoice;
@@ -72,7 +74,7 @@ pub(crate) struct Link {
 
 #[derive(Debug, Default)]
 struct Slot {
-    current: Mutex<Current>,
+    current: Mutex<CurrentConnection>,
     /// Held by the caller that waits for a new connection.
     connecting: tokio::sync::Mutex<Connecting>,
 }
@@ -88,21 +90,6 @@ struct Connecting {
 
 /// The end of an attempt to connect, and its result.
 type Dialled = (Instant, Result<(Channel, NodeIdentity), NodeFault>);
-
-#[derive(Debug, Default)]
-struct Current {
-    /// Number of connections made in this slot so far.
-    number: u64,
-    channel: Option<Arc<Channel>>,
-    /// The identity of the node, and when the client learnt it.
-    identity: Arc<NodeIdentity>,
-    identified_at: Option<Instant>,
-    /// The id of the client's cluster when the client last checked that the node belongs to it.
-    trusted_for: Option<u64>,
-    streams: Option<Arc<Streams>>,
-    /// When the client last replaced the streams of this connection.
-    stream_replaced_at: Option<Instant>,
-}
 
 /// A connection that worked a moment ago.
 #[derive(Clone, Debug)]
@@ -192,7 +179,7 @@ impl Link {
 
     /// Whether a node has ever answered at this address.
     fn was_reached(&self) -> bool {
-        (0..self.slots.len()).any(|slot| self.lock(slot).number > 0)
+        (0..self.slots.len()).any(|slot| self.lock(slot).was_ever_open())
     }
 
     /// Whether a request to this address has failed, and no node has ever answered there.
@@ -203,19 +190,14 @@ impl Link {
 
     /// The own address of the last node that answered here, if it is another address.
     pub(crate) fn stands_in_for(&self) -> Option<String> {
-        self.lock(0).identity.own_address().filter(|own| *own != &*self.addr).map(str::to_owned)
+        self.lock(0).identity().own_address().filter(|own| *own != &*self.addr).map(str::to_owned)
     }
 
     /// Discards the connections of at least this age that lead to a node with another address. A load
     /// balancer chooses a node for each new connection. Requests that are under way continue.
     pub(crate) fn redial(&self, age: Duration) {
         for slot in 0..self.slots.len() {
-            let mut current = self.lock(slot);
-            let is_old = current.identified_at.is_some_and(|at| age <= at.elapsed());
-            if is_old && current.identity.own_address() != Some(&self.addr) {
-                current.channel = None;
-                current.streams = None;
-            }
+            self.lock(slot).discard_if_indirect(&self.addr, age);
         }
     }
 
@@ -347,17 +329,8 @@ impl Link {
         let streams = new_streams(&channel);
         let channel = Arc::new(channel);
         let identity = Arc::new(identity);
-        let mut current = self.lock(slot);
-        *current = Current {
-            number: current.number + 1,
-            channel: Some(Arc::clone(&channel)),
-            identity: Arc::clone(&identity),
-            identified_at: Some(at),
-            trusted_for: None,
-            streams: Some(Arc::clone(&streams)),
-            stream_replaced_at: None,
-        };
-        Connection { channel, streams, identity, trusted_for: None, slot, number: current.number }
+        let number = self.lock(slot).replace(&channel, &streams, &identity, at);
+        Connection { channel, streams, identity, trusted_for: None, slot, number }
     }
 
     /// Waits for a request to this node until the node has been silent for `limit`. Each round trip of a new
@@ -390,7 +363,7 @@ impl Link {
         since: Instant,
         connection: &Connection,
     ) -> Result<Arc<NodeIdentity>, NodeFault> {
-        let identified_at = self.lock(connection.slot).identified_at;
+        let identified_at = self.lock(connection.slot).identified_at();
         if identified_at.is_some_and(|at| since <= at) {
             return Ok(Arc::clone(&connection.identity));
         }
@@ -402,11 +375,7 @@ impl Link {
         connection: &Connection,
     ) -> Result<Arc<NodeIdentity>, NodeFault> {
         let identity = Arc::new(self.dialer.identify(&connection.channel).await?);
-        let mut current = self.lock(connection.slot);
-        if current.number == connection.number {
-            current.identity = Arc::clone(&identity);
-            current.identified_at = Some(Instant::now());
-        }
+        self.lock(connection.slot).set_identity(connection.number, &identity);
         Ok(identity)
     }
 
@@ -423,32 +392,20 @@ impl Link {
         if let Some(authenticator) = self.binding.authenticator.get() {
             connection.channel.use_token(&authenticator.token);
         }
-        let mut current = self.lock(connection.slot);
-        if current.number == connection.number {
-            current.trusted_for = Some(cluster_id);
-        }
-        drop(current);
+        self.lock(connection.slot).trust(connection.number, cluster_id);
         Ok(Connection { identity, trusted_for: Some(cluster_id), ..connection })
     }
 
     /// Discards a connection, unless another task has already replaced it.
     pub(crate) fn discard(&self, connection: &Connection) {
-        let mut current = self.lock(connection.slot);
-        if current.number == connection.number {
-            current.channel = None;
-            current.streams = None;
-        }
+        self.lock(connection.slot).discard(connection.number);
     }
 
     /// Replaces the streams after a write that began at `began` has timed out. A stream answers in
     /// order, so later writes would wait behind that write. The writes in the old stream continue.
     pub(crate) fn replace_streams(&self, began: Instant) {
         for slot in 0..self.slots.len() {
-            let mut current = self.lock(slot);
-            if current.stream_replaced_at.is_none_or(|at| at <= began) {
-                current.streams = current.channel.as_deref().map(new_streams);
-                current.stream_replaced_at = Some(Instant::now());
-            }
+            self.lock(slot).replace_streams(began);
         }
     }
 
@@ -471,15 +428,10 @@ impl Link {
     }
 
     fn current(&self, slot: usize) -> Option<Connection> {
-        let current = self.lock(slot);
-        let channel = current.channel.clone()?;
-        let streams = current.streams.clone()?;
-        let identity = Arc::clone(&current.identity);
-        let Current { number, trusted_for, .. } = *current;
-        Some(Connection { channel, streams, identity, trusted_for, slot, number })
+        self.lock(slot).get(slot)
     }
 
-    fn lock(&self, slot: usize) -> std::sync::MutexGuard<'_, Current> {
+    fn lock(&self, slot: usize) -> std::sync::MutexGuard<'_, CurrentConnection> {
         self.slots[slot].current.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
