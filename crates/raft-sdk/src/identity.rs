@@ -6,19 +6,16 @@
 //! programs have none. There, two nodes belong to the same cluster if each of them has the other
 //! among its members.
 
+mod binding;
+mod responders;
+
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use raft_api::pb;
 
-use crate::cause::NodeFault;
-use crate::login::Authenticator;
-use crate::{ClientCertificate, Fault, FaultKind, Reasons};
-
-/// The names of the state machines that may understand the requests of the key-value store: the store,
-/// and a state machine without a name of its own, which may contain the store.
-const STORES: [&str; 2] = ["raft-kv", "unnamed"];
+pub(crate) use self::binding::ClusterBinding;
+pub(crate) use self::responders::{ClusterChoice, Responders};
+use crate::{Fault, FaultKind};
 
 /// The identity of a node: its process and its cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -170,238 +167,6 @@ pub fn by_cluster(nodes: &[&NodeIdentity]) -> Vec<Vec<usize>> {
     clusters
 }
 
-/// The nodes that have answered, while the client does not know its cluster yet.
-#[derive(Debug)]
-pub(crate) struct Responders {
-    /// The addresses that the client knows. Their nodes should all belong to the client's cluster.
-    addrs: Vec<String>,
-    nodes: Vec<(Arc<str>, Arc<NodeIdentity>)>,
-}
-
-/// The cluster with which the client should work.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) enum ClusterChoice {
-    /// All nodes that answered belong to the same cluster, or to none.
-    Only,
-    /// More than half of the addresses belong to the cluster of these nodes.
-    Most(Vec<usize>),
-    /// No cluster has more than half of the addresses.
-    Open,
-}
-
-impl Responders {
-    pub(crate) fn new(addrs: Vec<String>) -> Self {
-        Self { addrs, nodes: Vec::new() }
-    }
-
-    pub(crate) fn add(&mut self, addr: &Arc<str>, node: &Arc<NodeIdentity>) {
-        self.nodes.push((Arc::clone(addr), Arc::clone(node)));
-    }
-
-    pub(crate) fn nodes(&self) -> &[(Arc<str>, Arc<NodeIdentity>)] {
-        &self.nodes
-    }
-
-    /// Whether more than half of the addresses belong to this node's cluster. No other cluster can
-    /// have as many, so the client need not wait for further answers.
-    pub(crate) fn is_backed(&self, node: &NodeIdentity) -> bool {
-        let is_ours = |other: &NodeIdentity| node.shares_cluster_with(other);
-        self.has_most(is_ours, |addr| node.members.values().any(|member| member == addr))
-    }
-
-    pub(crate) fn choice(&self) -> ClusterChoice {
-        let clusters = self.clusters();
-        if clusters.len() < 2 {
-            return ClusterChoice::Only;
-        }
-        let has_most = |cluster: &&Vec<usize>| {
-            let nodes = || cluster.iter().map(|&position| &*self.nodes[position].1);
-            let is_ours = |node: &NodeIdentity| nodes().any(|ours| std::ptr::eq(ours, node));
-            let lists =
-                |addr: &str| nodes().any(|it| it.members.values().any(|member| member == addr));
-            self.has_most(is_ours, lists)
-        };
-        let mut found = clusters.iter().filter(has_most);
-        match (found.next(), found.next()) {
-            (Some(cluster), None) => ClusterChoice::Most(cluster.clone()),
-            _ => ClusterChoice::Open,
-        }
-    }
-
-    /// Whether a cluster has more than half of the addresses. An address belongs to the cluster if
-    /// one of its nodes answered there. If no node answered, the address belongs to the cluster if
-    /// a member has it.
-    fn has_most(
-        &self,
-        is_ours: impl Fn(&NodeIdentity) -> bool,
-        lists: impl Fn(&str) -> bool,
-    ) -> bool {
-        let belongs = |addr: &&String| {
-            let mut answered = self.nodes.iter().filter(|(at, _)| **at == ***addr).peekable();
-            if answered.peek().is_some() {
-                answered.any(|(_, node)| is_ours(node))
-            } else {
-                lists(addr)
-            }
-        };
-        self.addrs.len() < 2 * self.addrs.iter().filter(belongs).count()
-    }
-
-    fn clusters(&self) -> Vec<Vec<usize>> {
-        by_cluster(&self.nodes.iter().map(|(_, node)| &**node).collect::<Vec<_>>())
-    }
-
-    /// Describes which nodes belong together, if no cluster has more than half of the addresses.
-    pub(crate) fn conflict(&self, mut reasons: Reasons) -> Reasons {
-        for (addr, node) in &self.nodes {
-            if !reasons.knows(addr) {
-                let why = format!("n{} belongs to one of several clusters", node.node);
-                reasons.add(addr, Fault::new(FaultKind::OtherCluster, why));
-            }
-        }
-        let name = |&position: &usize| {
-            let (addr, node) = &self.nodes[position];
-            format!("n{} at {addr}", node.node)
-        };
-        let mut clusters: Vec<String> = self
-            .clusters()
-            .iter()
-            .map(|nodes| nodes.iter().map(name).collect::<Vec<_>>().join(", "))
-            .collect();
-        // The order in which the nodes answered is of no interest.
-        clusters.sort_unstable();
-        reasons.with_conflict(format!(
-            "the nodes belong to {} different clusters, so the client sent nothing ({})",
-            clusters.len(),
-            clusters.join("; ")
-        ))
-    }
-}
-
-/// The cluster with which the client works. All connections of the client share it.
-#[derive(Debug, Default)]
-pub(crate) struct ClusterBinding {
-    /// The cluster's name, if the user has named it.
-    name: Option<String>,
-    /// The certificate of the client, if the cluster uses TLS.
-    certificate: Option<ClientCertificate>,
-    /// Logs in, if the client has a user.
-    pub(crate) authenticator: OnceLock<Authenticator>,
-    /// The cluster's id. 0 if the client does not know it, or if the cluster has none.
-    cluster_id: AtomicU64,
-    /// The members, according to the client's last leader. They identify a cluster that has no id.
-    members: Mutex<BTreeMap<u64, String>>,
-    /// Whether the client's requests are for the key-value store.
-    pub(crate) needs_store: AtomicBool,
-    /// The state machine that a node has named, if it is not the key-value store.
-    pub(crate) other_machine: OnceLock<String>,
-    /// For the client address of a member, another address at which the client may reach the
-    /// member. Unset unless the client uses detours.
-    pub(crate) detours: OnceLock<Mutex<BTreeMap<String, String>>>,
-}
-
-impl ClusterBinding {
-    /// The client may use any cluster with this name, or any cluster at all if it has no name.
-    pub(crate) fn to(name: Option<String>, certificate: Option<ClientCertificate>) -> Self {
-        Self { name, certificate, ..Self::default() }
-    }
-
-    /// The certificate of the client, if the cluster uses TLS.
-    pub(crate) fn certificate(&self) -> Option<&ClientCertificate> {
-        self.certificate.as_ref()
-    }
-
-    /// Another way to this address, if the client uses detours.
-    pub(crate) fn detour(&self, addr: &str) -> Option<String> {
-        self.detours.get()?.lock().unwrap_or_else(PoisonError::into_inner).get(addr).cloned()
-    }
-
-    /// Records pairs of an address and another way to it, if the client uses detours.
-    pub(crate) fn note_detours<'a>(&self, pairs: impl Iterator<Item = (&'a str, &'a str)>) {
-        if let Some(detours) = self.detours.get() {
-            let pairs = pairs.filter(|(addr, detour)| addr != detour);
-            let pairs = pairs.map(|(addr, detour)| (addr.to_owned(), detour.to_owned()));
-            detours.lock().unwrap_or_else(PoisonError::into_inner).extend(pairs);
-        }
-    }
-
-    /// The cluster's id. 0 if the client does not know it.
-    pub(crate) fn cluster_id(&self) -> u64 {
-        self.cluster_id.load(Ordering::Relaxed)
-    }
-
-    /// Whether the client has found its cluster.
-    pub(crate) fn is_chosen(&self) -> bool {
-        let members = self.members.lock().unwrap_or_else(PoisonError::into_inner);
-        self.cluster_id() != 0 || !members.is_empty()
-    }
-
-    /// Selects this node's cluster for the client. Changes nothing if the client knows its
-    /// cluster's id already.
-    pub(crate) fn choose(&self, node: &NodeIdentity) {
-        if self.cluster_id() == 0 {
-            self.note_members(node.members.clone());
-            self.cluster_id.store(node.cluster_id, Ordering::Relaxed);
-        }
-    }
-
-    /// Stores the members, as a leader of the client's cluster reported them.
-    pub(crate) fn note_members(&self, members: BTreeMap<u64, String>) {
-        *self.members.lock().unwrap_or_else(PoisonError::into_inner) = members;
-    }
-
-    /// Whether a node's cluster has the name that the user has given.
-    fn check_name(&self, found: &str) -> Result<(), NodeFault> {
-        match &self.name {
-            Some(expected) if !found.is_empty() && expected != found => {
-                Err(NodeFault::of_other_name(found, expected))
-            }
-            _ => Ok(()),
-        }
-    }
-
-    /// Whether the node's state machine may understand the client's requests.
-    pub(crate) fn check_state_machine(&self, node: &NodeIdentity) -> Result<(), NodeFault> {
-        let Some(name) = node.state_machine.as_deref().filter(|name| !STORES.contains(name)) else {
-            return Ok(());
-        };
-        self.other_machine.get_or_init(|| name.to_owned());
-        if self.needs_store.load(Ordering::Relaxed) {
-            return Err(NodeFault::of_other_state_machine(name));
-        }
-        Ok(())
-    }
-
-    /// Whether the node belongs to the client's cluster, as far as the client knows its cluster.
-    pub(crate) fn check(&self, node: &NodeIdentity) -> Result<(), NodeFault> {
-        self.check_name(&node.cluster)?;
-        let chosen = self.cluster_id();
-        let is_ours = if chosen == 0 {
-            let members = self.members.lock().unwrap_or_else(PoisonError::into_inner);
-            let knows_another = || {
-                let shared =
-                    |(id, addr): (&u64, &String)| *id != node.node && members.get(id) == Some(addr);
-                node.members.iter().any(shared)
-            };
-            let is_alone = members.keys().all(|id| *id == node.node);
-            is_alone || node.members.is_empty() || knows_another()
-        } else {
-            node.cluster_id == chosen
-        };
-        if is_ours {
-            Ok(())
-        } else if chosen != 0 && node.cluster_id == 0 && node.is_member_somewhere() {
-            let why = format!(
-                "n{} does not know the id of this cluster: its data directory may be new",
-                node.node
-            );
-            Err(Fault::new(FaultKind::OtherCluster, why).into())
-        } else {
-            Err(foreign(node).into())
-        }
-    }
-}
-
 /// The fault of a node that belongs to another cluster with the same name.
 pub(crate) fn foreign(node: &NodeIdentity) -> Fault {
     let NodeIdentity { cluster, node: id, .. } = node;
@@ -415,6 +180,8 @@ pub(crate) fn foreign(node: &NodeIdentity) -> Fault {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::Arc;
+
     use super::*;
 
     /// The node with this id, in a cluster with this id and these members. Node 1 has the client

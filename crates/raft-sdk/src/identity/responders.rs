@@ -1,0 +1,114 @@
+//! Chooses the client's cluster, if the nodes that answer belong to several clusters.
+
+use std::sync::Arc;
+
+use super::{NodeIdentity, by_cluster};
+use crate::{Fault, FaultKind, Reasons};
+
+/// The nodes that have answered, while the client does not know its cluster yet.
+#[derive(Debug)]
+pub(crate) struct Responders {
+    /// The addresses that the client knows. Their nodes should all belong to the client's cluster.
+    addrs: Vec<String>,
+    nodes: Vec<(Arc<str>, Arc<NodeIdentity>)>,
+}
+
+/// The cluster with which the client should work.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum ClusterChoice {
+    /// All nodes that answered belong to the same cluster, or to none.
+    Only,
+    /// More than half of the addresses belong to the cluster of these nodes.
+    Most(Vec<usize>),
+    /// No cluster has more than half of the addresses.
+    Open,
+}
+
+impl Responders {
+    pub(crate) fn new(addrs: Vec<String>) -> Self {
+        Self { addrs, nodes: Vec::new() }
+    }
+
+    pub(crate) fn add(&mut self, addr: &Arc<str>, node: &Arc<NodeIdentity>) {
+        self.nodes.push((Arc::clone(addr), Arc::clone(node)));
+    }
+
+    pub(crate) fn nodes(&self) -> &[(Arc<str>, Arc<NodeIdentity>)] {
+        &self.nodes
+    }
+
+    /// Whether more than half of the addresses belong to this node's cluster. No other cluster can
+    /// have as many, so the client need not wait for further answers.
+    pub(crate) fn is_backed(&self, node: &NodeIdentity) -> bool {
+        let is_ours = |other: &NodeIdentity| node.shares_cluster_with(other);
+        self.has_most(is_ours, |addr| node.members.values().any(|member| member == addr))
+    }
+
+    pub(crate) fn choice(&self) -> ClusterChoice {
+        let clusters = self.clusters();
+        if clusters.len() < 2 {
+            return ClusterChoice::Only;
+        }
+        let has_most = |cluster: &&Vec<usize>| {
+            let nodes = || cluster.iter().map(|&position| &*self.nodes[position].1);
+            let is_ours = |node: &NodeIdentity| nodes().any(|ours| std::ptr::eq(ours, node));
+            let lists =
+                |addr: &str| nodes().any(|it| it.members.values().any(|member| member == addr));
+            self.has_most(is_ours, lists)
+        };
+        let mut found = clusters.iter().filter(has_most);
+        match (found.next(), found.next()) {
+            (Some(cluster), None) => ClusterChoice::Most(cluster.clone()),
+            _ => ClusterChoice::Open,
+        }
+    }
+
+    /// Whether a cluster has more than half of the addresses. An address belongs to the cluster if
+    /// one of its nodes answered there. If no node answered, the address belongs to the cluster if
+    /// a member has it.
+    fn has_most(
+        &self,
+        is_ours: impl Fn(&NodeIdentity) -> bool,
+        lists: impl Fn(&str) -> bool,
+    ) -> bool {
+        let belongs = |addr: &&String| {
+            let mut answered = self.nodes.iter().filter(|(at, _)| **at == ***addr).peekable();
+            if answered.peek().is_some() {
+                answered.any(|(_, node)| is_ours(node))
+            } else {
+                lists(addr)
+            }
+        };
+        self.addrs.len() < 2 * self.addrs.iter().filter(belongs).count()
+    }
+
+    fn clusters(&self) -> Vec<Vec<usize>> {
+        by_cluster(&self.nodes.iter().map(|(_, node)| &**node).collect::<Vec<_>>())
+    }
+
+    /// Describes which nodes belong together, if no cluster has more than half of the addresses.
+    pub(crate) fn conflict(&self, mut reasons: Reasons) -> Reasons {
+        for (addr, node) in &self.nodes {
+            if !reasons.knows(addr) {
+                let why = format!("n{} belongs to one of several clusters", node.node);
+                reasons.add(addr, Fault::new(FaultKind::OtherCluster, why));
+            }
+        }
+        let name = |&position: &usize| {
+            let (addr, node) = &self.nodes[position];
+            format!("n{} at {addr}", node.node)
+        };
+        let mut clusters: Vec<String> = self
+            .clusters()
+            .iter()
+            .map(|nodes| nodes.iter().map(name).collect::<Vec<_>>().join(", "))
+            .collect();
+        // The order in which the nodes answered is of no interest.
+        clusters.sort_unstable();
+        reasons.with_conflict(format!(
+            "the nodes belong to {} different clusters, so the client sent nothing ({})",
+            clusters.len(),
+            clusters.join("; ")
+        ))
+    }
+}
