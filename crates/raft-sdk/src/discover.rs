@@ -11,7 +11,6 @@ mod route;
 mod search;
 
 use std::collections::BTreeSet;
-use std::sync::atomic::Ordering;
 use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 use std::time::Duration;
 
@@ -143,12 +142,12 @@ impl Directory {
 
     /// The state machine of the cluster, if it is not the key-value store.
     pub(crate) fn other_machine(&self) -> Option<&str> {
-        self.binding.other_machine.get().map(String::as_str)
+        self.binding.store.other_machine()
     }
 
     /// See [`Client::set_needs_store`](crate::Client::set_needs_store).
     pub(crate) fn set_needs_store(&self, needs_store: bool) {
-        self.binding.needs_store.store(needs_store, Ordering::Relaxed);
+        self.binding.store.set_needs_store(needs_store);
     }
 
     /// See [`Client::use_detours`](crate::Client::use_detours).

@@ -8,6 +8,7 @@
 
 mod binding;
 mod responders;
+mod store_check;
 
 use std::collections::{BTreeMap, BTreeSet};
 

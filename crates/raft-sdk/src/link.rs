@@ -225,7 +225,7 @@ impl Link {
         if connection.trusted_for != Some(self.binding.cluster_id()) {
             connection = Box::pin(self.trusted(connection)).await?;
         }
-        self.binding.check_state_machine(&connection.identity)?;
+        self.binding.store.check(&connection.identity)?;
         if let Some(authenticator) = self.binding.authenticator.get().filter(|it| it.logins() == 0)
         {
             Box::pin(self.log_in(authenticator, &connection, 0)).await?;
@@ -423,7 +423,7 @@ impl Link {
         let connection = self.current(0)?;
         let is_ready = connection.trusted_for == Some(self.binding.cluster_id())
             && connection.identity.node == node
-            && self.binding.check_state_machine(&connection.identity).is_ok();
+            && self.binding.store.check(&connection.identity).is_ok();
         is_ready.then_some(connection)
     }
 

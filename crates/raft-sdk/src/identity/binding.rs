@@ -1,17 +1,14 @@
 //! Keeps a client with the cluster that it has chosen.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, OnceLock, PoisonError};
 
+use super::store_check::StoreCheck;
 use super::{NodeIdentity, foreign};
 use crate::cause::NodeFault;
 use crate::login::Authenticator;
 use crate::{ClientCertificate, Fault, FaultKind};
-
-/// The names of the state machines that may understand the requests of the key-value store: the store,
-/// and a state machine without a name of its own, which may contain the store.
-const STORES: [&str; 2] = ["raft-kv", "unnamed"];
 
 /// The cluster with which the client works. All connections of the client share it.
 #[derive(Debug, Default)]
@@ -26,10 +23,7 @@ pub(crate) struct ClusterBinding {
     cluster_id: AtomicU64,
     /// The members, according to the client's last leader. They identify a cluster that has no id.
     members: Mutex<BTreeMap<u64, String>>,
-    /// Whether the client's requests are for the key-value store.
-    pub(crate) needs_store: AtomicBool,
-    /// The state machine that a node has named, if it is not the key-value store.
-    pub(crate) other_machine: OnceLock<String>,
+    pub(crate) store: StoreCheck,
     /// For the client address of a member, another address at which the client may reach the
     /// member. Unset unless the client uses detours.
     pub(crate) detours: OnceLock<Mutex<BTreeMap<String, String>>>,
@@ -93,18 +87,6 @@ impl ClusterBinding {
             }
             _ => Ok(()),
         }
-    }
-
-    /// Whether the node's state machine may understand the client's requests.
-    pub(crate) fn check_state_machine(&self, node: &NodeIdentity) -> Result<(), NodeFault> {
-        let Some(name) = node.state_machine.as_deref().filter(|name| !STORES.contains(name)) else {
-            return Ok(());
-        };
-        self.other_machine.get_or_init(|| name.to_owned());
-        if self.needs_store.load(Ordering::Relaxed) {
-            return Err(NodeFault::of_other_state_machine(name));
-        }
-        Ok(())
     }
 
     /// Whether the node belongs to the client's cluster, as far as the client knows its cluster.
