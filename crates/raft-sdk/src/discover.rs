@@ -137,7 +137,7 @@ impl Directory {
 
     /// Whether the client knows which cluster it works with.
     pub(crate) fn knows_cluster(&self) -> bool {
-        self.binding.is_chosen()
+        self.binding.chosen.is_known()
     }
 
     /// The state machine of the cluster, if it is not the key-value store.
@@ -383,7 +383,7 @@ impl Directory {
             if is_leader_itself && known.members.update(&addrs, answer.term) {
                 let members = answer.members.iter();
                 let members = members.map(|member| (member.id, member.client_addr.clone()));
-                self.binding.note_members(members.collect());
+                self.binding.chosen.note_members(members.collect());
                 leader_link = known.route.leader().map(|leader| Arc::clone(&leader.link));
                 may_forget_others = !answer.joint;
             }

@@ -7,6 +7,7 @@
 //! among its members.
 
 mod binding;
+mod chosen;
 mod responders;
 mod store_check;
 
@@ -284,22 +285,22 @@ mod tests {
 
     #[test]
     fn a_client_stays_with_its_cluster() {
-        let binding = ClusterBinding::default();
+        let chosen = chosen::ChosenCluster::default();
         let stranger = node(3, 8, &[3]);
-        binding.check(&stranger).expect("nothing is known yet");
-        binding.choose(&node(1, 0, &[1, 2, 3]));
-        let message = binding.check(&stranger).unwrap_err().to_string();
+        chosen.check(&stranger).expect("nothing is known yet");
+        chosen.choose(&node(1, 0, &[1, 2, 3]));
+        let message = chosen.check(&stranger).unwrap_err().to_string();
         assert!(
             message.contains("n3 belongs to another cluster that is also called 'shop'"),
             "{message}"
         );
-        binding.check(&node(2, 0, &[1, 2])).expect("it knows n1");
+        chosen.check(&node(2, 0, &[1, 2])).expect("it knows n1");
         // The cluster has been upgraded meanwhile.
-        binding.choose(&node(2, 7, &[1, 2, 3]));
-        binding.choose(&stranger);
-        assert_eq!(binding.cluster_id(), 7);
-        binding.check(&node(3, 7, &[3])).expect("the id decides");
-        let message = binding.check(&node(1, 0, &[1, 2, 3])).unwrap_err().to_string();
+        chosen.choose(&node(2, 7, &[1, 2, 3]));
+        chosen.choose(&stranger);
+        assert_eq!(chosen.cluster_id(), 7);
+        chosen.check(&node(3, 7, &[3])).expect("the id decides");
+        let message = chosen.check(&node(1, 0, &[1, 2, 3])).unwrap_err().to_string();
         assert!(message.contains("n1 does not know the id of this cluster"), "{message}");
     }
 }

@@ -222,7 +222,7 @@ impl Link {
     pub(crate) async fn connection(&self, bytes: usize) -> Result<Connection, NodeFault> {
         let slot = self.choice.choose(bytes, self.slots.len());
         let mut connection = self.connection_at(slot).await?;
-        if connection.trusted_for != Some(self.binding.cluster_id()) {
+        if connection.trusted_for != Some(self.binding.chosen.cluster_id()) {
             connection = Box::pin(self.trusted(connection)).await?;
         }
         self.binding.store.check(&connection.identity)?;
@@ -382,7 +382,7 @@ impl Link {
     /// Returns the connection if the node belongs to the client's cluster. If the node had no
     /// cluster id, the client asks again, because it may have got the id meanwhile.
     async fn trusted(&self, connection: Connection) -> Result<Connection, NodeFault> {
-        let cluster_id = self.binding.cluster_id();
+        let cluster_id = self.binding.chosen.cluster_id();
         let mut identity = Arc::clone(&connection.identity);
         if identity.cluster_id == 0 && self.binding.check(&identity).is_err() {
             identity = self.identify_again(&connection).await?;
@@ -421,7 +421,7 @@ impl Link {
             return None;
         }
         let connection = self.current(0)?;
-        let is_ready = connection.trusted_for == Some(self.binding.cluster_id())
+        let is_ready = connection.trusted_for == Some(self.binding.chosen.cluster_id())
             && connection.identity.node == node
             && self.binding.store.check(&connection.identity).is_ok();
         is_ready.then_some(connection)

@@ -109,7 +109,7 @@ impl Directory {
 
         // A search that the operation's deadline cuts short does not show that the other nodes are gone.
         let has_silent = !pending.is_empty() || search.reasons.have(FaultKind::TimedOut);
-        if has_silent && is_cut_short && self.binding.is_chosen() {
+        if has_silent && is_cut_short && self.binding.chosen.is_known() {
             let mut candidates = std::mem::take(&mut search.candidates);
             candidates.retain(|(_, identity)| search.is_ours(identity));
             search.candidates = candidates;
@@ -122,7 +122,7 @@ impl Directory {
     /// founded another cluster after they lost their data.
     fn addresses_of_cluster(&self) -> Vec<String> {
         let members = self.known.borrow().members.addrs().to_vec();
-        let has_chosen = self.binding.is_chosen();
+        let has_chosen = self.binding.chosen.is_known();
         if has_chosen && !members.is_empty() { members } else { self.options.endpoints.clone() }
     }
 
@@ -191,7 +191,7 @@ impl Directory {
 
         // While the client knows no cluster id, a silent node could still show that an answer came
         // from another cluster.
-        let has_heard_enough = silent.is_empty() || self.binding.cluster_id() != 0;
+        let has_heard_enough = silent.is_empty() || self.binding.chosen.cluster_id() != 0;
         for (answer, _) in
             answers.iter().filter(|(_, it)| has_heard_enough || responders.is_backed(it))
         {
@@ -246,7 +246,7 @@ impl Directory {
             return Err(NodeFault::of_other_name(found, &expected_name));
         }
         // The client may have chosen its cluster after it connected to this node.
-        if self.binding.is_chosen() {
+        if self.binding.chosen.is_known() {
             self.binding.check(&identity)?;
         }
         Ok((answer, identity))
@@ -260,7 +260,7 @@ impl Directory {
 
     /// Selects this node's cluster, because its leader was found.
     fn choose(&self, identity: &NodeIdentity) {
-        self.binding.choose(identity);
+        self.binding.chosen.choose(identity);
         self.known.send_if_modified(|known| {
             if known.cluster.is_none() && !identity.cluster.is_empty() {
                 known.cluster = Some(identity.cluster.clone());
@@ -313,7 +313,7 @@ impl Search<'_> {
 
     /// Whether this node's cluster is the client's cluster.
     fn is_ours(&self, identity: &NodeIdentity) -> bool {
-        self.directory.binding.cluster_id() != 0 || self.responders.is_backed(identity)
+        self.directory.binding.chosen.cluster_id() != 0 || self.responders.is_backed(identity)
     }
 
     /// Whether a node that has not answered yet could show that the answers so far come from another
@@ -323,7 +323,7 @@ impl Search<'_> {
         let is_suspicious = self.candidates.iter().any(|(_, identity)| !self.is_ours(identity));
         // Before the client has chosen a cluster, the first node may be left over from a cluster
         // that the others have founded anew. Such a node knows no leader.
-        let is_unsure = self.candidates.is_empty() && !self.directory.binding.is_chosen();
+        let is_unsure = self.candidates.is_empty() && !self.directory.binding.chosen.is_known();
         is_suspicious || is_unsure
     }
 

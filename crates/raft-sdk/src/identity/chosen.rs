@@ -1,0 +1,76 @@
+//! Recognises the nodes of the cluster that a client has chosen.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Mutex, PoisonError};
+
+use super::{NodeIdentity, foreign};
+use crate::cause::NodeFault;
+use crate::{Fault, FaultKind};
+
+/// The id or the members by which the client recognises its cluster.
+///
+/// Invariant: the members identify the cluster only until the client knows an id. From then on the
+/// id alone decides, and a later choice changes nothing.
+#[derive(Debug, Default)]
+pub(crate) struct ChosenCluster {
+    /// The cluster's id. 0 if the client does not know it, or if the cluster has none.
+    cluster_id: AtomicU64,
+    /// The members, according to the client's last leader. They identify a cluster that has no id.
+    members: Mutex<BTreeMap<u64, String>>,
+}
+
+impl ChosenCluster {
+    /// The cluster's id. 0 if the client does not know it.
+    pub(crate) fn cluster_id(&self) -> u64 {
+        self.cluster_id.load(Ordering::Relaxed)
+    }
+
+    /// Whether the client has found its cluster.
+    pub(crate) fn is_known(&self) -> bool {
+        let members = self.members.lock().unwrap_or_else(PoisonError::into_inner);
+        self.cluster_id() != 0 || !members.is_empty()
+    }
+
+    /// Selects this node's cluster for the client. Changes nothing if the client knows its
+    /// cluster's id already.
+    pub(crate) fn choose(&self, node: &NodeIdentity) {
+        if self.cluster_id() == 0 {
+            self.note_members(node.members.clone());
+            self.cluster_id.store(node.cluster_id, Ordering::Relaxed);
+        }
+    }
+
+    /// Stores the members, as a leader of the client's cluster reported them.
+    pub(crate) fn note_members(&self, members: BTreeMap<u64, String>) {
+        *self.members.lock().unwrap_or_else(PoisonError::into_inner) = members;
+    }
+
+    /// Refuses a node of another cluster. Before the choice, every node passes.
+    pub(super) fn check(&self, node: &NodeIdentity) -> Result<(), NodeFault> {
+        let chosen = self.cluster_id();
+        let is_ours = if chosen == 0 {
+            let members = self.members.lock().unwrap_or_else(PoisonError::into_inner);
+            let knows_another = || {
+                let shared =
+                    |(id, addr): (&u64, &String)| *id != node.node && members.get(id) == Some(addr);
+                node.members.iter().any(shared)
+            };
+            let is_alone = members.keys().all(|id| *id == node.node);
+            is_alone || node.members.is_empty() || knows_another()
+        } else {
+            node.cluster_id == chosen
+        };
+        if is_ours {
+            Ok(())
+        } else if chosen != 0 && node.cluster_id == 0 && node.is_member_somewhere() {
+            let why = format!(
+                "n{} does not know the id of this cluster: its data directory may be new",
+                node.node
+            );
+            Err(Fault::new(FaultKind::OtherCluster, why).into())
+        } else {
+            Err(foreign(node).into())
+        }
+    }
+}
