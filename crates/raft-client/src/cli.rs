@@ -322,7 +322,8 @@ fn run_command_line() -> ExitCode {
         Err(failure) => {
             let is_json = matches!(
                 requested_format,
-                RequestedFormat::Said(Format::Json) | RequestedFormat::Preferred(Format::Json)
+                RequestedFormat::Explicit(Format::Json)
+                    | RequestedFormat::FromEnvironment(Format::Json)
             );
             finish(Err(failure), if is_json { Format::Json } else { Format::Text }).into()
         }

@@ -72,7 +72,7 @@ enum TransferFault {
 
 impl Backup {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let is_pipe = BackupPipe::is_meant(&self.path);
+        let is_pipe = BackupPipe::is_pipe_path(&self.path);
         let is_dir = !is_pipe && self.path.is_dir();
         if !is_dir && self.keep.is_some() {
             let message = format!("{} is not a directory", self.path.display());

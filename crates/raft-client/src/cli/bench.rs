@@ -27,7 +27,7 @@ use tokio::time::sleep;
 use super::target::ClusterTarget;
 use super::{Done, Failure, Format, complain, emit, say};
 
-use baselines::{Afterwards, Baselines};
+use baselines::{Baselines, Evaluation};
 use leader_poller::LeaderPoller;
 pub(crate) use options::BenchArguments;
 use options::BenchCommand;
@@ -157,7 +157,7 @@ impl BenchArguments {
         allow_many_connections();
         let extras = Extras { login: target.login.clone(), ..extras };
         let bench = Bench::prepare_with_extras(options, certificate, plan, extras, wait).await;
-        bench.map_err(|error| self.blame(error))
+        bench.map_err(|error| self.to_failure(error))
     }
 
     /// Opens the full screen of `--tui`, which also reads the keyboard.
@@ -179,7 +179,7 @@ impl BenchArguments {
 /// about missed faults.
 fn json_report(
     summary: &Summary,
-    after: &Afterwards,
+    after: &Evaluation,
     missed: Option<String>,
 ) -> Result<(String, Option<String>), Failure> {
     if let Some(missed) = missed {
@@ -202,7 +202,7 @@ async fn print(report: String, signals: &mut Signals) -> Result<ProgramExit, Fai
 }
 
 /// The error object for programs if the run does not end well.
-fn failure(verdict: ProgramExit, summary: &Summary, after: &Afterwards) -> Value {
+fn failure(verdict: ProgramExit, summary: &Summary, after: &Evaluation) -> Value {
     let undone = summary.failed + summary.unknown + summary.dropped;
     let (kind, message) = match verdict {
         ProgramExit::Unsafe => {
@@ -399,7 +399,7 @@ fn warn_of_debug_builds(bench: &Bench, format: Format) {
 }
 
 fn warn_of_replacement(plan: &Plan, format: Format) {
-    let is_there = |path: &PathBuf| path.metadata().is_ok_and(|about| about.len() > 0);
+    let is_there = |path: &PathBuf| path.metadata().is_ok_and(|metadata| metadata.len() > 0);
     if let Some(path) = plan.history.as_ref().filter(|path| is_there(path)) {
         let path = path.display();
         say(format, "warning", &format!("*** this run replaces the history in {path} ***"));

@@ -15,7 +15,7 @@ static IS_CLOSED: AtomicBool = AtomicBool::new(false);
 #[cfg(target_os = "linux")]
 #[used]
 #[unsafe(link_section = ".init_array")]
-static LOOK: extern "C" fn() = probe;
+static PROBE: extern "C" fn() = probe;
 
 #[expect(unsafe_code, reason = "the descriptor may be closed, and there is no safe way to say so")]
 extern "C" fn probe() {

@@ -12,8 +12,8 @@ use tokio::time::Instant;
 use super::format::Format;
 use super::say;
 
-/// The time limit for finding the leader in one look.
-pub(super) const LOOK_MAX: Duration = Duration::from_secs(2);
+/// The time limit for finding the leader in one poll.
+pub(super) const POLL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A follower that the leader has not heard for longer is not healthy. A command that stops or removes a node
 /// must doubt earlier than `status` complains.

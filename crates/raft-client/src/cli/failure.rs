@@ -20,14 +20,15 @@ pub(crate) struct Failure {
     kind: &'static str,
     /// Whether a write may have been done nevertheless.
     is_unknown: bool,
-    /// Whether to keep this hint if the user named no cluster. Otherwise [`assumed`] replaces it.
+    /// Whether to keep this hint if the user named no cluster. Otherwise [`no_cluster_hint`]
+    /// replaces it.
     keeps_hint: bool,
     /// The last answer or error of each node, if it explains the error.
     reasons: Reasons,
 }
 
 /// The hint if there is none that fits better.
-const MORE: &str = "see `--help`";
+const SEE_HELP: &str = "see `--help`";
 
 /// The last line of the parser's messages.
 const HELP: &str = "For more information, try '--help'.";
@@ -45,12 +46,12 @@ const OTHER_STATE_MACHINE: &str =
     "`raft-client propose --raw DATA` and `raft-client query DATA` work with any state machine";
 
 /// The hint if the user named no cluster and no node answered.
-pub(crate) fn assumed() -> String {
-    assumed_in(Path::new(""))
+pub(crate) fn no_cluster_hint() -> String {
+    no_cluster_hint_in(Path::new(""))
 }
 
 /// The same hint for a user whose current directory is `dir`.
-fn assumed_in(dir: &Path) -> String {
+fn no_cluster_hint_in(dir: &Path) -> String {
     const SCRIPT: &str = "scripts/local-cluster.sh";
     let tried =
         "there is no cluster.yaml and no --endpoints, so the client tried 127.0.0.1:7101 to 7103";
@@ -73,15 +74,15 @@ impl Failure {
     }
 
     pub(crate) fn usage(message: String, hint: Option<&str>) -> Self {
-        Self::new(ProgramExit::Usage, message, hint.or(Some(MORE)))
+        Self::new(ProgramExit::Usage, message, hint.or(Some(SEE_HELP)))
     }
 
     /// The parser's message for people. Its advice becomes the hint in the last line.
     pub(crate) fn misuse_in_words(error: &clap::Error) -> String {
-        let said = error.to_string();
-        let Some(said) = said.trim_end().strip_suffix(HELP) else { return said };
+        let message = error.to_string();
+        let Some(message) = message.trim_end().strip_suffix(HELP) else { return message };
         let (tips, rest): (Vec<&str>, Vec<&str>) =
-            said.lines().partition(|line| line.trim_start().starts_with("tip: "));
+            message.lines().partition(|line| line.trim_start().starts_with("tip: "));
         let mut text = String::new();
         for line in rest {
             // Where a tip was removed, keep only a single empty line.
@@ -92,13 +93,13 @@ impl Failure {
         }
         let tips = tips.iter().map(|tip| tip.trim_start().trim_start_matches("tip: "));
         let instead = other_command(error);
-        let variable = of_a_variable(error);
+        let variable = variable_hint(error);
         let advice = variable
             .as_deref()
             .into_iter()
             .chain(instead)
             .chain(tips.filter(|_| instead.is_none()))
-            .chain([MORE])
+            .chain([SEE_HELP])
             .collect::<Vec<_>>()
             .join("; ");
         format!("{}\nhint: {advice}\n", text.trim_end())
@@ -107,15 +108,15 @@ impl Failure {
     /// Converts the parser's message. The text before the first empty line becomes the message, and
     /// the rest becomes the hint.
     pub(crate) fn misuse(error: &clap::Error) -> Self {
-        let said = error.to_string();
-        let said = said.trim_end().trim_end_matches(HELP);
-        let mut parts = said.splitn(2, "\n\n");
+        let message = error.to_string();
+        let message = message.trim_end().trim_end_matches(HELP);
+        let mut parts = message.splitn(2, "\n\n");
         let what = parts.next().unwrap_or_default();
         let what = what.strip_prefix("error: ").unwrap_or(what);
         let what: Vec<&str> = what.lines().map(str::trim).collect();
         let advice = parts.next().map(str::trim).filter(|advice| !advice.is_empty());
         let advice = advice.map(|advice| advice.strip_prefix("tip: ").unwrap_or(advice));
-        let variable = of_a_variable(error);
+        let variable = variable_hint(error);
         Self::usage(what.join(" "), variable.as_deref().or(other_command(error)).or(advice))
     }
 
@@ -128,7 +129,7 @@ impl Failure {
                 let message = format!("the state machine refused it: {}", fault.detail);
                 Self { base: exit::Failure::new(ProgramExit::Refused, message), ..error.into() }
             }
-            (FailedKind::TooLarge, _) => Self::from(error).advising(COMMAND_LIMIT.to_owned()),
+            (FailedKind::TooLarge, _) => Self::from(error).with_hint(COMMAND_LIMIT.to_owned()),
             _ => error.into(),
         }
     }
@@ -141,7 +142,7 @@ impl Failure {
     /// Marks the error as one that occurred after the command had changed something.
     pub(super) fn after_a_change(self) -> Self {
         let hint = "the change was made, and only its result is missing: do not repeat the command";
-        self.of_unknown_outcome().advising(hint.to_owned())
+        self.of_unknown_outcome().with_hint(hint.to_owned())
     }
 
     /// Adds the last answer or error of each node.
@@ -169,25 +170,25 @@ impl Failure {
         if self.base.code != ProgramExit::NotReady || self.keeps_hint {
             return self;
         }
-        self.advising(assumed())
+        self.with_hint(no_cluster_hint())
     }
 
     /// Replaces the hint.
-    pub(crate) fn advising(self, hint: String) -> Self {
+    pub(crate) fn with_hint(self, hint: String) -> Self {
         Self { base: self.base.hint(hint), ..self }
     }
 
     /// Replaces the hint to `--help`, which is no command of the shell.
     pub(crate) fn in_shell(self, command: &str) -> Self {
-        if self.base.hint.as_deref() != Some(MORE) {
+        if self.base.hint.as_deref() != Some(SEE_HELP) {
             return self;
         }
-        self.advising(format!("`help {command}` explains the command"))
+        self.with_hint(format!("`help {command}` explains the command"))
     }
 
     /// Replaces the hint, and keeps it even if the user named no cluster.
     pub(crate) fn with_final_hint(self, hint: &str) -> Self {
-        Self { keeps_hint: true, ..self.advising(hint.to_owned()) }
+        Self { keeps_hint: true, ..self.with_hint(hint.to_owned()) }
     }
 
     /// Adds what the command was doing.
@@ -313,7 +314,7 @@ impl From<StoreError> for Failure {
                     "`raft-client status` shows the nodes. A longer time to live survives longer outages",
                 ),
             ),
-            _ => (ProgramExit::Usage, "invalid", Some(MORE)),
+            _ => (ProgramExit::Usage, "invalid", Some(SEE_HELP)),
         };
         Self { kind, ..Self::new(code, error.to_string(), hint) }
     }
@@ -347,7 +348,7 @@ fn other_command(error: &clap::Error) -> Option<&'static str> {
 
 /// The name of the environment variable that contains the invalid value, unless the value is on the
 /// command line.
-fn of_a_variable(error: &clap::Error) -> Option<String> {
+fn variable_hint(error: &clap::Error) -> Option<String> {
     let Some(ContextValue::String(value)) = error.get(ContextKind::InvalidValue) else {
         return None;
     };
@@ -421,7 +422,7 @@ mod tests {
     #[test]
     fn only_a_script_that_exists_is_recommended() {
         let project = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-        assert!(assumed_in(&project).contains("`scripts/local-cluster.sh start`"));
-        assert!(!assumed_in(&project.join("docs")).contains("local-cluster.sh"));
+        assert!(no_cluster_hint_in(&project).contains("`scripts/local-cluster.sh start`"));
+        assert!(!no_cluster_hint_in(&project.join("docs")).contains("local-cluster.sh"));
     }
 }

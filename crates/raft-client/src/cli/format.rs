@@ -23,7 +23,7 @@ pub(crate) enum Format {
 }
 
 /// The formats of each command. Commands that are missing here have their own formats or none.
-const FORMS: &[(&str, &[Format])] = &[
+const FORMATS: &[(&str, &[Format])] = &[
     ("get-leader", &[Format::Text, Format::Table, Format::Json, Format::Raw]),
     ("get-config", &[Format::Text, Format::Table, Format::Json]),
     ("set-config", &[Format::Text, Format::Json]),
@@ -78,14 +78,14 @@ impl Format {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RequestedFormat {
     /// Requested on the command line.
-    Said(Format),
+    Explicit(Format),
     /// Requested by the environment variable. Applies only if the command has this format.
-    Preferred(Format),
+    FromEnvironment(Format),
     Nothing,
 }
 
-fn forms(path: &str) -> Option<&'static [Format]> {
-    FORMS.iter().find(|(name, _)| *name == path).map(|(_, forms)| *forms)
+fn formats(path: &str) -> Option<&'static [Format]> {
+    FORMATS.iter().find(|(name, _)| *name == path).map(|(_, formats)| *formats)
 }
 
 /// Adds `--json` and `--output` to each command that has several formats. They are no global arguments,
@@ -96,10 +96,10 @@ pub(crate) fn with_output(command: Command) -> Command {
 
 fn with_output_at(command: Command, path: &str) -> Command {
     let json = json_flag().conflicts_with(ID);
-    let command = match forms(path) {
+    let command = match formats(path) {
         // `bench` uses `-w` for another option.
-        Some(forms) if path == "bench" => command.arg(json).arg(output(forms)),
-        Some(forms) => command.arg(json).arg(output(forms).short_alias('w')),
+        Some(formats) if path == "bench" => command.arg(json).arg(output(formats)),
+        Some(formats) => command.arg(json).arg(output(formats).short_alias('w')),
         None => command,
     };
     command.mut_subcommands(|sub| {
@@ -119,8 +119,8 @@ pub(crate) fn json_flag() -> Arg {
 }
 
 /// The option `--output`. Help shows it only if it offers more than `--json` does.
-fn output(forms: &'static [Format]) -> Arg {
-    let values = forms.iter().map(|form| form.to_possible_value().expect("none is hidden"));
+fn output(formats: &'static [Format]) -> Arg {
+    let values = formats.iter().map(|format| format.to_possible_value().expect("none is hidden"));
     let parser = PossibleValuesParser::new(values.collect::<Vec<_>>());
     Arg::new(ID)
         .short('o')
@@ -130,7 +130,7 @@ fn output(forms: &'static [Format]) -> Arg {
         .help("Output format")
         .long_help("Output format [default: text]")
         .help_heading(None)
-        .hide(forms == [Format::Text, Format::Json])
+        .hide(formats == [Format::Text, Format::Json])
         .value_parser(parser.map(|name| {
             let known = Format::from_str(&name, false);
             known.expect("it is one of the possible values")
@@ -141,11 +141,11 @@ fn output(forms: &'static [Format]) -> Arg {
 pub(crate) fn requested_format(matches: &ArgMatches) -> RequestedFormat {
     // Some commands do not have these arguments. In a shell, they can only stand after the command.
     let own = match (matches.try_get_one(JSON), matches.try_get_one::<Format>(ID)) {
-        (Ok(Some(&true)), _) => RequestedFormat::Said(Format::Json),
-        (_, Ok(Some(form))) if matches.value_source(ID) == Some(ValueSource::EnvVariable) => {
-            RequestedFormat::Preferred(*form)
+        (Ok(Some(&true)), _) => RequestedFormat::Explicit(Format::Json),
+        (_, Ok(Some(format))) if matches.value_source(ID) == Some(ValueSource::EnvVariable) => {
+            RequestedFormat::FromEnvironment(*format)
         }
-        (_, Ok(Some(form))) => RequestedFormat::Said(*form),
+        (_, Ok(Some(format))) => RequestedFormat::Explicit(*format),
         _ => RequestedFormat::Nothing,
     };
     let below = matches.subcommand().map(|(_, below)| requested_format(below));
@@ -163,22 +163,27 @@ pub(crate) fn chosen(matches: &ArgMatches, otherwise: Format) -> Result<Format, 
         path.push_str(name);
         level = below;
     }
-    let has = |form: Format| form == Format::Text || forms(&path).unwrap_or(&[]).contains(&form);
+    let has =
+        |format: Format| format == Format::Text || formats(&path).unwrap_or(&[]).contains(&format);
     match requested_format(matches) {
-        RequestedFormat::Said(form) | RequestedFormat::Preferred(form) if has(form) => Ok(form),
-        RequestedFormat::Said(form) => {
-            let hint = match forms(&path) {
-                Some(forms) => {
-                    let names: Vec<_> = forms.iter().map(|form| form.name()).collect();
+        RequestedFormat::Explicit(format) | RequestedFormat::FromEnvironment(format)
+            if has(format) =>
+        {
+            Ok(format)
+        }
+        RequestedFormat::Explicit(format) => {
+            let hint = match formats(&path) {
+                Some(formats) => {
+                    let names: Vec<_> = formats.iter().map(|format| format.name()).collect();
                     format!("it supports the formats {}", names.join(", "))
                 }
                 None => format!("`raft-client {path} --help` shows its options"),
             };
-            let message = format!("`{path}` does not support the format {}", form.name());
+            let message = format!("`{path}` does not support the format {}", format.name());
             Err(Failure::usage(message, Some(&hint)))
         }
         RequestedFormat::Nothing if has(otherwise) => Ok(otherwise),
-        RequestedFormat::Preferred(_) | RequestedFormat::Nothing => Ok(Format::Text),
+        RequestedFormat::FromEnvironment(_) | RequestedFormat::Nothing => Ok(Format::Text),
     }
 }
 

@@ -12,7 +12,7 @@ use super::format::{Format, line};
 use super::{Context, Done, Failure, emit, time_to_wait};
 
 /// Interval at which `--watch` asks for the leader.
-const EVERY: Duration = Duration::from_millis(100);
+const INTERVAL: Duration = Duration::from_millis(100);
 
 /// If a leader does not answer for this time, `--watch` reports that there is no leader.
 const SILENCE: Duration = Duration::from_millis(700);
@@ -80,7 +80,7 @@ async fn watch(context: &Context) -> Result<Done, Failure> {
     let client = with_timeout(context, SILENCE);
     let mut last: Option<Option<LeaderInfo>> = None;
     loop {
-        let next = Instant::now() + EVERY;
+        let next = Instant::now() + INTERVAL;
         let now = confirmed(&client).await.ok();
         if last.as_ref() != Some(&now) {
             if !emit(&event(now.as_ref(), context.format))? {

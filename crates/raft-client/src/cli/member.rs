@@ -70,23 +70,23 @@ impl MemberCommand {
     }
 
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let requested_format = SetConfig::default();
-        let requested_format = match self {
+        let defaults = SetConfig::default();
+        let command = match self {
             Self::List(command) => return command.run(context).await,
             Self::Add(Add { nodes, learner, change_options }) => {
-                SetConfig { add: nodes, learner, change_options, ..requested_format }
+                SetConfig { add: nodes, learner, change_options, ..defaults }
             }
             Self::Remove(Nodes { nodes, change_options }) => {
-                SetConfig { remove: nodes, change_options, ..requested_format }
+                SetConfig { remove: nodes, change_options, ..defaults }
             }
             Self::Promote(Nodes { nodes, change_options }) => {
-                SetConfig { promote: nodes, change_options, ..requested_format }
+                SetConfig { promote: nodes, change_options, ..defaults }
             }
             Self::Demote(Nodes { nodes, change_options }) => {
-                SetConfig { demote: nodes, change_options, ..requested_format }
+                SetConfig { demote: nodes, change_options, ..defaults }
             }
         };
-        requested_format.run(context).await
+        command.run(context).await
     }
 }
 

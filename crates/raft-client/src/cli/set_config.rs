@@ -25,7 +25,10 @@ use super::format::Format;
 use super::target::ClusterTarget;
 use super::{Context, Done, Failure, emit, say};
 
-use failed::{emptied, failed, left_behind, plan_failure, silent, with_current_members};
+use failed::{
+    failed, lagging_learner_hint, lost_disk_hint, plan_failure, unreachable_node_hint,
+    with_current_members,
+};
 use reconcile::{ReconcileOptions, Reconciler};
 pub(super) use report::member_json;
 use report::{Report, describe, moves};
@@ -181,7 +184,8 @@ impl SetConfig {
         } else {
             None
         };
-        let configuration = &led(&client, done.configuration.clone(), deadline).await;
+        let configuration =
+            &wait_for_member_to_lead(&client, done.configuration.clone(), deadline).await;
         let report = Report { change: &change, configuration, done: Some(&done), applied };
         Ok(report.shown(format))
     }
@@ -257,26 +261,30 @@ async fn explained(client: &Client, error: ChangeError, differences: &[Differenc
     let is_behind = matches!(error, ChangeError::Refused { why: Refused::Behind, .. });
     let is_late = matches!(error, ChangeError::Unfinished { .. });
     let failure = failed(error, differences);
-    let advice = match emptied(client, differences).await {
-        None if is_behind => left_behind(client, differences).await,
-        None if is_late => silent(client, differences).await,
+    let advice = match lost_disk_hint(client, differences).await {
+        None if is_behind => lagging_learner_hint(client, differences).await,
+        None if is_late => unreachable_node_hint(client, differences).await,
         advice => advice,
     };
     match advice {
-        Some(hint) => failure.advising(hint),
+        Some(hint) => failure.with_hint(hint),
         None => failure,
     }
 }
 
 /// Waits until the leader is a member. A leader that has removed itself leads until the other
 /// members have elected its successor. Returns the last configuration if they elect none in time.
-async fn led(client: &Client, last: Configuration, deadline: Instant) -> Configuration {
-    let until = deadline.min(Instant::now() + ELECTION_WAIT);
-    let mut looks = tokio::time::interval(POLL_INTERVAL);
+async fn wait_for_member_to_lead(
+    client: &Client,
+    last: Configuration,
+    deadline: Instant,
+) -> Configuration {
+    let election_deadline = deadline.min(Instant::now() + ELECTION_WAIT);
+    let mut polls = tokio::time::interval(POLL_INTERVAL);
     let mut last = last;
-    while last.member(last.leader).is_none() && Instant::now() < until {
-        looks.tick().await;
-        let left = until.saturating_duration_since(Instant::now());
+    while last.member(last.leader).is_none() && Instant::now() < election_deadline {
+        polls.tick().await;
+        let left = election_deadline.saturating_duration_since(Instant::now());
         last = client.settled_configuration(left).await.unwrap_or(last);
     }
     last

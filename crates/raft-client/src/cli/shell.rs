@@ -88,7 +88,7 @@ impl ShellCommand {
             }
         }
         if let Some(path) = history {
-            keep(&mut editor, &path);
+            save_history(&mut editor, &path);
         }
         Ok(Done { exit_code: (!is_interactive).then_some(code), ..Done::default() })
     }
@@ -108,7 +108,7 @@ fn editor(history: Option<&Path>) -> Result<LineEditor, Failure> {
     Ok(editor)
 }
 
-fn keep(editor: &mut LineEditor, path: &Path) {
+fn save_history(editor: &mut LineEditor, path: &Path) {
     let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty());
     let made = dir.map_or(Ok(()), std::fs::create_dir_all);
     let kept = made.map_err(ReadlineError::from).and_then(|()| editor.save_history(path));
@@ -143,7 +143,7 @@ async fn execute(words: &[String], context: &Context) -> Result<u8, Failure> {
         Err(error) if error.use_stderr() => {
             let failure = Failure::misuse(&error);
             let failure = match advice(&line, &words[0], error.kind()) {
-                Some(hint) => failure.advising(hint),
+                Some(hint) => failure.with_hint(hint),
                 None => failure.in_shell(&words[0]),
             };
             return Ok(finish(Err(failure), context.format));

@@ -48,10 +48,10 @@ pub(super) async fn run(context: &Context, window: Duration) -> Result<Done, Fai
     let mut survey = Survey::prepare(context).await;
     let addrs = survey.addrs();
     let client = &context.client;
-    let look = async || join_all(addrs.iter().map(|addr| client.status_with_stages(addr))).await;
-    survey.earlier = look().await;
+    let poll = async || join_all(addrs.iter().map(|addr| client.status_with_stages(addr))).await;
+    survey.earlier = poll().await;
     sleep(window).await;
-    survey.nodes = look().await;
+    survey.nodes = poll().await;
     let pairs = survey.nodes.iter().zip(&survey.earlier);
     let mut all: Vec<Measured> = pairs
         .map(|(now, before)| Measured {

@@ -13,7 +13,7 @@ use raft_sdk::NodeStatus;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep_until};
 
-use super::failure::assumed;
+use super::failure::no_cluster_hint;
 use super::format::{Format, line};
 use super::survey::{ClusterVerdict, Health, Survey, name, outdated_note};
 use super::terminal::Terminal;
@@ -67,7 +67,7 @@ impl StatusCommand {
             let lost = context.target.is_assumed && verdict.health == Health::Unreachable;
             return Ok(Done {
                 data: shown(&survey, &verdict, context.format, terminal, None),
-                note: lost.then(|| format!("hint: {}", assumed())),
+                note: lost.then(|| format!("hint: {}", no_cluster_hint())),
                 code: verdict.health.code(),
                 ..Done::default()
             });

@@ -80,9 +80,9 @@ impl Survey {
         let Context { target, client, .. } = context;
         let mut ids: BTreeMap<String, u64> =
             target.nodes.iter().filter_map(|(id, addr)| Some((addr.clone(), (*id)?))).collect();
-        let learnt = survey::members(client).await;
+        let configuration = survey::members(client).await;
         // A removed node names former members. The client uses them only if no other node answers.
-        let (members, outdated) = (learnt.members, learnt.removed);
+        let (members, outdated) = (configuration.members, configuration.removed);
         let is_stranger = |id: u64| {
             !outdated && !members.is_empty() && members.iter().all(|member| member.id != id)
         };
@@ -144,7 +144,7 @@ impl Survey {
             identities,
             memory,
             notes: remarks,
-            outdated_by: outdated.then_some(learnt.node_id),
+            outdated_by: outdated.then_some(configuration.node_id),
         }
     }
 

@@ -18,7 +18,7 @@ const HEAD: usize = 24;
 /// The name of a backup before it is complete. So only one backup of a cluster is written to a
 /// directory at a time.
 pub(super) fn unfinished_name(cluster: &str) -> String {
-    format!("{}{SUFFIX}", in_name(cluster))
+    format!("{}{SUFFIX}", sanitized(cluster))
 }
 
 /// Gives a complete backup a name in `dir`.
@@ -58,25 +58,25 @@ pub(super) fn delete_old(newest: &Path, cluster: &str, keep: u64) -> io::Result<
 
 fn name(cluster: &str, at: SystemTime) -> String {
     let time = humantime::format_rfc3339_seconds(at).to_string().replace(['-', ':'], "");
-    format!("{}-{time}{SUFFIX}", in_name(cluster))
+    format!("{}-{time}{SUFFIX}", sanitized(cluster))
 }
 
 /// Whether [`name`] makes such a name for the cluster.
 fn is_name(name: &str, cluster: &str) -> bool {
-    let time = name.strip_prefix(&in_name(cluster)).and_then(|rest| rest.strip_prefix('-'));
+    let time = name.strip_prefix(&sanitized(cluster)).and_then(|rest| rest.strip_prefix('-'));
     let Some(time) = time.and_then(|rest| rest.strip_suffix(SUFFIX)) else { return false };
-    let form = |(at, sign): (usize, char)| match at {
-        8 => sign == 'T',
-        15 => sign == 'Z',
-        _ => sign.is_ascii_digit(),
+    let form = |(at, symbol): (usize, char)| match at {
+        8 => symbol == 'T',
+        15 => symbol == 'Z',
+        _ => symbol.is_ascii_digit(),
     };
     time.len() == 16 && time.chars().enumerate().all(form)
 }
 
 /// The cluster's name with only those characters that are usual in the names of files.
-fn in_name(cluster: &str) -> String {
-    let is_usual = |sign: char| sign.is_alphanumeric() || ['-', '_'].contains(&sign);
-    cluster.chars().map(|sign| if is_usual(sign) { sign } else { '_' }).collect()
+fn sanitized(cluster: &str) -> String {
+    let is_usual = |symbol: char| symbol.is_alphanumeric() || ['-', '_'].contains(&symbol);
+    cluster.chars().map(|symbol| if is_usual(symbol) { symbol } else { '_' }).collect()
 }
 
 /// Reads the parts of the beginning that are the same in all backups of a cluster.

@@ -26,7 +26,7 @@ pub(super) struct BackupPipe {
 
 impl BackupPipe {
     /// Whether the path stands for such an output, and not for a new file or a directory.
-    pub(super) fn is_meant(path: &Path) -> bool {
+    pub(super) fn is_pipe_path(path: &Path) -> bool {
         let is_stream = |it: Metadata| it.file_type().is_fifo() || it.file_type().is_char_device();
         is_stdout(path) || path.metadata().is_ok_and(is_stream)
     }

@@ -39,7 +39,7 @@ pub(super) struct Baselines<'a> {
 }
 
 /// What is known only after the run: the remarks for the report, and their verdict.
-pub(super) struct Afterwards {
+pub(super) struct Evaluation {
     pub(super) text: String,
     /// The worst result: an expectation that was not met or could not be checked, or a file that
     /// could not be written.
@@ -48,8 +48,8 @@ pub(super) struct Afterwards {
     pub(super) saved: bool,
 }
 
-impl Afterwards {
-    fn find(&mut self, verdict: ProgramExit) {
+impl Evaluation {
+    fn worsen(&mut self, verdict: ProgramExit) {
         self.verdict = self.verdict.max(verdict);
     }
 
@@ -68,7 +68,7 @@ impl Afterwards {
 
     fn could_not_write(&mut self, path: &Path, error: &std::io::Error) {
         self.saved = false;
-        self.find(ProgramExit::Internal);
+        self.worsen(ProgramExit::Internal);
         self.say(format_args!("NOT SAVED: could not write {}: {error}", path.display()));
     }
 }
@@ -204,23 +204,24 @@ impl Baselines<'_> {
         &self,
         summary: &mut Summary,
         baseline: Option<&Run>,
-    ) -> Result<Afterwards, Failure> {
-        let mut after = Afterwards { text: String::new(), verdict: ProgramExit::Done, saved: true };
+    ) -> Result<Evaluation, Failure> {
+        let mut evaluation =
+            Evaluation { text: String::new(), verdict: ProgramExit::Done, saved: true };
         for expectation in self.expectations {
             let kept = expectation.judge(summary);
             summary.expectations.push(expectation.judged(&kept));
             let (mark, shown) = match kept {
                 Kept::Yes(shown) => ("met", shown),
                 Kept::Untold(why) if expectation.needs_verification() => {
-                    after.find(ProgramExit::Inconclusive);
+                    evaluation.worsen(ProgramExit::Inconclusive);
                     ("NOT MET", why)
                 }
                 Kept::No(why) | Kept::Untold(why) => {
-                    after.find(ProgramExit::TooSlow);
+                    evaluation.worsen(ProgramExit::TooSlow);
                     ("NOT MET", why)
                 }
             };
-            after.say(format_args!("expect  {expectation}  {mark}: {shown}"));
+            evaluation.say(format_args!("expect  {expectation}  {mark}: {shown}"));
         }
         if let Some(baseline) = baseline {
             let run = as_run(summary).map_err(|error| Failure::internal(error.to_string()))?;
@@ -229,19 +230,19 @@ impl Baselines<'_> {
                 Ok(comparison) => {
                     match comparison.ending() {
                         Ending::NoWorse => (),
-                        Ending::Worse => after.find(ProgramExit::TooSlow),
+                        Ending::Worse => evaluation.worsen(ProgramExit::TooSlow),
                         // The report of this run shows its own lost writes.
                         Ending::Inconclusive | Ending::Unsafe => {
-                            after.find(ProgramExit::Inconclusive);
+                            evaluation.worsen(ProgramExit::Inconclusive);
                         }
                     }
                     let shown =
                         if self.has_details { comparison } else { comparison.without_zeros() };
-                    after.text.push_str(&shown.text());
+                    evaluation.text.push_str(&shown.text());
                 }
                 Err(why) => {
-                    after.find(ProgramExit::TooSlow);
-                    after.say(format_args!(
+                    evaluation.worsen(ProgramExit::TooSlow);
+                    evaluation.say(format_args!(
                         "against {}  NOT COMPARED: {why}",
                         self.against.unwrap_or("")
                     ));
@@ -257,35 +258,35 @@ impl Baselines<'_> {
         if let Some((wanted, made)) = place {
             let written = made.and_then(|dir| summary.write_files(&dir).map(|()| dir));
             match written {
-                Ok(dir) => after.name_place("saved the details in", &dir),
-                Err(error) => after.could_not_write(&wanted, &error),
+                Ok(dir) => evaluation.name_place("saved the details in", &dir),
+                Err(error) => evaluation.could_not_write(&wanted, &error),
             }
         }
-        self.keep(summary, &mut after)?;
-        Ok(after)
+        self.keep(summary, &mut evaluation)?;
+        Ok(evaluation)
     }
 
     /// Saves the run as a baseline, if the user named one and the run was not interrupted.
-    fn keep(&self, summary: &Summary, after: &mut Afterwards) -> Result<(), Failure> {
-        let half = summary.interrupted || summary.gave_up;
-        if let Some(name) = self.save.filter(|_| half) {
-            after.saved = false;
-            after.say(format_args!("NOT SAVED as {name}: the run ended early"));
+    fn keep(&self, summary: &Summary, evaluation: &mut Evaluation) -> Result<(), Failure> {
+        let has_ended_early = summary.interrupted || summary.gave_up;
+        if let Some(name) = self.save.filter(|_| has_ended_early) {
+            evaluation.saved = false;
+            evaluation.say(format_args!("NOT SAVED as {name}: the run ended early"));
         } else if let Some(name) = self.save {
             let path = self.named(name)?;
             let again = if path.exists() { " instead of an older run" } else { "" };
             match save(&path, summary) {
                 Ok(()) => {
-                    after.name_place(&format!("saved as {name}{again}:"), &path);
+                    evaluation.name_place(&format!("saved as {name}{again}:"), &path);
                     let undone = summary.failed + summary.unknown + summary.dropped;
                     if undone > 0 {
-                        after.say(format_args!(
+                        evaluation.say(format_args!(
                             "  warning: {undone} operations of this run did not succeed. Every comparison with \
                              it will say so"
                         ));
                     }
                 }
-                Err(error) => after.could_not_write(&path, &error),
+                Err(error) => evaluation.could_not_write(&path, &error),
             }
         }
         Ok(())

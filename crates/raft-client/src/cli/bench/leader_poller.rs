@@ -13,7 +13,7 @@ use tokio::task::JoinSet;
 const SILENCE: Duration = Duration::from_millis(100);
 
 /// Time limit for reading the members.
-const LEARNING: Duration = Duration::from_millis(500);
+const MEMBERS_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Finds out who leads the cluster.
 #[derive(Debug, Default)]
@@ -59,7 +59,7 @@ impl LeaderPoller {
 
 /// Asks all nodes for their state.
 async fn ask(client: Client) -> Leadership {
-    let members = client.get_configuration_within(LEARNING);
+    let members = client.get_configuration_within(MEMBERS_TIMEOUT);
     let (nodes, members) = tokio::join!(client.status_all(), members);
     let members = members.ok().filter(|answer| !answer.removed).map(|answer| answer.members);
     let members = members.iter().flatten();

@@ -216,7 +216,7 @@ impl Region {
     /// Replaces the lines on the terminal. Cuts lines that are too long, because a folded line would
     /// take two rows.
     fn draw(&self, text: &str, terminal: Terminal, headline: &Headline) -> String {
-        let mut drawn = back(self.lines.replace(text.lines().count()));
+        let mut drawn = cursor_up(self.lines.replace(text.lines().count()));
         for (row, line) in text.lines().enumerate() {
             // Erasing the rest of a full line would erase its last character.
             let cut: String = line.chars().take(terminal.columns - 1).collect();
@@ -231,7 +231,7 @@ impl Region {
     pub(super) fn replace_with(&self, message: &str) -> String {
         match self.lines.take() {
             0 => format!("\n{message}"), // The terminal may have printed `^C`.
-            lines => back(lines) + ERASE_BELOW + message,
+            lines => cursor_up(lines) + ERASE_BELOW + message,
         }
     }
 }
@@ -240,14 +240,14 @@ impl Region {
 const ERASE_BELOW: &str = "\x1b[J";
 
 /// Moves the cursor up by this number of lines, to the first column.
-fn back(lines: usize) -> String {
+fn cursor_up(lines: usize) -> String {
     if lines == 0 { String::new() } else { format!("\x1b[{lines}A\r") }
 }
 
 impl Drop for Region {
     fn drop(&mut self) {
         if self.lines.get() > 0 {
-            let erase = back(self.lines.get()) + ERASE_BELOW;
+            let erase = cursor_up(self.lines.get()) + ERASE_BELOW;
             drop(io::Write::write_all(&mut Stderr, erase.as_bytes()));
         }
     }

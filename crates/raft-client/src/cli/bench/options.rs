@@ -436,7 +436,7 @@ impl BenchArguments {
     }
 
     /// Converts an error. If the target is etcd, the hint is about etcd.
-    pub(super) fn blame(&self, error: ClientError) -> Failure {
+    pub(super) fn to_failure(&self, error: ClientError) -> Failure {
         match &error {
             ClientError::Failed(failed) if lacks_descriptors(failed) => {
                 Failure::from(error).with_final_hint("raise `ulimit -n`, or lower --connections")

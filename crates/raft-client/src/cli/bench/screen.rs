@@ -29,7 +29,7 @@ use super::leader_poller::{Headline, LeaderPoller};
 use super::live::{Goal, part, rate};
 
 /// Interval between two updates.
-const EVERY: Duration = Duration::from_millis(250);
+const INTERVAL: Duration = Duration::from_millis(250);
 
 /// The terminal, switched to its alternate screen. Dropping it returns to the main screen.
 pub(super) struct Screen {
@@ -96,7 +96,7 @@ impl Screen {
         goal: Goal,
         mut leader_poller: LeaderPoller,
     ) -> Infallible {
-        let mut ticks = interval(EVERY);
+        let mut ticks = interval(INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
         let mut before = Progress::default();
         loop {

@@ -11,7 +11,7 @@ use raft_sdk::{Fault, FaultKind, Member};
 use serde_json::json;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::super::cluster_view::{ClusterView, LOOK_MAX, WaitNotes};
+use super::super::cluster_view::{ClusterView, POLL_TIMEOUT, WaitNotes};
 use super::super::format::{Format, line};
 use super::super::target::ClusterTarget;
 use super::super::{Done, Failure, say};
@@ -26,10 +26,10 @@ const TRANSIENT_MAX: Duration = Duration::from_secs(5);
 /// address of a host name.
 const SHUTDOWN_AFTER: Duration = Duration::from_secs(40);
 
-/// On a busy machine, a voter can miss a look. The signs of a shutdown may pause for this time.
+/// On a busy machine, a voter can miss a poll. The signs of a shutdown may pause for this time.
 const SHUTDOWN_PAUSE_MAX: Duration = Duration::from_secs(15);
 
-/// The range of the pause between two looks. It is random, so that two commands do not keep
+/// The range of the pause between two polls. It is random, so that two commands do not keep
 /// noticing each other.
 const PAUSE_MS: Range<u64> = 100..400;
 
@@ -97,7 +97,7 @@ impl StopRequest {
         let mut shutdown: Option<Range<Instant>> = None;
         loop {
             let advice = match &target {
-                Ok(target) => self.look(format, target).await,
+                Ok(target) => self.poll(format, target).await,
                 Err(failure) => StopAdvice::Wait(failure.base.error.clone()),
             };
             let (now, is_leaderless) = (Instant::now(), advice == StopAdvice::NoLeader);
@@ -144,9 +144,9 @@ impl StopRequest {
 
     /// If the cluster can spare the node, announces its stop, and then looks for the announcements of other
     /// voters. Of two commands that do this at the same time, at least one sees the other.
-    async fn look(&self, format: Format, target: &ClusterTarget) -> StopAdvice {
+    async fn poll(&self, format: Format, target: &ClusterTarget) -> StopAdvice {
         // A new client has forgotten the former addresses of host names.
-        let mut client = target.client(LOOK_MAX);
+        let mut client = target.client(POLL_TIMEOUT);
         let listed = target.spec.as_ref().map_or(0, |spec| spec.nodes.len());
         let (id, mut view) = (self.id, ClusterView::take(&client).await);
         let by_names = advice(&view, id, listed, &BTreeSet::new());
@@ -159,7 +159,7 @@ impl StopRequest {
         let mut faults = view.nodes.values().filter_map(|answer| answer.as_ref().err());
         // The host names of the nodes end first when a whole installation is deleted.
         if !is_spared && faults.any(|fault| fault.kind == FaultKind::Unreachable) {
-            client = target.client(LOOK_MAX);
+            client = target.client(POLL_TIMEOUT);
             client.use_detours();
             view = ClusterView::take(&client).await;
         }

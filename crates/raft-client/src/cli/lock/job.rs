@@ -22,7 +22,7 @@ use tokio::time::{Instant, sleep};
 use crate::cli::Failure;
 
 /// The interval at which the program looks whether the processes have ended.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// How long the program waits after SIGKILL. A process can hang in the kernel, or belong to another user.
 const KILL_TIME_MAX: Duration = Duration::from_secs(5);
@@ -120,7 +120,7 @@ impl Job {
             if let Some(signal) = signal.take() {
                 send(&left, signal);
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 

@@ -43,7 +43,7 @@ fn rejoin_commands(id: u64) -> String {
 /// A hint for learners that should become voters, but run with another data directory than the one
 /// they were added with. Such a node answers clients, but has no data, because the leader does not
 /// accept it.
-pub(super) async fn emptied(client: &Client, differences: &[Difference]) -> Option<String> {
+pub(super) async fn lost_disk_hint(client: &Client, differences: &[Difference]) -> Option<String> {
     for difference in differences {
         let Difference::Altered { before, after } = difference else { continue };
         if before.role == MemberRole::Learner && after.role == MemberRole::Voter {
@@ -60,7 +60,10 @@ pub(super) async fn emptied(client: &Client, differences: &[Difference]) -> Opti
 
 /// A hint for new nodes that did not catch up in time: how to continue the change, and how to undo
 /// it.
-pub(super) async fn left_behind(client: &Client, differences: &[Difference]) -> Option<String> {
+pub(super) async fn lagging_learner_hint(
+    client: &Client,
+    differences: &[Difference],
+) -> Option<String> {
     let now = client.configuration().await.ok()?;
     let is_new = |id: u64| {
         differences.iter().any(|it| matches!(it, Difference::Added(member) if member.id == id))
@@ -81,7 +84,10 @@ pub(super) async fn left_behind(client: &Client, differences: &[Difference]) -> 
 }
 
 /// A hint for a new node or a new voter that does not answer, and so delays the change.
-pub(super) async fn silent(client: &Client, differences: &[Difference]) -> Option<String> {
+pub(super) async fn unreachable_node_hint(
+    client: &Client,
+    differences: &[Difference],
+) -> Option<String> {
     for difference in differences {
         let (member, way) = match difference {
             Difference::Added(member) => (member, "start a new node with --join before you add it"),
@@ -102,13 +108,13 @@ pub(super) async fn silent(client: &Client, differences: &[Difference]) -> Optio
 }
 
 /// Time limit for reading the configuration again after the change has timed out.
-const LAST_LOOK: Duration = Duration::from_secs(1);
+const FINAL_READ_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Replaces the configuration in the error by the current configuration, from any member. A leader
 /// may have completed the change and lost its leadership by it.
 pub(super) async fn with_current_members(client: &Client, error: ChangeError) -> ChangeError {
     let ChangeError::Unfinished { after, found, obstacles } = error else { return error };
-    let found = match client.get_configuration_within(LAST_LOOK).await {
+    let found = match client.get_configuration_within(FINAL_READ_TIMEOUT).await {
         Ok(answer) if !answer.removed => Box::new(Configuration::from(answer)),
         Ok(_) | Err(_) => found,
     };

@@ -12,11 +12,11 @@ use super::super::cluster_view::ClusterView;
 pub(super) struct MemberHistory {
     /// When each node was last seen as a member.
     member_at: BTreeMap<u64, Instant>,
-    /// The members and the listed nodes at the last look.
+    /// The members and the listed nodes at the last poll.
     known: Option<BTreeSet<u64>>,
     /// The members that joined while the file did not list them.
     added_by_others: BTreeSet<u64>,
-    /// The members that the file did not list at the last look.
+    /// The members that the file did not list at the last poll.
     unlisted: BTreeSet<u64>,
 }
 
@@ -37,7 +37,7 @@ impl MemberHistory {
             self.added_by_others.extend(&unlisted - &known);
         }
         self.added_by_others.retain(|id| unlisted.contains(id));
-        // A file that is being written may lack nodes, so a removal needs two looks.
+        // A file that is being written may lack nodes, so a removal needs two polls.
         let removable = &std::mem::replace(&mut self.unlisted, unlisted) - &self.added_by_others;
         self.member_at.extend(members.members.iter().map(|member| (member.id, now)));
         let mut goal = Vec::new();
@@ -74,12 +74,12 @@ mod tests {
     use super::super::super::cluster_view::samples::{view, voter};
     use super::*;
 
-    /// The last goal after these looks, a minute apart. Each has the nodes, and how many of them the file
-    /// lists. All processes have this age.
-    fn goal_after(looks: &[(&str, u64)], uptime_ms: u64) -> Vec<u64> {
+    /// The last goal after these polls, a minute apart. Each has the nodes, and how many of them
+    /// the file lists. All processes have this age.
+    fn goal_after(polls: &[(&str, u64)], uptime_ms: u64) -> Vec<u64> {
         let (mut history, mut now, mut goal) =
             (MemberHistory::default(), Instant::now(), Vec::new());
-        for &(nodes, count) in looks {
+        for &(nodes, count) in polls {
             let mut view = view(nodes);
             view.nodes.values_mut().flatten().for_each(|node| node.status.uptime_ms = uptime_ms);
             now += Duration::from_mins(1);
@@ -90,7 +90,7 @@ mod tests {
 
     #[test]
     fn stale_file_undoes_no_change() {
-        let goal = |looks| goal_after(looks, u64::MAX);
+        let goal = |polls| goal_after(polls, u64::MAX);
         assert_eq!(goal(&[("HHH", 3), ("Hrr", 3), ("Hrr", 3)]), [1]);
         assert_eq!(goal(&[("H", 1), ("HLH", 1), ("HHH", 1), ("HHH", 1)]), [1, 2, 3]);
     }
@@ -104,7 +104,7 @@ mod tests {
 
     #[test]
     fn unlisted_member_is_removed_at_the_second_look() {
-        let goal = |looks| goal_after(looks, u64::MAX);
+        let goal = |polls| goal_after(polls, u64::MAX);
         assert_eq!(goal(&[("HHH", 3), ("HHH", 1)]), [1, 2, 3]);
         assert_eq!(goal(&[("HHH", 3), ("HHH", 1), ("HHH", 1)]), [1]);
         assert_eq!(goal(&[("HHH", 1), ("HHH", 1)]), [1]);

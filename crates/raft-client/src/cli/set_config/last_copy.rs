@@ -55,8 +55,9 @@ pub(super) async fn check(
 /// Whether the member is silent, and was an initial member of a cluster that has never heard of it.
 async fn has_never_taken_part(client: &Client, member: &Member) -> bool {
     let Ok(leader) = client.get_leader().await else { return false };
-    let Ok(led) = client.identity(&leader.addr).await else { return false };
-    led.unmet_members.contains(&member.id) && client.status(&member.client).await.status.is_err()
+    let Ok(of_leader) = client.identity(&leader.addr).await else { return false };
+    of_leader.unmet_members.contains(&member.id)
+        && client.status(&member.client).await.status.is_err()
 }
 
 /// The last index of the member's log, if the log stays longer than the leader's.
@@ -64,17 +65,17 @@ async fn only_copy(client: &Client, member: &Member) -> Option<u64> {
     let mut waited = Duration::ZERO;
     loop {
         // Ask the leader last. Under load, its log has grown meanwhile.
-        let held = client.status(&member.client).await.status.ok()?;
+        let of_node = client.status(&member.client).await.status.ok()?;
         let leader = client.get_leader().await.ok()?;
         let leader = client.status(&leader.addr).await.status.ok()?;
         if is_of_former_cluster(client, member, &leader).await {
-            return Some(held.last_index);
+            return Some(of_node.last_index);
         }
-        if !is_longer(&held, &leader) {
+        if !is_longer(&of_node, &leader) {
             return None;
         }
         if waited >= TIME_LIMIT {
-            return Some(held.last_index);
+            return Some(of_node.last_index);
         }
         sleep(POLL_INTERVAL).await;
         waited += POLL_INTERVAL;
@@ -83,19 +84,21 @@ async fn only_copy(client: &Client, member: &Member) -> Option<u64> {
 
 /// Whether the node belongs to another cluster, and the leader was a member of that cluster too.
 async fn is_of_former_cluster(client: &Client, member: &Member, leader: &StatusResponse) -> bool {
-    let (Ok(held), Ok(led)) =
+    let (Ok(of_node), Ok(of_leader)) =
         (client.identity(&member.client).await, client.identity(&leader.leader_addr).await)
     else {
         return false;
     };
-    !held.shares_cluster_with(&led) && held.node != led.node && held.members.contains_key(&led.node)
+    !of_node.shares_cluster_with(&of_leader)
+        && of_node.node != of_leader.node
+        && of_node.members.contains_key(&of_leader.node)
 }
 
-fn is_longer(held: &StatusResponse, leader: &StatusResponse) -> bool {
-    let follows = held.leader_id == leader.node_id && held.term == leader.term;
+fn is_longer(of_node: &StatusResponse, leader: &StatusResponse) -> bool {
+    let follows = of_node.leader_id == leader.node_id && of_node.term == leader.term;
     leader.role() == Role::Leader
-        && held.node_id != leader.node_id
+        && of_node.node_id != leader.node_id
         && !follows
-        && !held.removed
-        && leader.last_index < held.last_index
+        && !of_node.removed
+        && leader.last_index < of_node.last_index
 }

@@ -146,15 +146,18 @@ fn has_moved(member: &Member, node: &Member) -> bool {
 /// Whether the node has the data of another cluster. If a majority has lost its data and founded a new
 /// cluster, this is the only copy of the old data.
 fn is_foreign(node: &NodeAnswer, leader: &LeaderView) -> bool {
-    let (held, led) = (&node.identity, &leader.answer.identity);
-    let is_other = if held.cluster_id != 0 && led.cluster_id != 0 {
-        held.cluster_id != led.cluster_id
+    let (of_node, of_leader) = (&node.identity, &leader.answer.identity);
+    let is_other = if of_node.cluster_id != 0 && of_leader.cluster_id != 0 {
+        of_node.cluster_id != of_leader.cluster_id
     } else {
-        let is_shared =
-            |(id, addr): (&u64, &String)| *id != held.node && led.members.get(id) == Some(addr);
-        held.node != led.node && !held.members.is_empty() && !held.members.iter().any(is_shared)
+        let is_shared = |(id, addr): (&u64, &String)| {
+            *id != of_node.node && of_leader.members.get(id) == Some(addr)
+        };
+        of_node.node != of_leader.node
+            && !of_node.members.is_empty()
+            && !of_node.members.iter().any(is_shared)
     };
-    held.cluster != led.cluster || node.has_data() && is_other
+    of_node.cluster != of_leader.cluster || node.has_data() && is_other
 }
 
 /// Whether the member runs with an empty data directory that the leader does not accept. A member that

@@ -12,7 +12,7 @@ use serde_json::json;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::super::cluster_view::{ClusterView, LOOK_MAX, NodeAnswer, WaitNotes};
+use super::super::cluster_view::{ClusterView, NodeAnswer, POLL_TIMEOUT, WaitNotes};
 use super::super::format::{Format, line};
 use super::super::{Context, Done, Failure, say};
 use super::failed::plan_failure;
@@ -20,11 +20,12 @@ use super::history::MemberHistory;
 use super::next_step::{NextStep, is_unused, next_step};
 use super::{TIMEOUT, last_copy, member_json, voters_of};
 
-/// The pause between two looks at the cluster, and the pause of `--watch` if it has changed nothing.
+/// The pause between two polls of the cluster, and the pause of `--watch` if it has changed
+/// nothing.
 const PAUSE: Duration = Duration::from_millis(50);
 const WATCH_PAUSE: Duration = Duration::from_secs(1);
 
-/// The time limit of one step. The next look continues it.
+/// The time limit of one step. The next poll continues it.
 const STEP_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default, clap::Args)]
@@ -58,7 +59,7 @@ impl ReconcileOptions {
     }
 }
 
-/// The result of one look at the cluster.
+/// The result of one poll of the cluster.
 enum Progress {
     Finished(Box<ClusterView>),
     Changed,
@@ -134,7 +135,7 @@ impl<'a> Reconciler<'a> {
 
     async fn until_finished(&mut self) -> Result<Box<ClusterView>, Failure> {
         loop {
-            match Box::pin(self.look()).await? {
+            match Box::pin(self.poll()).await? {
                 Progress::Finished(view) => return Ok(view),
                 Progress::Changed => (),
                 Progress::Waiting(reason) => {
@@ -149,7 +150,7 @@ impl<'a> Reconciler<'a> {
     async fn watch(&mut self) {
         loop {
             let progress = match self.reload() {
-                Ok(()) => Box::pin(self.look()).await,
+                Ok(()) => Box::pin(self.poll()).await,
                 Err(failure) => Err(failure),
             };
             let pause = if matches!(progress, Ok(Progress::Changed)) { PAUSE } else { WATCH_PAUSE };
@@ -177,11 +178,11 @@ impl<'a> Reconciler<'a> {
         target.nodes.retain(|(_, addr)| self.spec.nodes.iter().all(|node| node.client != *addr));
         target.nodes.extend(listed);
         target.cluster = Some(self.spec.name.clone());
-        target.client(LOOK_MAX)
+        target.client(POLL_TIMEOUT)
     }
 
     /// Looks at the cluster, and makes at most one step.
-    async fn look(&mut self) -> Result<Progress, Failure> {
+    async fn poll(&mut self) -> Result<Progress, Failure> {
         let (client, listed) = (self.client(), voters_of(&self.spec));
         let view = ClusterView::take(&client).await;
         self.may_found &= view.answers().all(is_unused);
@@ -285,7 +286,7 @@ impl<'a> Reconciler<'a> {
             _ => fault.to_string(),
         };
         let message = format!("n{} did not found the cluster: {why}", first.id);
-        // Another founder may have caused the first refusal. Then the next look finds its cluster.
+        // Another founder may have caused the first refusal. Then the next poll finds its cluster.
         let is_refusal = matches!(fault.kind, FaultKind::Rejected | FaultKind::OtherService);
         if std::mem::replace(&mut self.was_refused, is_refusal) && is_refusal {
             let hint = "use the cluster file and the version of the nodes, and a certificate with all rights";

@@ -42,8 +42,8 @@ mod tests {
             "this machine's clock may be the wrong one"
         );
         assert_eq!(note(vec![(1, -4_000), (2, 5_000)], now), None);
-        let said = note(vec![(2, 10_800_000), (1, 0), (3, -60_000)], now).unwrap();
+        let message = note(vec![(2, 10_800_000), (1, 0), (3, -60_000)], now).unwrap();
         let clocks = "n1 1970-01-02T00:00:00Z, n2 1970-01-02T03:00:00Z, n3 1970-01-01T23:59:00Z.";
-        assert!(said.contains(clocks), "{said}");
+        assert!(message.contains(clocks), "{message}");
     }
 }

@@ -40,7 +40,7 @@ pub(super) fn split(
         _ => format!("the nodes belong to {count} clusters: {members}"),
     };
     let about =
-        |party: &ClusterGroup<'_>, text| ProblemText { node: Some(party.reports[0].node_id), text };
+        |group: &ClusterGroup<'_>, text| ProblemText { node: Some(group.reports[0].node_id), text };
     let advice = others.iter().filter_map(|other| Some(about(other, advice(first, other)?)));
     std::iter::once(ProblemText { node: None, text: what }).chain(advice).collect()
 }

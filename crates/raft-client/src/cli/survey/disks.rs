@@ -53,17 +53,23 @@ mod tests {
                 StatusResponse { node_id, disk_space: space.into(), ..Default::default() }
             })
             .collect();
-        let said = |range: std::ops::Range<usize>, voters: &[u64], has_leader| {
+        let message = |range: std::ops::Range<usize>, voters: &[u64], has_leader| {
             let reports: Vec<_> = reports[range].iter().collect();
             stopped(&reports, &voters.iter().copied().collect(), has_leader)
         };
         let why = "the disks of n2, n3 are full, and 2 of the 3 voters need free space";
-        assert_eq!(said(0..3, &[1, 2, 3], true), Some(format!("no write can be committed: {why}")));
+        assert_eq!(
+            message(0..3, &[1, 2, 3], true),
+            Some(format!("no write can be committed: {why}"))
+        );
         let elected = "no leader can be elected, because votes must be stored too";
-        assert_eq!(said(1..3, &[1, 2, 3], false), Some(format!("{elected}: {why}")));
-        assert_eq!(said(0..2, &[1, 2, 3], true), None, "a majority has space");
-        assert_eq!(said(0..3, &[1, 2], true).unwrap().matches("the disk of n2 is full").count(), 1);
-        assert_eq!(said(0..3, &[1], true), None, "the others are learners");
-        assert_eq!(said(0..3, &[], true), None, "the voters are not known");
+        assert_eq!(message(1..3, &[1, 2, 3], false), Some(format!("{elected}: {why}")));
+        assert_eq!(message(0..2, &[1, 2, 3], true), None, "a majority has space");
+        assert_eq!(
+            message(0..3, &[1, 2], true).unwrap().matches("the disk of n2 is full").count(),
+            1
+        );
+        assert_eq!(message(0..3, &[1], true), None, "the others are learners");
+        assert_eq!(message(0..3, &[], true), None, "the voters are not known");
     }
 }

@@ -150,8 +150,8 @@ mod tests {
             ),
         ];
         for (voters, expected) in table {
-            let said = voters.described();
-            assert!(said.contains(expected), "{said}");
+            let message = voters.described();
+            assert!(message.contains(expected), "{message}");
         }
     }
 }

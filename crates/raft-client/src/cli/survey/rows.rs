@@ -94,7 +94,7 @@ impl Identities {
         let own = own.map(|(file, days)| {
             (format!("the certificate of this client in {}", file.display()), days)
         });
-        let told = |(what, days): (String, i64)| {
+        let remark = |(what, days): (String, i64)| {
             let when = match days {
                 ..0 => "has expired".to_owned(),
                 0 => "expires within a day".to_owned(),
@@ -103,7 +103,7 @@ impl Identities {
             };
             format!("{what} {when}: renew it with `raft-server certs`, or at its source\n")
         };
-        of_nodes.chain(own).map(told).collect()
+        of_nodes.chain(own).map(remark).collect()
     }
 
     /// The problem if the rights of a client depend on the node that it asks.

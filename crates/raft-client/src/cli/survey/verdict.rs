@@ -299,10 +299,10 @@ mod tests {
     #[test]
     fn a_node_without_state_needs_a_leader_that_reaches_it() {
         let node = StatusResponse { node_id: 3, last_index: 7, ..StatusResponse::default() };
-        let said = |leader| without_state(&node, leader).unwrap();
-        assert!(said(None).ends_with("answers no reads until there is a leader"));
+        let message = |leader| without_state(&node, leader).unwrap();
+        assert!(message(None).ends_with("answers no reads until there is a leader"));
         let moved =
             "until it hears from the leader n1. If n3 has moved, write its new address into";
-        assert!(said(Some(1)).contains(moved), "{}", said(Some(1)));
+        assert!(message(Some(1)).contains(moved), "{}", message(Some(1)));
     }
 }

@@ -22,8 +22,8 @@ pub(super) fn check(path: &Path, bytes: usize) -> Result<(), String> {
         return Err("a name in it is too long".to_owned());
     }
     match fs::metadata(path) {
-        Ok(about) if about.is_dir() => return Err("it is a directory".to_owned()),
-        Ok(about) if !about.is_file() => return Ok(()), // Opening a pipe would block.
+        Ok(metadata) if metadata.is_dir() => return Err("it is a directory".to_owned()),
+        Ok(metadata) if !metadata.is_file() => return Ok(()), // Opening a pipe would block.
         Ok(_) => return OpenOptions::new().append(true).open(path).map(drop).map_err(words),
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(words(error)),
         Err(_) => (),
@@ -35,7 +35,7 @@ pub(super) fn check(path: &Path, bytes: usize) -> Result<(), String> {
     let parents = parents.map(|dir| if dir == Path::new("") { Path::new(".") } else { dir });
     for dir in parents {
         match fs::metadata(dir) {
-            Ok(about) if !about.is_dir() => {
+            Ok(metadata) if !metadata.is_dir() => {
                 return Err(format!("{} is not a directory", dir.display()));
             }
             Ok(_) => {
@@ -83,8 +83,8 @@ pub(super) fn make_new(dir: &Path, name: &str) -> io::Result<PathBuf> {
 
 /// The reason why a history must not replace this file: the file contains other data.
 pub(super) fn is_no_history(path: &Path) -> Option<&'static str> {
-    let about = fs::metadata(path).ok()?;
-    if !about.is_file() || about.len() == 0 {
+    let metadata = fs::metadata(path).ok()?;
+    if !metadata.is_file() || metadata.len() == 0 {
         return None; // Nothing is lost, for example if this is a pipe.
     }
     let mut line = Vec::new();
