@@ -293,6 +293,7 @@ fn run_command_line() -> ExitCode {
         // error, and panics if that fails too.
         .log_internal_errors(false)
         .init();
+
     let words: Vec<OsString> = std::env::args_os().collect();
     let parsed = command_line::matches(program, &HEADINGS, &words).and_then(|matches| {
         let arguments = Arguments::from_arg_matches(&matches);
@@ -317,6 +318,7 @@ fn run_command_line() -> ExitCode {
             return ExitCode::SUCCESS;
         }
     };
+
     match format {
         Ok(format) => finish(run(arguments, format), format).into(),
         Err(failure) => {
@@ -371,6 +373,7 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
         }
         return Box::pin(bench.run(&ClusterTarget::default(), format)).await;
     }
+
     let config = match &command {
         Command::SetConfig(command) => config.or_else(|| command.reconciled_file().map(Into::into)),
         _ => config,
@@ -389,7 +392,8 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
     };
     let timeout = timeout.map(|timeout| timeout.0);
     let target = match (connect(), &command) {
-        // A hook must not end with an error, because its node stops after every exit code.
+        // The node of a stop hook stops as soon as the hook exits, whatever the exit code. So the
+        // hook tries again instead of failing.
         (Err(failure), Command::Health(health)) => {
             let hook = health.stop_request()?.filter(|it| it.allows_shutdown).ok_or(failure)?;
             return hook.run((format, timeout), connect).await;
@@ -402,6 +406,7 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
     if let Some(warning) = target.login.as_ref().and_then(Login::warning) {
         say(format, "warning", &format!("warning: {warning}"));
     }
+
     let client = target.client(timeout.unwrap_or(TIMEOUT));
     let context = Context { target, client, timeout, format, is_shell: false };
     let outcome = command.run(&context).await;
@@ -507,15 +512,15 @@ impl Command {
 
 /// Limits for time options. In less time no request can succeed, and a longer time is certainly a
 /// mistake.
-const WAITS: [Duration; 2] = [Duration::from_millis(1), Duration::from_hours(24 * 365)];
+const WAIT_MIN: Duration = Duration::from_millis(1);
+const WAIT_MAX: Duration = Duration::from_hours(24 * 365);
 
 /// Parses a time limit.
 fn time_to_wait(text: &str) -> Result<HumanDuration, String> {
     let wait: HumanDuration = text.parse().map_err(|error: UnitError| error.to_string())?;
-    let [min, max] = WAITS;
-    if wait.0 < min {
+    if wait.0 < WAIT_MIN {
         Err("the minimum is 1ms".to_owned())
-    } else if max < wait.0 {
+    } else if WAIT_MAX < wait.0 {
         Err("the maximum is one year".to_owned())
     } else {
         Ok(wait)

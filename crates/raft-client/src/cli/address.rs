@@ -62,8 +62,12 @@ impl Contact {
                 for addr in [peer, client, http] {
                     host_and_port(addr)?;
                 }
-                let [peer, client, http] = [peer, client, http].map(str::to_owned);
-                Ok(Self { peer, client, http, is_derived: false })
+                Ok(Self {
+                    peer: peer.to_owned(),
+                    client: client.to_owned(),
+                    http: http.to_owned(),
+                    is_derived: false,
+                })
             }
             _ => Err(EXAMPLE.to_owned()),
         }

@@ -82,6 +82,7 @@ impl Backup {
         if !is_dir && !is_pipe {
             self.check_file()?;
         }
+
         let working = async {
             if is_pipe {
                 self.write_pipe(context).await
@@ -98,6 +99,7 @@ impl Backup {
                 Err(Failure::new(ProgramExit::TimedOut, message, Some(hint)))
             }),
         }?;
+
         let shown = report.shown(context.format);
         if report.is_on_stdout {
             complain(String::from_utf8_lossy(&shown).trim_end());
@@ -137,7 +139,9 @@ impl Backup {
         loop {
             transfers += 1;
             let stream = context.client.backup(BEGIN_MAX).await.map_err(unserved)?;
-            let (node, index, bytes) = (stream.node(), stream.index(), stream.bytes());
+            let node = stream.node();
+            let index = stream.index();
+            let bytes = stream.bytes();
             match pipe.receive(stream).await {
                 Ok(()) => {
                     let BackupPipe { name, is_stdout: is_on_stdout, .. } = pipe;
@@ -157,16 +161,22 @@ impl Backup {
         loop {
             transfers += 1;
             let stream = context.client.backup(BEGIN_MAX).await.map_err(unserved)?;
-            let (node, index, bytes) = (stream.node(), stream.index(), stream.bytes());
+            let node = stream.node();
+            let index = stream.index();
+            let bytes = stream.bytes();
             // Clusters of the same name can share a directory, so the names contain a part of the id.
             let cluster = format!("{}-{:08x}", stream.cluster(), stream.cluster_id() >> 32);
-            let name = is_dir.then(|| folder::unfinished_name(&cluster));
-            let target = name.map_or_else(|| self.path.clone(), |name| self.path.join(name));
+            let target = if is_dir {
+                self.path.join(folder::unfinished_name(&cluster))
+            } else {
+                self.path.clone()
+            };
             let file = match receive(stream, &target).await {
                 Ok(file) => file,
                 Err(TransferFault::Node(_)) if transfers < TRANSFERS_MAX => continue,
                 Err(fault) => return Err(fault.into_failure(node)),
             };
+
             let path = if is_dir {
                 folder::publish(file, &self.path, &cluster)
             } else {

@@ -31,11 +31,14 @@ impl Cas {
                 Some("read the other value from a file, with @FILE"),
             ));
         }
-        let [old, new] = [value_of(self.old, context)?, value_of(self.new, context)?];
+
+        let old = value_of(self.old, context)?;
+        let new = value_of(self.new, context)?;
         let outcome =
             context.client.cas(key.clone(), Some(old), Some(new)).await.map_err(|error| {
                 Failure::from(error).during(&format!("could not change {name}"))
             })?;
+
         let (swapped, actual, note) = match &outcome.value {
             CasOutcome::Swapped => (true, None, None),
             CasOutcome::Mismatch(Some(actual)) => (
@@ -50,7 +53,7 @@ impl Cas {
             Format::Table | Format::Raw if !swapped => Vec::new(),
             format => written(format, "cas", &outcome.receipt, String::new(), fields),
         };
-        let note = note.filter(|_| context.format != Format::Json);
+        let note = if context.format == Format::Json { None } else { note };
         Ok(Done {
             data,
             note,

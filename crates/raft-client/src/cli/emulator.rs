@@ -43,7 +43,8 @@ impl Emulator {
     }
 
     fn line_feed(&mut self) {
-        (self.row, self.column) = (self.row + 1, 0);
+        self.row += 1;
+        self.column = 0;
         if self.row == self.lines.len() {
             self.lines.push(Vec::new());
         }

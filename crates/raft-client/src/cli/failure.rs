@@ -91,18 +91,17 @@ impl Failure {
                 text.push('\n');
             }
         }
+
         let tips = tips.iter().map(|tip| tip.trim_start().trim_start_matches("tip: "));
-        let instead = other_command(error);
         let variable = variable_hint(error);
-        let advice = variable
-            .as_deref()
-            .into_iter()
-            .chain(instead)
-            .chain(tips.filter(|_| instead.is_none()))
-            .chain([SEE_HELP])
-            .collect::<Vec<_>>()
-            .join("; ");
-        format!("{}\nhint: {advice}\n", text.trim_end())
+        let mut advice: Vec<&str> = Vec::new();
+        advice.extend(variable.as_deref());
+        match other_command(error) {
+            Some(instead) => advice.push(instead),
+            None => advice.extend(tips),
+        }
+        advice.push(SEE_HELP);
+        format!("{}\nhint: {}\n", text.trim_end(), advice.join("; "))
     }
 
     /// Converts the parser's message. The text before the first empty line becomes the message, and

@@ -25,7 +25,8 @@ pub(crate) struct Get {
 
 impl Get {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let (key, selection) = (bytes_of(self.key), self.selection);
+        let key = bytes_of(self.key);
+        let selection = self.selection;
         if self.prefix || selection.keys_only || selection.count {
             return selection.print(keys_to_read(key, self.prefix), context).await;
         }
@@ -65,7 +66,8 @@ async fn at_revision(key: &Bytes, read: Read, context: &Context) -> Result<Done,
     let what = format!("could not read {}", quoted(key));
     let found =
         context.client.read(read).await.map_err(|error| Failure::from(error).during(&what))?;
-    let (revision, pair) = (found.revision, found.pairs.first());
+    let revision = found.revision;
+    let pair = found.pairs.first();
     let code = if pair.is_some() { ProgramExit::Done } else { ProgramExit::NotFound };
     let done = match (pair, context.format) {
         (_, Format::Json) => {

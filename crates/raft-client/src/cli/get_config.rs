@@ -21,12 +21,11 @@ pub(crate) struct GetConfig {
 impl GetConfig {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
         let answer = context.client.get_configuration().await?;
-        let (removed, by) = (answer.removed, answer.node_id);
+        let outdated_by = answer.removed.then_some(answer.node_id);
         let configuration = Configuration::from(answer);
         if self.as_yaml {
-            return yaml(&configuration, removed.then_some(by));
+            return yaml(&configuration, outdated_by);
         }
-        let outdated_by = removed.then_some(by);
         let mut data = match context.format {
             Format::Text => text(&configuration).into_bytes(),
             Format::Json => line(&json(&configuration, outdated_by)),
@@ -45,7 +44,7 @@ impl GetConfig {
             };
             data.extend_from_slice(more.as_bytes());
         }
-        let code = if removed { ProgramExit::Degraded } else { ProgramExit::Done };
+        let code = if outdated_by.is_some() { ProgramExit::Degraded } else { ProgramExit::Done };
         Ok(Done { code, ..Done::with(data) })
     }
 }

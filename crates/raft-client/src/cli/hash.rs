@@ -62,8 +62,9 @@ impl SeenHashes {
         self.differ_at = self.differ_at.or(divergence.map(|it| it.index));
     }
 
-    /// Whether these hashes with digests decide instead of the `plain` hashes. Nodes with an older
-    /// program may have no digest, and then only a difference among the others counts.
+    /// Whether the command judges by these hashes, which include digests, and not by the `plain`
+    /// hashes. Nodes with an older program may have no digest. These hashes then count only if they
+    /// show a difference among the other nodes.
     fn outranks(&self, plain: &Self) -> bool {
         let is_complete = !self.nodes.is_empty() && self.nodes == plain.nodes;
         plain.differ_at.is_none() && (is_complete || self.differ_at.is_some())
@@ -89,7 +90,8 @@ impl HashCommand {
         let deadline = Instant::now() + client.options().operation_timeout;
         let mut survey = Survey::prepare(context).await;
         let addrs = survey.addrs();
-        let (mut plain, mut digests) = (SeenHashes::default(), SeenHashes::default());
+        let mut plain = SeenHashes::default();
+        let mut digests = SeenHashes::default();
         let strangers = survey.strangers();
         let (seen, has_digests) = loop {
             survey.nodes = raft_sdk::survey::poll(client, &addrs).await;
@@ -104,6 +106,7 @@ impl HashCommand {
             }
             sleep(POLL_INTERVAL).await;
         };
+
         survey.sort();
         let finding = seen.finding();
         let (mut words, code) = judge(seen, finding, survey.nodes.len());
@@ -176,23 +179,23 @@ fn rows(survey: &Survey, seen: &SeenHashes, finding: HashComparison) -> Vec<Node
     };
     let row = |node: &NodeStatus| {
         let id = survey.id(node);
-        let there = || {
-            let mut hashes = seen.hashes.at(compared?);
-            hashes.find(|(node, _)| Some(*node) == id).and_then(|(_, hash)| Some((compared?, hash)))
-        };
+        let at_compared = compared.and_then(|index| {
+            let (_, hash) = seen.hashes.at(index).find(|(node, _)| Some(*node) == id)?;
+            Some((index, hash))
+        });
         let last = node.status.as_ref().ok().map(|it| (it.applied_index, it.state_hash));
         let why = node.status.as_ref().err().map(ToString::to_string);
-        NodeHash { id, addr: node.addr.clone(), state: there().or(last), why }
+        NodeHash { id, addr: node.addr.clone(), state: at_compared.or(last), why }
     };
     survey.nodes.iter().map(row).collect()
 }
 
 fn shown(rows: Vec<NodeHash>) -> String {
     let rows = rows.into_iter().map(|NodeHash { id, addr, state, why }| {
-        let (index, hash) = state.map_or_else(
-            || (String::new(), "DOWN".to_owned()),
-            |(index, hash)| (index.to_string(), format!("{hash:016x}")),
-        );
+        let (index, hash) = match state {
+            Some((index, hash)) => (index.to_string(), format!("{hash:016x}")),
+            None => (String::new(), "DOWN".to_owned()),
+        };
         [name(id), addr, index, hash, why.unwrap_or_default()]
     });
     table(["NODE", "ADDRESS", "INDEX", "HASH", ""], rows)

@@ -100,7 +100,8 @@ impl LeaseCommand {
             }
             Self::Ttl { id } => {
                 let status = client.lease_status(id).await?;
-                let (remaining, ttl) = (status.remaining, status.ttl);
+                let remaining = status.remaining;
+                let ttl = status.ttl;
                 let mut text = format!("{}s of {}s left\n", remaining.as_secs(), ttl.as_secs());
                 for key in &status.keys {
                     writeln!(text, "{}", cell(key)).expect("a string takes any text");

@@ -73,6 +73,7 @@ impl LockCommand {
             let note = Some("interrupted before the command began".to_owned());
             return Ok(Done { note, code: ProgramExit::Interrupted, ..Done::default() });
         };
+
         let ended = self.supervise(&name, &lock, &mut signals).await;
         if let Err(error) = lock.unlock().await
             && ended.is_ok()

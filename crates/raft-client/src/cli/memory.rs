@@ -146,7 +146,8 @@ mod tests {
     fn a_nearly_full_quota_is_mentioned() {
         let note = |state, quota| {
             let mut memory = NodeMemory::default();
-            (memory.state, memory.quota) = (state, quota);
+            memory.state = state;
+            memory.quota = quota;
             Memory([(String::new(), memory)].into()).note()
         };
         assert_eq!(note(89, 100), None);
@@ -161,7 +162,8 @@ mod tests {
     #[test]
     fn a_state_above_the_quota_is_a_problem() {
         let mut memory = NodeMemory::default();
-        (memory.state, memory.quota) = (100, 100);
+        memory.state = 100;
+        memory.quota = 100;
         assert_eq!(Memory([(String::new(), memory)].into()).over_quota(2, ""), None);
         memory.state = 1500;
         let memory = Memory([(String::new(), memory)].into());

@@ -30,7 +30,8 @@ impl Put {
         let at = if let Some(lease) = self.lease {
             let outcome = context.client.put_with_lease(key, value, lease).await;
             let done = outcome.map_err(|error| Failure::from(error).during(&what))?;
-            (fields["lease"], fields["revision"]) = (lease.to_string().into(), done.value.into());
+            fields["lease"] = lease.to_string().into();
+            fields["revision"] = done.value.into();
             done.receipt
         } else {
             let outcome = context.client.put(key, value).await;

@@ -81,7 +81,8 @@ impl Selection {
         let mut pages =
             context.client.read_pages(if self.keys_only { read.keys_only() } else { read });
         let mut printer = Printer { has_values: !self.keys_only, ..Printer::begin(context.format) };
-        let (mut rows, mut count) = (0, 0);
+        let mut rows = 0;
+        let mut count = 0;
         loop {
             let page = match pages.next().await {
                 Ok(Some(page)) => page,
@@ -91,7 +92,8 @@ impl Selection {
                     return Err(failed(error));
                 }
             };
-            (rows, count) = (rows + page.pairs.len() as u64, page.count);
+            rows += page.pairs.len() as u64;
+            count = page.count;
             printer.revision = Some(page.revision);
             let row = |pair: &KeyValue| printer.row(&pair.key, &pair.value, || pair_json(pair));
             if !emit(&page.pairs.iter().flat_map(row).collect::<Vec<_>>())? {
@@ -111,12 +113,15 @@ impl Range {
             Some(prefix) => {
                 let prefix = bytes_of(prefix);
                 // In a query, an empty end is the end of the store.
-                let end = Some(prefix_end(&prefix)).filter(|end| **end != [0]).unwrap_or_default();
+                let mut end = prefix_end(&prefix);
+                if *end == [0] {
+                    end = Bytes::new();
+                }
                 (prefix, end)
             }
             None => {
-                let [start, end] =
-                    [self.start, self.end].map(|key| key.map(bytes_of).unwrap_or_default());
+                let start = self.start.map(bytes_of).unwrap_or_default();
+                let end = self.end.map(bytes_of).unwrap_or_default();
                 (start, end)
             }
         };
@@ -124,6 +129,7 @@ impl Range {
             let start = if start.is_empty() { just_after(&start) } else { start };
             return self.selection.print(Keys::range(start, end), context).await;
         }
+
         let mut left = limit.unwrap_or(u32::MAX);
         let mut printer = Printer::begin(context.format);
         let mut complete = false;
@@ -187,7 +193,9 @@ impl Printer {
             Format::Raw => [key, tab.as_bytes(), value, b"\n"].concat(),
             Format::Json => {
                 let mut pair = json();
-                if let Some(fields) = pair.as_object_mut().filter(|_| !self.has_values) {
+                if !self.has_values
+                    && let Some(fields) = pair.as_object_mut()
+                {
                     fields.remove("value");
                 }
                 format!("{}{pair}", if is_first { HEAD } else { "," }).into()

@@ -162,6 +162,7 @@ async fn execute(words: &[String], context: &Context) -> Result<u8, Failure> {
         Ok(format) => format,
         Err(failure) => return Ok(finish(Err(failure), context.format)),
     };
+
     let context = Context {
         target: context.target.clone(),
         client: context.client.clone(),

@@ -64,6 +64,7 @@ impl ClusterTarget {
             let hint = "write client addresses, for example 127.0.0.1:7101,127.0.0.1:7102";
             return Err(Failure::usage(format!("{origin}: {why}"), Some(hint)));
         }
+
         let unnamed = |addrs: Vec<String>, spec| Self {
             nodes: addrs.into_iter().map(|addr| (None, addr)).collect(),
             is_assumed: false,
@@ -79,6 +80,7 @@ impl ClusterTarget {
         if !endpoints.is_empty() {
             return Ok(unnamed(endpoints, config.and_then(|file| ClusterSpec::load(file).ok())));
         }
+
         let config = match discovery::find(config)? {
             Discovered::One(config) => *config,
             Discovered::Nothing => {
@@ -94,7 +96,7 @@ impl ClusterTarget {
             }
         };
         let nodes = config.nodes.iter().map(|node| (Some(node.id.0), node.client.clone()));
-        // The cluster knows the addresses that its nodes announce.
+        // A node that announces its address has none in the file. The client learns it later.
         let nodes = nodes.filter(|(_, addr)| !addr.is_empty()).collect();
         let events = Some(discovery::home(&config).join("events.jsonl"));
         let cluster = Some(config.name.clone());
@@ -122,9 +124,10 @@ impl ClusterTarget {
     pub(super) fn differences(&self, members: &[u64]) -> Vec<String> {
         let configured: Vec<u64> =
             self.spec.iter().flat_map(|spec| &spec.nodes).map(|node| node.id.0).collect();
-        let Some(source) = self.source.as_ref().filter(|_| !members.is_empty()) else {
+        let Some(source) = &self.source else { return Vec::new() };
+        if members.is_empty() {
             return Vec::new();
-        };
+        }
         let source = source.display();
         let gone = configured.iter().filter(|id| !members.contains(id));
         let joined = members.iter().filter(|id| !configured.contains(id));
@@ -178,7 +181,8 @@ impl ClusterTarget {
                 None => return Ok(None),
             },
         };
-        let read = read(&path).map_err(|error| {
+
+        let certificate = read(&path).map_err(|error| {
             let hint = "name your certificate with --cert or RAFT_CERT; `raft-server certs NAME` creates it. \
                         The file contains a certificate, its key and the authority, in this order";
             let text = match error {
@@ -187,7 +191,7 @@ impl ClusterTarget {
             };
             Failure::usage(text, Some(hint))
         })?;
-        Ok(Some(if is_optional { read.or_without_tls() } else { read }))
+        Ok(Some(if is_optional { certificate.or_without_tls() } else { certificate }))
     }
 
     pub(crate) fn options(&self) -> Options {

@@ -60,7 +60,9 @@ fn json(step: &Step<'_>, at: Duration) -> String {
         Step::Follow { node, addr } => json!({ "follows": node, "addr": addr }),
     };
     let mut line = json!({ "level": "trace", "at_us": micros(at) });
-    if let (Some(line), serde_json::Value::Object(step)) = (line.as_object_mut(), step) {
+    if let Some(line) = line.as_object_mut()
+        && let serde_json::Value::Object(step) = step
+    {
         line.extend(step);
     }
     line.to_string()

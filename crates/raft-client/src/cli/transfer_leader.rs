@@ -65,7 +65,8 @@ impl TransferLeader {
     /// Converts an error. If the requested node is no member, the leader's message says only that
     /// the node is no voter.
     async fn failed(&self, error: TransferError, client: &Client) -> Failure {
-        if let (TransferError::Refused { .. }, Some(to)) = (&error, self.to)
+        if matches!(error, TransferError::Refused { .. })
+            && let Some(to) = self.to
             && let Ok(configuration) = client.configuration().await
             && configuration.member(to).is_none()
         {

@@ -103,10 +103,12 @@ impl TxnCommand {
         for text in &self.otherwise {
             txn = txn.otherwise(operation(text, &mut value)?);
         }
+
         let outcome = context.client.txn(txn).await;
         let done = outcome
             .map_err(|error| Failure::from(error).during("could not run the transaction"))?;
-        let (result, mut note) = (done.value, None);
+        let result = done.value;
+        let mut note = None;
         let data = if context.format == Format::Json {
             let results: Vec<Value> = result.results.iter().map(result_json).collect();
             let fields = json!({ "succeeded": result.succeeded, "revision": result.revision, "results": results });

@@ -33,7 +33,8 @@ impl WatchCommand {
         let key = bytes_of(self.key);
         let what = format!("could not watch {}", quoted(&key));
         let failed = |error: StoreError| Failure::from(error).during(&what);
-        let (client, keys) = (&context.client, keys_to_read(key, self.prefix));
+        let client = &context.client;
+        let keys = keys_to_read(key, self.prefix);
         let mut left = self.limit.unwrap_or(u64::MAX);
         // Returns whether the watch goes on.
         let mut print = |events: Vec<Event>| {
@@ -44,6 +45,7 @@ impl WatchCommand {
             }
             emit(&data).map(|is_open| is_open && left > 0)
         };
+
         let mut from = self.from;
         if self.initial {
             let mut pages = client.read_pages(keys.clone());
@@ -54,11 +56,13 @@ impl WatchCommand {
                 }
             }
         }
+
         let watch = match from {
             Some(revision) => client.watch_from(keys, revision).await,
             None => client.watch(keys).await,
         };
-        let (mut watch, mut warned_at) = (watch.map_err(failed)?, None);
+        let mut watch = watch.map_err(failed)?;
+        let mut warned_at = None;
         loop {
             match watch.next().await {
                 Ok(events) => {
@@ -67,7 +71,8 @@ impl WatchCommand {
                     }
                 }
                 Err(error) if !error.is_transient() => return Err(failed(error)),
-                Err(error) if warned_at.replace(watch.revision()) != Some(watch.revision()) => {
+                Err(error) if warned_at != Some(watch.revision()) => {
+                    warned_at = Some(watch.revision());
                     let line = format!("warning: the watch waits for the cluster: {error}");
                     say(context.format, "warning", &line);
                 }
@@ -78,7 +83,8 @@ impl WatchCommand {
 }
 
 fn event_line(event: &Event, format: Format) -> Vec<u8> {
-    let (revision, key) = (event.revision(), event.key());
+    let revision = event.revision();
+    let key = event.key();
     let json = |op, fields| {
         line(&object("raft-watch/1", json!({ "revision": revision, "op": op }), fields))
     };

@@ -96,7 +96,8 @@ mod tests {
     fn old_backups_are_deleted_and_nothing_else() {
         let dir = tempfile::tempdir().unwrap();
         let of = |cluster: &str| format!("RAFTSNP\n\x02\0\0\0size{cluster:8} and so on");
-        let (ours, other) = (of("prod"), of("test"));
+        let ours = of("prod");
+        let other = of("test");
         let files = [
             ("prod-20260101T000000Z.backup", &ours),
             ("prod-20260102T000000Z.backup", &ours),

@@ -90,11 +90,13 @@ impl Drop for Unfinished {
 fn remove_leftover(path: &Path) -> io::Result<()> {
     let Ok(found) = path.symlink_metadata() else { return Ok(()) };
     let remove = || {
+        if !found.is_file() {
+            return fs::remove_file(path);
+        }
         // The lock is held until the name is gone. Network file systems lock only writable files.
         let flags = OFlags::WRONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
-        let file = found.is_file().then(|| rustix::fs::open(path, flags, Mode::empty()));
-        let file = file.transpose()?.map(File::from);
-        file.iter().try_for_each(|file| lock(file, path))?;
+        let file = File::from(rustix::fs::open(path, flags, Mode::empty())?);
+        lock(&file, path)?;
         fs::remove_file(path)
     };
     remove().map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", path.display())))
@@ -159,7 +161,8 @@ mod tests {
         ];
         for leave in leftovers {
             let dir = tempfile::tempdir().unwrap();
-            let (notes, path) = (dir.path().join("notes"), dir.path().join("a"));
+            let notes = dir.path().join("notes");
+            let path = dir.path().join("a");
             fs::write(&notes, "notes").unwrap();
             rustix::fs::chmod(&notes, Mode::from_raw_mode(0o666)).unwrap();
             leave(&notes, &dir.path().join("a.unfinished")).unwrap();

@@ -95,8 +95,8 @@ impl Job {
 
     /// Passes a request to stop on to all processes, and other signals to the main process.
     pub(super) fn forward(&self, signal: Signal) {
-        // The terminal has sent the signals of its keys to the whole group. Many programs take a second
-        // interrupt as the order to skip their cleanup.
+        // After Ctrl-C or Ctrl-\, the terminal has already signalled the whole process group. Many
+        // programs skip their cleanup after a second interrupt.
         if matches!(signal, Signal::INT | Signal::QUIT) && is_in_foreground() {
             return;
         }
@@ -106,7 +106,8 @@ impl Job {
 
     /// Ends all remaining processes: with SIGTERM, and after `grace` with SIGKILL.
     pub(super) async fn end(mut self, grace: Duration) {
-        let (kill_at, mut signal) = (Instant::now() + grace, Some(Signal::TERM));
+        let kill_at = Instant::now() + grace;
+        let mut signal = Some(Signal::TERM);
         while Instant::now() < kill_at + KILL_TIME_MAX {
             // A process that forks and exits during the search stays visible until the next round.
             self.reap();
@@ -166,7 +167,8 @@ fn descendants(unrelated: &[Pid]) -> Vec<Pid> {
             children.entry(parent).or_default().push(pid);
         }
     }
-    let (mut found, mut visited) = (vec![process::getpid()], 0);
+    let mut found = vec![process::getpid()];
+    let mut visited = 0;
     while let Some(pid) = found.get(visited) {
         found.extend(children.remove(&pid.as_raw_pid()).unwrap_or_default());
         visited += 1;
