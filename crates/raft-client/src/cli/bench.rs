@@ -51,10 +51,13 @@ impl BenchArguments {
             return run_command(command, &self.baselines(target), format);
         }
         let (plan, extras) = self.plan(target)?;
-        let (system, options) = (plan.system, self.options(target, &plan));
+        let system = plan.system;
+        let options = self.options(target, &plan);
         let written = extras.written.clone();
         let mut signals = Signals::new()?;
         let done = Box::pin(self.measure(target, plan, extras, &mut signals, format)).await;
+
+        // With `--clean`, the bench deletes its keys, even after a failed run.
         let Some(written) = written else { return done };
         let within = self.wait();
         let options = Options { operation_timeout: within, attempt_timeout: within / 4, ..options };
@@ -81,7 +84,8 @@ impl BenchArguments {
         signals: &mut Signals,
         format: Format,
     ) -> Result<Done, Failure> {
-        let (baselines, options) = (self.baselines(target), self.options(target, &plan));
+        let baselines = self.baselines(target);
+        let options = self.options(target, &plan);
         let baseline = baselines.prepare(&plan, &extras, options.connections)?;
         warn_of_replacement(&plan, format);
         let goal = live::Goal { requests: plan.requests, duration: plan.duration };
@@ -90,6 +94,7 @@ impl BenchArguments {
             let message = "--tui needs a terminal on standard error".to_owned();
             return Err(Failure::usage(message, Some(hint)));
         }
+
         let mut bench = tokio::select! {
             bench = self.prepare(target, options, plan.clone(), extras) => bench?,
             () = signals.next() => {
@@ -103,11 +108,14 @@ impl BenchArguments {
         warn_of_debug_builds(&bench, format);
         warn_of_overrun(&bench, format);
         warn_of_strange_endpoints(&bench, format);
-        let (stop_handle, watch) = (bench.stop_handle(), bench.watch());
-        let screen = self.tui().then(|| self.open_screen(&bench, signals)).transpose()?;
+
+        let stop_handle = bench.stop_handle();
+        let watch = bench.watch();
+        let screen = if self.tui() { Some(self.open_screen(&bench, signals)?) } else { None };
         let leader_poller = LeaderPoller::new(bench.client().cloned());
         let gaps = bench.watch_gaps();
-        let (running, region) = (bench.run(), live::Region::default());
+        let running = bench.run();
+        let region = live::Region::default();
         let notice_format = (!self.tui()).then_some(format);
         let progress = async {
             match screen {
@@ -123,6 +131,7 @@ impl BenchArguments {
         };
         drop(region); // The report takes the place of the progress.
         signals.keys = None; // The shell needs the terminal again.
+
         if let Some(wrong) = summary.wrong_client() {
             return Err(Failure::from(wrong).of_unknown_outcome());
         }
@@ -150,11 +159,12 @@ impl BenchArguments {
         plan: Plan,
         extras: Extras,
     ) -> Result<Bench, Failure> {
-        let (certificate, wait) = (target.certificate.clone(), self.wait());
+        let wait = self.wait();
         if self.has_clients() {
             return Ok(Bench::prepare_clients(plan, extras, wait).await?);
         }
         allow_many_connections();
+        let certificate = target.certificate.clone();
         let extras = Extras { login: target.login.clone(), ..extras };
         let bench = Bench::prepare_with_extras(options, certificate, plan, extras, wait).await;
         bench.map_err(|error| self.to_failure(error))
@@ -410,7 +420,8 @@ fn warn_of_replacement(plan: &Plan, format: Format) {
 /// this.
 fn warn_of_overrun(bench: &Bench, format: Format) {
     if let Some((wanted, took)) = bench.overrun() {
-        let (wanted, took) = (wanted.as_secs_f64(), took.as_secs_f64());
+        let wanted = wanted.as_secs_f64();
+        let took = took.as_secs_f64();
         say(
             format,
             "warning",

@@ -117,14 +117,12 @@ impl Baselines<'_> {
                 Failure::usage(message, Some(hint))
             })?;
         }
-        let baseline = self.against.map(|wanted| self.find(wanted)).transpose()?;
-        if let Some(baseline) = &baseline {
-            let wanted = self.against.unwrap_or_default();
-            let unlike =
-                |error: CompareError| unusable(error).during(&format!("--against {wanted}"));
-            baseline.check_with_extras(plan, extras, connections).map_err(unlike)?;
-        }
-        Ok(baseline)
+
+        let Some(wanted) = self.against else { return Ok(None) };
+        let baseline = self.find(wanted)?;
+        let unlike = |error: CompareError| unusable(error).during(&format!("--against {wanted}"));
+        baseline.check_with_extras(plan, extras, connections).map_err(unlike)?;
+        Ok(Some(baseline))
     }
 
     /// Finds a run by its directory, its file, or the name of its baseline.
@@ -133,10 +131,11 @@ impl Baselines<'_> {
         if path.exists() {
             return Run::load(path).map_err(unusable);
         }
-        let kept = self.home.is_some().then(|| self.named(wanted)).transpose()?;
-        let made = self.home.as_ref().map(|home| home.join("bench").join(wanted));
-        if let Some(path) = kept.into_iter().chain(made).find(|path| path.exists()) {
-            return Run::load(&path).map_err(unusable);
+        if let Some(home) = &self.home {
+            let candidates = [self.named(wanted)?, home.join("bench").join(wanted)];
+            if let Some(path) = candidates.iter().find(|path| path.exists()) {
+                return Run::load(path).map_err(unusable);
+            }
         }
         let hint = match (&self.home, self.names()) {
             (None, _) => {
@@ -154,11 +153,12 @@ impl Baselines<'_> {
 
     /// The directories of the last two runs on this cluster, the earlier one first.
     pub(super) fn last_two(&self) -> Result<[String; 2], Failure> {
-        // A cluster without a cluster file is unknown once it has stopped.
-        let stopped = || {
+        let homes: Vec<PathBuf> = if let Some(home) = &self.home {
+            vec![home.clone()]
+        } else {
+            // A stopped cluster without a cluster file is unknown, so search all run directories.
             std::fs::read_dir(".raft").into_iter().flatten().flatten().map(|it| it.path()).collect()
         };
-        let homes: Vec<PathBuf> = self.home.clone().map_or_else(stopped, |home| vec![home]);
         let dirs = homes.iter().filter_map(|home| std::fs::read_dir(home.join("bench")).ok());
         let ended =
             |dir: PathBuf| Some((dir.join("bench.json").metadata().ok()?.modified().ok()?, dir));
@@ -223,6 +223,7 @@ impl Baselines<'_> {
             };
             evaluation.say(format_args!("expect  {expectation}  {mark}: {shown}"));
         }
+
         if let Some(baseline) = baseline {
             let run = as_run(summary).map_err(|error| Failure::internal(error.to_string()))?;
             // The run is over. Show its results even if they cannot be compared.
@@ -249,30 +250,34 @@ impl Baselines<'_> {
                 }
             }
         }
+
         // Write the files last, so that the results are shown even if this fails.
-        let place = match (self.out, self.new_dir()) {
-            (Some(out), _) => Some((out.to_owned(), Ok(out.to_owned()))),
-            (None, Some((dir, name))) => Some((dir.join(&name), writable::make_new(&dir, &name))),
-            (None, None) => None,
-        };
-        if let Some((wanted, made)) = place {
-            let written = made.and_then(|dir| summary.write_files(&dir).map(|()| dir));
-            match written {
-                Ok(dir) => evaluation.name_place("saved the details in", &dir),
-                Err(error) => evaluation.could_not_write(&wanted, &error),
-            }
-        }
+        self.write_files(summary, &mut evaluation);
         self.keep(summary, &mut evaluation)?;
         Ok(evaluation)
     }
 
+    /// Writes the files of the run into the directory of `--out`, or else into a new directory.
+    fn write_files(&self, summary: &Summary, evaluation: &mut Evaluation) {
+        let (wanted, made) = match (self.out, self.new_dir()) {
+            (Some(out), _) => (out.to_owned(), Ok(out.to_owned())),
+            (None, Some((dir, name))) => (dir.join(&name), writable::make_new(&dir, &name)),
+            (None, None) => return,
+        };
+        let written = made.and_then(|dir| summary.write_files(&dir).map(|()| dir));
+        match written {
+            Ok(dir) => evaluation.name_place("saved the details in", &dir),
+            Err(error) => evaluation.could_not_write(&wanted, &error),
+        }
+    }
+
     /// Saves the run as a baseline, if the user named one and the run was not interrupted.
     fn keep(&self, summary: &Summary, evaluation: &mut Evaluation) -> Result<(), Failure> {
-        let has_ended_early = summary.interrupted || summary.gave_up;
-        if let Some(name) = self.save.filter(|_| has_ended_early) {
+        let Some(name) = self.save else { return Ok(()) };
+        if summary.interrupted || summary.gave_up {
             evaluation.saved = false;
             evaluation.say(format_args!("NOT SAVED as {name}: the run ended early"));
-        } else if let Some(name) = self.save {
+        } else {
             let path = self.named(name)?;
             let again = if path.exists() { " instead of an older run" } else { "" };
             match save(&path, summary) {
@@ -296,8 +301,10 @@ impl Baselines<'_> {
     /// name: the time in UTC, such as `20261123-091502`. `None` if the user chose another directory
     /// or no files.
     fn new_dir(&self) -> Option<(PathBuf, String)> {
-        let wanted = self.out.is_none() && !self.no_files;
-        let home = self.home.as_ref().filter(|home| wanted && home.is_dir())?;
+        if self.out.is_some() || self.no_files {
+            return None;
+        }
+        let home = self.home.as_ref().filter(|home| home.is_dir())?;
         let now = humantime::format_rfc3339_seconds(SystemTime::now()).to_string();
         let stamp: String = now.chars().filter(|it| it.is_ascii_digit() || *it == 'T').collect();
         Some((home.join("bench"), stamp.replace('T', "-")))

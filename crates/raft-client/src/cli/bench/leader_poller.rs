@@ -44,13 +44,16 @@ impl LeaderPoller {
     /// Returns at once. In an outage, a task asks the nodes meanwhile.
     pub(super) fn headline(&mut self, now: &Progress) -> Headline {
         if now.silence < SILENCE || now.reading_back {
-            (self.question, self.answer) = (JoinSet::new(), None);
+            self.question = JoinSet::new();
+            self.answer = None;
         } else {
             if let Some(answer) = self.question.try_join_next() {
                 self.answer = answer.ok();
             }
-            if let Some(client) = self.client.clone().filter(|_| self.question.is_empty()) {
-                self.question.spawn(ask(client));
+            if self.question.is_empty()
+                && let Some(client) = &self.client
+            {
+                self.question.spawn(ask(client.clone()));
             }
         }
         Headline::of(now, self.answer.as_ref())

@@ -81,7 +81,7 @@ pub(super) async fn show(
 }
 
 /// Writes the new gaps to standard error four times a second, if `chaos-ctl run` has asked for them
-/// with an internal variable. It then says during the run what each fault cost.
+/// with an internal variable. `chaos-ctl` then shows during the run what each fault cost.
 pub(super) async fn report_gaps(mut new_gaps: impl FnMut() -> String) -> Infallible {
     if std::env::var_os(chaos_files::progress::GAPS_VARIABLE).is_none() {
         return std::future::pending().await;
@@ -124,7 +124,8 @@ fn speed(now: &Progress, before: &Progress) -> String {
     text
 }
 
-/// The progress as a line, for a file or a pipe. It has the headline only if that is news.
+/// The progress as a line, for a file or a pipe. The line includes the headline only during an
+/// outage or the verification, and after a change of the leader.
 fn line(now: &Progress, before: &Progress, headline: &Headline) -> String {
     let seconds = now.elapsed.as_secs_f64();
     let mut line = format!("after {seconds:.0} s: {}; {}", totals(now), speed(now, before));
@@ -333,7 +334,8 @@ mod tests {
     /// A message below the lines would move them, and the old lines would stay above the report.
     #[test]
     fn an_interruption_leaves_no_progress_on_the_screen() {
-        let (region, mut emulator) = (Region::default(), Emulator::new(80));
+        let region = Region::default();
+        let mut emulator = Emulator::new(80);
         let terminal = Terminal { columns: 80, has_colours: false };
         let draw = |text| region.draw(text, terminal, &Headline::default());
         emulator.feed(&(draw("old\nold") + "^C"));
@@ -355,7 +357,8 @@ mod tests {
     fn a_line_for_a_pipe_and_an_object_for_a_program() {
         let before =
             Progress { elapsed: Duration::from_millis(37_400), ok: 230_909, ..Progress::default() };
-        let (now, headline) = (progress(), Headline::of(&progress(), None));
+        let now = progress();
+        let headline = Headline::of(&progress(), None);
         assert_eq!(
             line(&now, &before, &headline),
             "after 38 s: 237 110 requests done; now 6 201 per second, median latency 1.70 ms, maximum 48 ms"
@@ -366,7 +369,8 @@ mod tests {
             serde_json::from_str(&object(&now, &before, &headline)).unwrap();
         assert_eq!((&json["level"], &json["ok"]), (&json!("progress"), &json!(237_110)));
         assert_eq!((&json["ops_per_s"], &json["p99_us"]), (&json!(6201), &json!(3200)));
-        let (now, headline) = (outage(), Headline::of(&outage(), Some(&DOWN)));
+        let now = outage();
+        let headline = Headline::of(&outage(), Some(&DOWN));
         let line = line(&now, &now, &headline);
         let end = "now 0 per second; no leader for 3.1 s: 1 of 3 nodes up, 2 needed";
         assert!(line.ends_with(end), "{line}");

@@ -5,8 +5,10 @@ use raft_bench::{Plan, Summary};
 
 /// The remark for a run that missed the failovers. `None` if it had one, or if no fault is planned.
 pub(super) fn remark(plan: &Plan, summary: &Summary) -> Option<String> {
-    let has_missed = summary.failovers.is_empty() && plan.faults.is_none();
-    let home = plan.events.as_ref().filter(|_| has_missed)?.parent()?;
+    if !summary.failovers.is_empty() || plan.faults.is_some() {
+        return None;
+    }
+    let home = plan.events.as_ref()?.parent()?;
     let will_kill_leader = raft_api::discovery::will_kill_leader(home)?;
     let what = if summary.events.is_empty() {
         "no fault fell into this run, although chaos-ctl injects random faults"

@@ -535,6 +535,7 @@ impl BenchArguments {
         if self.rate.is_some_and(|Count(rate)| rate == 0 || rate > 10_000_000) {
             return usage("--rate must be from 1 to 10 million");
         }
+
         let bounded = self.duration.is_some() || self.until_faults.is_some();
         let requests = match requests {
             Some(Count(requests)) => Some(requests),
@@ -604,12 +605,14 @@ impl BenchArguments {
     }
 
     fn shape(&self) -> Shape {
-        // A history cannot contain lists.
-        let shows_most = self.verify && !self.put && self.history.is_none();
-        let fallback = match (self.append || shows_most, self.propose) {
-            (true, _) => Kind::Append,
-            (false, true) => Kind::Propose,
-            (false, false) => Kind::Put,
+        // Appends reveal the most errors to `--verify`, but a history cannot contain their lists.
+        let prefers_append = self.verify && !self.put && self.history.is_none();
+        let fallback = if self.append || prefers_append {
+            Kind::Append
+        } else if self.propose {
+            Kind::Propose
+        } else {
+            Kind::Put
         };
         let mix = self.mix.clone().unwrap_or_else(|| Mix::only(fallback));
         let is_list = self.has_clients() && mix.has(Kind::Append);

@@ -73,7 +73,8 @@ static IS_OPEN: AtomicBool = AtomicBool::new(false);
 impl Screen {
     pub(super) fn open(view: View, keys: Option<&Keys>) -> io::Result<Self> {
         let terminal = Terminal::new(CrosstermBackend::new(BufWriter::new(Stderr)))?;
-        let (before, restore) = (std::panic::take_hook(), keys.and_then(Keys::restore));
+        let before = std::panic::take_hook();
+        let restore = keys.and_then(Keys::restore);
         std::panic::set_hook(Box::new(move |panic| {
             if IS_OPEN.load(Ordering::Relaxed) {
                 close();
@@ -156,7 +157,7 @@ impl View {
         let intervals = now.elapsed.as_nanos() / self.interval.as_nanos().max(1);
         let to = self.interval * u32::try_from(intervals).unwrap_or(u32::MAX);
         let is_new = self.latencies.last().is_none_or(|last| last.to < to);
-        if let Some(nanos) = now.recent.filter(|_| is_new) {
+        if is_new && let Some(nanos) = now.recent {
             self.latencies.push(Latencies { from: to.saturating_sub(self.interval), to, nanos });
         }
         if let Some((node, term)) = now.leader
@@ -220,10 +221,9 @@ fn wide_figures(Moment { now, before, .. }: &Moment<'_>) -> Vec<Line<'static>> {
 }
 
 fn latencies(now: &Progress) -> String {
-    now.recent.map_or_else(String::new, |recent| {
-        let [p50, p99, max] = recent.map(short_millis);
-        format!("p50 {p50}  p99 {p99}  max {max} ms   ")
-    })
+    let Some(recent) = now.recent else { return String::new() };
+    let [p50, p99, max] = recent.map(short_millis);
+    format!("p50 {p50}  p99 {p99}  max {max} ms   ")
 }
 
 fn progress_bar(Moment { now, goal, .. }: &Moment<'_>) -> Gauge<'static> {
@@ -259,7 +259,8 @@ mod tests {
         let mut view = View::new("demo".into(), ms(1_000), Box::new(move || faults.clone()));
         for (second, nanos) in seconds {
             let leader = Some(if *second < 9 { (2, 1) } else { (3, 2) });
-            let (elapsed, recent) = (ms(1_000 * second), Some(*nanos));
+            let elapsed = ms(1_000 * second);
+            let recent = Some(*nanos);
             view.learn(&Progress { elapsed, recent, leader, ..Progress::default() });
         }
         view.learn(now);

@@ -25,14 +25,16 @@ const TICK: usize = 20;
 const LABELS: u16 = 8;
 
 /// Minimum height for the charts of the latencies, the faults and the leaders.
-const ALL: u16 = 12;
+const ALL_CHARTS_HEIGHT_MIN: u16 = 12;
 
 /// Minimum height for the throughput.
-const THROUGHPUT: u16 = 4;
+const THROUGHPUT_HEIGHT_MIN: u16 = 4;
 
 /// Dots of a Braille character.
-const DOTS: [u16; 2] = [2, 4];
+const DOTS_ACROSS: u16 = 2;
+const DOTS_DOWN: u16 = 4;
 
+/// The colours of the median, the 99th percentile and the maximum.
 const COLOURS: [Color; 3] = [Color::Green, Color::Yellow, Color::Red];
 
 /// The part of the run that fits into the window.
@@ -52,10 +54,10 @@ impl<'a> Charts<'a> {
     }
 
     pub(super) fn draw(&self, frame: &mut Frame<'_>, area: Rect) {
-        if area.height < THROUGHPUT || area.width <= LABELS {
+        if area.height < THROUGHPUT_HEIGHT_MIN || area.width <= LABELS {
             return;
         }
-        let all = u16::from(area.height >= ALL);
+        let all = u16::from(area.height >= ALL_CHARTS_HEIGHT_MIN);
         let latency_rows = all * area.height.saturating_sub(5) * 2 / 3;
         let [speed, outages, latency_title, latency, faults, leaders, time] = Layout::vertical([
             Constraint::Fill(1),
@@ -103,8 +105,7 @@ impl<'a> Charts<'a> {
     }
 
     fn latencies(&self, frame: &mut Frame<'_>, title: Rect, area: Rect) {
-        let [p50, p99, max] = ["p50", "p99", "max"];
-        let names = [p50, p99, max].into_iter().zip(COLOURS);
+        let names = ["p50", "p99", "max"].into_iter().zip(COLOURS);
         let names = names.flat_map(|(name, colour)| [Span::raw("  "), Span::styled(name, colour)]);
         let key = std::iter::once(Span::raw("latency in ms, from below:")).chain(names);
         let key: Line<'_> = key.collect();
@@ -113,6 +114,7 @@ impl<'a> Charts<'a> {
             frame.render_widget(marks.right_aligned(), title);
         }
         frame.render_widget(key, title);
+
         let plot = plot(area);
         let begin = COLUMN * u32::try_from(self.begin).unwrap_or(u32::MAX);
         let shown: Vec<&Latencies> =
@@ -122,7 +124,9 @@ impl<'a> Charts<'a> {
             let from_top = 1.0 - scale.place(10_f64.powi(power));
             label(frame, area, dot(from_top, area.height), &decade(power));
         }
-        let [width, height] = [plot.width * DOTS[0], plot.height * DOTS[1]];
+
+        let width = plot.width * DOTS_ACROSS;
+        let height = plot.height * DOTS_DOWN;
         let points = |which: usize| -> Vec<(f64, f64)> {
             let dots = shown.iter().flat_map(|latencies| {
                 let up = dot(scale.place(as_float(latencies.nanos[which]) / 1e6), height);
@@ -146,8 +150,8 @@ impl<'a> Charts<'a> {
     /// The dots of an interval on the time axis, two for each column.
     fn dots(&self, latencies: &Latencies) -> std::ops::Range<u64> {
         let dot = |at: Duration| {
-            let dots = at.as_millis() * u128::from(DOTS[0]) / COLUMN.as_millis();
-            let before = self.begin as u64 * u64::from(DOTS[0]);
+            let dots = at.as_millis() * u128::from(DOTS_ACROSS) / COLUMN.as_millis();
+            let before = self.begin as u64 * u64::from(DOTS_ACROSS);
             u64::try_from(dots).unwrap_or(u64::MAX).saturating_sub(before)
         };
         dot(latencies.from)..dot(latencies.to)
@@ -214,12 +218,11 @@ struct Scale {
 
 impl Scale {
     /// `None` without any latency.
+    #[expect(clippy::cast_possible_truncation, reason = "an hour has 10^7 milliseconds")]
     fn of(shown: &[&Latencies]) -> Option<Self> {
         let power = |nanos: u64| (as_float(nanos.max(1)) / 1e6).log10();
-        let low = shown.iter().map(|it| power(it.nanos[0])).reduce(f64::min)?.floor();
-        let high = shown.iter().map(|it| power(it.nanos[2])).reduce(f64::max)?.ceil();
-        #[expect(clippy::cast_possible_truncation, reason = "an hour has 10^7 milliseconds")]
-        let (low, high) = (low as i32, high as i32);
+        let low = shown.iter().map(|it| power(it.nanos[0])).reduce(f64::min)?.floor() as i32;
+        let high = shown.iter().map(|it| power(it.nanos[2])).reduce(f64::max)?.ceil() as i32;
         Some(Self { low, high: high.max(low + 1) })
     }
 
