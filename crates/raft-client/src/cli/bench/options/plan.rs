@@ -1,0 +1,179 @@
+//! Checks the options of `bench`, and turns them into the plan of a run.
+
+use raft_bench::{ArrivalRate, Extras, Kind, Mix, Plan, Reads, Shape, Sizes, WrittenKeys};
+use raft_console::units::{Count, HumanDuration};
+use raft_sdk::{Consistency, ReadFrom};
+
+use super::{BenchArguments, Freshness, Readers};
+use crate::cli::Failure;
+use crate::cli::target::ClusterTarget;
+
+/// The largest payload. The store accepts 8 MiB, including the encoding of the command.
+const VALUE_BYTES_MAX: usize = (8 << 20) - 64;
+
+/// The values that clients append are short, because a single answer contains the whole list.
+const LIST_VALUES: Sizes = Sizes { min: 16, max: 16 };
+
+/// The most writes that a session can have under way.
+const IN_FLIGHT_MAX: usize = 4096;
+
+/// Clients of a run without `--concurrency`.
+const CLIENTS: usize = 10;
+
+/// The limits for the clients that a rate may need: their open operations, the size of their values, and their
+/// number if each is a process.
+const RATE_OPERATIONS_MAX: usize = 1000;
+const RATE_BYTES_MAX: usize = 256 << 20;
+const RATE_PROCESSES_MAX: usize = 100;
+
+/// Operations of a run without `--requests` and `--duration`.
+const REQUESTS: u64 = 10_000;
+
+/// The longest warm-up without `--warmup`.
+const WARMUP_MAX: std::time::Duration = std::time::Duration::from_secs(2);
+
+impl BenchArguments {
+    pub(in super::super) fn plan(&self, target: &ClusterTarget) -> Result<(Plan, Extras), Failure> {
+        let usage = |message: &str| Err(Failure::usage(message.to_owned(), None));
+        let concurrency = self.concurrency();
+        let requests = self.second_number.or(self.requests);
+        if concurrency == 0 {
+            return usage("--concurrency must be at least 1");
+        }
+        if self.pipeline > 1 && concurrency * usize::from(self.pipeline) > IN_FLIGHT_MAX {
+            return usage(
+                "--concurrency times --pipeline must be at most 4096, the limit of a session",
+            );
+        }
+        if requests.is_some_and(|Count(requests)| requests == 0) {
+            return usage("--requests must be at least 1");
+        }
+        if self.keys.0 == 0 {
+            return usage("--keys must be at least 1");
+        }
+        if self.value_size.max > VALUE_BYTES_MAX {
+            return usage(&format!("--value-size must be at most {VALUE_BYTES_MAX} bytes"));
+        }
+        if self.rate.is_some_and(|Count(rate)| rate == 0 || rate > 10_000_000) {
+            return usage("--rate must be from 1 to 10 million");
+        }
+
+        let bounded = self.duration.is_some() || self.until_faults.is_some();
+        let requests = match requests {
+            Some(Count(requests)) => Some(requests),
+            None => (!bounded).then_some(REQUESTS),
+        };
+        let plan = Plan {
+            system: self.system,
+            concurrency,
+            pipeline: usize::from(self.pipeline),
+            requests,
+            duration: self.duration.map(|duration| duration.0),
+            shape: self.shape(),
+            reads: self.reads(),
+            pace: self.pace(),
+            warmup: self.warmup(),
+            calibration: self.calibrate.map(|lasts| lasts.0).unwrap_or_default(),
+            operation_timeout: self.op_deadline.0,
+            give_up: self.give_up.0,
+            faults: self.until_faults,
+            gap_min: self.outages_from.0,
+            interval: self.interval.0,
+            verify: self.verify.then_some(self.wait.0),
+            history: self.history.clone(),
+            final_reads: self.final_reads,
+            events: self.events(target),
+        };
+        self.extras(&plan).map(|extras| (plan, extras))
+    }
+
+    /// Whether the rate decides the number of clients. The share of `--readers` needs a fixed number.
+    fn has_clients_as_needed(&self) -> bool {
+        self.rate.is_some() && self.first_number.or(self.concurrency).is_none() && self.readers == 0
+    }
+
+    fn concurrency(&self) -> usize {
+        if !self.has_clients_as_needed() {
+            return self.first_number.or(self.concurrency).map_or(CLIENTS, usize::from);
+        }
+        if self.has_clients() {
+            return RATE_PROCESSES_MAX;
+        }
+        let operations = RATE_OPERATIONS_MAX.min(RATE_BYTES_MAX / self.value_size.max.max(1));
+        CLIENTS.max(operations / usize::from(self.pipeline))
+    }
+
+    /// The further settings, if they fit the plan.
+    fn extras(&self, plan: &Plan) -> Result<Extras, Failure> {
+        let extras = Extras {
+            clients: self.client.clone(),
+            client_log: self.client_log.clone(),
+            login: None,
+            workers_min: self.has_clients_as_needed().then_some(CLIENTS),
+            readers: usize::from(self.readers),
+            write_once: self.write_once,
+            has_deletions: self.deletions,
+            has_rests: self.rests,
+            written: self.clean.then(WrittenKeys::default),
+        };
+        extras.check(plan).map_err(|error| Failure::usage(error, None))?;
+        let is_verified = self.verify || self.write_once || extras.checks_lists(plan);
+        let unread = self.expectations.iter().find(|it| it.needs_verification() && !is_verified);
+        if let Some(expectation) = unread {
+            let error = format!("--expect {expectation} needs --verify or --write-once");
+            return Err(Failure::usage(error, None));
+        }
+        Ok(extras)
+    }
+
+    fn shape(&self) -> Shape {
+        // Appends reveal the most errors to `--verify`, but a history cannot contain their lists.
+        let prefers_append = self.verify && !self.put && self.history.is_none();
+        let fallback = if self.append || prefers_append {
+            Kind::Append
+        } else if self.propose {
+            Kind::Propose
+        } else {
+            Kind::Put
+        };
+        let mix = self.mix.clone().unwrap_or_else(|| Mix::only(fallback));
+        let is_list = self.has_clients() && mix.has(Kind::Append);
+        Shape {
+            mix,
+            sizes: if is_list { LIST_VALUES } else { self.value_size },
+            keys: self.keys.0,
+            choice: self.key_dist,
+            key_size: usize::from(self.key_size),
+            // A short number is easier to type again.
+            seed: self.seed.unwrap_or_else(|| u64::from(rand::random::<u16>())),
+        }
+    }
+
+    fn reads(&self) -> Reads {
+        let consistency = match self.consistency {
+            Freshness::Linearizable => Consistency::Linearizable,
+            Freshness::Stale => Consistency::Stale,
+        };
+        let from = match self.read_from {
+            Readers::Leader => ReadFrom::Leader,
+            Readers::Follower => ReadFrom::Followers,
+            Readers::Any => ReadFrom::Any,
+        };
+        Reads { consistency, from }
+    }
+
+    fn pace(&self) -> Option<ArrivalRate> {
+        let Count(rate) = self.rate?;
+        #[expect(clippy::cast_precision_loss, reason = "at most 10 million")]
+        Some(ArrivalRate { rate: rate as f64, arrivals: self.arrivals })
+    }
+
+    fn warmup(&self) -> std::time::Duration {
+        match (self.warmup, self.duration) {
+            (Some(HumanDuration(warmup)), _) => warmup,
+            (None, _) if self.history.is_some() => std::time::Duration::ZERO,
+            (None, Some(HumanDuration(duration))) => (duration / 50).min(WARMUP_MAX),
+            (None, None) => std::time::Duration::ZERO,
+        }
+    }
+}
