@@ -396,7 +396,7 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
         // hook tries again instead of failing.
         (Err(failure), Command::Health(health)) => {
             let hook = health.stop_request()?.filter(|it| it.allows_shutdown).ok_or(failure)?;
-            return hook.run((format, timeout), connect).await;
+            return hook.run(format, timeout, connect).await;
         }
         (target, _) => target?,
     };

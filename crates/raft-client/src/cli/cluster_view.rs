@@ -1,4 +1,4 @@
-//! The state of a cluster at one moment, for commands that decide by it and then look again.
+//! The state of a cluster at one moment, for commands that poll the cluster before each step.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -15,8 +15,8 @@ use super::say;
 /// The time limit for finding the leader in one poll.
 pub(super) const POLL_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A follower that the leader has not heard for longer is not healthy. A command that stops or removes a node
-/// must doubt earlier than `status` complains.
+/// A follower is not healthy if the leader has not heard from it for longer than this. A command
+/// that stops or removes a node needs a stricter limit than `status`.
 const HEARD_MAX: Duration = SILENCE_MAX.checked_div(2).unwrap();
 
 /// A reason to wait is printed when it has lasted for this time.
@@ -77,7 +77,8 @@ impl LeaderView {
 
     /// Whether the node receives the log from this leader, or is the leader.
     pub(super) fn is_followed_by(&self, node: &NodeAnswer) -> bool {
-        let (own, status) = (&self.answer.status, &node.status);
+        let own = &self.answer.status;
+        let status = &node.status;
         node.has_data()
             && (status.leader_id, status.term) == (own.node_id, own.term)
             && self.silence(status.node_id) <= HEARD_MAX
@@ -95,6 +96,8 @@ impl ClusterView {
         if view.has_followers() {
             view.leader = LeaderView::of(client).await;
         }
+
+        // Ask the nodes again, so that their answers are newer than the leader's.
         if let Some(leader) = &view.leader {
             let members = leader.configuration.members.iter().map(|member| &member.client);
             let addrs = view.nodes.keys().chain(members);
@@ -125,7 +128,8 @@ impl ClusterView {
 
     /// The answer of this node, or the reason why there is none.
     pub(super) fn answer_of(&self, node: &Member) -> Result<&NodeAnswer, String> {
-        let (id, addr) = (node.id, &node.client);
+        let id = node.id;
+        let addr = &node.client;
         match self.nodes.get(addr) {
             Some(Ok(answer)) if answer.status.node_id == id => Ok(answer),
             Some(Ok(answer)) => {
@@ -138,7 +142,8 @@ impl ClusterView {
 
     /// Whether the member follows the leader, has all committed entries on its disk, and can store more.
     pub(super) fn is_healthy(&self, member: &Member) -> bool {
-        let (Some(leader), Ok(node)) = (&self.leader, self.answer_of(member)) else { return false };
+        let Some(leader) = &self.leader else { return false };
+        let Ok(node) = self.answer_of(member) else { return false };
         leader.is_followed_by(node)
             && leader.answer.status.commit_index <= node.status.durable_index
             && node.status.disk_space() != DiskSpace::Out
@@ -185,7 +190,8 @@ pub(super) mod samples {
     /// letters are no members: `e`mpty, `d`own, `r`emoved, or `f`oreign.
     pub(crate) fn view(nodes: &str) -> ClusterView {
         let mut view = ClusterView::default();
-        let (mut members, mut peers) = (Vec::new(), Vec::new());
+        let mut members = Vec::new();
+        let mut peers = Vec::new();
         for (id, letter) in (1..).zip(nodes.chars()) {
             let mut node = NodeAnswer::default();
             node.status.node_id = id;
@@ -193,9 +199,11 @@ pub(super) mod samples {
             if !"Ee".contains(letter) {
                 let index = if letter == 'B' { 5 } else { 9 };
                 let status = &mut node.status;
-                (status.last_index, status.durable_index, status.commit_index) =
-                    (index, index, index);
-                (status.term, status.leader_id) = (2, follows.into());
+                status.last_index = index;
+                status.durable_index = index;
+                status.commit_index = index;
+                status.term = 2;
+                status.leader_id = follows.into();
                 node.identity.cluster_id = if "Ff".contains(letter) { 8 } else { 7 };
             }
             if letter.is_uppercase() {

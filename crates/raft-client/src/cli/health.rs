@@ -34,14 +34,18 @@ impl HealthCommand {
     /// Returns the request of `--can-stop`, if the command has this option.
     pub(super) fn stop_request(&self) -> Result<Option<StopRequest>, Failure> {
         let Some(id) = self.can_stop else { return Ok(None) };
-        let (is_own, allows_shutdown) = (id.is_none(), self.allow_shutdown);
-        Ok(Some(StopRequest { id: id.map_or_else(own_id, Ok)?, is_own, allows_shutdown }))
+        let is_own = id.is_none();
+        let id = match id {
+            Some(id) => id,
+            None => own_id()?,
+        };
+        Ok(Some(StopRequest { id, is_own, allows_shutdown: self.allow_shutdown }))
     }
 
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
         if let Some(request) = self.stop_request()? {
             let connect = || Ok(context.target.clone());
-            return request.run((context.format, context.timeout), connect).await;
+            return request.run(context.format, context.timeout, connect).await;
         }
         let survey = Survey::take(context).await;
         let verdict = survey.verdict();
@@ -93,12 +97,7 @@ fn health_of_nodes(survey: &Survey, verdict: &ClusterVerdict) -> Vec<NodeHealth>
                 let mut why: Vec<&str> = problems.map(|problem| &*problem.text).collect();
                 if report.leader_id == 0 {
                     why.push("it knows no leader");
-                }
-                let led = report.leader_id == 0
-                    || verdict.leader.is_some_and(|(leader, term)| {
-                        (report.leader_id, report.term) == (leader, term)
-                    });
-                if !led {
+                } else if verdict.leader != Some((report.leader_id, report.term)) {
                     why.push("it does not follow the leader of the latest term");
                 }
                 (if why.is_empty() { "ready" } else { "degraded" }, why.join("; "))

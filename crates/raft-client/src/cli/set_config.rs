@@ -143,7 +143,7 @@ impl ChangeOptions {
 impl SetConfig {
     /// The file of --reconcile and its variants.
     pub(super) fn reconciled_file(&self) -> Option<&Path> {
-        self.file.as_deref().filter(|_| self.reconcile_options.is_chosen())
+        if self.reconcile_options.is_chosen() { self.file.as_deref() } else { None }
     }
 
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
@@ -151,13 +151,16 @@ impl SetConfig {
             let waits = self.change_options.wait;
             return Reconciler::new(context, &self.reconcile_options, file, waits)?.run().await;
         }
-        let (target, format) = (&context.target, context.format);
+
+        let target = &context.target;
+        let format = context.format;
         let timeout = context.timeout.unwrap_or(TIMEOUT);
         let deadline = Instant::now() + timeout;
         let client = target.client(timeout);
         let base = base(&client, context.timeout, format).await?;
         let change = self.plan(base.clone(), target)?;
         let differences = change.differences();
+
         if format == Format::Text {
             emit(describe(&differences).as_bytes())?;
         }
@@ -172,6 +175,7 @@ impl SetConfig {
                 Report { change: &change, configuration: &base, done: None, applied: None };
             return Ok(report.shown(format));
         }
+
         let left = deadline.saturating_duration_since(Instant::now());
         let done = client.change_membership(&change, left).await;
         let done = match done {

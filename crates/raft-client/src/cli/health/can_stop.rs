@@ -1,4 +1,8 @@
 //! The option `health --can-stop`, which waits until the cluster can spare a node.
+//!
+//! The command polls the cluster until the other voters are a healthy majority. Commands for
+//! several nodes may run at the same time. So each command leaves a stop notice at its own node,
+//! and counts voters with a notice as stopped.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -58,13 +62,16 @@ pub(crate) struct StopRequest {
 }
 
 impl StopRequest {
-    /// `connect` reads the cluster file and the certificate. The request repeats it until it succeeds.
+    /// `connect` reads the cluster file and the certificate. After an error, the command calls
+    /// `connect` again.
     pub(crate) async fn run(
         self,
-        (format, limit): (Format, Option<Duration>),
+        format: Format,
+        limit: Option<Duration>,
         connect: impl Fn() -> Result<ClusterTarget, Failure>,
     ) -> Result<Done, Failure> {
-        let (id, mut obstacle) = (self.id, "the nodes did not answer in time".to_owned());
+        let id = self.id;
+        let mut obstacle = "the nodes did not answer in time".to_owned();
         let waiting = Box::pin(self.wait(format, connect, &mut obstacle));
         let Ok(reason) = timeout(limit.unwrap_or(TIMEOUT), waiting).await else {
             let message = format!("the cluster cannot spare n{id}: {obstacle}");
@@ -94,13 +101,15 @@ impl StopRequest {
     ) -> Result<String, Failure> {
         let mut notes = WaitNotes::default();
         let mut target = connect();
+        // From the first to the latest poll that showed signs of a shutdown.
         let mut shutdown: Option<Range<Instant>> = None;
         loop {
             let advice = match &target {
                 Ok(target) => self.poll(format, target).await,
                 Err(failure) => StopAdvice::Wait(failure.base.error.clone()),
             };
-            let (now, is_leaderless) = (Instant::now(), advice == StopAdvice::NoLeader);
+            let now = Instant::now();
+            let is_leaderless = advice == StopAdvice::NoLeader;
             shutdown.take_if(|seen| SHUTDOWN_PAUSE_MAX < now - seen.end);
             let reason = match advice {
                 StopAdvice::Now(reason) => return Ok(reason),
@@ -120,7 +129,9 @@ impl StopRequest {
                 }
                 StopAdvice::Wait(reason) => reason,
             };
-            if TRANSIENT_MAX <= notes.note(format, &reason) && is_leaderless {
+
+            let has_lasted = notes.note(format, &reason);
+            if is_leaderless && TRANSIENT_MAX <= has_lasted {
                 return Ok(reason);
             }
             *obstacle = reason;
@@ -148,21 +159,25 @@ impl StopRequest {
         // A new client has forgotten the former addresses of host names.
         let mut client = target.client(POLL_TIMEOUT);
         let listed = target.spec.as_ref().map_or(0, |spec| spec.nodes.len());
-        let (id, mut view) = (self.id, ClusterView::take(&client).await);
+        let id = self.id;
+        let mut view = ClusterView::take(&client).await;
         let by_names = advice(&view, id, listed, &BTreeSet::new());
         let is_spared = match by_names {
             StopAdvice::Spared => true,
-            // The notice stays, so that the others can recognise a shutdown.
+            // Leave a notice anyway, so that the commands of other nodes can recognise a shutdown.
             StopAdvice::Wait(_) if self.allows_shutdown => false,
             advice => return advice,
         };
+
         let mut faults = view.nodes.values().filter_map(|answer| answer.as_ref().err());
-        // The host names of the nodes end first when a whole installation is deleted.
+        // When a whole installation is deleted, the host names stop resolving before the nodes
+        // stop.
         if !is_spared && faults.any(|fault| fault.kind == FaultKind::Unreachable) {
             client = target.client(POLL_TIMEOUT);
             client.use_detours();
             view = ClusterView::take(&client).await;
         }
+
         let voters = view.leader.iter().flat_map(|leader| leader.voters());
         let (own, mut others): (Vec<&Member>, Vec<&Member>) = voters.partition(|it| it.id == id);
         others.retain(|voter| view.is_healthy(voter));
@@ -178,6 +193,7 @@ impl StopRequest {
                 format!("warning: other commands cannot see that n{id} will stop: {fault}");
             say(format, "warning", &warning);
         }
+
         let notices =
             join_all(others.iter().map(|other| client.has_stop_notice(&other.client))).await;
         let stops =
@@ -185,11 +201,15 @@ impl StopRequest {
         let stopping =
             others.iter().zip(notices).filter_map(|(it, notice)| stops(notice).then_some(it.id));
         let advice = advice(&view, id, listed, &stopping.collect());
-        if let Some(own) = own.filter(|_| is_spared && advice != StopAdvice::Spared) {
+        if let Some(own) = own
+            && is_spared
+            && advice != StopAdvice::Spared
+        {
             // If this fails, the node forgets the notice later.
             drop(client.set_stop_notice(&own.client, false).await);
         }
-        // Clients need the names, so a majority without them cannot spare the node.
+        // Clients connect by host name, so a majority that answers only through detours does not
+        // count.
         if advice == StopAdvice::Spared { by_names } else { advice }
     }
 }
@@ -216,6 +236,7 @@ fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) 
             StopAdvice::Wait(format!("neither n{id} nor a leader answers"))
         });
     };
+
     let voters = leader.voters();
     if leader.configuration.is_joint {
         return StopAdvice::Wait("a change of the members is in progress".to_owned());
@@ -226,6 +247,7 @@ fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) 
     if voters.iter().all(|voter| voter.id != id) {
         return StopAdvice::Now("it is no voter".to_owned());
     }
+
     let others = voters.iter().filter(|voter| voter.id != id);
     let missing = others.filter(|it| !view.is_healthy(it) || stopping.contains(&it.id));
     let missing: Vec<u64> = missing.map(|voter| voter.id).collect();

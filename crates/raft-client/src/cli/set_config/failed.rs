@@ -49,7 +49,8 @@ pub(super) async fn lost_disk_hint(client: &Client, differences: &[Difference]) 
         if before.role == MemberRole::Learner && after.role == MemberRole::Voter {
             let status = client.status(&after.client).await.status.ok()?;
             if (status.node_id, status.commit_index) == (after.id, 0) {
-                let (id, addr) = (after.id, &after.client);
+                let id = after.id;
+                let addr = &after.client;
                 let what = format!("n{id} answers at {addr}, but has no data.");
                 return Some(format!("{what} {}", rejoin_commands(id)));
             }
@@ -73,7 +74,8 @@ pub(super) async fn lagging_learner_hint(
     let ids = |prefix: &str, between: &str| {
         left.iter().map(|id| format!("{prefix}{id}")).collect::<Vec<_>>().join(between)
     };
-    let (names, numbers) = (ids("n", ", "), ids("", ","));
+    let names = ids("n", ", ");
+    let numbers = ids("", ",");
     (!left.is_empty()).then(|| {
         format!(
             "{names} is a learner now, and does not vote. Start it with --join, check that it reaches the \
@@ -97,7 +99,8 @@ pub(super) async fn unreachable_node_hint(
             Difference::Altered { .. } | Difference::Same(_) | Difference::Removed(_) => continue,
         };
         if let Err(fault) = client.status(&member.client).await.status {
-            let (id, addr) = (member.id, &member.client);
+            let id = member.id;
+            let addr = &member.client;
             return Some(format!(
                 "n{id} does not answer at {addr} ({fault}): {way}. Then run the same command again to continue. \
                  The cluster may also finish the change by itself: `raft-client get-config` shows the members"

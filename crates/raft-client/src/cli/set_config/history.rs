@@ -40,6 +40,7 @@ impl MemberHistory {
         // A file that is being written may lack nodes, so a removal needs two polls.
         let removable = &std::mem::replace(&mut self.unlisted, unlisted) - &self.added_by_others;
         self.member_at.extend(members.members.iter().map(|member| (member.id, now)));
+
         let mut goal = Vec::new();
         for node in listed {
             match members.member(node.id) {
@@ -53,11 +54,11 @@ impl MemberHistory {
         goal
     }
 
-    /// Whether this process was a member. A node that started after its removal shall join again.
+    /// Whether the node's current process was a member earlier. A node that was restarted after its
+    /// removal should join again.
     fn was_removed(&self, view: &ClusterView, node: &Member, now: Instant) -> bool {
-        let (Some(&at), Ok(answer)) = (self.member_at.get(&node.id), view.answer_of(node)) else {
-            return false;
-        };
+        let Some(&at) = self.member_at.get(&node.id) else { return false };
+        let Ok(answer) = view.answer_of(node) else { return false };
         answer.has_data() && (now - at).as_millis() <= answer.status.uptime_ms.into()
     }
 
@@ -77,8 +78,9 @@ mod tests {
     /// The last goal after these polls, a minute apart. Each has the nodes, and how many of them
     /// the file lists. All processes have this age.
     fn goal_after(polls: &[(&str, u64)], uptime_ms: u64) -> Vec<u64> {
-        let (mut history, mut now, mut goal) =
-            (MemberHistory::default(), Instant::now(), Vec::new());
+        let mut history = MemberHistory::default();
+        let mut now = Instant::now();
+        let mut goal = Vec::new();
         for &(nodes, count) in polls {
             let mut view = view(nodes);
             view.nodes.values_mut().flatten().for_each(|node| node.status.uptime_ms = uptime_ms);

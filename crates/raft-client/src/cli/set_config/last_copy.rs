@@ -84,11 +84,10 @@ async fn only_copy(client: &Client, member: &Member) -> Option<u64> {
 
 /// Whether the node belongs to another cluster, and the leader was a member of that cluster too.
 async fn is_of_former_cluster(client: &Client, member: &Member, leader: &StatusResponse) -> bool {
-    let (Ok(of_node), Ok(of_leader)) =
-        (client.identity(&member.client).await, client.identity(&leader.leader_addr).await)
-    else {
-        return false;
-    };
+    let of_node = client.identity(&member.client).await;
+    let of_leader = client.identity(&leader.leader_addr).await;
+    let Ok(of_node) = of_node else { return false };
+    let Ok(of_leader) = of_leader else { return false };
     !of_node.shares_cluster_with(&of_leader)
         && of_node.node != of_leader.node
         && of_node.members.contains_key(&of_leader.node)

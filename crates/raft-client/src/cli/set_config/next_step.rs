@@ -78,14 +78,18 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
     if members.is_joint {
         return NextStep::Wait("a change of the members is in progress".to_owned());
     }
-    let those = |test: &dyn Fn(&Member, Option<&Member>, &NodeAnswer) -> bool| {
+
+    // The ids of the goal's nodes that answer and pass a test, if there are any. The test gets the
+    // node of the goal, the current member with the same id, and the node's answer.
+    let nodes_where = |test: &dyn Fn(&Member, Option<&Member>, &NodeAnswer) -> bool| {
         let passes = |node: &&Member| {
             view.answer_of(node).is_ok_and(|answer| test(node, members.member(node.id), answer))
         };
-        Some(goal.iter().filter(passes).map(|node| node.id).collect::<Vec<_>>())
-            .filter(|ids| !ids.is_empty())
+        let ids: Vec<u64> = goal.iter().filter(passes).map(|node| node.id).collect();
+        if ids.is_empty() { None } else { Some(ids) }
     };
-    if let Some(ids) = those(&|_, _, answer| is_foreign(answer, leader)) {
+
+    if let Some(ids) = nodes_where(&|_, _, answer| is_foreign(answer, leader)) {
         return NextStep::Wait(format!(
             "the data of {} belongs to another cluster than the leader's, and may be the only copy. After a \
              restore or a recovery, copy the cluster file there, and run `raft-server reset`",
@@ -93,28 +97,33 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
         ));
     }
     if let Some(ids) =
-        those(&|_, member, answer| member.is_some_and(|it| is_lost(it, answer, leader)))
+        nodes_where(&|_, member, answer| member.is_some_and(|it| is_lost(it, answer, leader)))
     {
         return obstacle_to_removal(view, leader, &ids).unwrap_or(NextStep::RemoveEmpty(ids));
     }
-    if let Some(ids) = those(&|node, member, answer| {
+    if let Some(ids) = nodes_where(&|node, member, answer| {
         answer.has_data() && member.is_some_and(|it| has_moved(it, node))
     }) {
         // One at a time, because a wrong address cuts the member off.
-        return obstacle_to_removal(view, leader, &ids[..1])
-            .filter(|_| leader.voters().len() > 2)
-            .unwrap_or_else(|| NextStep::Move(ids[..1].to_vec()));
+        let first = &ids[..1];
+        if leader.voters().len() > 2
+            && let Some(wait) = obstacle_to_removal(view, leader, first)
+        {
+            return wait;
+        }
+        return NextStep::Move(first.to_vec());
     }
-    if let Some(ids) = those(&|_, member, _| member.is_none()) {
+    if let Some(ids) = nodes_where(&|_, member, _| member.is_none()) {
         return NextStep::AddLearners(ids);
     }
     let lacks_role =
         |node: &Member, member: Option<&Member>| member.is_none_or(|it| it.role != node.role);
-    if let Some(ids) = those(&|node, member, answer| {
+    if let Some(ids) = nodes_where(&|node, member, answer| {
         node.role == MemberRole::Voter && lacks_role(node, member) && leader.is_followed_by(answer)
     }) {
         return NextStep::Promote(ids);
     }
+
     // The other members stay until all nodes of the goal have taken their place.
     for node in goal {
         let member = members.member(node.id);
@@ -146,7 +155,8 @@ fn has_moved(member: &Member, node: &Member) -> bool {
 /// Whether the node has the data of another cluster. If a majority has lost its data and founded a new
 /// cluster, this is the only copy of the old data.
 fn is_foreign(node: &NodeAnswer, leader: &LeaderView) -> bool {
-    let (of_node, of_leader) = (&node.identity, &leader.answer.identity);
+    let of_node = &node.identity;
+    let of_leader = &leader.answer.identity;
     let is_other = if of_node.cluster_id != 0 && of_leader.cluster_id != 0 {
         of_node.cluster_id != of_leader.cluster_id
     } else {
@@ -253,8 +263,10 @@ mod tests {
 
     #[test]
     fn members_move_one_at_a_time_and_keep_their_role() {
-        let (view, mut goal) = (view("HHH"), [1, 2, 3].map(voter));
-        (goal[1].peer, goal[2].peer) = ("a:1".to_owned(), "b:1".to_owned());
+        let view = view("HHH");
+        let mut goal = [1, 2, 3].map(voter);
+        goal[1].peer = "a:1".to_owned();
+        goal[2].peer = "b:1".to_owned();
         let step = next_step(&view, &goal);
         assert_eq!(step, NextStep::Move(vec![2]));
         let members = step.applied_to(&[1, 2, 3].map(voter), &goal);

@@ -77,6 +77,7 @@ pub(super) struct Reconciler<'a> {
     waits: bool,
     /// Cleared at the first sign of a cluster, so that a later loss of all data founds no empty cluster.
     may_found: bool,
+    /// Whether the node refused the last request to found the cluster.
     was_refused: bool,
     has_changed: bool,
     history: MemberHistory,
@@ -92,9 +93,11 @@ impl<'a> Reconciler<'a> {
         file: &'a Path,
         waits: bool,
     ) -> Result<Self, Failure> {
-        let loaded =
-            context.target.spec.clone().filter(|_| context.target.file.as_deref() == Some(file));
-        let spec = checked(loaded.map_or_else(|| ClusterSpec::load(file), Ok)?)?;
+        let spec = match &context.target.spec {
+            Some(loaded) if context.target.file.as_deref() == Some(file) => loaded.clone(),
+            _ => ClusterSpec::load(file)?,
+        };
+        let spec = checked(spec)?;
         Ok(Self {
             context,
             options,
@@ -183,7 +186,8 @@ impl<'a> Reconciler<'a> {
 
     /// Looks at the cluster, and makes at most one step.
     async fn poll(&mut self) -> Result<Progress, Failure> {
-        let (client, listed) = (self.client(), voters_of(&self.spec));
+        let client = self.client();
+        let listed = voters_of(&self.spec);
         let view = ClusterView::take(&client).await;
         self.may_found &= view.answers().all(is_unused);
         if self.may_found {
@@ -192,6 +196,7 @@ impl<'a> Reconciler<'a> {
         if self.options.shrink && has_nothing_to_remove(&view, &listed) {
             return Ok(Progress::Finished(view.into()));
         }
+
         let goal = if self.options.watch {
             self.history.goal(&view, &listed, Instant::now())
         } else {
@@ -243,13 +248,14 @@ impl<'a> Reconciler<'a> {
 
     /// Founds the cluster on the node with the lowest id, if all nodes are unused.
     ///
-    /// That node is asked first, and refuses if it has another data directory or a cluster by now. So a
-    /// cluster could only stem from an earlier directory, and the other nodes would show it.
+    /// The command reads the status of that node first. The node refuses to found if it has got
+    /// another data directory or a cluster since then. So an existing cluster could only stem from
+    /// an earlier directory of the node, and the later answers of the other nodes would show it.
     async fn found(&mut self, client: &Client, listed: &[Member]) -> Result<Progress, Failure> {
         let mut nodes: Vec<&Member> = listed.iter().collect();
         nodes.sort_by_key(|node| node.id);
         let mut view = ClusterView::default();
-        let mut incarnation = None;
+        let mut founder = None;
         for node in &nodes {
             view.nodes.insert(node.client.clone(), NodeAnswer::of(client, &node.client).await);
             let answer = match view.answer_of(node) {
@@ -268,9 +274,10 @@ impl<'a> Reconciler<'a> {
                 );
                 return Err(Failure::usage(message, Some("use the cluster file of the nodes")));
             }
-            incarnation.get_or_insert(answer.status.incarnation);
+            founder.get_or_insert((node, answer.status.incarnation));
         }
-        let (Some(first), Some(incarnation)) = (nodes.first(), incarnation) else {
+
+        let Some((first, incarnation)) = founder else {
             return Err(Failure::usage("the file lists no node".to_owned(), None));
         };
         let request =
@@ -279,6 +286,7 @@ impl<'a> Reconciler<'a> {
             self.may_found = false;
             return Ok(self.changed(&format!("founded the cluster on n{}", first.id)));
         };
+
         let why = match fault.kind {
             FaultKind::OtherService => {
                 "its program is too old, or this client lacks the right".to_owned()
@@ -288,7 +296,9 @@ impl<'a> Reconciler<'a> {
         let message = format!("n{} did not found the cluster: {why}", first.id);
         // Another founder may have caused the first refusal. Then the next poll finds its cluster.
         let is_refusal = matches!(fault.kind, FaultKind::Rejected | FaultKind::OtherService);
-        if std::mem::replace(&mut self.was_refused, is_refusal) && is_refusal {
+        let is_second_refusal = is_refusal && self.was_refused;
+        self.was_refused = is_refusal;
+        if is_second_refusal {
             let hint = "use the cluster file and the version of the nodes, and a certificate with all rights";
             return Err(Failure::new(ProgramExit::Refused, message, Some(hint)));
         }
@@ -297,7 +307,8 @@ impl<'a> Reconciler<'a> {
 
     fn changed(&mut self, text: &str) -> Progress {
         say(self.context.format, "note", text);
-        (self.has_changed, self.notes) = (true, WaitNotes::default());
+        self.has_changed = true;
+        self.notes = WaitNotes::default();
         Progress::Changed
     }
 
@@ -312,11 +323,11 @@ impl<'a> Reconciler<'a> {
             let report = json!({ "schema": "raft-reconcile/1", "changed": self.has_changed, "members": members });
             return Done::with(line(&report));
         }
-        Done::with(match members.filter(|_| self.has_changed) {
-            Some(members) => {
+        Done::with(match members {
+            Some(members) if self.has_changed => {
                 format!("the members are {}\n", names(members.iter().map(|it| it.id)))
             }
-            None => "nothing to do\n".to_owned(),
+            _ => "nothing to do\n".to_owned(),
         })
     }
 }

@@ -112,7 +112,8 @@ impl Report<'_> {
                 Difference::Removed(member) => ("removed", Some(member), None),
                 Difference::Altered { before, after } => ("altered", Some(before), Some(after)),
             };
-            let (before, after) = (before.map(member_json), after.map(member_json));
+            let before = before.map(member_json);
+            let after = after.map(member_json);
             json!({ "change": change, "before": before, "after": after })
         };
         let differences: Vec<_> = self.change.differences().iter().map(difference).collect();
