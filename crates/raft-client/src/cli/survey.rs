@@ -55,7 +55,8 @@ pub(super) struct Survey {
 impl Survey {
     pub(super) async fn take(context: &Context) -> Self {
         let began = Instant::now();
-        let (mut survey, client) = (Self::prepare(context).await, &context.client);
+        let mut survey = Self::prepare(context).await;
+        let client = &context.client;
         let deadline = began + client.options().operation_timeout;
         survey.earlier = survey::poll_again(client, &mut survey.nodes, deadline).await;
         survey.digests = with_digests(client, &survey.nodes).await;
@@ -82,20 +83,23 @@ impl Survey {
             target.nodes.iter().filter_map(|(id, addr)| Some((addr.clone(), (*id)?))).collect();
         let configuration = survey::members(client).await;
         // A removed node names former members. The client uses them only if no other node answers.
-        let (members, outdated) = (configuration.members, configuration.removed);
+        let members = configuration.members;
+        let outdated = configuration.removed;
         let is_stranger = |id: u64| {
             !outdated && !members.is_empty() && members.iter().all(|member| member.id != id)
         };
         let member_ids: Vec<u64> = members.iter().map(|member| member.id).collect();
-        let (others, nodes): (Vec<_>, Vec<_>) =
+        let (non_members, configured): (Vec<_>, Vec<_>) =
             target.nodes.iter().partition(|(id, _)| id.is_some_and(is_stranger));
         let listed: BTreeSet<String> =
             members.iter().map(|member| member.client_addr.clone()).collect();
-        let known = members.iter().filter(|_| !outdated);
-        let known: BTreeMap<u64, pb::Member> =
-            known.map(|member| (member.id, member.clone())).collect();
+        let mut known = BTreeMap::new();
+        if !outdated {
+            known.extend(members.iter().map(|member| (member.id, member.clone())));
+        }
+
         let mut addrs: Vec<String> = Vec::new();
-        for (_, addr) in nodes {
+        for (_, addr) in configured {
             if !addrs.contains(addr) {
                 addrs.push(addr.clone());
             }
@@ -107,22 +111,24 @@ impl Survey {
             ids.entry(member.client_addr).or_insert(member.id);
         }
         let differences = if outdated { Vec::new() } else { target.differences(&member_ids) };
-        let others = others.into_iter().map(|(_, addr)| addr).filter(|addr| !addrs.contains(addr));
-        let (mut nodes, others) = tokio::join!(
-            survey::poll(client, &addrs),
-            join_all(
-                others.map(|addr| timeout(survey::optional_timeout(client), client.status(addr)))
-            ),
-        );
-        let members_at = nodes.len();
+
+        // A node of the cluster file that is no member gets a row only if it belongs to another
+        // cluster with the same name.
+        let other_addrs =
+            non_members.into_iter().map(|(_, addr)| addr).filter(|addr| !addrs.contains(addr));
+        let polls =
+            other_addrs.map(|addr| timeout(survey::optional_timeout(client), client.status(addr)));
+        let (mut nodes, others) = tokio::join!(survey::poll(client, &addrs), join_all(polls));
+        let member_count = nodes.len();
         nodes.extend(others.into_iter().flatten().filter(follows_somebody));
         let (identities, memory) =
             tokio::join!(survey::identities(client, &nodes), Memory::of(client, &nodes));
         let identities = Identities(identities);
-        let others = nodes.split_off(members_at);
+        let others = nodes.split_off(member_count);
         let is_split_off = |node: &NodeStatus| identities.is_of_namesake(node, &nodes);
         let others: Vec<NodeStatus> = others.into_iter().filter(is_split_off).collect();
         nodes.extend(others);
+
         let mut remarks =
             if outdated { Vec::new() } else { rows::removed(&mut nodes, &member_ids) };
         remarks.extend(rows::one_for_each_node(&mut nodes, &identities, &ids, &listed));

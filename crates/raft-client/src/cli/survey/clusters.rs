@@ -52,8 +52,9 @@ fn advice(first: &ClusterGroup<'_>, other: &ClusterGroup<'_>) -> Option<String> 
         // Both were the same cluster before. Only a majority can found a new cluster, so the nodes
         // without a majority have the older data.
         let (new, old) = if first.is_majority() { (first, other) } else { (other, first) };
-        let (new, old, last_index) = (new.ids(), old.ids(), old.last_index);
-        return Some(Problem::NewDirectories { new, old, last_index }.to_string());
+        let problem =
+            Problem::NewDirectories { new: new.ids(), old: old.ids(), last_index: old.last_index };
+        return Some(problem.to_string());
     }
     // `raft-server recover` gives the new cluster another name. And the log of a node that founded a
     // cluster by mistake is short. In all other cases, the node may have the data that the user needs.
@@ -64,7 +65,8 @@ fn advice(first: &ClusterGroup<'_>, other: &ClusterGroup<'_>) -> Option<String> 
         return None;
     }
     let report = other.reports[0];
-    let (id, dir) = (report.node_id, &report.data_dir);
+    let id = report.node_id;
+    let dir = &report.data_dir;
     let remove = if first.knows(other) {
         format!("run `raft-client set-config --remove {id}`, ")
     } else {

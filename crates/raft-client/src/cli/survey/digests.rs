@@ -13,9 +13,12 @@ pub(in super::super) async fn with_digests(
     let reports = nodes.iter().map(async |node| {
         let node_id = node.status.as_ref().ok()?.node_id;
         let answer = client.digest(&node.addr).await?;
-        let (applied_index, state_hash) =
-            (answer.applied_index, answer.state_hash ^ answer.digest?);
-        let report = StatusResponse { node_id, applied_index, state_hash, ..Default::default() };
+        let report = StatusResponse {
+            node_id,
+            applied_index: answer.applied_index,
+            state_hash: answer.state_hash ^ answer.digest?,
+            ..Default::default()
+        };
         Some(NodeStatus {
             addr: node.addr.clone(),
             status: Ok(report),

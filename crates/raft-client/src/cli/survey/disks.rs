@@ -16,18 +16,24 @@ pub(super) fn stopped(
         report.disk_space() == DiskSpace::Out && voters.contains(&report.node_id)
     };
     let full: BTreeSet<u64> = reports.iter().filter(is_full).map(|it| it.node_id).collect();
-    let (count, majority) = (voters.len(), voters.len() / 2 + 1);
+    let count = voters.len();
+    let majority = voters.len() / 2 + 1;
+    if full.is_empty() || majority <= count - full.len() {
+        return None;
+    }
+
     let effect = if has_leader {
         "no write can be committed"
     } else {
         "no leader can be elected, because votes must be stored too"
     };
-    (!full.is_empty() && count - full.len() < majority).then(|| {
-        let (full, one) = (names(&full), full.len() == 1);
-        let disks =
-            if one { format!("the disk of {full} is") } else { format!("the disks of {full} are") };
-        format!("{effect}: {disks} full, and {majority} of the {count} voters need free space")
-    })
+    let nodes = names(&full);
+    let disks = if full.len() == 1 {
+        format!("the disk of {nodes} is")
+    } else {
+        format!("the disks of {nodes} are")
+    };
+    Some(format!("{effect}: {disks} full, and {majority} of the {count} voters need free space"))
 }
 
 /// The message if a node has no space for its next snapshot. Its disk is not full yet.

@@ -26,7 +26,8 @@ pub(super) fn explained(survey: &Survey) -> Option<String> {
     if survey.reports().iter().any(|report| report.leader_id != 0) {
         return None;
     }
-    // These nodes run. Advice for nodes that have lost their data would be dangerous here.
+    // A node that refuses this client, or that this client distrusts, still runs. The advice for
+    // lost data would be dangerous for such a node.
     let mut refusals: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for node in &survey.nodes {
         let what = match &node.status {
@@ -102,7 +103,8 @@ impl Voters {
                  Start {down}"
             );
         }
-        let (data, do_so) = (names(with_data), if with_data.len() == 1 { "does" } else { "do" });
+        let data = names(with_data);
+        let do_so = if with_data.len() == 1 { "does" } else { "do" };
         let or_restore = if replaced.is_empty() {
             String::new()
         } else {

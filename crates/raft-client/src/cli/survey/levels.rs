@@ -82,8 +82,8 @@ fn level_with_access(survey: &Survey) -> Option<u32> {
     (has_access && leader.level != 0).then_some(leader.level)
 }
 
-/// The identity of the leader, if it has applied an entry of its log. A node that has not yet does not
-/// know the level.
+/// The identity of the leader, if it has applied an entry of its log. Until then, the leader does
+/// not know the level.
 fn leader(survey: &Survey) -> Option<&NodeIdentity> {
     let reports = survey.reports();
     let leader = raft_sdk::health::leader(&reports).filter(|it| it.applied_index > 0)?;

@@ -131,7 +131,8 @@ impl Identities {
     /// The problem of a node that cannot use its changed certificates or rights.
     pub(super) fn failed_reload(&self, node: &NodeStatus) -> Option<String> {
         let identity = self.at(&node.addr)?;
-        let (id, error) = (identity.node, identity.reload_error.as_ref()?);
+        let id = identity.node;
+        let error = identity.reload_error.as_ref()?;
         Some(format!("n{id} keeps its old certificates or rights: {error}"))
     }
 

@@ -86,13 +86,15 @@ impl ClusterVerdict {
             let ours = nodes.iter().filter(|node| !strangers.contains(&node.addr));
             ours.filter_map(|node| node.status.as_ref().ok()).collect::<Vec<_>>()
         };
-        let (reports, digests) = (reports_of(nodes), reports_of(&survey.digests));
+        let reports = reports_of(nodes);
+        let digests = reports_of(&survey.digests);
         let voters = survey.voters();
         let leadership = Leadership::of(&reports, nodes.len() - reports.len(), &voters);
         let (states, health, different) = judgement(&reports, &digests, &leadership, nodes.len());
-        let cluster = reports.iter().max_by_key(|report| (report.term, report.leader_id));
-        let cluster = cluster.map(|report| report.cluster.clone());
+        let latest = reports.iter().max_by_key(|report| (report.term, report.leader_id));
+        let cluster = latest.map(|report| report.cluster.clone());
         let nodes_up = format!("{}/{} up", reports.len(), nodes.len());
+
         let mut problems = split(nodes, &survey.identities, &clusters);
         let replication = health::replication_problems(&reports, &reports_of(&survey.earlier));
         problems.extend(replication.into_iter().map(|it| with_advice(it, survey)));
@@ -106,14 +108,16 @@ impl ClusterVerdict {
                 Some(about(survey.id(node), text))
             })
             .collect();
-        let leader = health::leader(&reports).map(|report| report.node_id);
-        let is_leaderless = leader.is_none() && clusters.len() < 2 && foreign.is_empty();
-        let stopped = disks::stopped(&reports, &voters, leader.is_some());
+
+        // Report at most one reason why the cluster cannot commit.
+        let leader_id = health::leader(&reports).map(|report| report.node_id);
+        let is_leaderless = leader_id.is_none() && clusters.len() < 2 && foreign.is_empty();
+        let stopped = disks::stopped(&reports, &voters, leader_id.is_some());
         let missing =
             if is_leaderless && stopped.is_none() { leaderless::explained(survey) } else { None };
         let no_leader = if clusters.len() < 2 && missing.is_none() && stopped.is_none() {
             let problem = raft_sdk::survey::why_no_leader(nodes, &survey.identities.0);
-            // A node of another cluster is no answer of a member.
+            // `NoLeader` says that all members answer, but a node of another cluster is no member.
             problem.filter(|problem| foreign.is_empty() || *problem != Problem::NoLeader)
         } else {
             None
@@ -122,20 +126,21 @@ impl ClusterVerdict {
         problems.extend(stopped.or(missing).map(|text| about(None, text)));
         problems.extend(no_leader.map(Into::into));
         problems.extend(foreign);
+
         let ours = nodes.iter().filter(|node| !strangers.contains(&node.addr));
         problems.extend(security_problems(survey, &ours.collect::<Vec<_>>()));
         let mut members = reports.clone();
         members.sort_by_key(|report| report.node_id);
         for report in members {
-            let without_state = if is_lost { None } else { without_state(report, leader) };
+            let without_state = if is_lost { None } else { without_state(report, leader_id) };
             let [snapshots, memory] = space_problems(survey, nodes, report);
             let found = [without_state, status_warnings::full_disk(report), snapshots, memory];
             let found = found.into_iter().flatten();
             problems.extend(found.map(|text| about(Some(report.node_id), text)));
         }
+
         let has_problems = health == Health::Ready && !problems.is_empty();
         let health = if has_problems { Health::Degraded } else { health };
-        let latest = reports.iter().max_by_key(|report| (report.term, report.leader_id));
         let leader = latest.map(|it| (it.leader_id, it.term)).filter(|(leader, _)| *leader != 0);
         let shown_above = shown_above(survey, &reports, leader, &different);
         Self { leadership, cluster, nodes_up, states, problems, shown_above, health, leader }
@@ -168,7 +173,8 @@ fn space_problems(
     let node = nodes.iter().find(|node| node.status.as_ref().is_ok_and(|it| it.node_id == id));
     let Some(NodeStatus { addr, .. }) = node else { return [None, None] };
     let needs_space = survey.memory.snapshot_needs_space(addr);
-    [disks::without_snapshots(report).filter(|_| needs_space), survey.memory.over_quota(id, addr)]
+    let snapshots = if needs_space { disks::without_snapshots(report) } else { None };
+    [snapshots, survey.memory.over_quota(id, addr)]
 }
 
 /// The problems of these nodes with their certificates and the rights of clients.
@@ -270,7 +276,8 @@ fn judgement(
     let mut health =
         if agreed && reports.len() == nodes { Health::Ready } else { Health::Degraded };
     let mut words = Vec::new();
-    let (mut hashes, mut of_data) = (StateHashes::default(), StateHashes::default());
+    let mut hashes = StateHashes::default();
+    let mut of_data = StateHashes::default();
     let different = reports.iter().filter_map(|report| hashes.record(report));
     let different = different.chain(digests.iter().filter_map(|report| of_data.record(report)));
     let different: BTreeSet<u64> = different.map(|divergence| divergence.index).collect();
