@@ -42,8 +42,10 @@ impl Load {
             operation_timeout: Duration::from_mins(1),
             ..Options::new(clients.collect::<Vec<_>>())
         };
-        let (written, stop) = (Arc::new(AtomicU64::new(0)), Arc::new(AtomicBool::new(false)));
-        let (count, over) = (Arc::clone(&written), Arc::clone(&stop));
+        let written = Arc::new(AtomicU64::new(0));
+        let stop = Arc::new(AtomicBool::new(false));
+        let count = Arc::clone(&written);
+        let over = Arc::clone(&stop);
         let thread = thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
             runtime.unwrap().block_on(async {

@@ -24,7 +24,8 @@ fn whole() -> Vec<raft_api::pb::BackupResponse> {
 
 #[test]
 fn a_stream_gets_the_backup_and_nothing_else() {
-    let (fakes, dir) = (Fakes::start(1), tempfile::tempdir().unwrap());
+    let fakes = Fakes::start(1);
+    let dir = tempfile::tempdir().unwrap();
     fakes.world().backups.extend([whole(), whole(), whole(), whole()]);
     for place in ["-", "/dev/stdout"] {
         let output = backup(&fakes, dir.path(), place).output().unwrap();
@@ -33,7 +34,8 @@ fn a_stream_gets_the_backup_and_nothing_else() {
     }
     assert_eq!(names(dir.path()), [] as [&str; 0]);
 
-    let (file, fifo) = (dir.path().join("file"), dir.path().join("fifo"));
+    let file = dir.path().join("file");
+    let fifo = dir.path().join("fifo");
     let redirected = File::create(&file).unwrap();
     let output = backup(&fakes, dir.path(), "/dev/stdout").stdout(redirected).output().unwrap();
     assert!(output.status.success(), "{output:?}");
@@ -50,7 +52,8 @@ fn a_stream_gets_the_backup_and_nothing_else() {
 /// it could not verify.
 #[test]
 fn a_broken_transfer_leaves_an_incomplete_stream() {
-    let (fakes, dir) = (Fakes::start(1), tempfile::tempdir().unwrap());
+    let fakes = Fakes::start(1);
+    let dir = tempfile::tempdir().unwrap();
     let mut two_parts = parts(b"the ", None);
     two_parts.push(raft_api::pb::BackupResponse { data: "data".into(), ..Default::default() });
     fakes.world().backups.extend([parts(b"the data", None), two_parts, whole()]);

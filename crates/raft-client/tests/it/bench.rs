@@ -75,9 +75,11 @@ fn writes_are_as_many_as_the_servers_have_applied() {
 /// bench itself did not run is no part of a latency.
 fn percentiles_of_history(path: &Path, kind: &str, stalls: &[Value]) -> (Vec<u64>, [u64; 7]) {
     let latency = |entry: Value| {
-        let (called, returned) = (number(&entry, "/called_ns"), number(&entry, "/returned_ns"));
+        let called = number(&entry, "/called_ns");
+        let returned = number(&entry, "/returned_ns");
         let overlaps = stalls.iter().map(|stall| {
-            let [at, length] = ["/at_us", "/length_us"].map(|field| 1000 * number(stall, field));
+            let at = 1000 * number(stall, "/at_us");
+            let length = 1000 * number(stall, "/length_us");
             returned.min(at + length).saturating_sub(called.max(at))
         });
         returned - called - overlaps.sum::<u64>()
@@ -210,7 +212,7 @@ fn a_reader_that_stands_still_does_not_hold_up_the_load() {
     let (_reader, writer) = full_pipe();
     let load = ["bench", "--wait", "1m", "-n", "50", "--out", "files"];
     let mut child = real.client(&load).stdout(writer).stderr(Stdio::null()).spawn().unwrap();
-    // The report is kept before it is printed.
+    // The bench saves the report before it prints the report.
     let (_kept, pause) = std::sync::mpsc::channel::<()>();
     while !real.dir.path().join("files/bench.json").exists() {
         pause.recv_timeout(Duration::from_millis(10)).unwrap_err();

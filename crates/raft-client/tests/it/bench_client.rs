@@ -157,7 +157,8 @@ fn reader_keeps_its_share_while_all_writers_hang() {
     let store = Store::new();
     let load = "-c 3 --readers 1 -r 120 -z 500ms -w 0s --client-log log";
     let report = store.report(&["hang"], load, 4);
-    let [puts, gets] = [0, 1].map(|place| &report["ops"][place]);
+    let puts = &report["ops"][0];
+    let gets = &report["ops"][1];
     assert_eq!((&puts["ok"], &puts["unknown"]), (&0.into(), &2.into()), "{report}");
     assert!((3..=20).contains(&gets["ok"].as_u64().unwrap()), "{report}");
     store.clients_end();

@@ -54,7 +54,7 @@ fn two_numbers_are_the_concurrency_and_the_requests() {
     assert!(report.starts_with("3 clients send") && report.contains("  200 of 200\n"), "{report}");
 }
 
-/// Both reports end with the answer.
+/// The brief and the detailed report both end with the main figures.
 #[test]
 fn details_come_on_request() {
     let fakes = Fakes::start(1);
@@ -150,11 +150,12 @@ fn short_plan() -> Plan {
     }
 }
 
-/// A stopped run gives up its open operations after a short time. On a slow machine, this also ended the
+/// A stopped run gives up its open operations after a short time. That abort must not end the
 /// final reads.
 #[tokio::test]
 async fn final_reads_survive_an_abort_of_the_load() {
-    let (fakes, dir) = (Fakes::start(1), tempfile::tempdir().unwrap());
+    let fakes = Fakes::start(1);
+    let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("history.jsonl");
     let plan =
         Plan { verify: None, history: Some(path.clone()), final_reads: true, ..short_plan() };
@@ -173,7 +174,8 @@ async fn final_reads_survive_an_abort_of_the_load() {
 #[tokio::test]
 async fn the_progress_keeps_the_operations_while_they_are_read_back() {
     let fakes = Fakes::start(1);
-    let (plan, minute) = (short_plan(), Duration::from_mins(1));
+    let plan = short_plan();
+    let minute = Duration::from_mins(1);
     let bench = Bench::prepare(Options::new([fakes.addr(1)]), plan, minute).await.unwrap();
     let watch = bench.watch();
     assert_eq!(bench.run().await.ok, 50);

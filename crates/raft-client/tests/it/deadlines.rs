@@ -37,7 +37,8 @@ fn failed<T>(what: &str, ended: Result<T, ClientError>, addr: &str) {
 /// The client has sent nothing, so the operation has certainly failed. The error names the node.
 #[tokio::test]
 async fn no_operation_outlives_its_deadline() {
-    let ((_mute, silent), (_nobody, gone)) = (mute(), nobody());
+    let (_mute, silent) = mute();
+    let (_nobody, gone) = nobody();
     for addr in [&*silent, &*gone] {
         let client = client(addr);
         let key = || "k".into();

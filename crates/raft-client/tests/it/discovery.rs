@@ -38,13 +38,17 @@ async fn search_succeeds_although_its_callers_give_up_in_turn() {
     let options = Options::new(fakes.addrs());
     let client =
         Client::new(Options { attempt_timeout, operation_timeout: attempt_timeout, ..options });
-    let (mut callers, mut arrivals) = (JoinSet::new(), interval(Duration::from_millis(20)));
+    let mut callers = JoinSet::new();
+    let mut arrivals = interval(Duration::from_millis(20));
     for _ in 0..500 {
         arrivals.tick().await;
         let client = client.clone();
         callers.spawn(timeout(Duration::from_secs(1), async move { client.get_leader().await }));
         match callers.try_join_next().transpose().unwrap() {
-            Some(Ok(leader)) => return assert_eq!(leader.unwrap().node, 1),
+            Some(Ok(leader)) => {
+                assert_eq!(leader.unwrap().node, 1);
+                return;
+            }
             Some(Err(_elapsed)) => fakes.world().late = Duration::from_millis(200),
             None => (),
         }
@@ -171,7 +175,8 @@ async fn a_stale_read_asks_any_node() {
 /// node.
 #[tokio::test]
 async fn without_a_cluster_every_node_has_its_reason() {
-    let ((_dead, dead), (_mute, mute)) = (nobody(), mute());
+    let (_dead, dead) = nobody();
+    let (_mute, mute) = mute();
     let operation_timeout = Duration::from_millis(600);
     let attempt_timeout = Duration::from_millis(200);
     let endpoints = [dead.clone(), mute.clone()];
@@ -249,13 +254,15 @@ async fn another_cluster_at_the_same_addresses_is_not_used() {
 /// nothing to the other cluster.
 #[tokio::test]
 async fn endpoints_of_another_cluster_are_not_read_from() {
-    let (ours, theirs) = (Fakes::start(2), Fakes::start(1));
+    let ours = Fakes::start(2);
+    let theirs = Fakes::start(1);
     theirs.world().cluster = "another".into();
     let client = client([theirs.addr(1), ours.addr(1), ours.addr(2)]);
     ours.world().followers_serve = true;
     for _ in 0..20 {
         let key = raft_kv::Query::Get { key: "k".into() }.encode();
-        let (level, within) = (Consistency::Linearizable, Duration::from_secs(2));
+        let level = Consistency::Linearizable;
+        let within = Duration::from_secs(2);
         let found = client.query_from(key, level, ReadFrom::Any, within).await.unwrap();
         assert_eq!(found.receipt.attempts, 1);
     }
@@ -279,7 +286,8 @@ async fn a_silent_member_is_avoided_by_reads_from_any() {
     let mut attempts = Vec::new();
     for _ in 0..40 {
         let key = raft_kv::Query::Get { key: "k".into() }.encode();
-        let (level, within) = (Consistency::Linearizable, Duration::from_millis(600));
+        let level = Consistency::Linearizable;
+        let within = Duration::from_millis(600);
         let found = client.query_from(key, level, ReadFrom::Any, within).await.unwrap();
         attempts.push(found.receipt.attempts);
     }

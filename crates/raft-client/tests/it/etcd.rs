@@ -47,7 +47,8 @@ impl Fake {
         let addr = listener.local_addr().unwrap().to_string();
         let fake = Self::default();
         fake.0.lock().unwrap().refusal = refusal;
-        let (kv, maintenance) = (fake.clone(), fake.clone());
+        let kv = fake.clone();
+        let maintenance = fake.clone();
         runtime.spawn(async move {
             let listener = tokio::net::TcpListener::from_std(listener).unwrap();
             tonic::transport::Server::builder()
@@ -61,9 +62,10 @@ impl Fake {
 
     fn range(&self, request: &wire::RangeRequest) -> wire::RangeResponse {
         let world = self.0.lock().unwrap();
-        let fresh = (&world.keys, world.writes);
-        let stale = world.stale.as_ref().map(|(keys, writes)| (keys, *writes));
-        let (keys, writes) = stale.filter(|_| request.serializable).unwrap_or(fresh);
+        let (keys, writes) = match &world.stale {
+            Some((keys, writes)) if request.serializable => (keys, *writes),
+            _ => (&world.keys, world.writes),
+        };
         let key = request.key.clone();
         let pair = keys.get(&key).cloned().map(|value| wire::KeyValue { key, value });
         wire::RangeResponse { header: Some(header(writes)), kvs: pair.into_iter().collect() }
@@ -77,7 +79,11 @@ impl Fake {
     }
 
     fn check(&self) -> Result<(), Status> {
-        self.0.lock().unwrap().refusal.map_or(Ok(()), |(code, said)| Err(Status::new(code, said)))
+        let refusal = self.0.lock().unwrap().refusal;
+        match refusal {
+            Some((code, message)) => Err(Status::new(code, message)),
+            None => Ok(()),
+        }
     }
 }
 
@@ -135,8 +141,8 @@ impl Kv for Fake {
     ) -> Result<Response<wire::TxnResponse>, Status> {
         self.check()?;
         let wire::TxnRequest { compare, success, failure } = request.into_inner();
-        let (key, serializable) = (compare[0].key.clone(), false);
-        let held = self.range(&wire::RangeRequest { key, serializable }).kvs.pop();
+        let key = compare[0].key.clone();
+        let held = self.range(&wire::RangeRequest { key, serializable: false }).kvs.pop();
         let held = held.map(|pair| pair.value);
         let succeeded = match compare[0].target_union.clone() {
             Some(wire::compare::TargetUnion::Value(value)) => held == Some(value),
@@ -233,13 +239,16 @@ fn etcd_answers_are_understood() {
 /// that the client has sent, and the address for the client.
 fn tap(addr: &str) -> (Arc<Mutex<BTreeMap<u8, u64>>>, String) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let (counts, heard_at) = (Arc::default(), listener.local_addr().unwrap().to_string());
-    let (told, addr) = (Arc::clone(&counts), addr.to_owned());
+    let counts = Arc::default();
+    let heard_at = listener.local_addr().unwrap().to_string();
+    let told = Arc::clone(&counts);
+    let addr = addr.to_owned();
     std::thread::spawn(move || {
         for client in listener.incoming() {
-            let (client, server) = (client.unwrap(), TcpStream::connect(&addr).unwrap());
-            let (mut back, mut answers) =
-                (client.try_clone().unwrap(), server.try_clone().unwrap());
+            let client = client.unwrap();
+            let server = TcpStream::connect(&addr).unwrap();
+            let mut back = client.try_clone().unwrap();
+            let mut answers = server.try_clone().unwrap();
             std::thread::spawn(move || std::io::copy(&mut answers, &mut back));
             let told = Arc::clone(&told);
             std::thread::spawn(move || count_frames(client, server, &told));
@@ -291,9 +300,10 @@ fn a_connection_that_went_silent_is_replaced() {
     let heard_at = listener.local_addr().unwrap().to_string();
     std::thread::spawn(move || {
         for (number, client) in listener.incoming().enumerate() {
-            let (mut client, mut server) = (client.unwrap(), TcpStream::connect(&addr).unwrap());
-            let (mut back, mut answers) =
-                (client.try_clone().unwrap(), server.try_clone().unwrap());
+            let mut client = client.unwrap();
+            let mut server = TcpStream::connect(&addr).unwrap();
+            let mut back = client.try_clone().unwrap();
+            let mut answers = server.try_clone().unwrap();
             // The first connection forwards only the server's settings and a few answers.
             let most = if number == 0 { 2000 } else { u64::MAX };
             std::thread::spawn(move || std::io::copy(&mut (&mut answers).take(most), &mut back));
@@ -359,7 +369,8 @@ impl Etcd {
         let dir = tempfile::tempdir().unwrap();
         let (ports, _reservations) = crate::server_cluster::free_ports(2);
         let url = |port: u16| format!("http://127.0.0.1:{port}");
-        let (client_url, peer_url) = (url(ports[0]), url(ports[1]));
+        let client_url = url(ports[0]);
+        let peer_url = url(ports[1]);
         let mut etcd = Command::new("etcd");
         etcd.arg("--data-dir").arg(dir.path()).arg("--initial-cluster");
         etcd.arg(format!("default={peer_url}"));
@@ -483,7 +494,8 @@ fn why_no_etcd_was_found_is_told_of_each_endpoint() {
         });
         addr
     };
-    let (closing, strange) = (answering(b""), answering(b"HTTP/1.1 400 Bad Request\r\n\r\n"));
+    let closing = answering(b"");
+    let strange = answering(b"HTTP/1.1 400 Bad Request\r\n\r\n");
     let all = [&*refusing, &silent, &closing, &strange].join(",");
     let output = run(&all, &["--wait", "700ms"]);
     assert_eq!(output.status.code(), Some(3), "{}", said(&output));

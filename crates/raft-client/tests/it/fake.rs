@@ -42,7 +42,8 @@ impl Fakes {
     /// Starts the nodes with these ids. The first node is the leader in term 1. Each call creates a
     /// new cluster of the same name.
     pub(crate) fn start_these(ids: std::ops::RangeInclusive<u64>) -> Self {
-        let (cluster, leader) = ("fake".to_owned(), *ids.start());
+        let cluster = "fake".to_owned();
+        let leader = *ids.start();
         let cluster_id = CLUSTERS.fetch_add(1, Ordering::Relaxed);
         let world = World { cluster, cluster_id, leader, term: 1, ..World::default() };
         let world = Arc::new(Mutex::new(world));

@@ -81,7 +81,11 @@ impl goldenscript::Runner for Script {
             }
             "level" => self.fakes().world().level = first.parse()?,
             "supports" => drop(self.fakes().world().level_max.insert(id()?, positions[1].parse()?)),
-            "rules" => self.fakes().world().rules = [first.parse()?, positions[1].parse()?],
+            "rules" => {
+                let mut world = self.fakes().world();
+                world.rules = first.parse()?;
+                world.rules_max = positions[1].parse()?;
+            }
             "machine" => self.fakes().world().state_machine = Some(first),
             "echo" => self.fakes().world().echoes = true,
             "digest" => drop(self.fakes().world().digests.insert(id()?, positions[1].parse()?)),
@@ -101,8 +105,10 @@ impl goldenscript::Runner for Script {
 
 impl Script {
     fn new() -> Self {
-        let ((hung, hung_at), (down, down_at)) = (mute(), nobody());
-        let ((wrong, wrong_at), (other, other_at)) = (babbler(), other_service());
+        let (hung, hung_at) = mute();
+        let (down, down_at) = nobody();
+        let (wrong, wrong_at) = babbler();
+        let (other, other_at) = other_service();
         let at = [("hung", hung_at), ("down", down_at), ("wrong", wrong_at), ("other", other_at)];
         Self {
             fakes: None,

@@ -18,7 +18,8 @@ fn client(endpoints: impl IntoIterator<Item = String>) -> Client {
 /// Nodes 1 to 3 are a cluster, but the host of node 3 has created its own cluster. Returns the
 /// first cluster, the cluster of node 3, and the endpoints of the client.
 fn split(is_old: bool) -> (Fakes, Fakes, [String; 3]) {
-    let (mut ours, theirs) = (Fakes::start(3), Fakes::start_these(3..=3));
+    let mut ours = Fakes::start(3);
+    let theirs = Fakes::start_these(3..=3);
     ours.kill(3);
     let stolen = theirs.addr(3);
     ours.world().addrs.insert(3, stolen.clone());
@@ -131,7 +132,8 @@ async fn without_a_majority_in_one_cluster_nothing_is_sent() {
 #[tokio::test]
 async fn the_members_of_a_named_node_do_not_lead_to_another_cluster() {
     for is_old in [false, true] {
-        let (mut ours, theirs) = (Fakes::start(3), Fakes::start_these(1..=2));
+        let mut ours = Fakes::start(3);
+        let theirs = Fakes::start_these(1..=2);
         for id in [1, 2] {
             ours.kill(id);
             let stolen = theirs.addr(id);
@@ -159,7 +161,8 @@ async fn a_cluster_that_was_shrunk_works_with_an_old_file() {
     for is_old in [false, true] {
         let fakes = Fakes::start(1);
         fakes.world().is_old = is_old;
-        let ((_one, one), (_other, other)) = (nobody(), nobody());
+        let (_one, one) = nobody();
+        let (_other, other) = nobody();
         let client = client([one, other, fakes.addr(1)]);
         assert_eq!(write(&client, "k").await.unwrap(), 1);
     }
@@ -244,7 +247,8 @@ fn status_says_which_node_belongs_to_which_cluster() {
 /// The user has named a node of each of two healthy clusters. Nothing is lost there.
 #[test]
 fn status_advises_nothing_for_two_healthy_clusters() {
-    let (one, other) = (Fakes::start(3), Fakes::start(3));
+    let one = Fakes::start(3);
+    let other = Fakes::start(3);
     one.world().applied = 7;
     other.world().applied = 22;
     for (first, second) in [(1, 2), (2, 2), (3, 1)] {
@@ -330,8 +334,8 @@ fn a_member_that_answers_elsewhere_is_not_missed() {
     assert!(said.contains(&nobody) && said.contains("set-config --file"), "{said}");
 }
 
-/// The connection to a node that does not even say who it is breaks after a while. Asked again, the node is
-/// silent still.
+/// A node does not even answer the request for its identity, so the connection breaks after a
+/// while. The next request must report a timeout again.
 #[tokio::test]
 async fn silent_node_is_reported_each_time() {
     let (_mute, mute) = mute();

@@ -58,8 +58,8 @@ async fn lock_passes_to_the_next_contender_with_a_higher_token() {
         () = until_queue_has(&client, 2) => (),
     }
     until_queue_has(&client, 1).await;
-    let (old_token, old_write) =
-        (first.token(), Txn::new().when(first.held()).then(Op::put("k", "")));
+    let old_token = first.token();
+    let old_write = Txn::new().when(first.held()).then(Op::put("k", ""));
     let release = async {
         until_queue_has(&client, 2).await;
         real.kill(client.get_leader().await.unwrap().node.try_into().unwrap());

@@ -29,7 +29,8 @@ struct Joiners {
 
 impl Joiners {
     fn start(ids: &[u64]) -> Self {
-        let (dir, (ports, reservations)) = (tempfile::tempdir().unwrap(), free_ports(15));
+        let dir = tempfile::tempdir().unwrap();
+        let (ports, reservations) = free_ports(15);
         for count in [1, 3, 5] {
             let yaml = cluster_yaml("joiners", &ports[..3 * count]);
             let yaml = yaml + "storage: {dir: 'n{id}', segment: 1MiB}\n";
@@ -171,8 +172,8 @@ async fn founding_needs_all_nodes_and_happens_once() {
 #[tokio::test]
 async fn node_refuses_a_founder_that_may_have_missed_a_cluster() {
     let joiners = Joiners::start(&[1, 2]);
-    let (first, second) =
-        (joiners.identity(1).await.incarnation, joiners.identity(2).await.incarnation);
+    let first = joiners.identity(1).await.incarnation;
+    let second = joiners.identity(2).await.incarnation;
     let found = async |id, incarnation, nodes: &[u64]| {
         let request = FoundRequest { incarnation, empty_nodes: nodes.to_vec() };
         let client = Client::new(Options {
@@ -307,7 +308,8 @@ async fn can_stop_waits_for_a_majority_and_lets_one_of_two_nodes_go() {
 #[tokio::test]
 async fn can_stop_needs_the_answer_of_a_node_and_a_hook_outlasts_its_errors() {
     let mut joiners = Joiners::founded();
-    let (file, copy) = (joiners.dir.path().join("3.yaml"), joiners.dir.path().join("copy.yaml"));
+    let file = joiners.dir.path().join("3.yaml");
+    let copy = joiners.dir.path().join("copy.yaml");
     let settings = fs::read_to_string(file).unwrap();
     fs::write(&copy, settings.clone() + "etcd: {operation_max: 200}\n").unwrap();
     let line = "-f copy.yaml health --can-stop 1 --allow-shutdown";

@@ -45,7 +45,8 @@ async fn balancer(targets: Vec<String>) -> (JoinSet<()>, String) {
 
 #[tokio::test]
 async fn a_follower_serves_if_the_leaders_address_does_not() {
-    let ((_nobody, refusing), (_mute, silent)) = (nobody(), mute());
+    let (_nobody, refusing) = nobody();
+    let (_mute, silent) = mute();
     for (announced, pipelined) in [(refusing, true), (silent, false)] {
         let fakes = forwarding(2);
         hide(&fakes, 1, &announced);
@@ -66,7 +67,8 @@ async fn a_follower_serves_if_the_leaders_address_does_not() {
 /// The client uses a relay only as long as it must.
 #[tokio::test]
 async fn the_client_returns_to_a_leader_that_it_reaches() {
-    let (fakes, (_nobody, refusing)) = (forwarding(3), nobody());
+    let fakes = forwarding(3);
+    let (_nobody, refusing) = nobody();
     hide(&fakes, 1, &refusing);
     let client = Client::new(options(fakes.addr(2)));
     let put = async || client.put("k".into(), "v".into()).await.unwrap().receipt.node;
@@ -94,7 +96,8 @@ async fn a_failover_uses_no_relay() {
 /// Nodes of older versions forward nothing. The error says that the write was not done.
 #[tokio::test]
 async fn an_older_follower_cannot_help() {
-    let (fakes, (_nobody, refusing)) = (Fakes::start(2), nobody());
+    let fakes = Fakes::start(2);
+    let (_nobody, refusing) = nobody();
     hide(&fakes, 1, &refusing);
     let operation_timeout = Duration::from_millis(500);
     let client = Client::new(Options { operation_timeout, ..options(fakes.addr(2)) });
@@ -108,7 +111,8 @@ async fn an_older_follower_cannot_help() {
 #[tokio::test]
 async fn a_load_balancer_serves_all_requests() {
     for forwards in [true, false] {
-        let (fakes, hidden) = (Fakes::start(3), [nobody(), nobody(), nobody()]);
+        let fakes = Fakes::start(3);
+        let hidden = [nobody(), nobody(), nobody()];
         fakes.world().followers_serve = forwards;
         let targets = (1..).zip(&hidden).map(|(id, (_, refusing))| hide(&fakes, id, refusing));
         let (_balancer, addr) = balancer(targets.collect()).await;

@@ -39,14 +39,8 @@ impl Terminal {
         let mut command = Command::new("setsid");
         command.args(["--ctty", "--wait"]).arg(client.get_program()).args(client.get_args());
         command.current_dir(real.dir.path()).env_remove("RAFT_ENDPOINTS");
-        for slot in 0..3 {
-            let end = Stdio::from(inside.try_clone().unwrap());
-            match slot {
-                0 => command.stdin(end),
-                1 => command.stdout(end),
-                _ => command.stderr(end),
-            };
-        }
+        let end = || Stdio::from(inside.try_clone().unwrap());
+        command.stdin(end()).stdout(end()).stderr(end());
         let child = command.spawn().unwrap();
         let keyboard = File::from(outside);
         let mut screen = keyboard.try_clone().unwrap();

@@ -37,7 +37,9 @@ fn set_config_warns_about_a_moved_voter() {
     let moved = |moved: &[u64]| {
         let node = |id: u64| {
             let host = if moved.contains(&id) { "10.0.0.9" } else { "10.0.0.1" };
-            let (peer, client, http) = (7000 + id, fakes.addr(id), 7200 + id);
+            let peer = 7000 + id;
+            let client = fakes.addr(id);
+            let http = 7200 + id;
             format!(
                 "  - {{id: {id}, peer: '{host}:{peer}', client: '{client}', http: '10.0.0.1:{http}'}}\n"
             )
@@ -95,7 +97,8 @@ fn set_config_file_is_the_whole_configuration() {
     let file = dir.path().join("four.yaml");
     let nodes: String = [1, 3, 4]
         .map(|id| {
-            let (peer, http) = (7000 + id, 7200 + id);
+            let peer = 7000 + id;
+            let http = 7200 + id;
             let client = fakes.addr(id);
             format!("  - {{id: {id}, peer: '10.0.0.1:{peer}', client: '{client}', http: '10.0.0.1:{http}'}}\n")
         })

@@ -37,7 +37,8 @@ async fn watch_and_transactions_survive_killed_nodes() {
     let mut real = ServerCluster::start();
     let client = real.library().await;
     let mut watch = client.watch(Keys::prefix("w/")).await.unwrap();
-    let (mut versions, mut revision) = (0, 0);
+    let mut versions = 0;
+    let mut revision = 0;
     for node in 1..=3 {
         let mut writers = tokio::task::JoinSet::new();
         for client in vec![client.clone(); WRITERS] {
@@ -52,7 +53,9 @@ async fn watch_and_transactions_survive_killed_nodes() {
                 assert!(revision < a.mod_revision && a.mod_revision == b.mod_revision);
                 revision = a.mod_revision;
             }
-            victim.take().into_iter().for_each(|node| real.kill(node));
+            if let Some(node) = victim.take() {
+                real.kill(node);
+            }
         }
         writers.join_all().await;
         real.start_node(node);
@@ -76,7 +79,6 @@ async fn transaction_that_is_repeated_at_the_next_leader_is_applied_once() {
     assert!(!client.txn(txn).await.unwrap().value.succeeded);
 }
 
-/// The large values do not fit into one message, so the client must also find the size of the pages.
 /// The reads begin in a shared stream. The large results together exceed the memory for its answers.
 #[tokio::test]
 async fn concurrent_reads_get_their_own_values() {
@@ -93,6 +95,7 @@ async fn concurrent_reads_get_their_own_values() {
     join_all([0, 1, 2].repeat(100).into_iter().map(check)).await;
 }
 
+/// The large values do not fit into one message, so the client must also find the size of the pages.
 #[tokio::test]
 async fn pages_are_from_one_revision() {
     let real = ServerCluster::start();

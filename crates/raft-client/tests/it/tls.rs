@@ -12,7 +12,8 @@ use raft_client::ClientCertificate;
 use crate::server_cluster::ServerCluster;
 
 pub(crate) fn text(output: &Output) -> String {
-    let [out, err] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
+    let out = String::from_utf8_lossy(&output.stdout);
+    let err = String::from_utf8_lossy(&output.stderr);
     format!("{out}{err}")
 }
 
@@ -208,7 +209,8 @@ async fn running_client_trusts_a_removed_authority_only_shortly() {
     copy(&real.dir.path().join("certs"), &next.join("certs"));
     fs::copy(real.dir.path().join("cluster.yaml"), next.join("cluster.yaml")).unwrap();
     let file = next.join("certs/admin.pem");
-    let [prompt, late] = [(); 2].map(|()| ClientCertificate::read(&file).unwrap());
+    let prompt = ClientCertificate::read(&file).unwrap();
+    let late = ClientCertificate::read(&file).unwrap();
     for step in [&["--new-authority"][..], &[], &["--remove-old-authority"]] {
         let done = real.run_server(&[&["certs", "--config", "next/cluster.yaml"], step].concat());
         assert!(done.status.success(), "{}", text(&done));
@@ -237,8 +239,8 @@ fn client_with_only_authorities_checks_the_host() {
     let mut real = ServerCluster::prepared();
     real.certs(&[]);
     let file = real.dir.path().join("cluster.yaml");
-    let (with_dir, ports) =
-        (fs::read_to_string(&file).unwrap(), "clients: {cert: certs/n1.crt, key: certs/n1.key}");
+    let with_dir = fs::read_to_string(&file).unwrap();
+    let ports = "clients: {cert: certs/n1.crt, key: certs/n1.key}";
     let refused = real.run(&["--cert", "certs/ca.crt", "status"]);
     assert_eq!(refused.status.code(), Some(2), "`tls.dir` needs a client: {}", text(&refused));
     fs::write(&file, with_dir.replace("dir: certs", ports)).unwrap();

@@ -90,7 +90,8 @@ fn run(fakes: &Fakes, arguments: &[&str]) -> (i32, String, String) {
 #[test]
 fn transfer_command_names_both_leaders() {
     let fakes = Fakes::start(3);
-    let [one, two] = [fakes.addr(1), fakes.addr(2)];
+    let one = fakes.addr(1);
+    let two = fakes.addr(2);
     let (code, out, err) = run(&fakes, &["n2"]);
     assert_eq!((code, &*err), (0, ""));
     let printed = format!("n1 {one} term 1 -> n2 {two} term 2   in ");

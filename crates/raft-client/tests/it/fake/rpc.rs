@@ -38,7 +38,8 @@ impl Node {
         world.writes.push((self.id, session));
         let act = world.script.get_mut(&self.id).and_then(VecDeque::pop_front);
         let mut refusal = pb::Refusal::None;
-        let (mut result, mut duplicate) = (Bytes::new(), false);
+        let mut result = Bytes::new();
+        let mut duplicate = false;
         let mut leader = world.leader;
         match act {
             Some(Act::NotLeader { hint }) => {
@@ -106,8 +107,8 @@ impl ClusterRpc for Node {
             certificate_days_left: world.certificate_days_left.get(&self.id).copied(),
             level: world.level,
             level_max: world.level_max.get(&self.id).copied().unwrap_or(world.level),
-            rules: world.rules[0],
-            rules_max: world.rules[1],
+            rules: world.rules,
+            rules_max: world.rules_max,
             ..pb::GetIdentityResponse::default()
         });
         if let Some(name) = &world.state_machine {
@@ -122,7 +123,8 @@ impl ClusterRpc for Node {
         _: Request<pb::GetDigestRequest>,
     ) -> Result<Response<pb::GetDigestResponse>, Status> {
         let world = self.world();
-        let (applied_index, digest) = (world.applied, world.digests.get(&self.id).copied());
+        let applied_index = world.applied;
+        let digest = world.digests.get(&self.id).copied();
         Ok(Response::new(pb::GetDigestResponse { applied_index, state_hash: 0, digest }))
     }
 

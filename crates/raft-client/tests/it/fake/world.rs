@@ -55,7 +55,8 @@ pub(crate) struct World {
     pub(crate) level: u32,
     pub(crate) level_max: BTreeMap<u64, u32>,
     /// The version of the rules that the cluster uses, and the newest version that the nodes know.
-    pub(crate) rules: [u32; 2],
+    pub(crate) rules: u32,
+    pub(crate) rules_max: u32,
     /// The name of the state machine, if the nodes report it. The store serves the requests unless
     /// `echoes` is set.
     pub(crate) state_machine: Option<String>,
