@@ -13,8 +13,8 @@ fn run(addrs: &[String], arguments: &[&str]) -> (i32, String) {
 
 fn ended(command: &mut Command) -> (i32, String) {
     let output = command.output().unwrap();
-    let said = [output.stdout, output.stderr].concat();
-    (output.status.code().unwrap(), String::from_utf8(said).unwrap())
+    let printed = [output.stdout, output.stderr].concat();
+    (output.status.code().unwrap(), String::from_utf8(printed).unwrap())
 }
 
 /// Two of three nodes answer. If they know no leader, the client does not blame its own connection to
@@ -24,13 +24,16 @@ fn the_hint_names_a_lost_leader_only_if_the_nodes_do() {
     let mut fakes = Fakes::start(3);
     let addrs = fakes.addrs();
     fakes.kill(1);
-    let (code, said) = run(&addrs, &["get", "k"]);
-    assert_eq!(code, 3, "{said}");
-    assert!(said.contains("\nhint: the nodes name a leader that does not answer"), "{said}");
+    let (code, printed) = run(&addrs, &["get", "k"]);
+    assert_eq!(code, 3, "{printed}");
+    assert!(printed.contains("\nhint: the nodes name a leader that does not answer"), "{printed}");
     fakes.elect(0);
-    let (code, said) = run(&addrs, &["get", "k"]);
-    assert_eq!(code, 3, "{said}");
-    assert!(said.contains("\nhint: a majority of the nodes must run, have their data"), "{said}");
+    let (code, printed) = run(&addrs, &["get", "k"]);
+    assert_eq!(code, 3, "{printed}");
+    assert!(
+        printed.contains("\nhint: a majority of the nodes must run, have their data"),
+        "{printed}"
+    );
 }
 
 /// `raft-server recover` made a cluster with another name, and the client has the old file.
@@ -47,15 +50,18 @@ fn a_cluster_with_another_name_needs_another_file() {
         program.current_dir(dir.path()).args(["-f", "cluster.yaml", "--timeout", "1s", command]);
         ended(&mut program)
     };
-    let (code, said) = run("get-leader");
-    assert_eq!(code, 3, "{said}");
-    assert!(said.contains("it serves 'fake-2', not 'fake'"), "{said}");
-    assert!(said.contains("\nhint: the nodes serve a cluster with another name. If"), "{said}");
-    let (code, said) = run("status");
-    assert_eq!(code, 8, "{said}");
+    let (code, printed) = run("get-leader");
+    assert_eq!(code, 3, "{printed}");
+    assert!(printed.contains("it serves 'fake-2', not 'fake'"), "{printed}");
+    assert!(
+        printed.contains("\nhint: the nodes serve a cluster with another name. If"),
+        "{printed}"
+    );
+    let (code, printed) = run("status");
+    assert_eq!(code, 8, "{printed}");
     let line = "serves the cluster `fake-2`, not `fake`. If `fake-2` is the right cluster, use its cluster \
                 file, or correct `cluster.name` in ";
-    assert!(said.contains(line), "{said}");
+    assert!(printed.contains(line), "{printed}");
 }
 
 /// n1 and n2 have lost their data directories, and only some of the nodes run.
@@ -81,15 +87,18 @@ fn status_says_what_a_cluster_without_a_leader_needs() {
     for (down, expected) in table {
         let mut fakes = Fakes::start(3);
         fakes.world().applied = 22;
-        fakes.world().forgetful = [(1, 0), (2, 0)].into();
+        fakes.world().truncated_logs = [(1, 0), (2, 0)].into();
         fakes.elect(0);
         let addrs = fakes.addrs();
         for id in down {
             fakes.kill(*id);
         }
-        let (code, said) = run(&addrs, &["status"]);
-        assert_eq!(code, 8, "{said}");
-        assert!(said.contains("\nthere is no leader") && said.contains(expected), "{said}");
+        let (code, printed) = run(&addrs, &["status"]);
+        assert_eq!(code, 8, "{printed}");
+        assert!(
+            printed.contains("\nthere is no leader") && printed.contains(expected),
+            "{printed}"
+        );
     }
 }
 
@@ -101,10 +110,10 @@ fn json_lists_nodes_that_do_not_answer_as_problems() {
     let addrs = fakes.addrs();
     fakes.kill(3);
     let problems = |command: &str| {
-        let (code, said) = run(&addrs, &[command, "-o", "json"]);
-        assert_eq!(code, 8, "{said}");
-        let said: serde_json::Value = serde_json::from_str(&said).unwrap();
-        said["problems"].clone()
+        let (code, printed) = run(&addrs, &[command, "-o", "json"]);
+        assert_eq!(code, 8, "{printed}");
+        let printed: serde_json::Value = serde_json::from_str(&printed).unwrap();
+        printed["problems"].clone()
     };
     let text = "n3 does not answer: connection refused";
     assert_eq!(problems("status"), serde_json::json!([{ "node": 3, "message": text }]));
@@ -120,14 +129,14 @@ fn a_removed_node_that_still_runs_degrades_nothing() {
     let left = fakes.addrs()[..3].to_vec();
     fakes.world().removed.insert(4, left);
     for addrs in [vec![fakes.addr(4)], fakes.addrs()] {
-        let (code, said) = run(&addrs, &["status"]);
-        assert_eq!(code, 0, "{said}");
-        assert!(said.contains("3/3 up   leader n1 term 1 "), "{said}");
+        let (code, printed) = run(&addrs, &["status"]);
+        assert_eq!(code, 0, "{printed}");
+        assert!(printed.contains("3/3 up   leader n1 term 1 "), "{printed}");
         let note = format!(
             "\nn4 was removed from the cluster, but still runs at {}: stop it\n",
             fakes.addr(4)
         );
-        assert!(said.contains(&note), "{said}");
+        assert!(printed.contains(&note), "{printed}");
     }
 }
 
@@ -148,7 +157,7 @@ fn the_shell_gives_hints_for_the_shell() {
         ("help", "\n  exit             End the shell\n"),
     ];
     for (line, expected) in table {
-        let said = shell(line);
-        assert!(said.contains(expected), "{line}: {said}");
+        let printed = shell(line);
+        assert!(printed.contains(expected), "{line}: {printed}");
     }
 }

@@ -242,9 +242,9 @@ fn a_bench_ends_on_time_though_nobody_answers() {
     let fakes = Fakes::start(1);
     let addr = fakes.addr(1);
     fakes.script(1, [Act::Hang; 1000]);
-    let patient = ["-t", "10m", "--op-deadline", "10m", "--give-up", "10m"];
+    let long_timeouts = ["-t", "10m", "--op-deadline", "10m", "--give-up", "10m"];
     let bench = ["--endpoints", &*addr, "bench", "-c", "3", "-z", "100ms"];
-    let output = run(&[&bench[..], &patient].concat());
+    let output = run(&[&bench[..], &long_timeouts].concat());
     assert_eq!(output.status.code(), Some(4), "{}", stderr(&output));
     assert!(stdout(&output).contains("0 of 3 (3 with unknown outcome)"), "{}", stdout(&output));
     assert!(!stdout(&output).contains("ended early"), "{}", stdout(&output));

@@ -270,10 +270,10 @@ fn a_cluster_file_can_be_a_pipe() {
     std::fs::write(dir.path().join("file"), yaml).unwrap();
     let program = assert_cmd::cargo::cargo_bin("raft-client");
     // The address of n4 follows from the file.
-    let wish = "set-config --add 4 --dry-run";
+    let command = "set-config --add 4 --dry-run";
     for script in [
-        format!("\"$0\" -f <(cat file) {wish}"),
-        format!("mkfifo pipe; cat file > pipe & \"$0\" -f pipe {wish}"),
+        format!("\"$0\" -f <(cat file) {command}"),
+        format!("mkfifo pipe; cat file > pipe & \"$0\" -f pipe {command}"),
     ] {
         let mut shell = std::process::Command::new("timeout");
         shell.args(["60", "bash", "-c", &script]).arg(&program).current_dir(dir.path());

@@ -33,7 +33,7 @@ async fn any_living_endpoint_leads_to_the_leader() {
 #[tokio::test]
 async fn search_succeeds_although_its_callers_give_up_in_turn() {
     let fakes = Fakes::start(1);
-    fakes.world().late = Duration::from_hours(1);
+    fakes.world().get_leader_delay = Duration::from_hours(1);
     let attempt_timeout = Duration::from_mins(1);
     let options = Options::new(fakes.addrs());
     let client =
@@ -49,7 +49,7 @@ async fn search_succeeds_although_its_callers_give_up_in_turn() {
                 assert_eq!(leader.unwrap().node, 1);
                 return;
             }
-            Some(Err(_elapsed)) => fakes.world().late = Duration::from_millis(200),
+            Some(Err(_elapsed)) => fakes.world().get_leader_delay = Duration::from_millis(200),
             None => (),
         }
     }
@@ -84,7 +84,7 @@ async fn the_leader_of_a_removed_endpoint_is_not_taken_on_trust() {
         let left = vec![fakes.addr(3), fakes.addr(4)];
         fakes.world().removed.insert(id, left);
     }
-    fakes.world().bygone = 2;
+    fakes.world().former_leader = 2;
     fakes.elect(4);
     let leader = client([fakes.addr(1)]).get_leader().await.unwrap();
     assert_eq!((leader.node, leader.addr), (4, fakes.addr(4)));
@@ -145,10 +145,10 @@ async fn a_dead_leaders_successor_is_found() {
 #[tokio::test]
 async fn a_mute_leader_is_left_as_soon_as_another_one_leads() {
     let fakes = Fakes::start(3);
-    let patient = Duration::from_mins(1);
+    let long_timeout = Duration::from_mins(1);
     let client = Client::new(Options {
-        attempt_timeout: patient,
-        operation_timeout: patient,
+        attempt_timeout: long_timeout,
+        operation_timeout: long_timeout,
         ..Options::new(fakes.addrs())
     });
     client.put("k".into(), "1".into()).await.unwrap();

@@ -173,7 +173,7 @@ fn run(addr: &str, arguments: &[&str]) -> Output {
     client.current_dir(anywhere.path()).output().unwrap()
 }
 
-fn said(output: &Output) -> String {
+fn stderr(output: &Output) -> String {
     String::from_utf8_lossy(&output.stderr).into_owned()
 }
 
@@ -184,7 +184,7 @@ fn a_load_is_carried_out_as_it_is_reported() {
     let (fake, _runtime, addr) = Fake::start(None);
     let mix = ["--mix", "put=2,cas=2,get=1", "--keys", "20", "-c", "4", "-n", "1000"];
     let output = run(&addr, &[&mix[..], &["-o", "json", "--calibrate", "50ms"]].concat());
-    assert_eq!(output.status.code(), Some(0), "{}", said(&output));
+    assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!((&report["ok"], &report["load"]["system"]), (&1000.into(), &"etcd".into()));
     assert_eq!((&report["cluster"]["term"], &report["cluster"]["leader"]), (&3.into(), &1.into()));
@@ -224,7 +224,7 @@ fn etcd_answers_are_understood() {
     ] {
         let (_fake, _runtime, addr) = Fake::start(Some((code, words)));
         let output = run(&addr, &[&short[..], &["-o", "json"]].concat());
-        assert_eq!(output.status.code(), Some(4), "{}", said(&output));
+        assert_eq!(output.status.code(), Some(4), "{}", stderr(&output));
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
         let count = |of: &Value| of.as_u64().unwrap_or(0);
         // On a busy machine, a write may time out before the first answer.
@@ -240,8 +240,8 @@ fn etcd_answers_are_understood() {
 fn tap(addr: &str) -> (Arc<Mutex<BTreeMap<u8, u64>>>, String) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let counts = Arc::default();
-    let heard_at = listener.local_addr().unwrap().to_string();
-    let told = Arc::clone(&counts);
+    let proxy_addr = listener.local_addr().unwrap().to_string();
+    let frames = Arc::clone(&counts);
     let addr = addr.to_owned();
     std::thread::spawn(move || {
         for client in listener.incoming() {
@@ -250,18 +250,18 @@ fn tap(addr: &str) -> (Arc<Mutex<BTreeMap<u8, u64>>>, String) {
             let mut back = client.try_clone().unwrap();
             let mut answers = server.try_clone().unwrap();
             std::thread::spawn(move || std::io::copy(&mut answers, &mut back));
-            let told = Arc::clone(&told);
-            std::thread::spawn(move || count_frames(client, server, &told));
+            let frames = Arc::clone(&frames);
+            std::thread::spawn(move || count_frames(client, server, &frames));
         }
     });
-    (counts, heard_at)
+    (counts, proxy_addr)
 }
 
 /// Forwards and counts the client's frames until the client closes the connection.
 fn count_frames(
     mut client: TcpStream,
     mut server: TcpStream,
-    told: &Mutex<BTreeMap<u8, u64>>,
+    frames: &Mutex<BTreeMap<u8, u64>>,
 ) -> std::io::Result<()> {
     let mut preface = [0; 24];
     client.read_exact(&mut preface)?;
@@ -273,7 +273,7 @@ fn count_frames(
         let mut frame = vec![0; length as usize];
         client.read_exact(&mut frame)?;
         server.write_all(&[&head[..], &frame].concat())?;
-        *told.lock().unwrap().entry(head[3]).or_default() += 1;
+        *frames.lock().unwrap().entry(head[3]).or_default() += 1;
     }
 }
 
@@ -286,7 +286,7 @@ fn idle_connections_are_not_pinged() {
     let (frames, tapped) = tap(&addr);
     let load = ["-c", "4", "--connections", "4", "-r", "1", "-z", "2500ms", "-w", "0s"];
     let output = run(&tapped, &load);
-    assert_eq!(output.status.code(), Some(0), "{}", said(&output));
+    assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let frames = frames.lock().unwrap();
     assert!(frames[&SETTINGS] >= 4, "{frames:?}");
     assert_eq!(frames.get(&PING), None, "{frames:?}");
@@ -297,7 +297,7 @@ fn idle_connections_are_not_pinged() {
 fn a_connection_that_went_silent_is_replaced() {
     let (_fake, _runtime, addr) = Fake::start(None);
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let heard_at = listener.local_addr().unwrap().to_string();
+    let proxy_addr = listener.local_addr().unwrap().to_string();
     std::thread::spawn(move || {
         for (number, client) in listener.incoming().enumerate() {
             let mut client = client.unwrap();
@@ -311,8 +311,8 @@ fn a_connection_that_went_silent_is_replaced() {
         }
     });
     let load = ["-c", "1", "--mix", "get", "-n", "500", "-t", "500ms", "-o", "json"];
-    let output = run(&heard_at, &load);
-    assert_eq!(output.status.code(), Some(0), "{}", said(&output));
+    let output = run(&proxy_addr, &load);
+    assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert!(report["errors"]["timed_out"].as_u64().unwrap_or(0) > 0, "{report}");
 }
@@ -323,7 +323,7 @@ fn judged(addr: &str, arguments: &[&str]) -> (lin_check::History, lin_check::Jud
     let file = dir.path().join("history.jsonl");
     let named = file.display().to_string();
     let output = run(addr, &[&["-c", "4", "--history", &named][..], arguments].concat());
-    assert_eq!(output.status.code(), Some(0), "{}", said(&output));
+    assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let history = lin_check::History::read(BufReader::new(File::open(file).unwrap())).unwrap();
     let judgement = lin_check::judge(&history, lin_check::Budget::default());
     (history, judgement)
@@ -430,11 +430,11 @@ fn the_real_etcd_serves_a_user_who_is_not_root() {
             "30s",
         ]);
         let output = etcdctl.args(command.split(' ')).output().unwrap();
-        assert!(output.status.success(), "{command}: {}", said(&output));
+        assert!(output.status.success(), "{command}: {}", stderr(&output));
     }
     let load = ["--user", "alice:hello", "--wait", "30s", "-t", "30s", "-n", "20", "--json"];
     let output = run(&etcd.addr, &load);
-    assert_eq!(output.status.code(), Some(0), "{}", said(&output));
+    assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(report["failovers"], serde_json::json!([]), "{report}");
 }
@@ -453,7 +453,7 @@ fn a_closed_connection_is_traced_to_tls() {
         }
     });
     let output = run(&addr, &["--wait", "1m"]);
-    assert!(said(&output).contains("it requires TLS"), "{}", said(&output));
+    assert!(stderr(&output).contains("it requires TLS"), "{}", stderr(&output));
 }
 
 /// The client refuses at once what etcd does not support. If no server answers, the error names the
@@ -468,14 +468,14 @@ fn etcd_unsupported_options_are_refused() {
         (&["--pipeline", "2"], "error: etcd supports put, get and cas, but not --pipeline"),
     ] {
         let output = run(&addr, arguments);
-        assert_eq!(output.status.code(), Some(2), "{arguments:?}: {}", said(&output));
-        assert!(said(&output).contains(expected), "{arguments:?}: {}", said(&output));
+        assert_eq!(output.status.code(), Some(2), "{arguments:?}: {}", stderr(&output));
+        assert!(stderr(&output).contains(expected), "{arguments:?}: {}", stderr(&output));
     }
     let output = run(&addr, &["--wait", "200ms"]);
-    assert_eq!(output.status.code(), Some(3), "{}", said(&output));
-    assert!(said(&output).contains(&addr), "{}", said(&output));
-    assert!(said(&output).contains("etcdctl"), "{}", said(&output));
-    assert!(!said(&output).contains("raft-client status"), "{}", said(&output));
+    assert_eq!(output.status.code(), Some(3), "{}", stderr(&output));
+    assert!(stderr(&output).contains(&addr), "{}", stderr(&output));
+    assert!(stderr(&output).contains("etcdctl"), "{}", stderr(&output));
+    assert!(!stderr(&output).contains("raft-client status"), "{}", stderr(&output));
 }
 
 /// The error contains the reason for each endpoint: the first refuses connections, the second does
@@ -498,15 +498,15 @@ fn why_no_etcd_was_found_is_told_of_each_endpoint() {
     let strange = answering(b"HTTP/1.1 400 Bad Request\r\n\r\n");
     let all = [&*refusing, &silent, &closing, &strange].join(",");
     let output = run(&all, &["--wait", "700ms"]);
-    assert_eq!(output.status.code(), Some(3), "{}", said(&output));
-    let said = said(&output);
+    assert_eq!(output.status.code(), Some(3), "{}", stderr(&output));
+    let stderr = stderr(&output);
     for (addr, reason) in [
         (refusing, "connection refused"),
         (silent, "no answer in time"),
         (closing, "connection "), // Depends on the time at which the client notices it.
         (strange, "answers, but does not serve clients, it does not support HTTP/2"),
     ] {
-        assert!(said.contains(&format!("{addr}: {reason}")), "{addr}: {reason}: {said}");
+        assert!(stderr.contains(&format!("{addr}: {reason}")), "{addr}: {reason}: {stderr}");
     }
 }
 
@@ -516,7 +516,7 @@ fn write_once_reads_back_with_linearizable_reads() {
     let (fake, _runtime, addr) = Fake::start(None);
     fake.0.lock().unwrap().stale = Some((BTreeMap::new(), 0));
     let output = run(&addr, &["--write-once", "--consistency", "stale", "-n", "300", "--json"]);
-    assert_eq!(output.status.code(), Some(0), "{}", said(&output));
+    assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(report["verify"]["checked"], 300);
     assert_eq!(fake.0.lock().unwrap().keys.len(), 300);

@@ -107,31 +107,31 @@ impl Fakes {
     }
 
     /// Sets the reaction to the next membership change.
-    pub(crate) fn twist(
+    pub(crate) fn on_next_change(
         &self,
-        twist: impl FnOnce(
+        reaction: impl FnOnce(
             &mut World,
             &pb::SetConfigurationRequest,
         ) -> Option<(pb::Refusal, &'static str)>
         + Send
         + 'static,
     ) {
-        self.world().twists.push_back(Box::new(twist));
+        self.world().change_reactions.push_back(Box::new(reaction));
     }
 
     /// Sets the reaction to the next leadership transfer.
-    pub(crate) fn twist_transfer(
+    pub(crate) fn on_next_transfer(
         &self,
-        twist: impl FnOnce(&mut World, &u64) -> Option<(pb::Refusal, &'static str)> + Send + 'static,
+        reaction: impl FnOnce(&mut World, &u64) -> Option<(pb::Refusal, &'static str)> + Send + 'static,
     ) {
-        self.world().transfer_twists.push_back(Box::new(twist));
+        self.world().transfer_reactions.push_back(Box::new(reaction));
     }
 
     /// Waits until this number of writes has reached the nodes.
     pub(crate) async fn writes_reach(&self, count: usize) {
-        let mut looks = tokio::time::interval(Duration::from_millis(2));
+        let mut polls = tokio::time::interval(Duration::from_millis(2));
         while self.world().writes.len() < count {
-            looks.tick().await;
+            polls.tick().await;
         }
     }
 

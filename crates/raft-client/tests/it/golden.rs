@@ -107,7 +107,7 @@ impl Script {
     fn new() -> Self {
         let (hung, hung_at) = mute();
         let (down, down_at) = nobody();
-        let (wrong, wrong_at) = babbler();
+        let (wrong, wrong_at) = other_protocol();
         let (other, other_at) = other_service();
         let at = [("hung", hung_at), ("down", down_at), ("wrong", wrong_at), ("other", other_at)];
         Self {
@@ -214,10 +214,10 @@ fn without_times(line: &str, has_times: bool) -> String {
     }
     let line = words.join(" ");
     let Some((before, rest)) = line.split_once(" (127.0.0.1:") else { return line };
-    let Some((said, after)) = rest.rsplit_once(')') else { return line };
-    let mut said: Vec<&str> = said.split("; 127.0.0.1:").collect();
-    said.sort_unstable();
-    format!("{before} (127.0.0.1:{}){after}", said.join("; 127.0.0.1:"))
+    let Some((reasons, after)) = rest.rsplit_once(')') else { return line };
+    let mut reasons: Vec<&str> = reasons.split("; 127.0.0.1:").collect();
+    reasons.sort_unstable();
+    format!("{before} (127.0.0.1:{}){after}", reasons.join("; 127.0.0.1:"))
 }
 
 fn blank(value: &mut Value) {
@@ -266,7 +266,7 @@ fn words(line: &str) -> Vec<String> {
 }
 
 /// A server that sends data of another protocol.
-fn babbler() -> (Runtime, String) {
+fn other_protocol() -> (Runtime, String) {
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();

@@ -40,7 +40,7 @@ fn a_wiped_node_degrades_the_status() {
 #[test]
 fn a_node_on_an_older_copy_of_its_disk_degrades_the_status() {
     let fakes = started();
-    fakes.world().forgetful = [(3, 402)].into();
+    fakes.world().truncated_logs = [(3, 402)].into();
     let (code, printed) = status(&fakes);
     assert_eq!(code, 8, "{printed}");
     let line = "\nn3 has lost entries: its log ends at index 402, but n3 had acknowledged index 4006. Its \
@@ -63,7 +63,7 @@ fn a_node_that_its_leader_does_not_hear_degrades_the_status() {
     assert!(printed.contains(line), "{printed}");
     // The message is the same if the leader has never heard from the node, so that the node has no
     // entries.
-    fakes.world().forgetful = [(3, 0)].into();
+    fakes.world().truncated_logs = [(3, 0)].into();
     fakes.world().confirmed_nothing = true;
     let (_, printed) = status(&fakes);
     assert!(printed.contains(line) && !printed.contains("replaced"), "{printed}");
@@ -122,9 +122,9 @@ fn a_cluster_without_a_leader_says_what_may_be_the_reason() {
 fn empty_directories_on_a_majority_are_named() {
     let fakes = started();
     fakes.elect(0);
-    fakes.world().forgetful = [(1, 0)].into();
+    fakes.world().truncated_logs = [(1, 0)].into();
     assert!(!status(&fakes).1.contains("recover"), "n2 and n3 can elect a leader");
-    fakes.world().forgetful = [(1, 0), (2, 0)].into();
+    fakes.world().truncated_logs = [(1, 0), (2, 0)].into();
     let (code, printed) = status(&fakes);
     assert_eq!(code, 8, "{printed}");
     let line = "\nn1, n2 have new data directories, and only n3 has the earlier log, up to index 4006. Put the \

@@ -130,13 +130,13 @@ impl Hosts {
 
     /// Waits until all nodes run, have caught up and know the leader.
     fn until_healthy(&self) {
-        let give_up = Instant::now() + Duration::from_mins(1);
+        let deadline = Instant::now() + Duration::from_mins(1);
         loop {
             let status = self.client(&["status"]);
             if status.status.success() {
                 return;
             }
-            assert!(Instant::now() < give_up, "{status:?}\n{}", self.logs());
+            assert!(Instant::now() < deadline, "{status:?}\n{}", self.logs());
         }
     }
 

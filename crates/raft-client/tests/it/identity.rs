@@ -74,7 +74,7 @@ async fn a_client_waits_for_the_slow_nodes_of_its_cluster() {
         let (mut ours, theirs, addrs) = split(is_old);
         ours.elect(0);
         ours.kill(1);
-        ours.world().late = Duration::from_millis(500);
+        ours.world().get_leader_delay = Duration::from_millis(500);
         assert!(write(&client(addrs), "k").await.is_err(), "old: {is_old}");
         assert_eq!(theirs.world().writes.len(), 0, "old: {is_old}");
     }
@@ -114,16 +114,16 @@ async fn without_a_majority_in_one_cluster_nothing_is_sent() {
         let error = write(&client(addrs.clone()), "k").await.unwrap_err();
         let ClientError::Failed(failed) = &error else { panic!("{error}") };
         assert!(failed.after < Duration::from_secs(1), "trying longer is no use: {error}");
-        let said = error.to_string();
-        assert!(said.contains("3 different clusters"), "{said}");
-        assert!(addrs.iter().all(|addr| said.contains(addr)), "{said}");
+        let printed = error.to_string();
+        assert!(printed.contains("3 different clusters"), "{printed}");
+        assert!(addrs.iter().all(|addr| printed.contains(addr)), "{printed}");
         assert!(clusters.iter().all(|fakes| fakes.world().writes.is_empty()));
         let mut command = Command::cargo_bin("raft-client").unwrap();
         let output =
             command.args(["--endpoints", &addrs.join(","), "put", "k", "v"]).output().unwrap();
-        let said = String::from_utf8(output.stderr).unwrap();
-        assert_eq!(output.status.code(), Some(3), "{said}");
-        assert!(said.contains("hint: ") && said.contains("--join"), "{said}");
+        let printed = String::from_utf8(output.stderr).unwrap();
+        assert_eq!(output.status.code(), Some(3), "{printed}");
+        assert!(printed.contains("hint: ") && printed.contains("--join"), "{printed}");
     }
 }
 
@@ -227,21 +227,21 @@ fn status_says_which_node_belongs_to_which_cluster() {
     ours.world().applied = 7;
     theirs.world().applied = 7;
     theirs.world().hashes.insert(3, 5);
-    let (code, said) = run(&addrs, &["status"]);
-    assert_eq!(code, 8, "other states at one index are no damage here: {said}");
+    let (code, printed) = run(&addrs, &["status"]);
+    assert_eq!(code, 8, "other states at one index are no damage here: {printed}");
     let line = "2 clusters have the name `fake`: n1, n2 (leader n1); n3 (leader n3)";
-    assert!(said.contains(line), "{said}");
-    assert!(said.contains("n3 has formed its own cluster"), "{said}");
-    assert!(said.contains("--join"), "{said}");
+    assert!(printed.contains(line), "{printed}");
+    assert!(printed.contains("n3 has formed its own cluster"), "{printed}");
+    assert!(printed.contains("--join"), "{printed}");
 
     let ids = [&ours, &theirs].map(|fakes| format!("{:016x}", fakes.world().cluster_id));
     for (nodes, id) in ["n1, n2", "n3"].into_iter().zip(&ids) {
-        assert!(said.contains(&format!("\n{nodes}: cluster id {id}\n")), "{said}");
+        assert!(printed.contains(&format!("\n{nodes}: cluster id {id}\n")), "{printed}");
     }
-    let (_, said) = run(&addrs, &["status", "-o", "json"]);
-    let said: serde_json::Value = serde_json::from_str(&said).unwrap();
-    let shown = said["nodes"].as_array().unwrap().iter().map(|node| &node["cluster_id"]);
-    assert!(shown.eq([&ids[0], &ids[0], &ids[1]]), "{said:#}");
+    let (_, printed) = run(&addrs, &["status", "-o", "json"]);
+    let printed: serde_json::Value = serde_json::from_str(&printed).unwrap();
+    let shown = printed["nodes"].as_array().unwrap().iter().map(|node| &node["cluster_id"]);
+    assert!(shown.eq([&ids[0], &ids[0], &ids[1]]), "{printed:#}");
 }
 
 /// The user has named a node of each of two healthy clusters. Nothing is lost there.
@@ -252,9 +252,9 @@ fn status_advises_nothing_for_two_healthy_clusters() {
     one.world().applied = 7;
     other.world().applied = 22;
     for (first, second) in [(1, 2), (2, 2), (3, 1)] {
-        let (_, said) = run(&[one.addr(first), other.addr(second)], &["status"]);
-        assert!(said.contains("2 clusters have the name `fake`"), "{said}");
-        assert!(!said.contains("recover") && !said.contains("director"), "{said}");
+        let (_, printed) = run(&[one.addr(first), other.addr(second)], &["status"]);
+        assert!(printed.contains("2 clusters have the name `fake`"), "{printed}");
+        assert!(!printed.contains("recover") && !printed.contains("director"), "{printed}");
     }
 }
 
@@ -263,15 +263,15 @@ fn status_advises_nothing_for_two_healthy_clusters() {
 fn status_does_not_advise_to_undo_a_recovery() {
     let (_ours, theirs, addrs) = split(false);
     theirs.world().cluster = "recovered".to_owned();
-    let (code, said) = run(&addrs, &["status"]);
-    assert_eq!(code, 8, "{said}");
-    assert!(said.contains("the nodes belong to 2 clusters"), "{said}");
-    assert!(!said.contains("formed") && !said.contains("director"), "{said}");
+    let (code, printed) = run(&addrs, &["status"]);
+    assert_eq!(code, 8, "{printed}");
+    assert!(printed.contains("the nodes belong to 2 clusters"), "{printed}");
+    assert!(!printed.contains("formed") && !printed.contains("director"), "{printed}");
     // Both names can be equal if the other nodes were started with the new cluster file.
     theirs.world().cluster = "fake".to_owned();
     theirs.world().applied = 22;
-    let (_, said) = run(&addrs, &["status"]);
-    assert!(!said.contains("formed") && !said.contains("director"), "{said}");
+    let (_, printed) = run(&addrs, &["status"]);
+    assert!(!printed.contains("formed") && !printed.contains("director"), "{printed}");
 }
 
 /// Two of three data directories were lost, and their nodes have created a new cluster.
@@ -283,20 +283,20 @@ fn status_and_set_config_keep_the_only_copy_of_the_data() {
     theirs.elect(0);
     let members = ours.world().members.clone();
     theirs.world().members = members;
-    let (code, said) = run(&addrs, &["status"]);
-    assert_eq!(code, 8, "{said}");
+    let (code, printed) = run(&addrs, &["status"]);
+    assert_eq!(code, 8, "{printed}");
     assert!(
-        said.contains("n1, n2 have new data directories, and only n3 has the earlier log"),
-        "{said}"
+        printed.contains("n1, n2 have new data directories, and only n3 has the earlier log"),
+        "{printed}"
     );
-    assert!(said.contains("the earlier log, up to index 22"), "{said}");
-    assert!(said.contains("raft-server recover"), "{said}");
-    let (code, said) = run(&addrs, &["set-config", "--remove", "3"]);
-    assert_eq!(code, 4, "{said}");
-    assert!(said.contains("raft-server recover") && said.contains("--force"), "{said}");
+    assert!(printed.contains("the earlier log, up to index 22"), "{printed}");
+    assert!(printed.contains("raft-server recover"), "{printed}");
+    let (code, printed) = run(&addrs, &["set-config", "--remove", "3"]);
+    assert_eq!(code, 4, "{printed}");
+    assert!(printed.contains("raft-server recover") && printed.contains("--force"), "{printed}");
     assert!(ours.world().members.contains_key(&3));
-    let (code, said) = run(&addrs, &["set-config", "--remove", "3", "--force"]);
-    assert_eq!(code, 0, "{said}");
+    let (code, printed) = run(&addrs, &["set-config", "--remove", "3", "--force"]);
+    assert_eq!(code, 0, "{printed}");
 }
 
 /// `localhost` and 127.0.0.1 are the same host.
@@ -306,15 +306,15 @@ fn a_node_is_counted_once_however_its_address_is_spelled() {
     fakes.world().applied = 4;
     let spelled = |addr: String| addr.replace("127.0.0.1", "localhost");
     for addrs in [fakes.addrs().into_iter().map(spelled).collect(), vec![spelled(fakes.addr(1))]] {
-        let (code, said) = run(&addrs, &["status"]);
-        assert!(code == 0 && said.contains("3/3 up"), "{said}");
-        let (code, said) = run(&addrs, &["hash"]);
+        let (code, printed) = run(&addrs, &["status"]);
+        assert!(code == 0 && printed.contains("3/3 up"), "{printed}");
+        let (code, printed) = run(&addrs, &["hash"]);
         assert!(
             code == 0
-                && said.contains(
+                && printed.contains(
                     "all 3 nodes applied the same entries with the same results up to index 4"
                 ),
-            "{said}"
+            "{printed}"
         );
     }
 }
@@ -329,9 +329,9 @@ fn a_member_that_answers_elsewhere_is_not_missed() {
     let mut moved = fakes.world().member(2, MemberRole::Voter);
     moved.client_addr.clone_from(&nobody);
     fakes.world().members.insert(2, moved);
-    let (code, said) = run(&addrs, &["status"]);
-    assert!(code == 0 && said.contains("2/2 up"), "{said}");
-    assert!(said.contains(&nobody) && said.contains("set-config --file"), "{said}");
+    let (code, printed) = run(&addrs, &["status"]);
+    assert!(code == 0 && printed.contains("2/2 up"), "{printed}");
+    assert!(printed.contains(&nobody) && printed.contains("set-config --file"), "{printed}");
 }
 
 /// A node does not even answer the request for its identity, so the connection breaks after a

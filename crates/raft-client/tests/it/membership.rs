@@ -70,12 +70,12 @@ async fn a_change_goes_on_under_the_next_leaders() {
     let fakes = three_and_one();
     let client = client(fakes.addrs());
     let change = replacement(&fakes, &client).await;
-    fakes.twist(|world: &mut World, request| {
+    fakes.on_next_change(|world: &mut World, request| {
         world.stage(request);
         world.elect(3);
         Some((Refusal::OutcomeUnknown, ""))
     });
-    fakes.twist(|world: &mut World, request| {
+    fakes.on_next_change(|world: &mut World, request| {
         world.join(request, 3);
         world.elect(1);
         Some((Refusal::OutcomeUnknown, ""))
@@ -84,8 +84,8 @@ async fn a_change_goes_on_under_the_next_leaders() {
     assert_eq!(ids(&done.configuration, MemberRole::Voter), [1, 3, 4]);
     assert_eq!((done.configuration.leader, done.configuration.term), (1, 3));
     let changes = fakes.world().changes.clone();
-    let wishes: Vec<_> = changes.iter().map(|request| &request.members).collect();
-    assert_eq!(wishes, [&changes[0].members; 3], "the wish stays the same");
+    let targets: Vec<_> = changes.iter().map(|request| &request.members).collect();
+    assert_eq!(targets, [&changes[0].members; 3], "the wish stays the same");
     let staged = [(1, Wire::Voter), (2, Wire::Voter), (3, Wire::Voter), (4, Wire::Learner)];
     assert_eq!(expected(&changes[1]), staged);
     assert_eq!(expected(&changes[2]), [1, 3, 4].map(|id| (id, Wire::Voter)));
@@ -97,7 +97,7 @@ async fn a_silent_leader_does_not_hold_up_a_change() {
     let fakes = three_and_one();
     let client = client(fakes.addrs());
     let change = replacement(&fakes, &client).await;
-    fakes.twist(|world: &mut World, request| {
+    fakes.on_next_change(|world: &mut World, request| {
         world.become_target(request);
         world.elect(3);
         None
@@ -122,7 +122,7 @@ async fn change_is_retried_after_temporary_refusals() {
         Refusal::MembershipChanged,
     ];
     for refusal in momentary {
-        fakes.twist(move |_, _| Some((refusal, "")));
+        fakes.on_next_change(move |_, _| Some((refusal, "")));
     }
     let done = client.change_membership(&change, LONG).await.unwrap();
     assert_eq!(usize::try_from(done.attempts), Ok(momentary.len() + 1));
@@ -139,11 +139,11 @@ async fn change_refusal_has_the_message_of_the_leader() {
         (Refusal::MembershipBehind, Refused::Behind),
     ];
     for (refusal, why) in table {
-        fakes.twist(move |_, _| Some((refusal, "in its words")));
+        fakes.on_next_change(move |_, _| Some((refusal, "in its words")));
         let error = client.change_membership(&change, LONG).await.unwrap_err();
         assert_eq!(error, ChangeError::Refused { why, message: "in its words".to_owned() });
     }
-    fakes.twist(|_, _| Some((Refusal::Invalid, "")));
+    fakes.on_next_change(|_, _| Some((Refusal::Invalid, "")));
     let error = client.change_membership(&change, LONG).await.unwrap_err();
     let ChangeError::Client(raft_client::ClientError::Failed(failed)) = error else {
         panic!("{error}")
@@ -164,7 +164,7 @@ async fn change_yields_to_a_concurrent_change() {
     assert_eq!(fakes.world().changes, [], "nothing was asked for");
     // The other change happens between the client's look at the configuration and its request.
     let change = replacement(&fakes, &client).await;
-    fakes.twist(|world: &mut World, _| {
+    fakes.on_next_change(|world: &mut World, _| {
         let member = world.member(4, Wire::Learner);
         world.members.insert(5, raft_api::pb::Member { id: 5, ..member });
         Some((Refusal::MembershipChanged, ""))
@@ -180,7 +180,7 @@ async fn an_unfinished_change_says_how_far_it_came() {
     let fakes = three_and_one();
     let client = client(fakes.addrs());
     let change = replacement(&fakes, &client).await;
-    fakes.twist(|world: &mut World, request| {
+    fakes.on_next_change(|world: &mut World, request| {
         world.stage(request);
         None
     });

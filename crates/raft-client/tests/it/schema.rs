@@ -25,7 +25,7 @@ impl<'a> Check<'a> {
                     self.check(self.root.pointer(place).expect("it is defined"), json, at);
                     true
                 }
-                "not" => self.apart(wanted, json) != 0,
+                "not" => self.count_faults(wanted, json) != 0,
                 "const" => json == wanted,
                 "enum" => wanted.as_array().unwrap().contains(json),
                 "type" => match wanted.as_array() {
@@ -45,7 +45,7 @@ impl<'a> Check<'a> {
                 }),
                 "anyOf" | "oneOf" => {
                     let each = wanted.as_array().unwrap().iter();
-                    let fitting = each.filter(|one| self.apart(one, json) == 0).count();
+                    let fitting = each.filter(|one| self.count_faults(one, json) == 0).count();
                     fitting == 1 || fitting > 1 && keyword == "anyOf"
                 }
                 "items" => {
@@ -67,7 +67,7 @@ impl<'a> Check<'a> {
                     wanted.as_object().unwrap().iter().all(|(pattern, known)| {
                         let name = pattern.strip_prefix('^').and_then(|it| it.strip_suffix('$'));
                         let value = json.get(name.expect("only whole names are known here"));
-                        value.is_none_or(|value| self.apart(known, value) == 0)
+                        value.is_none_or(|value| self.count_faults(known, value) == 0)
                     })
                 }
                 other => panic!("{other} is not known here"),
@@ -93,7 +93,7 @@ impl<'a> Check<'a> {
         }
     }
 
-    fn apart(&self, schema: &'a Value, json: &Value) -> usize {
+    fn count_faults(&self, schema: &'a Value, json: &Value) -> usize {
         let mut faults = Vec::new();
         Check { root: self.root, faults: &mut faults }.check(schema, json, "");
         faults.len()

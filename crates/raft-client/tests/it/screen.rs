@@ -58,9 +58,9 @@ impl Terminal {
 
     /// Reads the output until it contains this text.
     fn await_text(&mut self, wanted: &str) {
-        let ends = Instant::now() + TIME_LIMIT;
+        let deadline = Instant::now() + TIME_LIMIT;
         while !self.seen.contains(wanted) {
-            let piece = self.shown.recv_timeout(ends.saturating_duration_since(Instant::now()));
+            let piece = self.shown.recv_timeout(deadline.saturating_duration_since(Instant::now()));
             let piece = piece.unwrap_or_else(|_| panic!("no {wanted} in {}", self.seen));
             self.seen.push_str(&String::from_utf8_lossy(&piece));
         }

@@ -69,12 +69,12 @@ fn set_config_shows_and_applies_the_differences() {
                       - n2   voter             10.0.0.1:7002\n\
                       ~ n3   voter -> learner  10.0.0.1:7003\n\
                       + n4   voter             10.0.0.1:7004\n";
-    let wish = ["set-config", "--add", &full(&fakes, 4), "--remove", "n2", "--demote", "3"];
-    let dry = run(&fakes, &[&wish[..], &["--dry-run"]].concat());
+    let command = ["set-config", "--add", &full(&fakes, 4), "--remove", "n2", "--demote", "3"];
+    let dry = run(&fakes, &[&command[..], &["--dry-run"]].concat());
     assert_eq!(dry, (0, format!("{difference}dry run: nothing was changed\n"), String::new()));
     assert_eq!(fakes.world().changes, []);
 
-    let (code, out, err) = run(&fakes, &[&wish[..], &["--wait"]].concat());
+    let (code, out, err) = run(&fakes, &[&command[..], &["--wait"]].concat());
     assert_eq!((code, &*err), (0, ""), "{out}");
     assert!(out.starts_with(difference), "{out}");
     assert!(out.contains("\nn3    learner  127.0.0.1:"), "{out}");
@@ -84,7 +84,7 @@ fn set_config_shows_and_applies_the_differences() {
         "{out}"
     );
 
-    let again = run(&fakes, &wish);
+    let again = run(&fakes, &command);
     assert_eq!(again.0, 2, "{again:?}");
     assert!(again.2.starts_with("error: n4 is a voter already\nhint: "), "{again:?}");
 }
@@ -104,16 +104,16 @@ fn set_config_file_is_the_whole_configuration() {
         })
         .concat();
     std::fs::write(&file, format!("nodes:\n{nodes}")).unwrap();
-    let wish = ["set-config", "--file", file.to_str().unwrap()];
-    let (code, out, err) = run(&fakes, &wish);
+    let command = ["set-config", "--file", file.to_str().unwrap()];
+    let (code, out, err) = run(&fakes, &command);
     assert_eq!(code, 0, "{err}");
     assert!(out.contains("\n- n2 ") && out.contains("\n+ n4 "), "{out}");
-    let (code, out, _) = run(&fakes, &wish);
+    let (code, out, _) = run(&fakes, &command);
     assert_eq!(code, 0);
     assert!(out.ends_with("  n4   voter             10.0.0.1:7004\nnothing to do\n"), "{out}");
 
     std::fs::write(&file, format!("cluster: {{name: other}}\nnodes:\n{nodes}")).unwrap();
-    let (code, _, err) = run(&fakes, &wish);
+    let (code, _, err) = run(&fakes, &command);
     assert_eq!(code, 2);
     assert!(err.contains("describes the cluster `other`, not `fake`\nhint: "), "{err}");
 }
@@ -128,8 +128,8 @@ fn set_config_takes_new_addresses_from_the_file() {
     let text = "cluster: {base_port: 8000}\n\
                 nodes: [{id: 1}, {id: 4, peer: 'h:1', client: 'h:2', http: 'h:3'}]\n";
     std::fs::write(&file, text).unwrap();
-    let wish = ["-f", file.to_str().unwrap(), "set-config", "--add", "4,5", "--dry-run"];
-    let (code, out, err) = run(&fakes, &[&wish[..], &["-o", "json"]].concat());
+    let command = ["-f", file.to_str().unwrap(), "set-config", "--add", "4,5", "--dry-run"];
+    let (code, out, err) = run(&fakes, &[&command[..], &["-o", "json"]].concat());
     assert_eq!(code, 0, "{err}");
     let report: serde_json::Value = serde_json::from_str(&out).unwrap();
     assert_eq!(
@@ -190,7 +190,7 @@ fn set_config_refusal_exits_4() {
         (Refusal::MembershipSenseless, "get-config"),
     ];
     for (refusal, hint) in table {
-        fakes.twist(move |_, _| Some((refusal, "in its words")));
+        fakes.on_next_change(move |_, _| Some((refusal, "in its words")));
         let (code, _, err) = run(&fakes, &["set-config", "--add", &full(&fakes, 4)]);
         assert_eq!(code, 4, "{err}");
         assert!(
@@ -199,15 +199,15 @@ fn set_config_refusal_exits_4() {
         );
         assert!(err.contains(hint), "{err}");
     }
-    fakes.twist(|world: &mut World, _| {
+    fakes.on_next_change(|world: &mut World, _| {
         world.members.remove(&3);
         Some((Refusal::MembershipChanged, ""))
     });
     let (code, _, err) = run(&fakes, &["set-config", "--force", "--add", &full(&fakes, 4)]);
     assert_eq!(code, 4, "{err}");
-    let said = "error: another client has changed the members at the same time. The members are now: \
+    let message = "error: another client has changed the members at the same time. The members are now: \
                 n1 voter, n2 voter\n";
-    assert!(err.starts_with(said), "{err}");
+    assert!(err.starts_with(message), "{err}");
     assert!(fakes.world().changes.last().unwrap().force);
 }
 
@@ -216,7 +216,7 @@ fn set_config_refusal_exits_4() {
 #[test]
 fn set_config_names_a_lagging_newcomer_and_its_remedy() {
     let fakes = three_and_one();
-    fakes.twist(|world: &mut World, request| {
+    fakes.on_next_change(|world: &mut World, request| {
         world.stage(request);
         Some((Refusal::MembershipBehind, "in its words"))
     });
@@ -247,9 +247,9 @@ fn the_table_after_a_change_has_a_leader_who_is_a_member() {
     let (code, out, err) = std::thread::scope(|scope| {
         let changing = scope.spawn(|| run(&fakes, &["set-config", "--remove", "1"]));
         runtime.block_on(async {
-            let mut looks = tokio::time::interval(Duration::from_millis(2));
+            let mut polls = tokio::time::interval(Duration::from_millis(2));
             while fakes.world().changes.is_empty() {
-                looks.tick().await;
+                polls.tick().await;
             }
             // The client must first see the removed node as leader.
             tokio::time::sleep(Duration::from_millis(100)).await;
@@ -275,12 +275,12 @@ fn a_change_that_leaves_no_leader_says_so() {
 #[test]
 fn set_config_timeout_exits_124() {
     let fakes = three_and_one();
-    fakes.twist(|world: &mut World, request| {
+    fakes.on_next_change(|world: &mut World, request| {
         world.stage(request);
         None
     });
-    let wish = ["--timeout", "1s", "set-config", "--add", &full(&fakes, 4)];
-    let (code, _, err) = run(&fakes, &wish);
+    let command = ["--timeout", "1s", "set-config", "--add", &full(&fakes, 4)];
+    let (code, _, err) = run(&fakes, &command);
     assert_eq!(code, 124, "{err}");
     assert!(
         err.contains("The members are now: n1 voter, n2 voter, n3 voter, n4 learner\nhint: "),
@@ -290,9 +290,9 @@ fn set_config_timeout_exits_124() {
     // The change is done, but a member does not catch up. The error names this member.
     let (nobody, addr) = nobody();
     let add = format!("5=h:1/{addr}/h:2");
-    let wish = ["--timeout", "2s", "set-config", "--add", &add, "--wait"];
+    let command = ["--timeout", "2s", "set-config", "--add", &add, "--wait"];
     fakes.world().members.remove(&4);
-    let (code, _, err) = run(&fakes, &wish);
+    let (code, _, err) = run(&fakes, &command);
     assert_eq!(code, 124, "{err}");
     assert!(err.starts_with("error: the members are changed, but not all members"), "{err}");
     assert!(err.contains(&format!("({addr}: connection refused)")), "{err}");
@@ -313,11 +313,11 @@ fn a_silent_newcomer_is_named_when_time_is_up() {
     let port = ports[0];
     let add = format!("4=127.0.0.1:{port}");
     let output = real.run(&["--timeout", "1500ms", "set-config", "--add", &add]);
-    let said = String::from_utf8(output.stderr).unwrap();
-    assert_eq!(output.status.code(), Some(124), "{said}");
-    let (_, hint) = said.split_once("\nhint: ").unwrap();
+    let message = String::from_utf8(output.stderr).unwrap();
+    assert_eq!(output.status.code(), Some(124), "{message}");
+    let (_, hint) = message.split_once("\nhint: ").unwrap();
     let silent = format!("n4 does not answer at 127.0.0.1:{}", port + 100);
-    assert!(hint.starts_with(&silent) && hint.contains("--join"), "{said}");
+    assert!(hint.starts_with(&silent) && hint.contains("--join"), "{message}");
 }
 
 /// n3 is down. Its data is a copy of the others' data, so it can be removed. After the others have
@@ -326,8 +326,8 @@ fn a_silent_newcomer_is_named_when_time_is_up() {
 fn removing_a_silent_node_warns_if_it_may_have_the_only_copy() {
     let mut real = crate::server_cluster::ServerCluster::start();
     let remove = |real: &crate::server_cluster::ServerCluster, more: &[&str]| {
-        let wish = ["--timeout", "30s", "set-config", "--remove", "3"];
-        let output = real.run(&[&wish[..], more].concat());
+        let command = ["--timeout", "30s", "set-config", "--remove", "3"];
+        let output = real.run(&[&command[..], more].concat());
         (output.status.code(), String::from_utf8(output.stderr).unwrap())
     };
     let is_ready =
@@ -342,10 +342,13 @@ fn removing_a_silent_node_warns_if_it_may_have_the_only_copy() {
         real.start_node(id);
     }
     assert!(real.run(&["--timeout", "30s", "put", "k", "v"]).status.success());
-    let (code, said) = remove(&real, &[]);
-    assert_eq!(code, Some(0), "{said}");
-    assert!(said.starts_with("warning: n3 does not answer, and has never taken part"), "{said}");
-    assert!(said.contains("keep its directory"), "{said}");
+    let (code, message) = remove(&real, &[]);
+    assert_eq!(code, Some(0), "{message}");
+    assert!(
+        message.starts_with("warning: n3 does not answer, and has never taken part"),
+        "{message}"
+    );
+    assert!(message.contains("keep its directory"), "{message}");
 }
 
 /// A script may start the cluster and change its members at the same time.

@@ -21,35 +21,35 @@ fn stages_show_the_time_of_each_step() {
     assert!(real.run(&["bench", "--wait", "1m", "-n", "1", "--no-files"]).status.success());
     let mut load = real.client(&["bench", "-c", "1", "-z", "10m", "--no-files"]);
     let mut load = load.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
-    let told = loop {
+    let report = loop {
         let output = real.run(&["status", "--stages", "--for", "300ms", "-o", "json"]);
-        let told: Value = serde_json::from_slice(&output.stdout).unwrap();
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
         // The load does not start immediately.
-        if !told["write"].is_null() {
-            break told;
+        if !report["write"].is_null() {
+            break report;
         }
-        assert!(load.try_wait().unwrap().is_none(), "the load has ended: {told}");
+        assert!(load.try_wait().unwrap().is_none(), "the load has ended: {report}");
     };
-    let text = said_in_time(&real, "medians of a write at n");
+    let text = wait_for_output(&real, "medians of a write at n");
     load.kill().unwrap();
     load.wait().unwrap();
 
-    assert_eq!(told["schema"], "raft-stages/1");
-    assert_eq!(told["window_ms"], 300);
-    let nodes = told["nodes"].as_array().unwrap();
-    assert_eq!(nodes.len(), 3, "{told}");
-    let write = &told["write"];
+    assert_eq!(report["schema"], "raft-stages/1");
+    assert_eq!(report["window_ms"], 300);
+    let nodes = report["nodes"].as_array().unwrap();
+    assert_eq!(nodes.len(), 3, "{report}");
+    let write = &report["write"];
     let leader = nodes.iter().find(|node| node["id"] == write["leader"]).unwrap();
     assert_eq!(leader["role"], "leader");
     let all = ["queue", "commit", "apply", "reply", "wal wait", "wal write", "fsync"];
-    assert_eq!(measured(leader), all, "{told}");
+    assert_eq!(measured(leader), all, "{report}");
     let parts = write["stages"].as_array().unwrap().iter().map(|stage| &stage["p50_ns"]);
     let parts: u64 = parts.map(|nanos| nanos.as_u64().unwrap()).sum();
     let wire = write["wire_and_client_ns"].as_u64().unwrap();
     assert!(wire > 0);
     assert_eq!(write["sum_ns"], parts + wire, "{write}");
     let followers = nodes.iter().filter(|node| node["id"] != write["leader"]);
-    assert!(followers.clone().any(|node| measured(node).contains(&"follow")), "{told}");
+    assert!(followers.clone().any(|node| measured(node).contains(&"follow")), "{report}");
 
     for expected in [
         "STAGE",
@@ -58,13 +58,13 @@ fn stages_show_the_time_of_each_step() {
     ] {
         assert!(text.contains(expected), "{expected} in:\n{text}");
     }
-    said_in_time(&real, "no leader executed a write in this time");
+    wait_for_output(&real, "no leader executed a write in this time");
 }
 
 /// Repeats the command until its output contains these words, because the load starts and ends at
 /// an unknown time.
-fn said_in_time(real: &ServerCluster, words: &str) -> String {
-    let say = || real.run(&["status", "--stages", "--for", "300ms"]).stdout;
-    let all = (0..100).map(|_| String::from_utf8(say()).unwrap());
+fn wait_for_output(real: &ServerCluster, words: &str) -> String {
+    let run = || real.run(&["status", "--stages", "--for", "300ms"]).stdout;
+    let all = (0..100).map(|_| String::from_utf8(run()).unwrap());
     all.into_iter().find(|text| text.contains(words)).expect("it is said at last")
 }

@@ -28,13 +28,13 @@ impl ServerCluster {
     /// Runs the client until the result is as expected. Nodes need a moment to start or to read new
     /// files.
     pub(crate) fn until(&self, arguments: &[&str], expected: impl Fn(&Output) -> bool) -> Output {
-        let time_limit = std::time::Instant::now() + Duration::from_mins(1);
+        let deadline = std::time::Instant::now() + Duration::from_mins(1);
         loop {
             let output = self.run(arguments);
             if expected(&output) {
                 return output;
             }
-            assert!(std::time::Instant::now() < time_limit, "{arguments:?}: {}", text(&output));
+            assert!(std::time::Instant::now() < deadline, "{arguments:?}: {}", text(&output));
         }
     }
 

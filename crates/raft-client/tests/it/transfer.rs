@@ -39,8 +39,8 @@ async fn transfer_reaches_the_named_node() {
 async fn transfer_is_retried_after_temporary_refusals() {
     let fakes = Fakes::start(3);
     let client = client(&fakes);
-    fakes.twist_transfer(|_, _| Some((Refusal::Transferring, "")));
-    fakes.twist_transfer(|world: &mut World, _| {
+    fakes.on_next_transfer(|_, _| Some((Refusal::Transferring, "")));
+    fakes.on_next_transfer(|world: &mut World, _| {
         world.elect(2);
         Some((Refusal::NotLeader, ""))
     });
@@ -54,7 +54,7 @@ async fn transfer_without_an_answer_checks_the_leader() {
     for to in [None, Some(2)] {
         let fakes = Fakes::start(3);
         let client = client(&fakes);
-        fakes.twist_transfer(|world: &mut World, _| {
+        fakes.on_next_transfer(|world: &mut World, _| {
             world.elect(2);
             None
         });
@@ -69,7 +69,7 @@ async fn transfer_to_another_node_is_repeated_and_reported() {
     let fakes = Fakes::start(3);
     let client = client(&fakes);
     for leader in [2, 1, 2] {
-        fakes.twist_transfer(move |world: &mut World, _| {
+        fakes.on_next_transfer(move |world: &mut World, _| {
             world.elect(leader);
             Some((Refusal::None, ""))
         });
@@ -123,7 +123,7 @@ fn transfer_command_names_both_leaders() {
 #[test]
 fn the_program_names_the_node_that_leads_in_the_end() {
     let fakes = Fakes::start(3);
-    fakes.twist_transfer(|world: &mut World, _| {
+    fakes.on_next_transfer(|world: &mut World, _| {
         world.elect(3);
         Some((Refusal::None, ""))
     });
@@ -132,7 +132,7 @@ fn the_program_names_the_node_that_leads_in_the_end() {
     assert!(out.contains(&format!("-> n2 {} term 3 ", fakes.addr(2))), "{out}");
     assert_eq!(fakes.world().leader, 2);
     for leader in [1, 3, 1] {
-        fakes.twist_transfer(move |world: &mut World, _| {
+        fakes.on_next_transfer(move |world: &mut World, _| {
             world.elect(leader);
             Some((Refusal::None, ""))
         });

@@ -180,8 +180,8 @@ impl ManagementRpc for Node {
         &self,
         _: Request<pb::GetLeaderRequest>,
     ) -> Result<Response<pb::GetLeaderResponse>, Status> {
-        let late = self.world().late;
-        tokio::time::sleep(late).await;
+        let delay = self.world().get_leader_delay;
+        tokio::time::sleep(delay).await;
         let world = self.world();
         let pb::Header { leader_id, leader_addr, term, node_id, .. } =
             world.header(self.id, pb::Refusal::None);
@@ -190,8 +190,8 @@ impl ManagementRpc for Node {
                 term,
                 node_id,
                 removed: true,
-                leader_id: world.bygone,
-                leader_addr: world.addrs.get(&world.bygone).cloned().unwrap_or_default(),
+                leader_id: world.former_leader,
+                leader_addr: world.addrs.get(&world.former_leader).cloned().unwrap_or_default(),
                 member_addrs: left.clone(),
                 cluster: world.cluster.clone(),
             },
@@ -212,7 +212,7 @@ impl ManagementRpc for Node {
         _: Request<pb::GetConfigurationRequest>,
     ) -> Result<Response<pb::GetConfigurationResponse>, Status> {
         let mut world = self.world();
-        let (members, joint) = world.look();
+        let (members, joint) = world.read_members();
         Ok(Response::new(pb::GetConfigurationResponse {
             cluster: world.cluster.clone(),
             members,
@@ -235,7 +235,7 @@ impl ManagementRpc for Node {
                 let message = message.to_owned();
                 let header = Some(pb::Header { message, ..world.header(self.id, refusal) });
                 let members = world.members.values().cloned().collect();
-                let joint = world.joint_looks.is_some();
+                let joint = world.joint_reads_left.is_some();
                 pb::SetConfigurationResponse { header, members, joint }
             })
         };
@@ -340,7 +340,7 @@ impl ManagementRpc for Node {
         let world = self.world();
         let leads = world.leader == self.id;
         let index = if world.wiped == Some(self.id) { 0 } else { world.applied };
-        let index = world.forgetful.get(&self.id).copied().unwrap_or(index);
+        let index = world.truncated_logs.get(&self.id).copied().unwrap_or(index);
         let peers = world.addrs.keys().filter(|&&id| leads && id != self.id);
         let peers = peers.map(|&id| pb::PeerStatus {
             id,

@@ -28,7 +28,7 @@ pub(crate) enum Act {
 
 /// An unusual reaction to a request to change the members or the leader. It returns the refusal, or
 /// `None` if the node never answers.
-type Twist<R> = Box<dyn FnOnce(&mut World, &R) -> Option<(pb::Refusal, &'static str)> + Send>;
+type Reaction<R> = Box<dyn FnOnce(&mut World, &R) -> Option<(pb::Refusal, &'static str)> + Send>;
 
 /// The state that all nodes share.
 #[derive(Default)]
@@ -69,7 +69,7 @@ pub(crate) struct World {
     /// Number of requests for a node's identity.
     pub(crate) identified: u64,
     /// How long each node takes to say who leads.
-    pub(crate) late: Duration,
+    pub(crate) get_leader_delay: Duration,
     /// Whether followers also answer linearizable reads, and forward writes if the client asks for it.
     pub(crate) followers_serve: bool,
     /// Number of reads that reached any node.
@@ -87,7 +87,7 @@ pub(crate) struct World {
     /// A node that has lost its data, so that the other nodes refuse it.
     pub(crate) wiped: Option<u64>,
     /// Nodes that once acknowledged all entries, with the last log index that they still have.
-    pub(crate) forgetful: BTreeMap<u64, u64>,
+    pub(crate) truncated_logs: BTreeMap<u64, u64>,
     /// Whether no follower has acknowledged any entries to the leader.
     pub(crate) confirmed_nothing: bool,
     /// Number of messages that the nodes dropped because of a wrong incarnation.
@@ -103,18 +103,18 @@ pub(crate) struct World {
     /// The members. Other nodes may run without being members.
     pub(crate) members: BTreeMap<u64, pb::Member>,
     /// Number of times that the joint configuration can still be read before it ends.
-    pub(crate) joint_looks: Option<u32>,
+    pub(crate) joint_reads_left: Option<u32>,
     /// Index of the entry that contains the current members.
     pub(crate) members_as_of: u64,
     /// Removed nodes, with the addresses of the members that they knew last.
     pub(crate) removed: BTreeMap<u64, Vec<String>>,
     /// The node that the removed nodes consider the leader, or 0.
-    pub(crate) bygone: u64,
-    /// All membership changes that reached the leader. `twists` contains the reactions to the next
-    /// changes.
+    pub(crate) former_leader: u64,
+    /// All membership changes that reached the leader. `change_reactions` contains the reactions to
+    /// the next changes.
     pub(crate) changes: Vec<pb::SetConfigurationRequest>,
-    pub(super) twists: VecDeque<Twist<pb::SetConfigurationRequest>>,
-    pub(super) transfer_twists: VecDeque<Twist<u64>>,
+    pub(super) change_reactions: VecDeque<Reaction<pb::SetConfigurationRequest>>,
+    pub(super) transfer_reactions: VecDeque<Reaction<u64>>,
     pub(super) results: BTreeMap<(u64, u64), Bytes>,
     /// Number of opened sessions. Sessions with an id up to `forgotten` have expired.
     pub(super) sessions: u64,
@@ -161,8 +161,8 @@ impl World {
         }
     }
 
-    /// Enters the joint configuration. It ends after it has been read `looks` times.
-    pub(crate) fn join(&mut self, request: &pb::SetConfigurationRequest, looks: u32) {
+    /// Enters the joint configuration. It ends after it has been read `reads` times.
+    pub(crate) fn join(&mut self, request: &pb::SetConfigurationRequest, reads: u32) {
         let before = self.members.clone();
         self.become_target(request);
         for (id, member) in before {
@@ -173,16 +173,16 @@ impl World {
                 self.members.insert(id, pb::Member { role, ..member });
             }
         }
-        self.joint_looks = Some(looks);
+        self.joint_reads_left = Some(reads);
     }
 
-    pub(super) fn look(&mut self) -> (Vec<pb::Member>, bool) {
-        if self.joint_looks == Some(0) {
+    pub(super) fn read_members(&mut self) -> (Vec<pb::Member>, bool) {
+        if self.joint_reads_left == Some(0) {
             self.members.retain(|_, member| member.role() != pb::MemberRole::Outgoing);
-            self.joint_looks = None;
+            self.joint_reads_left = None;
         }
-        self.joint_looks = self.joint_looks.map(|looks| looks - 1);
-        (self.members.values().cloned().collect(), self.joint_looks.is_some())
+        self.joint_reads_left = self.joint_reads_left.map(|reads| reads - 1);
+        (self.members.values().cloned().collect(), self.joint_reads_left.is_some())
     }
 
     pub(super) fn change(
@@ -194,10 +194,10 @@ impl World {
             return Some((pb::Refusal::NotLeader, ""));
         }
         self.changes.push(request.clone());
-        if let Some(twist) = self.twists.pop_front() {
-            return twist(self, request);
+        if let Some(reaction) = self.change_reactions.pop_front() {
+            return reaction(self, request);
         }
-        if self.joint_looks.is_some() {
+        if self.joint_reads_left.is_some() {
             return Some((pb::Refusal::MembershipInProgress, "under way"));
         }
         let roles = |members: &mut dyn Iterator<Item = &pb::Member>| {
@@ -214,8 +214,8 @@ impl World {
         if self.leader != node {
             return Some((pb::Refusal::NotLeader, ""));
         }
-        if let Some(twist) = self.transfer_twists.pop_front() {
-            return twist(self, &to);
+        if let Some(reaction) = self.transfer_reactions.pop_front() {
+            return reaction(self, &to);
         }
         let voter = |id: &u64| {
             self.members.get(id).is_some_and(|member| member.role() == pb::MemberRole::Voter)

@@ -20,10 +20,10 @@ impl Hosts {
     }
 
     fn until(&self, what: &str, condition: impl Fn() -> bool) {
-        let give_up = Instant::now() + Duration::from_mins(1);
+        let deadline = Instant::now() + Duration::from_mins(1);
         let (_kept, pause) = std::sync::mpsc::channel::<()>();
         while !condition() {
-            assert!(Instant::now() < give_up, "waited in vain for {what}\n{}", self.logs());
+            assert!(Instant::now() < deadline, "waited in vain for {what}\n{}", self.logs());
             pause.recv_timeout(Duration::from_millis(20)).unwrap_err();
         }
     }
