@@ -264,8 +264,8 @@ impl<'a> LeaderRequest<'a> {
     }
 }
 
-/// Creates a request. With `forward_deadline`, a follower passes it to the leader, and answers
-/// before this time.
+/// Creates a request. With `forward_deadline`, a follower passes the request to the leader, and
+/// answers before that deadline.
 fn request<T>(message: T, forward_deadline: Option<Instant>) -> Request<T> {
     let mut request = Request::new(message);
     if let Some(deadline) = forward_deadline {

@@ -238,8 +238,8 @@ impl Link {
         self.binding.authenticator.get().map_or(0, Authenticator::logins)
     }
 
-    /// Logs in again if the node has refused a request for its token, which was that after
-    /// `logins_seen` logins. Returns whether the request should be repeated.
+    /// Logs in again if the node has refused the token of a request. `logins_seen` is the number of
+    /// logins before that request. Returns whether the caller should repeat the request.
     pub(crate) async fn renew_token(
         &self,
         fault: &NodeFault,
