@@ -1696,6 +1696,7 @@ pub struct TraceEntry {
     #[prost(bool, tag = "3")]
     pub is_command: bool,
 }
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GetMessageTraceRequest {
     /// Whether the node records every append and heartbeat from now on. Otherwise it records the votes, and the first
@@ -1703,6 +1704,7 @@ pub struct GetMessageTraceRequest {
     #[prost(bool, tag = "1")]
     pub all: bool,
 }
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GetMessageTraceResponse {
     #[prost(message, optional, tag = "1")]
@@ -1711,6 +1713,7 @@ pub struct GetMessageTraceResponse {
     #[prost(message, repeated, tag = "2")]
     pub messages: ::prost::alloc::vec::Vec<TraceMessage>,
 }
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct TraceMessage {
     /// When the node sent or received the message. Each message has a later time than the message before. A step that

@@ -152,12 +152,16 @@ impl Observer for RaftObserver {
     fn trace(&self, id: NodeId, all: bool) -> BoxFuture<'_, Option<GetMessageTraceResponse>> {
         let mut client = ClusterRpcClient::new(self.channels.lock()[&id].clone());
         Box::pin(async move {
-            if let Ok(answer) = client.get_message_trace(GetMessageTraceRequest { all }).await {
+            let mut request = GetMessageTraceRequest::default();
+            request.all = all;
+            if let Ok(answer) = client.get_message_trace(request).await {
                 return Some(answer.into_inner());
             }
             // A server of version 0.1.2 reports only its steps.
             let trace = client.get_trace(GetTraceRequest {}).await.ok()?.into_inner();
-            Some(GetMessageTraceResponse { trace: Some(trace), messages: Vec::new() })
+            let mut response = GetMessageTraceResponse::default();
+            response.trace = Some(trace);
+            Some(response)
         })
     }
 

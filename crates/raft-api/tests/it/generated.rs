@@ -7,28 +7,38 @@ use std::path::Path;
 use prost::Message as _;
 use prost_build::{Config, Service, ServiceGenerator};
 
-/// Generates the code of services. The methods of the traits for `Kv` and `ClusterRpc` servers have a
-/// default, which refuses the call, so that servers written for an earlier version compile when these
-/// services get a method.
+/// Generates the code of services. Each method of a server's trait has a default, which refuses the
+/// call, so that servers written for an earlier version compile when the service gets a method.
+/// `ManagementRpc` and `PeerRpc` were released without defaults, and cannot get a method.
 struct Services {
     growing: Box<dyn ServiceGenerator>,
-    others: Box<dyn ServiceGenerator>,
+    fixed: Box<dyn ServiceGenerator>,
 }
 
 impl ServiceGenerator for Services {
     fn generate(&mut self, service: Service, code: &mut String) {
-        let generator = if ["Kv", "ClusterRpc"].contains(&&*service.name) {
-            &mut self.growing
+        let generator = if ["ManagementRpc", "PeerRpc"].contains(&&*service.name) {
+            &mut self.fixed
         } else {
-            &mut self.others
+            &mut self.growing
         };
         generator.generate(service, code);
     }
 
     fn finalize(&mut self, code: &mut String) {
         self.growing.finalize(code);
-        self.others.finalize(code);
+        self.fixed.finalize(code);
     }
+}
+
+/// Whether a release up to 31fa00e9 has this message or enum. These releases let programs list all
+/// fields and variants, so their types must stay exhaustive.
+fn is_exhaustive(name: &str) -> bool {
+    let all_releases = include_str!("generated/released.rs");
+    let (earlier, rest) = all_releases.split_once("of release 31fa00e").unwrap();
+    let last = rest.split("of release").next().unwrap();
+    let import = format!("use raft_api::pb::{name} as _;");
+    earlier.contains(&import) || last.contains(&import)
 }
 
 /// Compiles the files in `proto` into the directory `out`.
@@ -38,10 +48,17 @@ fn generate(proto: &Path, out: &Path) {
     fs::write(out.join("raft_descriptor.bin"), descriptors.encode_to_vec()).unwrap();
     let services = Services {
         growing: tonic_prost_build::configure().generate_default_stubs(true).service_generator(),
-        others: tonic_prost_build::configure().service_generator(),
+        fixed: tonic_prost_build::configure().service_generator(),
     };
     let mut config = Config::new();
     config.out_dir(out).bytes(["."]).service_generator(Box::new(services));
+    for file in &descriptors.file {
+        let messages = file.message_type.iter().flat_map(|message| &message.name);
+        let enums = file.enum_type.iter().flat_map(|enumeration| &enumeration.name);
+        for name in messages.chain(enums).filter(|name| !is_exhaustive(name)) {
+            config.type_attribute(format!(".{}.{name}", file.package()), "#[non_exhaustive]");
+        }
+    }
     config.compile_fds(descriptors).unwrap();
 
     let descriptors = protox::compile(["etcd.proto"], [proto]).unwrap();

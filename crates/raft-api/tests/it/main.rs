@@ -7,6 +7,7 @@ mod cluster;
 mod convert;
 mod etcd;
 mod generated;
+mod growable;
 #[path = "generated/released.rs"]
 mod released;
 mod units;

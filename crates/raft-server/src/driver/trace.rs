@@ -139,15 +139,14 @@ impl TraceRecorder {
             return None;
         }
         let (kind, term, index) = describe(message)?;
-        Some(pb::TraceMessage {
-            mono_us: self.next_us(),
-            kind: kind.to_owned(),
-            from: message.from.0,
-            to: message.to.0,
-            term: term.0,
-            index,
-            refusal: String::new(),
-        })
+        let mut traced = pb::TraceMessage::default();
+        traced.mono_us = self.next_us();
+        traced.kind = kind.into();
+        traced.from = message.from.0;
+        traced.to = message.to.0;
+        traced.term = term.0;
+        traced.index = index;
+        Some(traced)
     }
 
     /// Returns the number of this append or answer in its term and on its link, from 1.
@@ -192,8 +191,10 @@ impl TraceRecorder {
             commit_index: node.commit_index().0,
             election_in_ms: if has_timer { left.as_millis().try_into().ok() } else { None },
         };
-        let messages = self.messages.iter().cloned().collect();
-        pb::GetMessageTraceResponse { trace: Some(trace), messages }
+        let mut response = pb::GetMessageTraceResponse::default();
+        response.trace = Some(trace);
+        response.messages = self.messages.iter().cloned().collect();
+        response
     }
 }
 

@@ -111,7 +111,7 @@ impl ClusterRpc for Management {
         &self,
         _request: Request<pb::GetTraceRequest>,
     ) -> Result<Response<pb::GetTraceResponse>, Status> {
-        let request = Request::new(pb::GetMessageTraceRequest { all: false });
+        let request = Request::new(pb::GetMessageTraceRequest::default());
         let answer = self.get_message_trace(request).await?;
         Ok(answer.map(|it| it.trace.unwrap_or_default()))
     }

@@ -12,7 +12,9 @@ async fn trace(cluster: &Cluster, id: u64) -> GetTraceResponse {
 
 async fn messages(cluster: &Cluster, id: u64, all: bool) -> Vec<TraceMessage> {
     let mut client = ClusterRpcClient::new(connect(&cluster.client_address(id)).await);
-    client.get_message_trace(GetMessageTraceRequest { all }).await.unwrap().into_inner().messages
+    let mut request = GetMessageTraceRequest::default();
+    request.all = all;
+    client.get_message_trace(request).await.unwrap().into_inner().messages
 }
 
 #[tokio::test]
