@@ -6,6 +6,7 @@
 mod auth;
 mod cluster_file;
 mod data_dir;
+mod help;
 mod joining;
 mod recovery;
 mod settings;
@@ -30,69 +31,6 @@ use self::table::Treatment;
 
 /// The environment variables of a process.
 pub type Environment = BTreeMap<OsString, OsString>;
-
-const HELP: &str = "\
-Run one member of a cluster with etcd's flags. This program is raft-server.
-
-Usage: etcd [FLAGS]
-
-Member:
-  --name NAME                          [default: default]
-  --data-dir DIR                       [default: NAME.etcd]
-  --listen-client-urls URLS            [default: http://localhost:2379]
-  --advertise-client-urls URLS         [default: the first of --listen-client-urls]
-  --listen-client-http-urls URLS       Further URLs. All serve both gRPC and HTTP
-  --listen-peer-urls URLS              [default: http://localhost:2380]
-  --listen-metrics-urls URLS           Serve /metrics, /livez and /readyz there
-  --log-level LEVEL                    debug, info, warn or error [default: info]
-  --log-format FORMAT                  console or json [default: console]
-  --force-new-cluster                  After the loss of a majority, go on as the only member
-  --config-file FILE                   Read all settings from this YAML file of etcd
-
-First start:
-  --initial-cluster NAME=URL,...       All members [default: only this member]
-  --initial-advertise-peer-urls URLS   [default: this member's URL in --initial-cluster]
-  --initial-cluster-state STATE        new, or existing after `etcdctl member add` [default: new]
-  --initial-cluster-token TOKEN        [default: etcd-cluster]
-
-TLS, for the https URLs:
-  --cert-file FILE                     The certificate of the port for clients
-  --key-file FILE                      Its key
-  --trusted-ca-file FILE               Clients need a certificate from these authorities
-  --client-cert-allowed-hostname LIST  Clients need a certificate for one of these hosts
-  --peer-cert-file FILE                The certificate for the host of the peer URL
-  --peer-key-file FILE                 Its key
-  --peer-trusted-ca-file FILE          Peers need a certificate from these authorities
-  --peer-client-cert-file FILE         For connections to peers [default: --peer-cert-file]
-  --peer-client-key-file FILE          Its key
-  --peer-cert-allowed-cn LIST          Peers need one of these common names
-  --peer-cert-allowed-hostname LIST    Peers need a certificate for one of these hosts
-  --auto-tls                           Make a self-signed certificate for clients
-  --peer-auto-tls                      The same for peers, which then accept anyone
-  --tls-min-version VERSION            TLS1.2 or TLS1.3 [default: TLS1.2]
-  --tls-max-version VERSION            [default: TLS1.3]
-  --cipher-suites LIST                 [default: all with ECDHE and AES-GCM or ChaCha20]
-
-Users, after `etcdctl auth enable`:
-  --client-cert-auth                   The common name in a certificate is the user
-  --auth-token KIND                    simple, or jwt,sign-method=M,priv-key=FILE[,ttl=D] [default: simple]
-  --auth-token-ttl SECONDS             An unused simple token ends after this time [default: 300]
-  --bcrypt-cost N                      The cost of the hashes of passwords [default: 10]
-
-Timing and limits:
-  --heartbeat-interval MS              [default: 100]
-  --election-timeout MS                [default: 1000]
-  --quota-backend-bytes N              [default: a third of the memory]
-  --max-request-bytes N                [default: 1572864]
-  --max-txn-ops N                      [default: 128]
-  --auto-compaction-mode MODE          periodic or revision [default: periodic]
-  --auto-compaction-retention N        Hours, a duration, or revisions [default: 0, which is off]
-  --watch-progress-notify-interval D   [default: 5s]
-
-Each flag is also a variable, such as ETCD_DATA_DIR. The log names the flags that have no effect. Such a
-flag stops the start only if data or a protection would be lost.
-RAFT_CONNECTION_THREADS sets the number of threads for the connections of clients.
-";
 
 const LOG_LEVELS: [&str; 7] = ["info", "debug", "warn", "error", "dpanic", "panic", "fatal"];
 
@@ -158,7 +96,7 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
     let from_command_line = sources::command_line(arguments)?;
     let is_given = |name: &str| from_command_line.contains_key(name);
     if is_given("help") || is_given("h") {
-        return Ok(Invocation::Print(HELP.to_owned()));
+        return Ok(Invocation::Print(help::text()));
     }
     if is_given("version") {
         let etcd = crate::admin::VERSION;

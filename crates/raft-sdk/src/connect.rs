@@ -22,7 +22,7 @@ use crate::dial::dial;
 use crate::{ClientCertificate, Fault, FaultCause, FaultKind};
 
 /// Largest command, in bytes. No server can be configured to accept more.
-pub(crate) const COMMAND_BYTES_MAX: usize = 16 << 20;
+pub(crate) const COMMAND_BYTES_MAX: usize = raft_api::pb::COMMAND_BYTES_MAX;
 
 /// Largest message, in bytes: a command with its metadata, or the answer to a read.
 pub const MESSAGE_BYTES_MAX: usize = COMMAND_BYTES_MAX + (64 << 10);

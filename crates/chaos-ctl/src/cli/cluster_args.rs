@@ -195,7 +195,10 @@ fn move_ports(yaml: &mut Value, config: &ClusterSpec, offset: u16) -> Result<(),
     let root = yaml.as_mapping_mut().ok_or("the file is not a mapping")?;
     let cluster = section(root, "cluster");
     cluster.insert("name".into(), format!("{}-p{offset}", config.name).into());
-    let base = cluster.get("base_port").and_then(Value::as_u64).unwrap_or(7000);
+    let base = cluster
+        .get("base_port")
+        .and_then(Value::as_u64)
+        .unwrap_or(raft_api::cluster::settings::BASE_PORT.into());
     cluster.insert("base_port".into(), (base + u64::from(offset)).into());
     if let TlsMode::On(files) = &config.tls {
         // The certificates contain the original name, and stay where they are.

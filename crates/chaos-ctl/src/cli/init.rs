@@ -20,7 +20,7 @@ pub(super) struct InitArgs {
           value_parser = clap::value_parser!(u16).range(1..=9))]
     nodes: u16,
     /// Node 1 uses this port + 1 for its peers, + 101 for clients, and + 201 for health checks
-    #[arg(long, value_name = "PORT", default_value_t = 7000,
+    #[arg(long, value_name = "PORT", default_value_t = raft_api::cluster::settings::BASE_PORT,
           value_parser = clap::value_parser!(u16).range(1..=65_000))]
     base_port: u16,
     /// The cluster's name

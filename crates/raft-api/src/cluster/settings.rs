@@ -37,7 +37,11 @@ pub const ELECTION_TIMEOUT: DurationRange =
     DurationRange::new(Duration::from_millis(300), Duration::from_millis(600))
         .expect("the bounds are in order");
 
-/// The limits of the end of the range. The heartbeat limits its beginning.
+/// The minimum number of heartbeats in the shortest election timeout, so that one heartbeat can be
+/// late and another heartbeat can be lost.
+pub const HEARTBEATS_PER_ELECTION_MIN: u32 = 3;
+
+/// The limits of the longest election timeout.
 pub const ELECTION_TIMEOUT_END: Limits<HumanDuration> = Limits {
     key: "raft.election_timeout",
     min: HumanDuration(Duration::ZERO),

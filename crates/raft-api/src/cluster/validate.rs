@@ -16,10 +16,6 @@ use raft_console::units::HumanDuration;
 use raft_console::yaml::Step::{Item, Key};
 use raft_console::yaml::{ConfigError, Source};
 
-/// The minimum number of heartbeats in the shortest election timeout, so that one heartbeat can be
-/// late and another heartbeat can be lost.
-const HEARTBEATS_PER_ELECTION_MIN: u32 = 3;
-
 /// The ports that Linux uses for outgoing connections. A server with such a port sometimes finds it
 /// in use.
 const EPHEMERAL_PORTS: RangeInclusive<u16> = 32_768..=60_999;
@@ -206,7 +202,7 @@ fn raft(source: &Source, raft: raw::Raft) -> Result<RaftConfig, ConfigError> {
     let election_timeout = raft.election_timeout.unwrap_or(settings::ELECTION_TIMEOUT);
     settings::ELECTION_TIMEOUT_END.check(source, HumanDuration(election_timeout.max()))?;
 
-    let needed = heartbeat * HEARTBEATS_PER_ELECTION_MIN;
+    let needed = heartbeat * settings::HEARTBEATS_PER_ELECTION_MIN;
     if election_timeout.min() < needed {
         let key = if raft.election_timeout.is_some() { "election_timeout" } else { "heartbeat" };
         let what = format!(

@@ -1,7 +1,10 @@
 //! Turns etcd's flags for passwords and tokens into the section `auth`.
 
+use std::time::Duration;
+
+use raft_api::cluster::settings::{BCRYPT_COST, TOKEN_TTL};
 use raft_console::exit::Failure;
-use raft_console::units::{HumanDuration, parse_duration};
+use raft_console::units::{Count, HumanDuration, parse_duration};
 use serde_yaml::Mapping;
 
 use super::table::integer;
@@ -32,19 +35,26 @@ impl Flags {
     /// Warns of invalid numbers. Like etcd, the member uses the defaults in their place.
     pub(super) fn warn_of_auth(&mut self) {
         if self.value(COST).is_some() && self.bcrypt_cost().is_none() {
-            self.warn(&format!("--{COST}"), "the cost is a number from 4 to 31");
+            let why =
+                format!("the cost is a number from {} to {}", BCRYPT_COST.min, BCRYPT_COST.max);
+            self.warn(&format!("--{COST}"), &why);
         }
         if self.value(TTL).is_some() && self.token_seconds().is_none() {
-            self.warn(&format!("--{TTL}"), "the time is a number of seconds, from 1 to 3000000000");
+            let min = TOKEN_TTL.min.0.as_secs();
+            let max = TOKEN_TTL.max.0.as_secs();
+            let why = format!("the time is a number of seconds, from {min} to {max}");
+            self.warn(&format!("--{TTL}"), &why);
         }
     }
 
-    fn bcrypt_cost(&self) -> Option<i64> {
-        integer(self.value(COST)?).filter(|cost| (4..=31).contains(cost))
+    fn bcrypt_cost(&self) -> Option<u64> {
+        let cost = u64::try_from(integer(self.value(COST)?)?).ok()?;
+        BCRYPT_COST.allows(Count(cost)).then_some(cost)
     }
 
-    fn token_seconds(&self) -> Option<i64> {
-        integer(self.value(TTL)?).filter(|seconds| (1..=3_000_000_000).contains(seconds))
+    fn token_seconds(&self) -> Option<u64> {
+        let seconds = u64::try_from(integer(self.value(TTL)?)?).ok()?;
+        TOKEN_TTL.allows(HumanDuration(Duration::from_secs(seconds))).then_some(seconds)
     }
 
     fn token_keys(&self) -> Result<Mapping, Failure> {

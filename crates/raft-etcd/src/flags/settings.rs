@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+use raft_api::cluster::settings::{
+    COMMAND_MAX, HEARTBEATS_PER_ELECTION_MIN, KEEP_AGE, OPERATIONS_MAX, PROGRESS_INTERVAL, QUOTA,
+};
 use raft_console::exit::Failure;
 use raft_console::units::{HumanDuration, parse_duration};
 
@@ -9,29 +12,39 @@ use super::data_dir::NODE_DIR;
 use super::table::integer;
 use super::{Flags, invalid};
 
-/// A command has at most 16 MiB, and is slightly longer than its request.
-const REQUEST_BYTES_MAX: u64 = 15 << 20;
+// etcd's defaults, where they differ from those of the cluster file.
+pub(super) const HEARTBEAT_MS: u64 = 100;
+pub(super) const ELECTION_TIMEOUT_MS: u64 = 1000;
+pub(super) const REQUEST_BYTES: u64 = 3 << 19;
+
+/// A command is longer than its request, by less than this number of bytes.
+const COMMAND_OVERHEAD: u64 = 1 << 20;
+const REQUEST_BYTES_MAX: u64 = COMMAND_MAX.max.0 - COMMAND_OVERHEAD;
 
 type Lines = Result<String, Failure>;
 
 impl Flags {
     /// Returns the text in parts, so that each wrong flag has an error of its own.
     pub(super) fn settings(&self) -> [Lines; 6] {
-        let operations = self.positive("max-txn-ops", 128);
+        let operations = self.positive("max-txn-ops", OPERATIONS_MAX.default.0);
         [
             self.times(),
             self.sizes(),
             operations.map(|count| format!("  operations_max: {count}\n")),
-            self.duration("watch-progress-notify-interval", "progress_interval"),
+            self.duration(
+                "watch-progress-notify-interval",
+                "progress_interval",
+                PROGRESS_INTERVAL.min,
+            ),
             self.retention(),
             self.storage(),
         ]
     }
 
     fn times(&self) -> Lines {
-        let heartbeat = self.positive("heartbeat-interval", 100)?;
-        let timeout = self.positive("election-timeout", 1000)?;
-        if timeout / 3 < heartbeat {
+        let heartbeat = self.positive("heartbeat-interval", HEARTBEAT_MS)?;
+        let timeout = self.positive("election-timeout", ELECTION_TIMEOUT_MS)?;
+        if timeout / u64::from(HEARTBEATS_PER_ELECTION_MIN) < heartbeat {
             return Err(Failure::usage(format!(
                 "--election-timeout {timeout} is less than three times --heartbeat-interval {heartbeat}"
             )));
@@ -44,8 +57,8 @@ impl Flags {
 
     /// Returns the end of the section `raft`, and the beginning of `etcd`.
     fn sizes(&self) -> Lines {
-        let request = self.positive("max-request-bytes", 3 << 19)?.min(REQUEST_BYTES_MAX);
-        let command = (request + (1 << 20)).max(4 << 20);
+        let request = self.positive("max-request-bytes", REQUEST_BYTES)?.min(REQUEST_BYTES_MAX);
+        let command = (request + COMMAND_OVERHEAD).max(COMMAND_MAX.default.0);
         Ok(format!(
             "  command_max: {command}\n  \
              snapshot: {{entries: 1g, bytes: 128MiB}} # The history makes a snapshot large.\n\
@@ -59,7 +72,7 @@ impl Flags {
         let quota = match integer(value).ok_or_else(|| invalid(FLAG, value, "a number"))? {
             // 0 asks for the default, and a negative number for no quota.
             ..=0 => String::new(),
-            bytes => format!("  quota: {}\n", bytes.clamp(4 << 10, 1 << 50)),
+            bytes => format!("  quota: {}\n", bytes.unsigned_abs().clamp(QUOTA.min.0, QUOTA.max.0)),
         };
         Ok(format!("storage:\n  dir: {NODE_DIR}\n  history: 1GiB\n  history_saved: 64MiB\n{quota}"))
     }
@@ -73,20 +86,20 @@ impl Flags {
             (_, Ok(0)) => Ok(String::new()),
             ("revision", Ok(count)) => Ok(format!("  keep_revisions: {count}\n")),
             // etcd keeps a revision for each nanosecond of a duration, so it never compacts.
-            ("revision", Err(_)) => self.duration(FLAG, "").map(|_| String::new()),
+            ("revision", Err(_)) => self.duration(FLAG, "", KEEP_AGE.min).map(|_| String::new()),
             (_, Ok(hours)) => Ok(format!("  keep_age: {hours}h\n")),
-            (_, Err(_)) => self.duration(FLAG, "keep_age"),
+            (_, Err(_)) => self.duration(FLAG, "keep_age", KEEP_AGE.min),
         }
     }
 
     /// Returns the line with this key for a flag with a duration, unless the duration is 0. In etcd's file, a
     /// plain number counts nanoseconds.
-    fn duration(&self, flag: &str, key: &str) -> Lines {
+    fn duration(&self, flag: &str, key: &str, min: HumanDuration) -> Lines {
         let value = self.value(flag).unwrap_or("0");
         let nanos = integer(value).and_then(|nanos| u64::try_from(nanos).ok());
         let time = nanos.map(Duration::from_nanos).or_else(|| parse_duration(value).ok());
         let time = time.ok_or_else(|| invalid(flag, value, "a duration such as 30s or 1h30m"))?;
-        let raised = HumanDuration(time.max(Duration::from_millis(100)));
+        let raised = HumanDuration(time).max(min);
         Ok(if time.is_zero() { String::new() } else { format!("  {key}: {raised}\n") })
     }
 

@@ -417,7 +417,8 @@ fn restart_does_not_switch_tls_off() {
 
 #[test]
 fn help_names_only_known_flags() {
-    let named = HELP.lines().filter_map(|line| line.strip_prefix("  --")?.split(' ').next());
+    let help = help::text();
+    let named = help.lines().filter_map(|line| line.strip_prefix("  --")?.split(' ').next());
     for name in named {
         assert!(matches!(table::find(name).unwrap().treatment, Treatment::Used), "{name}");
     }

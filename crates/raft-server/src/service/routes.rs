@@ -34,7 +34,7 @@ use crate::transport::security::{PortRole, Security};
 use crate::transport::socket::Socket;
 use crate::transport::{KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW, inflight_bytes_max};
 
-/// The minimum of the size limit for clients' messages. It exceeds the largest command, so that a
+/// The minimum of the size limit for clients' messages. The limit exceeds the largest command, so a
 /// command that is slightly too large gets a specific error.
 const CLIENT_MESSAGE_MIN: usize = 16 << 20;
 

@@ -1,0 +1,18 @@
+//! The text of `etcd --help`, with the defaults from their definitions.
+
+use raft_api::cluster::settings::{BCRYPT_COST, OPERATIONS_MAX, PROGRESS_INTERVAL, TOKEN_TTL};
+
+use super::settings::{ELECTION_TIMEOUT_MS, HEARTBEAT_MS, REQUEST_BYTES};
+
+pub(super) fn text() -> String {
+    format!(
+        include_str!("help.txt"),
+        token_ttl = TOKEN_TTL.default.0.as_secs(),
+        bcrypt_cost = BCRYPT_COST.default.0,
+        heartbeat = HEARTBEAT_MS,
+        election_timeout = ELECTION_TIMEOUT_MS,
+        request_bytes = REQUEST_BYTES,
+        operations = OPERATIONS_MAX.default.0,
+        progress_interval = PROGRESS_INTERVAL.default
+    )
+}
