@@ -16,7 +16,8 @@ impl VoterCount {
     /// `no leader for 3.1 s: 1 of 3 nodes up, 2 needed`. `lasts` is the time without a leader, if it is
     /// known.
     pub fn why_leaderless(self, lasts: Option<&str>) -> String {
-        let (Self { up, all }, needed) = (self, self.needed());
+        let Self { up, all } = self;
+        let needed = self.needed();
         let lasts = lasts.map(|lasts| format!(" for {lasts}")).unwrap_or_default();
         let why =
             if up < needed { format!("{needed} needed") } else { "none elected yet".to_owned() };

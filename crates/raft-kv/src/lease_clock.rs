@@ -125,7 +125,8 @@ impl LeaseClock {
     fn start_timers(&mut self, now: Duration, store: &Store) {
         let mut leases = store.leases_after(self.serial);
         for lease in leases.by_ref().take(STARTS_MAX) {
-            let (serial, deadline) = (lease.serial, nanos(now + ttl(lease)));
+            let serial = lease.serial;
+            let deadline = nanos(now + ttl(lease));
             self.set(lease.id, Timer { serial, deadline, due: deadline, outages: NOT_EXTENDED });
             self.serial = serial;
         }

@@ -394,7 +394,8 @@ impl Watchers {
         for (&id, stream) in &mut self.streams {
             for watcher in stream.watchers.values_mut() {
                 if watcher.state == WatcherState::UpToDate {
-                    (watcher.next, watcher.state) = (watcher.next.max(old), WatcherState::Behind);
+                    watcher.next = watcher.next.max(old);
+                    watcher.state = WatcherState::Behind;
                 }
             }
             stream.is_behind = true;

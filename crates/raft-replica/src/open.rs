@@ -158,7 +158,7 @@ pub fn open<S: StateMachine>(
     empty: impl FnOnce() -> S,
     now: Instant,
 ) -> Result<Opened<S>, OpenError> {
-    open_at_level(disk, dir, (options, LEVEL_MAX), empty, now)
+    open_at_level(disk, dir, options, LEVEL_MAX, empty, now)
 }
 
 /// Like [`open()`], but a new cluster begins at `level`, as with an older program. This function is
@@ -167,7 +167,8 @@ pub fn open<S: StateMachine>(
 pub fn open_at_level<S: StateMachine>(
     disk: &Arc<dyn Disk>,
     dir: &Path,
-    (options, level): (Options, u32),
+    options: Options,
+    level: u32,
     empty: impl FnOnce() -> S,
     now: Instant,
 ) -> Result<Opened<S>, OpenError> {

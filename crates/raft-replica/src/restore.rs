@@ -100,8 +100,10 @@ pub fn restore_backup<S: StateMachine>(
 #[cfg(feature = "kv")]
 pub fn restore_store(
     store: raft_kv::Store,
-    (disk, into): (&Arc<dyn Disk>, &Path),
-    (node, new): (NodeId, NewCluster),
+    disk: &Arc<dyn Disk>,
+    into: &Path,
+    node: NodeId,
+    new: NewCluster,
     learners: BTreeMap<NodeId, bytes::Bytes>,
 ) -> Result<ForcedNewCluster, ForceNewClusterError> {
     // A snapshot must stand for at least one entry.

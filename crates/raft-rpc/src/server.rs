@@ -250,8 +250,7 @@ pub async fn serve_with_renewals<I, T, D>(
     T: AsyncRead + AsyncWrite + Send + Unpin + 'static,
     D: Handler,
 {
-    serve_with_changing_options(incoming, (handlers, routes), move || options, (stop, renewals))
-        .await;
+    serve_with_changing_options(incoming, handlers, routes, move || options, stop, renewals).await;
 }
 
 /// Like [`serve_with_renewals`]. The memory for all connections follows the present result of `options`, and each
@@ -259,9 +258,11 @@ pub async fn serve_with_renewals<I, T, D>(
 #[doc(hidden)]
 pub async fn serve_with_changing_options<I, T, D>(
     incoming: I,
-    (handlers, routes): (impl Fn(&T) -> D, Routes),
+    handlers: impl Fn(&T) -> D,
+    routes: Routes,
     options: impl Fn() -> Options + Clone + Send + Sync + 'static,
-    (stop, renewals): (impl Future<Output = ()>, impl Stream<Item = ()>),
+    stop: impl Future<Output = ()>,
+    renewals: impl Stream<Item = ()>,
 ) where
     I: Stream<Item = std::io::Result<T>>,
     T: AsyncRead + AsyncWrite + Send + Unpin + 'static,

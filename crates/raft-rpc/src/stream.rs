@@ -101,7 +101,8 @@ impl BidiStream {
         body: RecvStream,
         outward: SendStream<Bytes>,
         bytes_max: usize,
-        (share, response_budget): (Share, ResponseBudget),
+        share: Share,
+        response_budget: ResponseBudget,
         caller: Caller,
     ) -> Self {
         let decoder = StreamDecoder::new(share, caller.decompress);

@@ -53,8 +53,8 @@
     - simulation
   places:
     - file: crates/raft-kv/src/watchers/pass.rs
-      find: = (change.revision, state, true);
-      replace: = (change.revision + 1, state, true);
+      find: watcher.next = change.revision;
+      replace: watcher.next = change.revision + 1;
 
 - name: a watcher that catches up gets an event twice
   found_by:
@@ -88,8 +88,8 @@
     - simulation
   places:
     - file: crates/raft-kv/src/watchers.rs
-      find: (watcher.next.max(old), WatcherState::Behind);
-      replace: (watcher.next.max(position), WatcherState::Behind);
+      find: watcher.next = watcher.next.max(old);
+      replace: watcher.next = watcher.next.max(position);
 
 - name: an expiry ignores the serial number of its lease
   found_by:
@@ -104,10 +104,10 @@
     - simulation
   places:
     - file: crates/raft-kv/src/lease_clock.rs
-      find: let (serial, deadline) = (lease.serial, nanos(now + ttl(lease)));
+      find: let deadline = nanos(now + ttl(lease));
       replace: |
         let old = self.timers.get(&lease.id).map(|(_, timer)| timer.deadline);
-        let (serial, deadline) = (lease.serial, old.unwrap_or(nanos(now + ttl(lease))));
+        let deadline = old.unwrap_or(nanos(now + ttl(lease)));
 
 - name: a new leader never ends a lease that was overdue before
   found_by:

@@ -220,7 +220,7 @@ impl Host {
         let dir = Path::new(ROOT).join(format!("{}", self.id));
         let empty = SimStore::empty(env.scenario.workload);
 
-        let opened = match open_at_level(&disk, &dir, (options, env.scenario.level), empty, now) {
+        let opened = match open_at_level(&disk, &dir, options, env.scenario.level, empty, now) {
             Ok(mut opened) => {
                 if self.life.is_multiple_of(2) {
                     opened.replica.limit_results(0); // One result in a turn.

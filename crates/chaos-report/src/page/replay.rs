@@ -41,9 +41,11 @@ struct Failover<'a> {
 
 /// Writes the replay with its data and its scripts, if the run has a failover with messages.
 pub(super) fn write(out: &mut String, run: &Run) {
-    let (Ok(events), Ok(states)) = (&run.events, &run.states) else { return };
+    let Ok(events) = &run.events else { return };
+    let Ok(states) = &run.states else { return };
     if !run.messages.line_counts.is_intact() {
-        return super::note(out, "messages.jsonl is damaged, so no failover is replayed");
+        super::note(out, "messages.jsonl is damaged, so no failover is replayed");
+        return;
     }
     let terms = events.steps.split_inclusive(|step| step.kind == StepKind::FirstCommit);
     let mut since_us = 0;

@@ -257,7 +257,9 @@ impl Watchers {
         let dropped = batch.drop_revision();
         *unsent -= dropped;
         memory.unsent -= dropped;
-        (watcher.next, watcher.state, pass.has_stopped_watcher) = (change.revision, state, true);
+        watcher.next = change.revision;
+        watcher.state = state;
+        pass.has_stopped_watcher = true;
         work
     }
 

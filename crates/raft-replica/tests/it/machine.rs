@@ -195,7 +195,7 @@ impl<S: StateMachine + Default> Only<S> {
         let disk: Arc<dyn Disk> = Arc::new(disk.clone());
         let now = Instant::default();
         let Opened { replica, wal, snapshots, lock: _, report } =
-            open_at_level(&disk, dir, (options, level), S::default, now)?;
+            open_at_level(&disk, dir, options, level, S::default, now)?;
         Ok(Self {
             replica,
             report,

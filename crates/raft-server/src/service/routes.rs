@@ -117,9 +117,11 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
     };
     raft_rpc::server::serve_with_changing_options(
         incoming,
-        (calls, routes),
+        calls,
+        routes,
         options,
-        (stop.cancelled(), renewals),
+        stop.cancelled(),
+        renewals,
     )
     .await;
     tasks.shutdown().await;

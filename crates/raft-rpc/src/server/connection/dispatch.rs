@@ -186,7 +186,8 @@ where
             request.into_body(),
             outward,
             self.message_bytes_max,
-            (self.budget.share(), self.response_budget.clone()),
+            self.budget.share(),
+            self.response_budget.clone(),
             caller,
         );
         let serving = handler.begin(stream);

@@ -92,7 +92,7 @@ pub(crate) fn restore<S: StateMachine>(
             read.map_err(|error| RestoreError::of_snapshot(source.name(), error))?;
         let summary = EtcdSummary { revision: store.revision(), leases: store.lease_count(), auth };
         let state =
-            restore_store(store, (&disk, into), (id, new), learners).map_err(BackupError::from)?;
+            restore_store(store, &disk, into, id, new, learners).map_err(BackupError::from)?;
         Ok::<_, RestoreError>((state, Some(summary)))
     };
 
