@@ -12,7 +12,7 @@ use syn::{Attribute, Item, LitStr, Meta, UseTree, Visibility};
 
 /// A name that a module defines or imports.
 #[derive(Clone)]
-struct Name {
+struct Binding {
     name: String,
     /// Whether the name is public and not hidden.
     is_shown: bool,
@@ -29,7 +29,7 @@ enum Meaning {
 
 /// The names in the modules of the workspace. A module is parsed at its first use.
 #[derive(Default)]
-struct Modules(BTreeMap<String, Vec<Name>>);
+struct Modules(BTreeMap<String, Vec<Binding>>);
 
 /// The types that cannot grow, by the path of their definition, each with its public paths.
 type FixedTypes = BTreeMap<String, Vec<String>>;
@@ -61,7 +61,7 @@ impl Modules {
         self.definition(name.meaning)
     }
 
-    fn names(&mut self, module: &str) -> Vec<Name> {
+    fn names(&mut self, module: &str) -> Vec<Binding> {
         let file = file_of(module);
         if !self.0.contains_key(module) && file.exists() {
             self.add_items(module, &file, &parse(&file));
@@ -76,10 +76,10 @@ impl Modules {
         }
     }
 
-    fn names_of_item(&mut self, module: &str, file: &Path, item: &Item) -> Vec<Name> {
+    fn names_of_item(&mut self, module: &str, file: &Path, item: &Item) -> Vec<Binding> {
         let new_type = |name: String, is_shown, can_grow| {
             let meaning = Meaning::Type { path: format!("{module}::{name}"), can_grow };
-            vec![Name { name, is_shown, meaning }]
+            vec![Binding { name, is_shown, meaning }]
         };
         match item {
             Item::Struct(item) => {
@@ -98,7 +98,7 @@ impl Modules {
                     self.add_items(&path, file, items);
                 }
                 let is_shown = is_shown(&item.vis, &item.attrs);
-                vec![Name { name, is_shown, meaning: Meaning::Module { path } }]
+                vec![Binding { name, is_shown, meaning: Meaning::Module { path } }]
             }
             Item::Use(item) if matches!(item.vis, Visibility::Public(_)) => {
                 let mut names = self.imports(module, None, &item.tree);
@@ -117,10 +117,10 @@ impl Modules {
     }
 
     /// The names that `use PREFIX::TREE` adds to a module.
-    fn imports(&mut self, module: &str, prefix: Option<&str>, tree: &UseTree) -> Vec<Name> {
+    fn imports(&mut self, module: &str, prefix: Option<&str>, tree: &UseTree) -> Vec<Binding> {
         let path_to = |segment: &syn::Ident| join(module, prefix, &segment.to_string());
         let import =
-            |name, path| vec![Name { name, is_shown: true, meaning: Meaning::Import { path } }];
+            |name, path| vec![Binding { name, is_shown: true, meaning: Meaning::Import { path } }];
         match tree {
             UseTree::Path(tree) => self.imports(module, Some(&path_to(&tree.ident)), &tree.tree),
             UseTree::Name(tree) => {
