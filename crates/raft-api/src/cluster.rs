@@ -210,7 +210,8 @@ impl ClusterSpec {
     /// has set the rights, because a file must not replace them. It is internal to the project.
     #[doc(hidden)]
     pub fn file_with_rights(&self) -> Option<&Path> {
-        self.file_with_addresses().filter(|_| self.access == self.origin.access)
+        let has_rights_of_file = self.access == self.origin.access;
+        if has_rights_of_file { self.file_with_addresses() } else { None }
     }
 
     /// The text of the file when it was read. It is internal to the project.
@@ -283,8 +284,8 @@ impl ClusterSpec {
         self.nodes.iter().any(|node| node.client.is_empty())
     }
 
-    /// Returns the id of the cluster, which is a hash of its name (FNV-1a, 64 bits). Nodes of
-    /// clusters with different ids refuse each other.
+    /// Returns the hash of the cluster's name (FNV-1a, 64 bits). Nodes with different hashes refuse
+    /// each other. This is not the cluster's random id, which a running node reports.
     pub fn cluster_id(&self) -> ClusterId {
         let mut hash = FnvHasher::default();
         hash.write(self.name.as_bytes());
@@ -347,7 +348,8 @@ impl ClusterSpec {
     /// Checks the sections `tls` and `access` again, for a cluster with another name than in its file.
     pub(crate) fn rename(&mut self, name: &str) -> Result<(), ConfigError> {
         let raw::File { tls, access, .. } = self.source().parse()?;
-        self.tls = security::check(self.source(), tls, access, &self.origin.base, name)?.0;
+        let (mode, _rules) = security::check(self.source(), tls, access, &self.origin.base, name)?;
+        self.tls = mode;
         name.clone_into(&mut self.name);
         Ok(())
     }

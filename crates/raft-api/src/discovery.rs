@@ -64,8 +64,10 @@ fn choose(located: Option<ClusterSpec>, is_named: bool, raft: Option<&Path>) -> 
 /// `.raft/demo/logs`, this is `.raft/demo`.
 pub fn home(config: &ClusterSpec) -> PathBuf {
     let logs = &config.runner.logs_dir;
-    let parent = logs.parent().filter(|_| logs.file_name().is_some_and(|name| name == "logs"));
-    parent.unwrap_or(logs).to_owned()
+    match logs.parent() {
+        Some(parent) if logs.file_name().is_some_and(|name| name == "logs") => parent.to_owned(),
+        _ => logs.clone(),
+    }
 }
 
 /// Returns the running clusters in these directories that a program has created.
@@ -148,8 +150,13 @@ impl RunnerProcess {
         // The kernel shortens the name of a program to 15 bytes, possibly within a character.
         let stat = fs::read(format!("/proc/{pid}/stat")).ok()?;
         let stat = String::from_utf8_lossy(&stat);
-        let mut fields = stat.rsplit_once(')')?.1.split_whitespace();
-        fields.next().filter(|state| !matches!(*state, "Z" | "X"))?;
+        let (_, after_name) = stat.rsplit_once(')')?;
+        let mut fields = after_name.split_whitespace();
+        let is_zombie_or_dead = matches!(fields.next()?, "Z" | "X");
+        if is_zombie_or_dead {
+            return None;
+        }
+        // `fields` continues with field 4 of proc_pid_stat(5), and the start time is field 22.
         let start_ticks = fields.nth(18)?.parse().ok()?;
         Some(Self { pid, start_ticks, boot: boot.trim().to_owned() })
     }

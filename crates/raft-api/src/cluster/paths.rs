@@ -60,8 +60,8 @@ pub(super) fn directory(
 ) -> Result<PathBuf, ConfigError> {
     let path = template.replace("{name}", name);
     check_path(source, at, &path)?;
-    if let Some(error) = shell_words(source, at, template).filter(|_| path.contains("${")) {
-        return Err(error);
+    if path.contains("${") {
+        refuse_shell_words(source, at, template)?;
     }
     if path.contains(['{', '}']) {
         let error = source.error(at, format!("`{template}` has a placeholder that is not known"));
@@ -89,7 +89,7 @@ pub(super) fn check_data_dirs(config: &ClusterSpec) -> Result<(), ConfigError> {
         return Ok(());
     }
     let at = [Key("storage"), Key("dir")];
-    shell_words(config.source(), &at, &config.origin.data_dir).map_or(Ok(()), Err)
+    refuse_shell_words(config.source(), &at, &config.origin.data_dir)
 }
 
 /// Returns an error if the node would start empty, although an older program has put its data into the working
@@ -125,20 +125,22 @@ pub(super) fn check_logs_dir(config: &ClusterSpec) -> Result<(), ConfigError> {
         return Ok(());
     }
     let at = [Key("runner"), Key("logs"), Key("dir")];
-    shell_words(config.source(), &at, &config.origin.logs_dir).map_or(Ok(()), Err)
+    refuse_shell_words(config.source(), &at, &config.origin.logs_dir)
 }
 
 /// Returns an error if the path contains a part that a shell would replace. This program does not
 /// replace it, because the file must mean the same directories for every user.
-fn shell_words(source: &Source, at: &[Step], path: &str) -> Option<ConfigError> {
-    let word = shell_word(path)?;
+fn refuse_shell_words(source: &Source, at: &[Step], path: &str) -> Result<(), ConfigError> {
+    let Some(word) = shell_word(path) else { return Ok(()) };
     let error = source.error(at, format!("`{word}` is not replaced in this file"));
     let home = std::env::var("HOME").ok().filter(|home| home.starts_with('/'));
-    let whole = home.filter(|_| ["~", "$HOME", "${HOME}"].contains(&word)).map(|home| {
-        let rest = path.replacen(word, &home, 1);
-        format!("write the whole path, such as {rest}")
-    });
-    Some(error.with_hint(whole.unwrap_or_else(|| "write the whole path".to_owned())))
+    let hint = match home {
+        Some(home) if ["~", "$HOME", "${HOME}"].contains(&word) => {
+            format!("write the whole path, such as {}", path.replacen(word, &home, 1))
+        }
+        _ => "write the whole path".to_owned(),
+    };
+    Err(error.with_hint(hint))
 }
 
 /// Returns the first part of a path that a shell would replace: `~`, `~user`, `$NAME` or `${NAME}`.
@@ -150,9 +152,12 @@ pub(super) fn shell_word(path: &str) -> Option<&str> {
     path.match_indices('$').find_map(|(place, _)| {
         let word = &path[place..];
         let name = word[1..].strip_prefix('{').unwrap_or(&word[1..]);
-        let end = name.find(|symbol| !is_name(symbol)).unwrap_or(name.len());
-        let braces = word.len() - 1 - name.len();
-        (end > 0).then(|| word.get(..1 + 2 * braces + end).unwrap_or(word))
+        let name_len = name.find(|symbol| !is_name(symbol)).unwrap_or(name.len());
+        if name_len == 0 {
+            return None;
+        }
+        let punctuation = if word.starts_with("${") { "${}" } else { "$" };
+        Some(word.get(..punctuation.len() + name_len).unwrap_or(word))
     })
 }
 

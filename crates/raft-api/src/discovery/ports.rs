@@ -25,7 +25,10 @@ pub fn usual_base(ids: u16) -> Option<u16> {
 /// Finds a base port above which the ports of this many nodes are free. The search begins at a
 /// place that depends on the id of this process, so that runs seldom get the ports of the run before.
 pub fn free_base(ids: u16) -> Option<u16> {
+    // A block has three ranges: for peer, client and HTTP ports. A cluster takes the same slot in
+    // each range of one block.
     const BLOCKS: u16 = 8;
+    const FIRST_BASE: u16 = 7400;
     let width = ids + 1;
     let slots = (RANGE_DISTANCE - 4) / width;
     let places = BLOCKS * slots;
@@ -33,7 +36,9 @@ pub fn free_base(ids: u16) -> Option<u16> {
     let own = u16::try_from(own).expect("below a small number");
     let mut bases = (0..places).map(|n| {
         let place = (own + n) % places;
-        7400 + place / slots * (3 * RANGE_DISTANCE) + place % slots * width
+        let block = place / slots;
+        let slot = place % slots;
+        FIRST_BASE + block * (3 * RANGE_DISTANCE) + slot * width
     });
     bases.find(|base| reserve(*base, ids))
 }
