@@ -65,7 +65,7 @@ use crate::process::fatal::Cause;
 use crate::storage::Completion;
 use crate::storage::queue::Queue;
 use crate::storage::writer;
-use crate::storage::writer::{Origin, Space};
+use crate::storage::writer::{JobTimes, Space};
 use crate::transport::Peers;
 use crate::transport::address_book::SharedAddressBook;
 
@@ -93,7 +93,7 @@ pub(crate) struct Driver<S: StateMachine> {
     /// Entries from the leader that wait until the log may grow.
     held_appends: HeldAppends,
     /// The jobs for the log's writer after this turn.
-    unwritten: Vec<(Persist, Origin)>,
+    unwritten: Vec<(Persist, JobTimes)>,
     /// Whether this turn has queued messages, which should leave before the write begins.
     has_queued_messages: bool,
     /// Requests for the node's status, which are answered after this turn.
@@ -370,8 +370,9 @@ impl<S: StateMachine> Driver<S> {
         self.announce_commit(now);
         if let Some(persist) = persist {
             self.watchdog.started(now, persist.seq);
-            let origin = Origin { wanted: times.ended, followed: self.entries_arrived_at };
-            self.unwritten.push((persist, origin));
+            let job_times =
+                JobTimes { requested_at: times.ended, entries_arrived_at: self.entries_arrived_at };
+            self.unwritten.push((persist, job_times));
         }
         self.entries_arrived_at = None;
 
@@ -449,9 +450,9 @@ impl<S: StateMachine> Driver<S> {
             // requests without a pause could keep the driver running.
             tokio::task::yield_now().await;
         }
-        for (persist, origin) in self.unwritten.drain(..) {
+        for (persist, job_times) in self.unwritten.drain(..) {
             assert!(
-                self.outputs.jobs.push(writer::Job::Persist(persist, origin)).is_ok(),
+                self.outputs.jobs.push(writer::Job::Persist(persist, job_times)).is_ok(),
                 "the driver accepts no requests and messages long before the writer's queue is full"
             );
         }

@@ -187,10 +187,10 @@ impl Handle {
         memory: &Limit,
         stages: Arc<WriteLatency>,
     ) -> (Self, DriverChannels) {
-        let (requests, requests_end) = mpsc::channel(REQUESTS_MAX);
-        let (inquiries, inquiries_end) = mpsc::channel(INQUIRIES_MAX);
+        let (requests, requests_receiver) = mpsc::channel(REQUESTS_MAX);
+        let (inquiries, inquiries_receiver) = mpsc::channel(INQUIRIES_MAX);
         let signals = Arc::new(StoreSignals::new(view));
-        let (view_end, view) = watch::channel(view);
+        let (view_sender, view) = watch::channel(view);
         // A single request must always fit.
         let request_max = command_bytes_max.saturating_add(OVERHEAD);
         let bytes_max = memory.map(move |bytes| bytes.clamp(request_max, BYTES_MAX));
@@ -208,9 +208,9 @@ impl Handle {
             answers: Arc::default(),
         };
         let ends = DriverChannels {
-            requests: requests_end,
-            inquiries: inquiries_end,
-            view: view_end,
+            requests: requests_receiver,
+            inquiries: inquiries_receiver,
+            view: view_sender,
             signals,
         };
         (handle, ends)
@@ -446,6 +446,7 @@ impl Handle {
 /// The memory for this many requests with this many bytes, and whether all of them are small.
 fn cost(requests: usize, bytes: usize) -> (usize, bool) {
     let cost = bytes.saturating_add(requests * OVERHEAD);
+    // Only small requests share a batch.
     (cost, requests > 1 || cost <= SMALL_MAX)
 }
 

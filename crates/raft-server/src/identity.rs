@@ -20,10 +20,10 @@ pub(crate) struct ClusterIdentity {
     pub(crate) process: u64,
     /// The name of this program's state machine.
     pub(crate) machine: &'static str,
-    /// A random number that the cluster got when it was created or upgraded. 0 if this node does
+    /// The cluster's random id, which it got when it was created or upgraded. 0 if this node does
     /// not know it yet.
     cluster_id: AtomicU64,
-    /// The random number in the node's log at the start, which may not be committed.
+    /// The cluster's random id in the node's log at the start, which may not be committed.
     logged_id: AtomicU64,
     /// The level of the formats that the cluster uses.
     level: AtomicU32,
@@ -41,7 +41,8 @@ pub(crate) struct ClusterIdentity {
     is_open: AtomicBool,
     /// Whether clients of this process wait for entries to be applied.
     has_watchers: AtomicBool,
-    /// The address of the last caller that has this cluster's name and is no member.
+    /// The address of the last caller that has this cluster's name and is not a member. Its
+    /// cluster may claim this node as a member: see `start::claims`. Empty before such a call.
     pub(crate) claimant: watch::Sender<String>,
 }
 
@@ -55,7 +56,7 @@ struct Peer {
     /// attempt found such a process.
     mismatch: Option<String>,
     /// Whether clients of the node wait for entries to be applied.
-    is_watched: bool,
+    has_watchers: bool,
 }
 
 /// The highest level of formats, and the newest version of the state machine's rules.
@@ -119,15 +120,15 @@ impl ClusterIdentity {
         Supported { level: LEVEL_MAX, rules: self.rules_max.load(Ordering::Relaxed) }
     }
 
-    /// Stores the random number that the node's log contained when the process started.
+    /// Stores the cluster's random id that the node's log contained when the process started.
     pub(crate) fn note_logged_id(&self, id: u64) {
         self.logged_id.store(id, Ordering::Relaxed);
     }
 
-    /// Returns the random number of the cluster for clients. A node that has not applied its log yet
-    /// names the number in the log. Otherwise, a client could take the node for a member of another
-    /// cluster with the same name. Peers must not rely on it: the node could never receive the
-    /// committed number if they refused it for a number that was not committed.
+    /// Returns the cluster's random id for clients. A node that has not applied its log yet
+    /// returns the id in the log. Otherwise, a client could take the node for a member of another
+    /// cluster with the same name. Peers must not rely on this id: if they refused the node for an
+    /// uncommitted id, the node could never receive the committed one.
     pub(crate) fn probable_cluster_id(&self) -> u64 {
         match self.cluster_id() {
             0 => self.logged_id.load(Ordering::Relaxed),
@@ -167,13 +168,13 @@ impl ClusterIdentity {
     }
 
     /// Stores whether clients of this peer wait for entries to be applied.
-    pub(crate) fn note_watched(&self, peer: NodeId, is_watched: bool) {
-        self.peers.lock().entry(peer).or_default().is_watched = is_watched;
+    pub(crate) fn note_peer_watchers(&self, peer: NodeId, has_watchers: bool) {
+        self.peers.lock().entry(peer).or_default().has_watchers = has_watchers;
     }
 
     /// Whether clients of this peer wait for entries to be applied.
-    pub(crate) fn is_watched(&self, peer: NodeId) -> bool {
-        self.peers.lock().get(&peer).is_some_and(|peer| peer.is_watched)
+    pub(crate) fn peer_has_watchers(&self, peer: NodeId) -> bool {
+        self.peers.lock().get(&peer).is_some_and(|peer| peer.has_watchers)
     }
 
     /// Stores the initial members that have never taken part in the cluster.
@@ -187,7 +188,20 @@ impl ClusterIdentity {
         self.unmet.lock().clone()
     }
 
-    /// Returns the random number of the cluster, or 0 if this node does not know it yet.
+    /// Whether this node knows the cluster's random id.
+    pub(crate) fn knows_cluster_id(&self) -> bool {
+        self.cluster_id() != 0
+    }
+
+    /// Whether the cluster's random id that another node reports differs from this node's. False
+    /// as long as either id is unknown.
+    pub(crate) fn is_other_cluster(&self, other_id: u64) -> bool {
+        let own_id = self.cluster_id();
+        let are_both_known = own_id != 0 && other_id != 0;
+        are_both_known && own_id != other_id
+    }
+
+    /// Returns the cluster's random id, or 0 if this node does not know it yet.
     pub(crate) fn cluster_id(&self) -> u64 {
         self.cluster_id.load(Ordering::Relaxed)
     }

@@ -171,7 +171,8 @@ impl ServiceContext {
 
     /// Returns the header of a refusal.
     pub(crate) fn refused(&self, rejection: Rejection) -> pb::Header {
-        self.refused_with_reason(rejection).0
+        let (header, _reason) = self.refused_with_reason(rejection);
+        header
     }
 
     /// Converts the result of a write.

@@ -5,8 +5,8 @@
 //! breaks, its undelivered messages are lost, which the protocol tolerates. The transport never
 //! sends a message again.
 //!
-//! At the beginning of a stream, each side announces its process and, if it knows it, the id of its
-//! cluster. So a node accepts no messages from a process that runs on a copy of a member's data
+//! At the beginning of a stream, each side announces its process and, if known, the cluster's
+//! random id. So a node accepts no messages from a process that runs on a copy of a member's data
 //! directory, or from a node of another cluster with the same name.
 
 pub(crate) mod accept;
@@ -79,6 +79,7 @@ pub(crate) struct PeerLink {
 /// The identity that this node announces to its peers.
 #[derive(Clone, Debug)]
 pub(crate) struct LocalNode {
+    /// The hash of the cluster's name. The cluster's random id is in `identity`.
     pub(crate) cluster: ClusterId,
     pub(crate) cluster_name: Arc<str>,
     pub(crate) id: NodeId,
@@ -140,12 +141,12 @@ impl Network {
         gone: mpsc::Sender<NodeId>,
     ) -> Self {
         let fence = PeerFence::default();
-        let suspicion = watch::Sender::new(String::new());
+        let suspected_duplicate = watch::Sender::new(String::new());
         let copies = copies::Watch {
             me: me.clone(),
             address: contact.peer.clone(),
             address_book: Arc::clone(&address_book),
-            suspicion: suspicion.subscribe(),
+            suspected_duplicate: suspected_duplicate.subscribe(),
         };
         let dialing = Dialing {
             me: me.clone(),
@@ -155,7 +156,7 @@ impl Network {
             fence: fence.clone(),
             frame_bytes_max,
             gone,
-            suspicion,
+            suspected_duplicate,
         };
         Self { inbound: Inbound::new(me, address_book, peers, fence, driver), dialing, copies }
     }
@@ -202,25 +203,23 @@ impl LocalNode {
             message,
             process,
             machine: self.identity.machine.to_owned(),
-            is_watched: self.identity.has_watchers(),
+            has_watchers: self.identity.has_watchers(),
         }
     }
 
     /// The notice with which this process identifies itself to a caller.
-    fn notice(&self, refusal: String) -> WithSender<pb::PeerNotice> {
+    fn greeting(&self) -> WithSender<pb::PeerNotice> {
         self.with_sender(pb::PeerNotice {
             cluster: self.cluster.0,
             node_id: self.id.0,
             incarnation: self.incarnation.0,
-            refusal,
+            refusal: String::new(),
         })
     }
 
     /// Whether both processes know the random ids of their clusters, and the ids differ.
     fn has_other_cluster_id(&self, process: &pb::PeerProcess) -> bool {
-        let own = self.identity.cluster_id();
-        let other = process.cluster_id;
-        own != 0 && other != 0 && own != other
+        self.identity.is_other_cluster(process.cluster_id)
     }
 
     /// Checks that a peer runs the same state machine, unless its program is too old to say so.
@@ -234,10 +233,20 @@ impl LocalNode {
         Err(format!("{peer} runs the state machine `{machine}`, and {me} runs `{own}`"))
     }
 
+    /// [`LocalNode::check_process`] for a peer that has dialled this node.
+    fn check_caller(&self, peer: NodeId, process: &pb::PeerProcess) -> Result<(), String> {
+        self.check_process(self.id, peer, process)
+    }
+
+    /// [`LocalNode::check_process`] for a peer that this node has dialled.
+    fn check_dialled_peer(&self, peer: NodeId, process: &pb::PeerProcess) -> Result<(), String> {
+        self.check_process(peer, peer, process)
+    }
+
     /// Checks that the process at the other end belongs to the same cluster, as far as both know
     /// it, and can read the cluster's log. `answering` is the dialled node, and `peer` the node at
     /// the other end.
-    fn check(
+    fn check_process(
         &self,
         answering: NodeId,
         peer: NodeId,

@@ -23,9 +23,9 @@ use crate::error::{RecoveryError, ServerError};
 pub(crate) use self::etcd_snapshot::{importer, open_etcd_snapshot, read_etcd_snapshot};
 pub(crate) use self::piped::BackupSource;
 pub(crate) use self::place::{missing_dirs, remove_empty};
-pub(crate) use self::reset::{Found, reset};
+pub(crate) use self::reset::{FormerContent, reset};
 pub(crate) use self::restore::{
-    EtcdSummary, RestoreError, RestoreOptions, Restored, hint_for, restore,
+    EtcdSummary, RestoreError, RestoreOptions, RestoredCluster, hint_for, restore,
 };
 
 /// The result of a recovery.
@@ -80,14 +80,14 @@ pub(crate) fn from_survivor<S: StateMachine + Default>(
 /// run since.
 pub(crate) fn is_recovered(data_dir: &Path, config: &ClusterSpec) -> bool {
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
-    let Ok(found) = inspect(&disk, data_dir) else { return false };
-    let Some(identity) = &found.identity else { return false };
+    let Ok(inspection) = inspect(&disk, data_dir) else { return false };
+    let Some(identity) = &inspection.identity else { return false };
     let Ok(member) = first_member(config, identity.node) else { return false };
-    let is_alone = found.membership().is_some_and(|it| it.members() == [member.id].into());
+    let is_alone = inspection.membership().is_some_and(|it| it.members() == [member.id].into());
     is_same_dir(&member.data_dir, data_dir)
         && identity.cluster == config.cluster_id()
         && identity.bootstrap.is_empty()
-        && found.problems.is_empty()
+        && inspection.problems.is_empty()
         && is_alone
 }
 
@@ -99,13 +99,13 @@ pub(crate) fn has_served(dir: &Path) -> bool {
         return false;
     }
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
-    let Ok(found) = inspect(&disk, dir) else { return true };
-    let Some(identity) = &found.identity else { return true };
-    let members = found.membership().map(Membership::members).unwrap_or_default();
-    let is_unused = found.problems.is_empty()
+    let Ok(inspection) = inspect(&disk, dir) else { return true };
+    let Some(identity) = &inspection.identity else { return true };
+    let members = inspection.membership().map(Membership::members).unwrap_or_default();
+    let is_unused = inspection.problems.is_empty()
         && identity.bootstrap.is_empty()
-        && found.log.hard_state.vote.is_none()
-        && found.log.entries.is_empty()
+        && inspection.log.hard_state.vote.is_none()
+        && inspection.log.entries.is_empty()
         && members.iter().all(|id| *id == identity.node);
     !is_unused
 }
@@ -134,11 +134,11 @@ fn new_cluster(config: &ClusterSpec, member: &NodeConfig) -> NewCluster {
 /// Returns the node that owns this data directory.
 fn owner_node(dir: &Path) -> Result<Option<u64>, RecoveryError> {
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
-    let mut found = inspect(&disk, dir).map_err(ForceNewClusterError::from)?;
-    if !found.problems.is_empty() {
-        return Err(ForceNewClusterError::from(found.problems.swap_remove(0)).into());
+    let mut inspection = inspect(&disk, dir).map_err(ForceNewClusterError::from)?;
+    if !inspection.problems.is_empty() {
+        return Err(ForceNewClusterError::from(inspection.problems.swap_remove(0)).into());
     }
-    Ok(found.identity.map(|identity| identity.node.0))
+    Ok(inspection.identity.map(|identity| identity.node.0))
 }
 
 /// The error for a failure during the operation `op` on a file.

@@ -58,7 +58,7 @@ struct Report {
     /// The process that uses the directory. `None` if it is not in use.
     user: Option<DirUser>,
     inspection: Inspection,
-    /// The random number of the cluster, if the directory contains it.
+    /// The cluster's random id, if the directory contains it.
     cluster_id: Option<u64>,
     /// The version of the state machine's rules at the end of the log.
     rules: u64,

@@ -226,7 +226,8 @@ fn object(figures: &Figures) -> Value {
 
 /// Microseconds, rounded to a tenth.
 fn micros(duration: Duration) -> f64 {
-    (duration.as_secs_f64() * 1e7).round() / 10.0
+    let tenths_of_micros = (duration.as_secs_f64() * 1e7).round();
+    tenths_of_micros / 10.0
 }
 
 fn could_not_start(error: &io::Error) -> Failure {

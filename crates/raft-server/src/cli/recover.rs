@@ -111,23 +111,23 @@ impl Recover {
 /// Describes which data the new cluster would contain, and which data may be lost.
 fn preview(data_dir: &Path) -> Result<String, Failure> {
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
-    let found: Inspection = inspect(&disk, data_dir)
+    let inspection: Inspection = inspect(&disk, data_dir)
         .map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
     let mut out = String::new();
-    let Some(identity) = &found.identity else {
+    let Some(identity) = &inspection.identity else {
         return Err(Failure::usage(format!(
             "{} is not a readable data directory",
             data_dir.display()
         ))
         .hint("`raft-server inspect DATA_DIR` shows its content"));
     };
-    if let Some(problem) = found.problems.first() {
+    if let Some(problem) = inspection.problems.first() {
         return Err(Failure::usage(format!("{} cannot be used: {problem}", data_dir.display())).hint("use the data of another surviving node, or restore the damaged files; `raft-server \
                  inspect DATA_DIR` shows which data is intact"));
     }
     let node = identity.node;
-    let last = found.log.last();
-    let snapshot = found.log.snapshot.as_ref().map_or(LogId::ZERO, |meta| meta.last);
+    let last = inspection.log.last();
+    let snapshot = inspection.log.snapshot.as_ref().map_or(LogId::ZERO, |meta| meta.last);
     let mut write = |line: String| writeln!(out, "{line}").expect("a string takes every text");
     write(format!(
         "{} belongs to {node} of cluster `{}`. Its last log entry is entry {} of term {}.",

@@ -7,7 +7,7 @@ use raft_core::NodeId;
 
 use super::Failure;
 use super::recover::print;
-use crate::admin::recover::{Found, reset};
+use crate::admin::recover::{FormerContent, reset};
 use crate::error::ServerError;
 use crate::start::unknown_node;
 
@@ -42,11 +42,11 @@ impl Reset {
         let name = &config.name;
         let ready = format!("{id} has an empty data directory of the cluster `{name}`.\n");
         print(&match reset(&config, node).map_err(ServerError::from)? {
-            Found::Nothing => ready,
-            Found::OtherCluster(kept) => {
+            FormerContent::Nothing => ready,
+            FormerContent::OtherCluster(kept) => {
                 format!("{ready}The old data directory is kept as {}\n", kept.display())
             }
-            Found::OwnCluster => format!(
+            FormerContent::OwnCluster => format!(
                 "{} belongs to the cluster `{name}` already: nothing was changed.\n\
                  If that is the old cluster, change `cluster.name` in {}\n",
                 node.data_dir.display(),

@@ -16,7 +16,7 @@ use raft_replica::{BackupError, StateMachine};
 pub(super) use self::etcd_flags::EtcdFlags;
 use super::Failure;
 use super::recover::{ClusterNotes, next_steps, print};
-use crate::admin::recover::{EtcdSummary, RestoreError, RestoreOptions, Restored, restore};
+use crate::admin::recover::{EtcdSummary, RestoreError, RestoreOptions, RestoredCluster, restore};
 use crate::service::Services;
 
 const AFTER_HELP: &str = "\
@@ -162,13 +162,13 @@ pub(super) fn without_etcd_flags(command: clap::Command) -> clap::Command {
 
 /// Describes the new cluster and the next steps.
 fn describe(
-    restored: &Restored,
+    restored: &RestoredCluster,
     drops_auth: bool,
     ClusterNotes { cluster_id, upgrade }: ClusterNotes,
     config: &ClusterSpec,
     steps: &str,
 ) -> String {
-    let Restored { state, data_dir, from_etcd, kept } = restored;
+    let RestoredCluster { state, data_dir, from_etcd, kept } = restored;
     let kept = kept.as_ref().map_or_else(String::new, |kept| {
         format!(
             "The earlier directory, in which no node had served, is kept as {}\n",

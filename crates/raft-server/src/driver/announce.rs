@@ -19,7 +19,8 @@ impl<S: StateMachine> Driver<S> {
         if self.replica.has_unannounced_commit() {
             let is_late = *self.announce_at.get_or_insert(now.after(DELAY)) <= now;
             let identity = &self.outputs.identity;
-            let messages = self.replica.announce_commit(|to| is_late || identity.is_watched(to));
+            let messages =
+                self.replica.announce_commit(|to| is_late || identity.peer_has_watchers(to));
             if let Some(trace) = &mut self.trace {
                 trace.note_sent(&messages);
             }

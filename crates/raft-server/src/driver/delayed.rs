@@ -28,9 +28,9 @@ const SWEEP_INTERVAL: Duration = Duration::from_millis(10);
 /// progress also limits their number and size.
 #[derive(Debug)]
 pub(super) struct DelayedWrites {
-    small: VecDeque<Delayed>,
+    small: VecDeque<DelayedWrite>,
     /// Large writes, and small writes that follow a large write in the same stream.
-    large: VecDeque<Delayed>,
+    large: VecDeque<DelayedWrite>,
     /// The number of writes in `large` of each stream.
     streams: BTreeMap<u64, usize>,
     /// The number of bytes by which the log may grow through small writes.
@@ -38,18 +38,18 @@ pub(super) struct DelayedWrites {
     /// The number of bytes by which the log may grow through large writes.
     room_for_large: u64,
     /// The size of the large writes in this turn.
-    in_turn: usize,
+    large_bytes_in_turn: usize,
     window: LargeWindow,
     /// The memory that the window may use.
     window_max: usize,
     /// When the turn began.
     now: Instant,
     /// When the driver last removed expired and abandoned writes.
-    swept: Instant,
+    swept_at: Instant,
 }
 
 #[derive(Debug)]
-struct Delayed {
+struct DelayedWrite {
     deadline: Instant,
     request: ClientRequest,
 }
@@ -62,11 +62,11 @@ impl Default for DelayedWrites {
             streams: BTreeMap::new(),
             room_for_small: u64::MAX,
             room_for_large: u64::MAX,
-            in_turn: 0,
+            large_bytes_in_turn: 0,
             window: LargeWindow::default(),
             window_max: usize::MAX,
             now: Instant::default(),
-            swept: Instant::default(),
+            swept_at: Instant::default(),
         }
     }
 }
@@ -83,9 +83,9 @@ impl DelayedWrites {
     /// Updates the limits for a new turn. `in_progress` is the size of all unanswered large writes.
     pub(super) fn begin_turn(&mut self, now: Instant, budget: &MemoryBudget, in_progress: usize) {
         self.now = now;
-        self.in_turn = 0;
-        self.room_for_small = budget.room(true);
-        self.room_for_large = budget.room(false);
+        self.large_bytes_in_turn = 0;
+        self.room_for_small = budget.room_for_small();
+        self.room_for_large = budget.room_for_large();
         self.window_max = budget.for_buffers();
         self.expire(now);
         self.window.note_load(now, in_progress, self.large.len());
@@ -101,7 +101,7 @@ impl DelayedWrites {
         if bytes <= SMALL_MAX {
             self.window.note_small_write(self.now);
         } else {
-            self.in_turn += bytes;
+            self.large_bytes_in_turn += bytes;
         }
         self.room_for_small = self.room_for_small.saturating_sub(memory);
         self.room_for_large = self.room_for_large.saturating_sub(memory);
@@ -122,7 +122,7 @@ impl DelayedWrites {
     pub(super) fn push(&mut self, now: Instant, request: ClientRequest) {
         let is_large = self.follows_large(&request) || large_bytes(&request.operation) != 0;
         let delay_max = request.operation.delay_max().saturating_sub(request.since.elapsed());
-        let delayed = Delayed { deadline: now.after(delay_max), request };
+        let delayed = DelayedWrite { deadline: now.after(delay_max), request };
         if is_large {
             if let Some(stream) = delayed.request.stream {
                 *self.streams.entry(stream).or_default() += 1;
@@ -151,17 +151,17 @@ impl DelayedWrites {
     /// Refuses expired writes, and removes the writes whose senders are gone. An abandoned write
     /// must not stay, because its memory no longer counts for the limit of all requests.
     fn expire(&mut self, now: Instant) {
-        if now.since(self.swept) < SWEEP_INTERVAL {
+        if now.since(self.swept_at) < SWEEP_INTERVAL {
             return;
         }
-        self.swept = now;
-        let is_over = |it: &Delayed| it.deadline <= now || it.request.reply_channel.is_gone();
+        self.swept_at = now;
+        let is_over = |it: &DelayedWrite| it.deadline <= now || it.request.reply_channel.is_gone();
         let small = remove_all(&mut self.small, is_over);
         let large = remove_all(&mut self.large, is_over);
         for delayed in &large {
             self.leave_stream(&delayed.request);
         }
-        for Delayed { request, .. } in small.into_iter().chain(large) {
+        for DelayedWrite { request, .. } in small.into_iter().chain(large) {
             request.reply_channel.send_reply(Err(Rejection::Replica(Refused::Overloaded)));
         }
     }
@@ -178,7 +178,9 @@ impl DelayedWrites {
 
     fn has_room_for_large(&self, in_progress: usize) -> bool {
         let max = self.window.bytes(self.now).min(self.window_max);
-        self.room_for_large != 0 && in_progress < max && self.in_turn < LARGE_IN_TURN_MAX
+        self.room_for_large != 0
+            && in_progress < max
+            && self.large_bytes_in_turn < LARGE_IN_TURN_MAX
     }
 
     /// Whether an earlier write of the same stream waits among the large writes.
@@ -207,9 +209,9 @@ impl DelayedWrites {
 
 /// Removes and returns the writes that meet a condition. The others keep their order.
 fn remove_all(
-    queue: &mut VecDeque<Delayed>,
-    condition: impl Fn(&Delayed) -> bool,
-) -> VecDeque<Delayed> {
+    queue: &mut VecDeque<DelayedWrite>,
+    condition: impl Fn(&DelayedWrite) -> bool,
+) -> VecDeque<DelayedWrite> {
     if !queue.iter().any(&condition) {
         return VecDeque::new();
     }
@@ -324,7 +326,7 @@ mod tests {
         let hours = Duration::from_hours;
         for len in [1, 10_000] {
             let mut writes = DelayedWrites::default();
-            let [mut patient, mut hurried, gone] = [4, 2, 4].map(|delay_max| {
+            let [mut long_wait, mut short_wait, gone] = [4, 2, 4].map(|delay_max| {
                 let (request, ended) = write_with_delay_max(len, hours(delay_max));
                 writes.push(Instant(0), ClientRequest { stream: Some(1), ..request });
                 ended
@@ -334,8 +336,8 @@ mod tests {
             assert_eq!(writes.len(), 2);
             writes.expire(Instant(0).after(hours(3)));
             let refused = Err(Rejection::Replica(Refused::Overloaded));
-            assert_eq!(hurried.try_recv().unwrap().ended, refused);
-            assert!(patient.try_recv().is_err());
+            assert_eq!(short_wait.try_recv().unwrap().ended, refused);
+            assert!(long_wait.try_recv().is_err());
             assert_eq!(take_all(&mut writes, 0), [len]);
             assert!(writes.streams.is_empty());
         }

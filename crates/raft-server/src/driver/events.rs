@@ -32,17 +32,17 @@ pub(crate) struct Counters {
 pub(super) struct Reporter {
     me: NodeId,
     /// The peers that expect another data directory of this node, if that was logged.
-    complained: BTreeSet<(NodeId, Incarnation)>,
+    logged_wrong_incarnations: BTreeSet<(NodeId, Incarnation)>,
     counters: Arc<Counters>,
     /// The last leader that this node knew, and its term.
     last_leader: Option<(NodeId, Term)>,
     /// The leader that expects entries which this node lacks, and its term, if that was logged.
-    forgotten: Option<(NodeId, Term)>,
+    logged_lost_entries: Option<(NodeId, Term)>,
     /// The leader that knows a member with another data directory than this node does, and its
     /// term, if that was logged.
-    disputed: Option<(NodeId, Term)>,
+    logged_disk_dispute: Option<(NodeId, Term)>,
     /// The peers that have another data directory than before, if that was logged.
-    replaced: BTreeSet<NodeId>,
+    logged_replaced_peers: BTreeSet<NodeId>,
     /// Whether it was logged that the first election waits for other initial members.
     is_waiting_logged: bool,
     /// The voters without a connection that were last logged, since the node has no leader.
@@ -66,12 +66,12 @@ impl Reporter {
     pub(super) fn new(me: NodeId, counters: Arc<Counters>, rejoin_commands: String) -> Self {
         Self {
             me,
-            complained: BTreeSet::new(),
+            logged_wrong_incarnations: BTreeSet::new(),
             counters,
             last_leader: None,
-            forgotten: None,
-            disputed: None,
-            replaced: BTreeSet::new(),
+            logged_lost_entries: None,
+            logged_disk_dispute: None,
+            logged_replaced_peers: BTreeSet::new(),
             is_waiting_logged: false,
             absent_voters: Vec::new(),
             campaigns: LogThrottle::default(),
@@ -250,15 +250,16 @@ impl Reporter {
     fn on_dropped(&mut self, from: NodeId, term: Term, reason: DropReason) {
         let node = self.me;
         self.counters.messages_dropped.fetch_add(1, Ordering::Relaxed);
-        if reason == DropReason::WrongIncarnation && self.replaced.insert(from) {
+        if reason == DropReason::WrongIncarnation && self.logged_replaced_peers.insert(from) {
             tracing::warn!(
                 %node, %from,
                 "ignoring a peer with another data directory than before: it may have lost votes and log \
                  entries. Restore its old directory. If that is lost, start the node with an empty directory and \
                  --join, and run `raft-client set-config --file FILE --reconcile`"
             );
-        } else if reason == DropReason::Forgotten && self.forgotten != Some((from, term)) {
-            self.forgotten = Some((from, term));
+        } else if reason == DropReason::Forgotten && self.logged_lost_entries != Some((from, term))
+        {
+            self.logged_lost_entries = Some((from, term));
             tracing::warn!(
                 %node, leader = %from, %term,
                 "this node has lost log entries that it had acknowledged: its data directory is an old copy \
@@ -268,9 +269,9 @@ impl Reporter {
                 self.rejoin_commands
             );
         } else if let DropReason::OtherDisk { of } = reason
-            && self.disputed != Some((from, term))
+            && self.logged_disk_dispute != Some((from, term))
         {
-            self.disputed = Some((from, term));
+            self.logged_disk_dispute = Some((from, term));
             tracing::warn!(
                 %node, leader = %from, %term, %of,
                 "ignoring this leader, because it knows another data directory of {of} than this node does: {of} \
@@ -284,7 +285,7 @@ impl Reporter {
     }
 
     fn on_stranger(&mut self, by: NodeId, known: Incarnation) {
-        if self.complained.insert((by, known)) {
+        if self.logged_wrong_incarnations.insert((by, known)) {
             tracing::error!(
                 node = %self.me, %by, %known,
                 "a peer knows another data directory of this node (incarnation {known}), and ignores this one, \

@@ -30,8 +30,9 @@ pub(crate) struct NodeHealth {
     pub(crate) stopping: bool,
     /// Whether the node belongs to the cluster.
     pub(crate) is_member: bool,
-    /// Whether the node counts for no majority, because its data directory is not that of the member.
-    pub(crate) is_ignored: bool,
+    /// Whether the node does not count towards a majority: it has lost data, or it and its leader
+    /// disagree about the data directory of a member.
+    pub(crate) is_excluded_from_majority: bool,
     /// Whether the node is connected to a leader, and has followed it long enough to know the end of
     /// the log.
     pub(crate) has_leader: bool,
@@ -126,18 +127,19 @@ impl<S: StateMachine> Driver<S> {
             && status.leader.is_some_and(is_connected);
         // A new leader commits its whole log with its first own entry.
         let node = self.replica.node();
-        let is_new = leads && node.id_at(status.commit).is_none_or(|it| it.term < node.term());
-        let commit = if is_new { node.last().index } else { status.commit };
+        let is_new_leader =
+            leads && node.id_at(status.commit).is_none_or(|it| it.term < node.term());
+        let commit = if is_new_leader { node.last().index } else { status.commit };
         let NodeView { is_member, has_lost_data, .. } = self.view;
+        // Every leader appends an entry, so an empty state is never up to date.
+        let committed_min = if status.leader.is_some() { Index(1) } else { Index(0) };
         NodeHealth {
             stopping: self.stopping.is_some(),
             is_member,
-            is_ignored: has_lost_data || (is_member && self.leader_commit.is_ignored()),
+            is_excluded_from_majority: has_lost_data
+                || (is_member && self.leader_commit.is_ignored()),
             has_leader: leads || follows,
-            // Every leader appends an entry, so an empty state is never up to date.
-            committed: commit
-                .max(self.leader_commit.committed)
-                .max(Index(status.leader.is_some().into())),
+            committed: commit.max(self.leader_commit.committed).max(committed_min),
             disk_wait: self.watchdog.waited().max(self.snapshot_watchdog.waited()),
             requests_waiting: self.requests.len()
                 + self.delayed.len()

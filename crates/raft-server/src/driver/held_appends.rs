@@ -54,7 +54,8 @@ impl HeldAppends {
 impl<S: StateMachine> Driver<S> {
     /// Learns how much the appends of the next turn may enlarge the replica.
     pub(super) fn look_for_room(&mut self) {
-        self.held_appends.room = self.outputs.budget.room(true);
+        // Appends of any size may use all room, including the reserve for small writes.
+        self.held_appends.room = self.outputs.budget.room_for_small();
     }
 
     /// Passes an append with entries to the replica, or lets it wait.

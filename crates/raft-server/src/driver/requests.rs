@@ -27,13 +27,13 @@ pub(super) struct Requests {
     /// Requests that wait for the replica, by their last tokens.
     open: BTreeMap<Token, OpenRequest>,
     /// Requests that wait for a leader, in the order of their arrival and so of their deadlines.
-    parked: VecDeque<Parked>,
+    parked: VecDeque<ParkedRequest>,
     /// The memory of the requests in `parked`.
     parked_bytes: usize,
     /// The size of all large writes in `open`.
     large_bytes: usize,
     /// The write that measures the time of a commit. No other large write has been open with it.
-    measured: Option<Token>,
+    measured_write: Option<Token>,
     /// The result of the last measurement.
     commit_time: Option<Duration>,
 }
@@ -53,7 +53,7 @@ struct OpenRequest {
 }
 
 #[derive(Debug)]
-struct Parked {
+struct ParkedRequest {
     deadline: Instant,
     request: ClientRequest,
 }
@@ -88,12 +88,16 @@ impl Requests {
 
         let token = Token(self.last_token + 1);
         self.last_token += reply_channel.unanswered() as u64;
-        let since = matches!(operation, Operation::Propose(..)).then_some(since);
+        let is_write = matches!(operation, Operation::Propose(..));
+        let since = is_write.then_some(since);
         let large_bytes = large_bytes(&operation);
         // A large write ends a running measurement. A write begins a new measurement only if no
         // other large write is open.
-        if since.is_some() && (large_bytes != 0 || self.measured.is_none()) {
-            self.measured = (self.large_bytes == 0).then_some(Token(self.last_token));
+        let is_large = large_bytes != 0;
+        if is_write && (is_large || self.measured_write.is_none()) {
+            let has_open_large_write = self.large_bytes != 0;
+            self.measured_write =
+                if has_open_large_write { None } else { Some(Token(self.last_token)) };
         }
         self.large_bytes += large_bytes;
         let open = OpenRequest {
@@ -149,7 +153,7 @@ impl Requests {
 
         let open = self.open.remove(&last).expect("the request is open");
         self.large_bytes -= open.large_bytes;
-        let is_measured = self.measured.take_if(|measured| *measured == last).is_some();
+        let is_measured = self.measured_write.take_if(|it| *it == last).is_some();
         if open.applied != 0
             && let Some(since) = open.since
         {
@@ -173,12 +177,12 @@ impl Requests {
             return;
         }
         self.parked_bytes += bytes;
-        self.parked.push_back(Parked { deadline: now.after(PARKED_FOR), request });
+        self.parked.push_back(ParkedRequest { deadline: now.after(PARKED_FOR), request });
     }
 
     /// Removes and returns the oldest parked request.
     pub(super) fn unpark(&mut self) -> Option<ClientRequest> {
-        let Parked { deadline: _, request } = self.parked.pop_front()?;
+        let ParkedRequest { deadline: _, request } = self.parked.pop_front()?;
         self.parked_bytes -= request.memory();
         Some(request)
     }

@@ -22,6 +22,11 @@ pub(super) struct Stopping {
 }
 
 impl Stopping {
+    /// Whether the node has finished or given up the transfer of leadership, or needs none.
+    pub(super) fn is_transfer_over(self) -> bool {
+        self.transfer_at.is_none()
+    }
+
     /// When the driver must wake up to continue the stop.
     pub(super) fn next_deadline(self) -> Instant {
         self.transfer_at.map_or(self.deadline, |transfer_at| transfer_at.min(self.deadline))
@@ -50,7 +55,7 @@ impl<S: StateMachine> Driver<S> {
     pub(super) fn is_done(&self) -> bool {
         let now = self.clock.now();
         self.stopping.is_some_and(|stopping| {
-            stopping.transfer_at.is_none() && (stopping.deadline <= now || self.requests.is_empty())
+            stopping.is_transfer_over() && (stopping.deadline <= now || self.requests.is_empty())
         })
     }
 

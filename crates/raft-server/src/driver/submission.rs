@@ -5,13 +5,14 @@ use raft_api::contact::keep_details;
 use raft_core::{Index, MembershipChange, Token};
 use raft_replica::{Consistency, Refused, Request, StateMachine};
 
+use super::shutdown::Stopping;
 use super::{BACKLOG_MAX, Driver};
 use crate::handle::{ClientRequest, Operation, OperationKind, Rejection, Write};
 use crate::identity::{LEVEL_MAX, used};
 
 impl<S: StateMachine> Driver<S> {
     pub(super) fn on_request(&mut self, request: ClientRequest) {
-        if self.stopping.is_some_and(|stopping| stopping.transfer_at.is_none()) {
+        if self.stopping.is_some_and(Stopping::is_transfer_over) {
             request.reply_channel.send_reply(Err(Rejection::Stopping));
             return;
         }

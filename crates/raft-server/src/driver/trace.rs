@@ -11,6 +11,10 @@ use raft_replica::{EntryInspection, is_founding_question};
 
 use crate::process::clock::monotonic_us;
 
+/// The values in a step that does not concern a single peer, or an entry.
+const NO_PEER: u64 = 0;
+const NO_INDEX: u64 = 0;
+
 const STEPS_MAX: usize = 32;
 const MESSAGES_MAX: usize = 128;
 const ENTRIES_MAX: u64 = 12;
@@ -56,27 +60,31 @@ impl TraceRecorder {
         let term = node.term().0;
         for event in events {
             match *event {
-                Event::LeaderLost { leader, term } => self.add("exit_noticed", term.0, leader.0, 0),
+                Event::LeaderLost { leader, term } => {
+                    self.add("exit_noticed", term.0, leader.0, NO_INDEX);
+                }
                 Event::Campaigning { cause: ElectionCause::Timeout, term } => {
-                    self.add("timeout", term.0, 0, 0);
+                    self.add("timeout", term.0, NO_PEER, NO_INDEX);
                 }
                 Event::LeaderChanged { leader: Some(leader), term } if leader == node.id() => {
                     self.awaits_commit = true;
-                    self.add("leader", term.0, 0, 0);
+                    self.add("leader", term.0, NO_PEER, NO_INDEX);
                 }
                 Event::LeaderChanged { leader: Some(leader), term } => {
-                    self.add("follower", term.0, leader.0, 0);
+                    self.add("follower", term.0, leader.0, NO_INDEX);
                 }
-                Event::QuorumLost => self.add("quorum_lost", term, 0, 0),
-                Event::Truncated { from } => self.add("truncation", term, 0, from.0),
+                Event::QuorumLost => self.add("quorum_lost", term, NO_PEER, NO_INDEX),
+                Event::Truncated { from } => self.add("truncation", term, NO_PEER, from.0),
                 _ => (),
             }
         }
-        self.awaits_commit &= node.role() == RoleName::Leader;
+        if node.role() != RoleName::Leader {
+            self.awaits_commit = false;
+        }
         let commit = node.commit_index();
         if self.awaits_commit && node.id_at(commit).is_some_and(|id| id.term.0 == term) {
             self.awaits_commit = false;
-            self.add("first_commit", term, 0, commit.0);
+            self.add("first_commit", term, NO_PEER, commit.0);
         }
     }
 
@@ -86,7 +94,7 @@ impl TraceRecorder {
         for message in messages {
             let Some(mut traced) = self.trace(message) else { continue };
             let peer = match &message.body {
-                Body::PreVote(_) | Body::Vote(_) => Some(0),
+                Body::PreVote(_) | Body::Vote(_) => Some(NO_PEER),
                 Body::PreVoteReply(reply) | Body::VoteReply(reply) => {
                     let refusal = self.refusals.get(&message.to).filter(|_| !reply.granted);
                     traced.refusal = refusal.map(ToString::to_string).unwrap_or_default();
@@ -99,8 +107,13 @@ impl TraceRecorder {
                 let step = (traced.kind.clone(), term, peer);
                 // A request to all voters is one step.
                 if before.as_ref() != Some(&step) {
-                    let step =
-                        pb::TraceStep { mono_us, kind: traced.kind.clone(), term, peer, index: 0 };
+                    let step = pb::TraceStep {
+                        mono_us,
+                        kind: traced.kind.clone(),
+                        term,
+                        peer,
+                        index: NO_INDEX,
+                    };
                     push_bounded(&mut self.steps, step, STEPS_MAX);
                 }
                 before = Some(step);

@@ -25,7 +25,7 @@ pub(super) struct Watchdog {
     unfinished: VecDeque<u64>,
     /// How long the writer has worked on the first of them.
     waited: Duration,
-    checked: Instant,
+    checked_at: Instant,
     /// Whether the writer waits for free space, which the node reports in another way.
     paused: bool,
 }
@@ -69,7 +69,7 @@ impl Watchdog {
 
     fn restart(&mut self, now: Instant) {
         self.waited = Duration::ZERO;
-        self.checked = now;
+        self.checked_at = now;
     }
 
     /// Advances the count. Returns true once for each job that takes [`STALLED_AFTER`].
@@ -78,8 +78,8 @@ impl Watchdog {
             return false;
         }
         let was_stalled = STALLED_AFTER <= self.waited;
-        self.waited += now.since(self.checked).min(STEP + STEP / 2);
-        self.checked = now;
+        self.waited += now.since(self.checked_at).min(STEP + STEP / 2);
+        self.checked_at = now;
         !was_stalled && STALLED_AFTER <= self.waited
     }
 
@@ -107,7 +107,7 @@ impl Watchdog {
 
     /// When the driver must check again.
     pub(super) fn next_deadline(&self) -> Option<Instant> {
-        (!self.unfinished.is_empty() && !self.paused).then(|| self.checked.after(STEP))
+        (!self.unfinished.is_empty() && !self.paused).then(|| self.checked_at.after(STEP))
     }
 }
 

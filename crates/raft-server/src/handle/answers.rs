@@ -20,17 +20,26 @@ const KINDS: [(OperationKind, &str); 3] = [
 /// The outcomes of requests, in the order of the counters.
 const OUTCOMES: [&str; 4] = ["done", "refused", "overloaded", "unknown"];
 
+/// A position in [`OUTCOMES`].
+enum CountedOutcome {
+    Done,
+    Refused,
+    Overloaded,
+    Unknown,
+}
+
 impl AnswerCounters {
     /// Counts an answer. `rejection` is the reason why the request was not served.
     pub(crate) fn count(&self, kind: OperationKind, rejection: Option<&Rejection>) {
         let outcome = match rejection {
-            None => 0,
-            Some(Rejection::Replica(Refused::Overloaded)) => 2,
-            Some(Rejection::Replica(Refused::OutcomeUnknown)) => 3,
-            Some(_) => 1,
+            None => CountedOutcome::Done,
+            Some(Rejection::Replica(Refused::Overloaded)) => CountedOutcome::Overloaded,
+            Some(Rejection::Replica(Refused::OutcomeUnknown)) => CountedOutcome::Unknown,
+            Some(_) => CountedOutcome::Refused,
         };
+        // `OperationKind::Own` has no counters.
         if let Some(counters) = self.0.get(kind as usize) {
-            counters[outcome].fetch_add(1, Ordering::Relaxed);
+            counters[outcome as usize].fetch_add(1, Ordering::Relaxed);
         }
     }
 

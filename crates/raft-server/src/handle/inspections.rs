@@ -29,9 +29,9 @@ pub(crate) struct StoreSignals {
     pub(crate) awaits_rules: AtomicBool,
     /// Whether a linearizable read has succeeded. Until then, the state may be that of an old snapshot.
     pub(crate) has_caught_up: AtomicBool,
-    /// Whether the node has started with the newest users that it had ever applied.
+    /// Whether the node has started with every change of the users that it had applied before.
     pub(crate) has_kept_users: AtomicBool,
-    /// The first revision that the watchers have yet to read.
+    /// The first revision that the watchers have yet to read. `i64::MAX` if there is none.
     pub(crate) unread_from: AtomicI64,
 }
 

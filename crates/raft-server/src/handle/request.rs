@@ -182,7 +182,8 @@ impl ClientRequest {
 
     /// The memory that the request needs.
     pub(crate) fn memory(&self) -> usize {
-        cost(self.reply_channel.unanswered(), self.operation.bytes()).0
+        let (memory, _is_small) = cost(self.reply_channel.unanswered(), self.operation.bytes());
+        memory
     }
 }
 

@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 /// Permits one log line per key and minute.
 #[derive(Debug)]
 pub(crate) struct LogThrottle<K> {
-    passed: Mutex<BTreeMap<K, Instant>>,
+    logged_at: Mutex<BTreeMap<K, Instant>>,
 }
 
 /// The time during which further lines of the same key are suppressed.
@@ -24,19 +24,19 @@ impl<K: Ord> LogThrottle<K> {
     }
 
     fn allows_at(&self, key: K, now: Instant) -> bool {
-        let mut passed = self.passed.lock();
-        passed.retain(|_, at| now.saturating_duration_since(*at) < PAUSE);
-        if passed.contains_key(&key) || passed.len() >= KEYS_MAX {
+        let mut logged_at = self.logged_at.lock();
+        logged_at.retain(|_, at| now.saturating_duration_since(*at) < PAUSE);
+        if logged_at.contains_key(&key) || logged_at.len() >= KEYS_MAX {
             return false;
         }
-        passed.insert(key, now);
+        logged_at.insert(key, now);
         true
     }
 }
 
 impl<K> Default for LogThrottle<K> {
     fn default() -> Self {
-        Self { passed: Mutex::default() }
+        Self { logged_at: Mutex::default() }
     }
 }
 
@@ -59,8 +59,8 @@ mod tests {
     fn throttle_memory_is_bounded() {
         let throttle = LogThrottle::default();
         let start = Instant::now();
-        let passed = (0..10_000).filter(|&key| throttle.allows_at(key, start)).count();
-        assert_eq!(passed, KEYS_MAX);
+        let logged_at = (0..10_000).filter(|&key| throttle.allows_at(key, start)).count();
+        assert_eq!(logged_at, KEYS_MAX);
         assert!(throttle.allows_at(0, start + PAUSE));
     }
 }

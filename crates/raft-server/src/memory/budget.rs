@@ -44,7 +44,7 @@ const STEP_BYTES: u64 = 1 << 20;
 
 /// Besides the data, a snapshot contains at most the state's overhead in memory divided by this
 /// number. If a snapshot were larger than expected, writes would stop before its end.
-const WRITTEN_OVERHEAD_PART: u64 = 8;
+const WRITTEN_OVERHEAD_DIVISOR: u64 = 8;
 
 /// A snapshot is written at least this many times as fast as the log grows.
 const LEAD: u64 = 2;
@@ -56,11 +56,11 @@ const SLACK: u64 = 64 << 20;
 const RESERVE_FOR_SMALL_MAX: u64 = 16 << 20;
 
 /// Each kind of buffer for clients may have the budget divided by this number.
-const BUFFER_PART: u64 = 8;
+const BUFFER_DIVISOR: u64 = 8;
 
 /// The quota divided by this number is its margin. The quota counts as full when less than the
 /// margin is left, and until the state has shrunk by the margin.
-const QUOTA_MARGIN_PART: u64 = 100;
+const QUOTA_MARGIN_DIVISOR: u64 = 100;
 
 /// The maximum size of the results of a turn.
 const RESULTS_MAX: usize = 8 << 20;
@@ -180,7 +180,7 @@ impl MemoryBudget {
 
     /// The memory for one kind of buffer for clients, at this moment.
     pub(crate) fn for_buffers(&self) -> usize {
-        usize::try_from(self.bytes() / BUFFER_PART).unwrap_or(usize::MAX)
+        usize::try_from(self.bytes() / BUFFER_DIVISOR).unwrap_or(usize::MAX)
     }
 
     /// [`MemoryBudget::for_buffers`], for a part of the node that keeps the limit.
@@ -242,7 +242,7 @@ impl MemoryBudget {
         let state = get(&self.state);
         let full_at = get(&self.full_at);
         let quota = self.quota();
-        let margin = quota / QUOTA_MARGIN_PART;
+        let margin = quota / QUOTA_MARGIN_DIVISOR;
         let has_grown = self.checked_quota.swap(quota, Ordering::Relaxed) < quota;
         if quota - margin < state {
             if has_applied_all {
@@ -258,7 +258,11 @@ impl MemoryBudget {
     /// quota, a refusal says little and raises no alarm.
     pub(crate) fn note_refusal(&self) {
         let state = get(&self.state);
-        if self.quota() / 2 < state && self.full_at.fetch_max(state, Ordering::Relaxed) == 0 {
+        if state <= self.quota() / 2 {
+            return;
+        }
+        let was_full = self.full_at.fetch_max(state, Ordering::Relaxed) != 0;
+        if !was_full {
             let state = ByteSize(state);
             let quota = ByteSize(self.quota());
             tracing::warn!(%state, %quota, "the quota is full, so the leader refuses writes that need space: delete keys, or give the nodes more memory and quota");
@@ -285,9 +289,17 @@ impl MemoryBudget {
         [get(&self.state), get(&self.log), get(&self.snapshot)]
     }
 
-    /// The number of bytes by which the replica may grow now, through small or through large writes.
-    pub(crate) fn room(&self, is_small: bool) -> u64 {
-        let reserve = if is_small { 0 } else { self.reserve_for_small() };
+    /// The number of bytes by which the replica may grow now through small writes.
+    pub(crate) fn room_for_small(&self) -> u64 {
+        self.room_beyond_reserve(0)
+    }
+
+    /// The same for large writes, which must leave a reserve for small writes.
+    pub(crate) fn room_for_large(&self) -> u64 {
+        self.room_beyond_reserve(self.reserve_for_small())
+    }
+
+    fn room_beyond_reserve(&self, reserve: u64) -> u64 {
         if !self.is_building() {
             return get(&self.free).saturating_sub(reserve);
         }
@@ -309,7 +321,7 @@ impl MemoryBudget {
     fn withheld_room(&self) -> u64 {
         let room = get(&self.free_before);
         let data = get(&self.data);
-        let size = data + get(&self.state).saturating_sub(data) / WRITTEN_OVERHEAD_PART;
+        let size = data + get(&self.state).saturating_sub(data) / WRITTEN_OVERHEAD_DIVISOR;
         let unwritten = size.saturating_sub(get(&self.written));
         let part = u128::from(room) * u128::from(unwritten) / u128::from(size.max(1));
         u64::try_from(part).unwrap_or(room)
@@ -450,15 +462,15 @@ mod tests {
         let budget = MemoryBudget::new(u64::MAX, u64::MAX);
         publish(&budget, 0, 500);
         budget.begin_job(true);
-        assert_eq!(budget.room(false), 64 * MIB);
+        assert_eq!(budget.room_for_large(), 64 * MIB);
         publish(&budget, 0, 570);
-        assert_eq!((budget.room(false), budget.room(true)), (0, 10 * MIB));
+        assert_eq!((budget.room_for_large(), budget.room_for_small()), (0, 10 * MIB));
         for _ in 0..20 {
             budget.must_hurry_after_step();
         }
-        assert_eq!(budget.room(false), 4 * MIB);
+        assert_eq!(budget.room_for_large(), 4 * MIB);
         budget.begin_job(false);
-        assert!(500 * MIB < budget.room(false));
+        assert!(500 * MIB < budget.room_for_large());
     }
 
     /// A million keys with 20 bytes of data each. The snapshot adds up to 30 bytes to a key.
@@ -470,9 +482,9 @@ mod tests {
         set(&budget.free, 60 * MIB);
         budget.begin_job(true);
         for step in 0..50 {
-            set(&budget.free, get(&budget.free) - budget.room(true));
+            set(&budget.free, get(&budget.free) - budget.room_for_small());
             budget.must_hurry_after_step();
-            assert_ne!(budget.room(true), 0, "after {step} MiB");
+            assert_ne!(budget.room_for_small(), 0, "after {step} MiB");
         }
     }
 
@@ -483,17 +495,21 @@ mod tests {
         let budget = MemoryBudget::new(64 * MIB, u64::MAX);
         set(&budget.data, 40 * MIB);
         set(&budget.free, 18 * MIB);
-        assert_eq!((budget.room(false), budget.room(true)), (16 * MIB, 18 * MIB));
+        assert_eq!((budget.room_for_large(), budget.room_for_small()), (16 * MIB, 18 * MIB));
         budget.begin_job(true);
-        assert_eq!(budget.room(false), 4 * MIB);
+        assert_eq!(budget.room_for_large(), 4 * MIB);
         for _ in 0..40 {
-            set(&budget.free, get(&budget.free) - budget.room(false));
-            assert_eq!((budget.room(false), budget.room(true)), (0, 2 * MIB));
+            set(&budget.free, get(&budget.free) - budget.room_for_large());
+            assert_eq!((budget.room_for_large(), budget.room_for_small()), (0, 2 * MIB));
             assert!(budget.must_hurry_after_step(), "writes wait");
-            assert!((1..MIB).contains(&budget.room(false)));
+            assert!((1..MIB).contains(&budget.room_for_large()));
         }
         set(&budget.free, 0);
         budget.begin_job(false);
-        assert_eq!(budget.room(true), 0, "another job, such as a chunk for a peer, adds no room");
+        assert_eq!(
+            budget.room_for_small(),
+            0,
+            "another job, such as a chunk for a peer, adds no room"
+        );
     }
 }

@@ -9,7 +9,7 @@
 use std::time::{Duration, Instant};
 
 /// The possible gain of a reload must be at least the limit divided by this number.
-const GAIN_PART: u64 = 16;
+const GAIN_DIVISOR: u64 = 16;
 
 /// A reload delays all requests, for a time that grows with the state. So the gaps must have lasted
 /// for `LASTING_MIN`, plus one second for each `STATE_BYTES_PER_SECOND` of the state.
@@ -63,7 +63,7 @@ impl Gaps {
         let Sample { limit, state, unexplained, drops_history, has_room, is_busy } = sample;
         let unavoidable = self.unavoidable.map_or(unexplained, |it| it.min(unexplained));
         self.unavoidable = Some(unavoidable);
-        let would_help = !has_room && limit / GAIN_PART <= unexplained - unavoidable;
+        let would_help = !has_room && limit / GAIN_DIVISOR <= unexplained - unavoidable;
         let lasting = LASTING_MIN + Duration::from_secs(state / STATE_BYTES_PER_SECOND);
         self.phase = match self.phase {
             Phase::Reloading(_) if is_busy => Phase::Reloading(now),

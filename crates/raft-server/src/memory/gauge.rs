@@ -46,7 +46,7 @@ const SHORT_INTERVAL: Duration = Duration::from_millis(2);
 
 /// Between two releases, and between two evictions, the process must grow by its size divided by
 /// this number. Otherwise, a process that needs all its memory would try them again and again.
-const GROWTH_PART: u64 = 32;
+const GROWTH_DIVISOR: u64 = 32;
 
 /// A process that is short of memory also repeats a release without growth. It first waits for this
 /// pause, plus this multiple of the time that the last release took.
@@ -77,7 +77,7 @@ struct GaugeState {
     releases_at: Option<Instant>,
     /// The thread of the last release.
     releaser: watch::Sender<Option<ThreadId>>,
-    /// The size of the process at the last eviction, until the shortage ends.
+    /// The size of the process at the last eviction, until the shortage ends. Otherwise 0.
     used_at_eviction: u64,
     /// The stage of a shortage, and when it began.
     shortage: Option<(Stage, Instant)>,
@@ -209,6 +209,7 @@ impl MemoryGauge {
     fn evict(&self, state: &mut GaugeState) {
         state.used_at_eviction = state.used;
         self.eviction.notify_waiters();
+        // No other warning uses the key `Relief::None`, so it stands for evictions here.
         if self.warnings.allows(Relief::None) {
             state.warn("closing the connections of all clients");
         }
@@ -285,7 +286,7 @@ impl GaugeState {
 }
 
 fn has_grown(before: u64, now: u64) -> bool {
-    before + before / GROWTH_PART < now
+    before + before / GROWTH_DIVISOR < now
 }
 
 #[cfg(test)]

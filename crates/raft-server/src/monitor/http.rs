@@ -295,7 +295,7 @@ impl HealthService {
             if !health.is_member {
                 return Err("the node is not a member of the cluster".to_owned());
             }
-            if health.is_ignored {
+            if health.is_excluded_from_majority {
                 return Err("the node has lost data, and counts for no majority".to_owned());
             }
             if STALLED_AFTER <= health.disk_wait {

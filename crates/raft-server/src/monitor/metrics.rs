@@ -85,11 +85,11 @@ impl Instruments {
     fn write_consensus(&self, text: &mut MetricsText, health: &NodeHealth) {
         let status = &health.status;
         let counters = &self.context.node.counters;
-        let has_leader = u8::from(status.leader.is_some() && !health.is_ignored);
+        let has_leader = u8::from(status.leader.is_some() && !health.is_excluded_from_majority);
         text.gauge("raft_has_leader", "1 if the node knows a leader.", has_leader);
         let leads = status.leader == Some(status.id);
         text.gauge("raft_is_leader", "1 if the node is the leader.", u8::from(leads));
-        let votes = health.is_member && !health.is_ignored && !status.is_learner;
+        let votes = health.is_member && !health.is_excluded_from_majority && !status.is_learner;
         text.gauge("raft_is_voter", "1 if the node is a voter.", u8::from(votes));
         text.gauge("raft_term", "The current term.", status.term.0);
         text.counter(

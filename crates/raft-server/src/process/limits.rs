@@ -24,7 +24,7 @@ const DESCRIPTORS_MIN: usize = 64;
 const DESCRIPTORS_PER_THREAD: usize = 4;
 
 /// The threads may use the limit of descriptors divided by this number.
-const THREADS_PART: usize = 16;
+const THREADS_DIVISOR: usize = 16;
 
 impl Limits {
     /// Raises the process's limit of file descriptors as far as the system allows, and divides the
@@ -48,7 +48,7 @@ impl Limits {
     }
 
     fn within(descriptors: usize, threads: usize) -> Self {
-        let threads = threads.min(descriptors / THREADS_PART / DESCRIPTORS_PER_THREAD);
+        let threads = threads.min(descriptors / THREADS_DIVISOR / DESCRIPTORS_PER_THREAD);
         let reserve = RESERVE.min(descriptors / 2);
         let clients = (descriptors - reserve).saturating_sub(DESCRIPTORS_PER_THREAD * threads);
         Self { clients: clients.max(1), peers: (reserve / 2).max(1), threads }

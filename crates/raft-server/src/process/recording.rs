@@ -38,16 +38,16 @@ const EXIT_FLUSH_MAX: Duration = Duration::from_secs(1);
 const FINISH_MAX: Duration = Duration::from_secs(3);
 
 /// The recording of this process, so that a panic can write its end.
-static EXIT_FLUSH: OnceLock<Arc<Shared>> = OnceLock::new();
+static EXIT_FLUSH: OnceLock<Arc<SharedBuffer>> = OnceLock::new();
 
 /// A running recording.
 #[derive(Debug)]
 pub(crate) struct Recording {
-    shared: Arc<Shared>,
+    shared: Arc<SharedBuffer>,
 }
 
 #[derive(Debug)]
-struct Shared {
+struct SharedBuffer {
     path: PathBuf,
     buffer: Mutex<Buffer>,
     /// Notified when the thread has something to write, and when it has finished.
@@ -72,7 +72,7 @@ impl Recording {
         let path = dir.join(format!("{id}-{}.raftrec", wall_ms()));
         let file = File::options().write(true).create_new(true).mode(FILE_MODE).open(&path)?;
         tracing::info!(node = %id, file = %path.display(), "recording");
-        let shared = Shared::write_into(path, file)?;
+        let shared = SharedBuffer::write_into(path, file)?;
         drop(EXIT_FLUSH.set(Arc::clone(&shared)));
         Ok(Self { shared })
     }
@@ -99,7 +99,7 @@ pub(crate) fn flush() {
 }
 
 /// Appends the node's recording to the buffer.
-struct BufferSink(Arc<Shared>);
+struct BufferSink(Arc<SharedBuffer>);
 
 impl Sink for BufferSink {
     fn write(&self, bytes: &[u8]) {
@@ -121,7 +121,7 @@ impl Sink for BufferSink {
     }
 }
 
-impl Shared {
+impl SharedBuffer {
     /// Creates an empty buffer, and a thread that writes its content to the file.
     fn write_into(path: PathBuf, file: impl Write + Send + 'static) -> io::Result<Arc<Self>> {
         let shared = Arc::new(Self { path, buffer: Mutex::default(), changed: Condvar::new() });
@@ -193,11 +193,11 @@ mod tests {
         }
     }
 
-    fn recording() -> (Arc<Shared>, Sender<io::Result<()>>, Receiver<Vec<u8>>) {
+    fn recording() -> (Arc<SharedBuffer>, Sender<io::Result<()>>, Receiver<Vec<u8>>) {
         let (may_write, writes) = channel();
         let (written, file) = channel();
         let disk = Disk { writes, written };
-        (Shared::write_into(PathBuf::from("file"), disk).unwrap(), may_write, file)
+        (SharedBuffer::write_into(PathBuf::from("file"), disk).unwrap(), may_write, file)
     }
 
     const LONG: Duration = Duration::from_hours(1);

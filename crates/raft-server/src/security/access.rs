@@ -249,7 +249,7 @@ fn denied(reason: Reason, why: String) -> Status {
 }
 
 impl KeyAccess {
-    /// Decides about an encoded command. The data of other state machines belongs to no key.
+    /// Decides about an encoded command. The commands of other state machines have no keys.
     fn command(&self, command: &Bytes) -> Decision {
         if !self.has_keys {
             return self.rights.decide_command(&Command::Propose { data: Bytes::new() });
@@ -417,14 +417,14 @@ mod tests {
 
     #[test]
     fn only_different_rights_have_different_checksums() {
-        let of = |read: &[&str], write: &[&str]| {
+        let checksum = |read: &[&str], write: &[&str]| {
             let owned = |prefixes: &[&str]| prefixes.iter().map(|&it| it.to_owned()).collect();
             let read = owned(read);
             let write = owned(write);
             checksum_of(Some(&[("web".to_owned(), ClientRights::Limited { read, write })].into()))
         };
-        assert_eq!(of(&["a", "b"], &[]), of(&["b", "a"], &[]));
-        assert_ne!(of(&["a", "b"], &[]), of(&["a"], &["b"]));
+        assert_eq!(checksum(&["a", "b"], &[]), checksum(&["b", "a"], &[]));
+        assert_ne!(checksum(&["a", "b"], &[]), checksum(&["a"], &["b"]));
         assert_eq!(checksum_of(None), raft_api::status_warnings::UNRESTRICTED_CHECKSUM);
         assert_ne!(checksum_of(None), checksum_of(Some(&AccessRules::new())));
     }

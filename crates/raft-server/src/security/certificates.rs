@@ -102,14 +102,14 @@ struct Issuer<'a> {
     /// The clients that need a certificate, and those that have one.
     clients: BTreeSet<String>,
     /// The certificates that nodes and clients had at the beginning.
-    issued: Vec<Issued>,
+    issued: Vec<IssuedCertificate>,
     /// The certificates that this command created earlier. It may replace their keys.
     own: Vec<StoredCertificate>,
     done: IssueReport,
 }
 
 /// The existing certificate of a node or a client.
-struct Issued {
+struct IssuedCertificate {
     file: String,
     node: Option<NodeId>,
     certificate: StoredCertificate,
@@ -218,7 +218,7 @@ impl<'a> Issuer<'a> {
         if certificate.title.eq_ignore_ascii_case(&self.title(name)) {
             self.own.push(certificate.clone());
         }
-        self.issued.push(Issued { file, node, certificate, rest: found.collect() });
+        self.issued.push(IssuedCertificate { file, node, certificate, rest: found.collect() });
         Ok(())
     }
 
@@ -280,6 +280,11 @@ impl<'a> Issuer<'a> {
         Ok(true)
     }
 
+    /// The authority that issues new certificates. There must be one.
+    fn newest_authority(&self) -> &StoredCertificate {
+        &self.authorities[0]
+    }
+
     /// The certificates of all trusted authorities.
     fn roots(&self) -> String {
         self.authorities.iter().map(StoredCertificate::pem).collect()
@@ -323,7 +328,9 @@ impl<'a> Issuer<'a> {
         let issued = self.issued.iter().find(|issued| issued.file == file);
         let chain = self.dir.read(file)?;
         let key = self.dir.read(key)?;
-        let Some(Issued { node, certificate, rest, .. }) = issued else { return Ok(false) };
+        let Some(IssuedCertificate { node, certificate, rest, .. }) = issued else {
+            return Ok(false);
+        };
         let Some(chain) = chain else { return Ok(false) };
         let Some(key) = key else { return Ok(false) };
 
@@ -352,7 +359,7 @@ impl<'a> Issuer<'a> {
     /// The newest authority with its key.
     fn signing_authority(&self) -> Result<rcgen::Issuer<'static, Key>, IssueError> {
         let path = self.dir.path(CA_KEY);
-        let newest = &self.authorities[0];
+        let newest = self.newest_authority();
         let Some(pem) = self.dir.read(CA_KEY)? else { return Err(IssueError::NoKey { path }) };
         match Key::read(&pem) {
             Ok(key) if key.belongs_to(newest) => {
@@ -381,12 +388,12 @@ impl<'a> Issuer<'a> {
         params.extended_key_usages.push(ExtendedKeyUsagePurpose::ClientAuth);
         params.use_authority_key_identifier_extension = true;
         params.not_before = self.now - CLOCK_SKEW_MAX;
-        params.not_after = expires.min(self.authorities[0].expires);
+        params.not_after = expires.min(self.newest_authority().expires);
 
         let certificate = params.signed_by(&key, &self.signing_authority()?)?.pem();
         let key = key.serialize_pem();
         let signed = StoredCertificate::all(certificate.as_bytes()).unwrap_or_default();
-        let flaw = if signed.iter().all(|it| self.authorities[0].has_issued(it)) {
+        let flaw = if signed.iter().all(|it| self.newest_authority().has_issued(it)) {
             self.flaw(node, certificate.clone().into(), key.clone().into())
         } else {
             Some("this command cannot copy a subject that repeats an attribute, such as DC".into())
@@ -402,7 +409,7 @@ impl<'a> Issuer<'a> {
     fn cross_certificate(&self) -> String {
         let in_key = self.dir.certificates(CA_KEY).unwrap_or_default();
         let is_link = |it: &&StoredCertificate| {
-            it.public_key == self.authorities[0].public_key
+            it.public_key == self.newest_authority().public_key
                 && self.authorities[1..].iter().any(|old| old.has_issued(it))
         };
         in_key.iter().skip(1).filter(is_link).map(StoredCertificate::pem).collect()
@@ -411,7 +418,7 @@ impl<'a> Issuer<'a> {
     /// Stops trusting all authorities but the newest, unless a certificate still needs one of them.
     fn remove_old_authorities(&mut self) -> Result<(), IssueError> {
         let old = self.authorities.split_off(1);
-        for Issued { file, node, certificate, rest } in &self.issued {
+        for IssuedCertificate { file, node, certificate, rest } in &self.issued {
             let leads_to = |authorities| certificate.path_to(authorities, rest).is_some();
             if leads_to(&old) && !leads_to(&self.authorities) {
                 let unlisted = node.filter(|id| self.done.unlisted.contains(id));

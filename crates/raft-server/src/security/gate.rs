@@ -26,12 +26,14 @@ pub(crate) struct Users<'a> {
     pub(crate) trusts_certificates: bool,
 }
 
-/// How recent a view of the users is.
+/// How recent the node's view of the users is, from the oldest to the newest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Recency {
-    /// The node has not caught up since its start, and may have applied newer users before.
+    /// The node has not caught up since its start. Its snapshot may lack changes of the users that
+    /// the node had applied before the restart.
     Outdated,
-    /// The node has not caught up since its start, but has all users that it had applied before.
+    /// The node has not caught up since its start, but has every change of the users that it had
+    /// applied before the restart.
     Restarted,
     /// The node has caught up at some time, and may lag now.
     Running,
@@ -50,8 +52,10 @@ pub(crate) enum Decision {
 /// What a node lacks for a decision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Missing {
+    /// The password of root from `auth.root_password_file`, which enables authentication.
     RootPassword,
-    Signature,
+    /// The check of the signature of the call's token.
+    TokenSignature,
     /// The latest changes of the users. Without a leader, the node decides with the users that it knows.
     ChangesIfPossible,
     /// The same, but the call waits for a leader.
@@ -73,6 +77,8 @@ pub(crate) fn decide(
     if matches!(access, Access::None(..)) {
         return Decision::Refuse(Refusal::ByFile);
     }
+    // The node postpones authentication while another member lacks the section `access`. That
+    // member admits every certificate, so this node treats an unlisted client as unrestricted too.
     if let Access::Unlisted(name) = access
         && users.root == RootState::Postponed
         && !users.auth.is_enabled()
@@ -95,7 +101,8 @@ pub(crate) fn decide(
         };
     }
     match (check_user(&identity, users.auth, need), need) {
-        // The service refuses each watcher, as in etcd.
+        // As in etcd, a client without valid credentials may open a stream for watches. The service
+        // then refuses each watcher on that stream.
         (Ok(()), _) | (_, Need::Nothing | Need::KeysOfWatchers) => Decision::Admit(identity),
         (Err(error), _) => Decision::Refuse(Refusal::ByUsers(error)),
     }
@@ -119,6 +126,7 @@ fn identify(access: &Access, token: &TokenState, users: &Users<'_>) -> Identity 
     }
     match access {
         Access::Unlisted(name) if is_enabled && users.trusts_certificates => {
+            // The certificate names the user. Only a token has the serial number of a password.
             Identity::User { name: Arc::clone(name), serial: None }
         }
         _ => access.identity(users.trusts_certificates),
@@ -141,7 +149,7 @@ fn missing(
     }
     let token_counts = auth.is_enabled() || token.may_be_newer(auth);
     if token_counts && matches!(token, TokenState::Unchecked { .. }) {
-        return Some(Missing::Signature);
+        return Some(Missing::TokenSignature);
     }
     let is_in_doubt = if auth.is_enabled() {
         // The node may not know a new user, key or right yet.
@@ -149,7 +157,8 @@ fn missing(
     } else {
         // The node may not know that there are users, and would then write a command without its identity.
         let writes_identity = *identity != Identity::Anonymous && need.may_write();
-        token.may_be_newer(auth) || users.recency <= Recency::Restarted && writes_identity
+        let has_caught_up = matches!(users.recency, Recency::Running | Recency::Current);
+        token.may_be_newer(auth) || (writes_identity && !has_caught_up)
     };
     if !is_in_doubt || users.recency == Recency::Current {
         return None;
@@ -158,7 +167,8 @@ fn missing(
         return Some(Missing::ChangesIfPossible);
     }
     // Some clients never log in again, so a node must not call a token invalid that it cannot judge.
-    (token.may_be_newer(auth) && token.identity(auth).is_none()).then_some(Missing::Changes)
+    let cannot_judge_token = token.may_be_newer(auth) && token.identity(auth).is_none();
+    cannot_judge_token.then_some(Missing::Changes)
 }
 
 /// Whether the cluster file lets a client call a method at all.

@@ -82,7 +82,7 @@ impl Calls {
                 Decision::CatchUp(missing) => missing,
             };
             match missing {
-                Missing::Signature => {
+                Missing::TokenSignature => {
                     let token = token.as_ref().expect("only a token has a signature");
                     call.token = etcd.verify(token, deadline).await?;
                     continue;

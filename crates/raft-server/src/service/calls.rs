@@ -22,7 +22,7 @@ use tonic::Status;
 use tonic::codegen::http::{Extensions, HeaderMap, Version};
 
 use super::forwarding::Forwarder;
-use super::owners::{self, Forwarded, NODES};
+use super::owners::{self, ForwardedRequest, NODES};
 use super::pages::{self, PageQueries};
 use super::request_stream::{Read, RequestStream, StreamedRequest};
 use super::{ServiceContext, command, consistency};
@@ -267,7 +267,7 @@ pub(super) fn take_up(
 ) -> Result<Option<OwnedSemaphorePermit>, Status> {
     let operation = match method {
         Method::Propose => {
-            let request = Forwarded::decode(message).map_err(|error| unreadable(&error))?;
+            let request = ForwardedRequest::decode(message).map_err(|error| unreadable(&error))?;
             let client = request.owner(sender);
             let delay_max = request.delay_max();
             let data = match identity {
@@ -277,7 +277,7 @@ pub(super) fn take_up(
             command(data, request.session).map(|kind| Write { client, kind, delay_max }.into())
         }
         Method::ForwardedOpening => {
-            let request = Forwarded::decode(message).map_err(|error| unreadable(&error))?;
+            let request = ForwardedRequest::decode(message).map_err(|error| unreadable(&error))?;
             let client = request.owner(sender);
             Ok(Write { client, kind: RequestKind::OpenSession, delay_max: request.delay_max() }
                 .into())

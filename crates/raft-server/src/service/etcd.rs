@@ -21,7 +21,7 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tonic::Code;
 use tonic::codegen::http::uri::PathAndQuery;
 
-use super::forwarding::{ForwardError, Forwarder, Served};
+use super::forwarding::{ForwardError, Forwarder, ServedRequest};
 use super::owners::NODES;
 use super::{ServiceContext, members, peer};
 use crate::handle::{Handle, OperationKind, Rejection, SMALL_MAX, SharedInspection, Write};
@@ -262,7 +262,7 @@ impl EtcdNode {
     /// Waits until this node has applied a write that the leader of `term` has answered. Reads on
     /// this node then see every write that it has acknowledged, even if the other members fail.
     /// Usually the log already has the entry, and the leader's answer proves that it is committed.
-    async fn apply(&self, written: &Served, term: Term) -> Result<(), NodeError> {
+    async fn apply(&self, written: &ServedRequest, term: Term) -> Result<(), NodeError> {
         let handle = &self.context.handle;
         let index = written.index;
         let applied = &handle.signals().applied;

@@ -35,7 +35,7 @@ use tonic::Status;
 pub(super) use self::error::ForwardError;
 use super::leader_channel::{LeaderChannel, LeaderConnection};
 use super::own_sessions::OwnSessions;
-use super::owners::{Forwarded, NODES};
+use super::owners::{ForwardedRequest, NODES};
 use super::{ServiceContext, command, mismatch};
 use crate::handle::{NodeView, Rejection, SMALL_MAX, Write};
 
@@ -52,7 +52,8 @@ const PAUSE_MAX: Duration = Duration::from_millis(100);
 /// The memory that a request needs in addition to its own bytes.
 const OVERHEAD: usize = 1 << 10;
 
-/// Stands for no time limit. It suits a task that is dropped with its last waiting request.
+/// A time limit that is in effect unlimited. The wait for a new session uses it, because that wait
+/// is dropped when its last waiting request ends.
 const UNLIMITED: Duration = Duration::from_hours(24);
 
 /// A wait for a session that has a free sequence number.
@@ -85,14 +86,14 @@ enum Task {
 
 /// A request that was served.
 #[derive(Debug, Default)]
-pub(super) struct Served {
+pub(super) struct ServedRequest {
     pub(super) index: Index,
     /// The term of the leader that has answered a forwarded write.
     pub(super) leader_term: Option<Term>,
     pub(super) result: Bytes,
     /// Whether an earlier attempt had done the write.
     pub(super) duplicate: bool,
-    /// The id of the new session, if the request opened a session.
+    /// The id of the new session, if the request opened a session. Otherwise 0.
     session: u64,
 }
 
@@ -125,7 +126,7 @@ impl Forwarder {
         session: Option<pb::Session>,
         client: Owner,
         deadline: Instant,
-    ) -> Result<Served, ForwardError> {
+    ) -> Result<ServedRequest, ForwardError> {
         let bytes = command.len();
         let max = self.context.handle.command_bytes_max();
         if max < bytes {
@@ -167,7 +168,7 @@ impl Forwarder {
         consistency: Consistency,
         deadline: Instant,
         room: Option<ResponseBudget>,
-    ) -> Result<(Served, Option<Reservation>), ForwardError> {
+    ) -> Result<(ServedRequest, Option<Reservation>), ForwardError> {
         let _permit = self.take_room(query.len())?;
         let task = Task::Read { query, consistency };
         let mut reservation: Option<Reservation> = None;
@@ -272,7 +273,7 @@ impl Forwarder {
     }
 
     /// Repeats the request until the outcome is known or the time is over.
-    async fn execute(&self, task: &Task, deadline: Instant) -> Result<Served, ForwardError> {
+    async fn execute(&self, task: &Task, deadline: Instant) -> Result<ServedRequest, ForwardError> {
         let began = Instant::now();
         // The leader must append or refuse a write early enough for its answer to arrive. Otherwise
         // the client would get an unknown outcome instead of a refusal.
@@ -342,7 +343,7 @@ impl Forwarder {
         task: &Task,
         append_deadline: Instant,
         is_sent: &AtomicBool,
-    ) -> Result<Served, ForwardError> {
+    ) -> Result<ServedRequest, ForwardError> {
         let (kind, client) = match task {
             Task::Read { query, consistency } => {
                 if *consistency == Consistency::Linearizable {
@@ -382,16 +383,16 @@ impl Forwarder {
         leader.map_err(|_ended| self.refused(Rejection::Stopping))
     }
 
-    fn served(&self, ended: crate::handle::RequestResult) -> Result<Served, ForwardError> {
+    fn served(&self, ended: crate::handle::RequestResult) -> Result<ServedRequest, ForwardError> {
         match ended {
             Ok(Outcome::Applied { id, result, duplicate }) => {
-                Ok(Served { index: id.index, result, duplicate, ..Served::default() })
+                Ok(ServedRequest { index: id.index, result, duplicate, ..ServedRequest::default() })
             }
             Ok(Outcome::SessionOpened { id, session }) => {
-                Ok(Served { index: id.index, session, ..Served::default() })
+                Ok(ServedRequest { index: id.index, session, ..ServedRequest::default() })
             }
             Ok(Outcome::Read { applied, result }) => {
-                Ok(Served { index: applied, result, ..Served::default() })
+                Ok(ServedRequest { index: applied, result, ..ServedRequest::default() })
             }
             Ok(other) => {
                 let status = mismatch(&other);
@@ -410,7 +411,7 @@ impl Forwarder {
         client: &Owner,
         append_deadline: Instant,
         is_sent: &AtomicBool,
-    ) -> Result<Served, ForwardError> {
+    ) -> Result<ServedRequest, ForwardError> {
         let mut view = self.context.handle.watch();
         // An error means that this node is exiting. The leader can still answer.
         let mut leader_changed = pin!(
@@ -465,19 +466,20 @@ impl Forwarder {
         task: &Task,
         client: &Owner,
         delay_max: Duration,
-    ) -> Result<(pb::Header, Reason, Served), Status> {
+    ) -> Result<(pb::Header, Reason, ServedRequest), Status> {
         let max = self.message_bytes_max;
         let Task::Write { command, session, .. } = task else {
-            let request = Forwarded::new(client, Bytes::new(), None, delay_max);
+            let request = ForwardedRequest::new(client, Bytes::new(), None, delay_max);
             let opened: pb::OpenSessionResponse =
                 open.channel.unary(open.paths.open_session.clone(), &request, max).await?;
             let header = opened.header.unwrap_or_default();
             let index = Index(header.index);
-            let served = Served { index, session: opened.session_id, ..Served::default() };
+            let served =
+                ServedRequest { index, session: opened.session_id, ..ServedRequest::default() };
             return Ok((header, Reason::Other, served));
         };
 
-        let request = Forwarded::new(client, command.clone(), Some(*session), delay_max);
+        let request = ForwardedRequest::new(client, command.clone(), Some(*session), delay_max);
         let answer = match open.stream_for(command.len()) {
             Some(writes) => match writes.call(request).await {
                 Ok(answer) => prost::Message::decode(answer)
@@ -495,8 +497,13 @@ impl Forwarder {
         let duplicate = answer.response.duplicate;
         let (header, result) = answer.into_header_and_result();
         let leader_term = Some(Term(header.term));
-        let served =
-            Served { index: Index(header.index), leader_term, result, duplicate, session: 0 };
+        let served = ServedRequest {
+            index: Index(header.index),
+            leader_term,
+            result,
+            duplicate,
+            session: 0,
+        };
         Ok((header, reason, served))
     }
 

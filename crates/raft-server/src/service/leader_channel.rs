@@ -17,7 +17,7 @@ use tokio::time::{sleep, timeout};
 use tonic::codegen::http::uri::{Authority, PathAndQuery};
 use tonic::{Code, Status};
 
-use super::owners::Forwarded;
+use super::owners::ForwardedRequest;
 use super::{ServiceContext, peer};
 use crate::handle::SMALL_MAX;
 use crate::transport::{CONNECTION_WINDOW, KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW};
@@ -89,12 +89,12 @@ pub(super) struct LeaderConnection {
     pub(super) channel: Channel,
     /// The streams for small and for medium writes. A stream keeps its order, so on a single stream
     /// a medium write that the leader delays would hold up the small writes.
-    writes: Option<[CallStream<Forwarded>; 2]>,
+    writes: Option<[CallStream<ForwardedRequest>; 2]>,
 }
 
 impl LeaderConnection {
     /// The stream that a command of this size shares with others, if there is one.
-    pub(super) fn stream_for(&self, bytes: usize) -> Option<&CallStream<Forwarded>> {
+    pub(super) fn stream_for(&self, bytes: usize) -> Option<&CallStream<ForwardedRequest>> {
         if bytes > MEDIUM_MAX {
             return None;
         }
@@ -231,7 +231,8 @@ async fn check(
         Ok(pb::GetIdentityResponse { node_id, cluster, cluster_id, .. }) => {
             (node_id, cluster, cluster_id)
         }
-        // The leader runs an older version, which does not have this call.
+        // The leader runs an older version, which does not have this call. The cluster's random id
+        // then stays 0, for unknown.
         Err(status) if status.code() == Code::Unimplemented => {
             let request = pb::GetLeaderRequest {};
             let answer: Result<pb::GetLeaderResponse, Status> =
@@ -241,9 +242,7 @@ async fn check(
         }
         Err(status) => return Err(status.message().to_owned()),
     };
-    let ours = context.node.identity.cluster_id();
-    let other_cluster = cluster_id != 0 && ours != 0 && cluster_id != ours;
-    if other_cluster || cluster != context.node.config.name {
+    if context.node.identity.is_other_cluster(cluster_id) || cluster != context.node.config.name {
         return Err("a node of another cluster answers there".to_owned());
     }
     if node_id != leader.0 {

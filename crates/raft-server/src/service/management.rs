@@ -61,7 +61,7 @@ impl ManagementRpc for Management {
             // The view also includes a removal that is in this node's log but not known to be
             // committed. As long as the node has a leader, such a removal can still be undone.
             removed: status.removed
-                || status.leader.is_none() && self.context.handle.view().removed,
+                || (status.leader.is_none() && self.context.handle.view().removed),
         }))
     }
 

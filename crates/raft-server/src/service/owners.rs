@@ -24,7 +24,7 @@ const USER: &[u8] = b".user.";
 /// and no session. Two additional fields name the client and say how long the leader may delay the
 /// request. Older programs skip both fields.
 #[derive(Clone, PartialEq, prost::Message)]
-pub(super) struct Forwarded {
+pub(super) struct ForwardedRequest {
     #[prost(bytes = "bytes", tag = "1")]
     pub(super) data: Bytes,
     #[prost(message, optional, tag = "2")]
@@ -35,7 +35,7 @@ pub(super) struct Forwarded {
     patience_ms: Option<u32>,
 }
 
-impl Forwarded {
+impl ForwardedRequest {
     pub(super) fn new(
         client: &Owner,
         data: Bytes,
@@ -70,7 +70,9 @@ pub(crate) fn of_certificate(names: &[String], cluster: &str, access: &Access) -
         return NODES;
     }
     let mut clients = names.iter().filter_map(|name| client_and_cluster(name));
-    let client = clients.find(|(name, its)| !name.is_empty() && its.eq_ignore_ascii_case(cluster));
+    let client = clients.find(|(name, client_cluster)| {
+        !name.is_empty() && client_cluster.eq_ignore_ascii_case(cluster)
+    });
     of_client(client.map(|(name, _)| name))
 }
 
@@ -83,6 +85,7 @@ pub(crate) fn of_client(name: Option<&str>) -> Owner {
 /// The owner for a client with a token.
 pub(super) fn of_token(identity: &Identity) -> Option<Owner> {
     match identity {
+        // Only a user with a token has a `serial`. A user with a certificate has none.
         Identity::User { name, serial: Some(_) } => {
             Some(Owner::named([USER, name.as_bytes()].concat().into()))
         }
@@ -110,33 +113,34 @@ mod tests {
     fn only_a_node_can_name_another_client() {
         let [admin, web] = ["admin", "web"].map(|name| Owner::named(name.into()));
         let received = |client: &Owner| {
-            let bytes = Forwarded::new(client, Bytes::new(), None, Duration::ZERO).encode_to_vec();
-            Forwarded::decode(&*bytes).unwrap()
+            let bytes =
+                ForwardedRequest::new(client, Bytes::new(), None, Duration::ZERO).encode_to_vec();
+            ForwardedRequest::decode(&*bytes).unwrap()
         };
         assert_eq!(received(&admin).owner(&NODES), admin);
         assert_eq!(received(&Owner::ANONYMOUS).owner(&NODES), Owner::ANONYMOUS);
         for claimed in [&admin, &NODES, &Owner::ANONYMOUS] {
             assert_eq!(received(claimed).owner(&web), web);
         }
-        assert_eq!(Forwarded::default().owner(&NODES), NODES);
+        assert_eq!(ForwardedRequest::default().owner(&NODES), NODES);
     }
 
     #[test]
     fn older_programs_read_a_forwarded_request() {
         let session = Some(pb::Session { id: 1, sequence: 2, first_outstanding: 2 });
-        let bytes =
-            Forwarded::new(&NODES, "data".into(), session, Duration::from_secs(30)).encode_to_vec();
+        let bytes = ForwardedRequest::new(&NODES, "data".into(), session, Duration::from_secs(30))
+            .encode_to_vec();
         let expected = pb::ProposeRequest { data: "data".into(), session };
         assert_eq!(pb::ProposeRequest::decode(&*bytes), Ok(expected));
         pb::OpenSessionRequest::decode(&*bytes).unwrap();
     }
 
     #[test]
-    fn only_a_sender_that_names_its_time_waits_longer_than_an_attempt() {
-        let received = |bytes: Vec<u8>| Forwarded::decode(&*bytes).unwrap().delay_max();
+    fn only_a_sender_that_sets_delay_max_waits_longer_than_an_attempt() {
+        let received = |bytes: Vec<u8>| ForwardedRequest::decode(&*bytes).unwrap().delay_max();
         let minute = Duration::from_mins(1);
         assert_eq!(
-            received(Forwarded::new(&NODES, Bytes::new(), None, minute).encode_to_vec()),
+            received(ForwardedRequest::new(&NODES, Bytes::new(), None, minute).encode_to_vec()),
             minute
         );
         let attempt = raft_sdk::Options::new(["n1:7101"]).attempt_timeout;
@@ -145,15 +149,18 @@ mod tests {
 
     #[test]
     fn a_certificate_never_makes_a_client_anonymous() {
-        let of = |name: &str, access| of_certificate(&[name.to_owned()], "prod", &access);
-        assert_eq!(of("web.prod.raft-client.internal", Access::Full).name(), "web");
-        assert_eq!(of("any.prod.raft-node.internal", Access::Full), NODES);
+        let owner_of = |name: &str, access| of_certificate(&[name.to_owned()], "prod", &access);
+        assert_eq!(owner_of("web.prod.raft-client.internal", Access::Full).name(), "web");
+        assert_eq!(owner_of("any.prod.raft-node.internal", Access::Full), NODES);
         assert_eq!(
-            of("any.prod.raft-node.internal", Access::None(Reason::Certificate, "removed".into())),
+            owner_of(
+                "any.prod.raft-node.internal",
+                Access::None(Reason::Certificate, "removed".into())
+            ),
             UNKNOWN
         );
         for name in ["web.test.raft-client.internal", ".prod.raft-client.internal", "localhost"] {
-            assert_eq!(of(name, Access::Full), UNKNOWN, "{name}");
+            assert_eq!(owner_of(name, Access::Full), UNKNOWN, "{name}");
         }
     }
 }

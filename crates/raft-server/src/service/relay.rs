@@ -11,7 +11,7 @@ use raft_api::reason::ProposeAnswer;
 use raft_etcd::until_of;
 use tonic::Request;
 
-use super::forwarding::{Forwarder, Served};
+use super::forwarding::{Forwarder, ServedRequest};
 use super::owners;
 use super::rights::Denial;
 
@@ -30,7 +30,10 @@ pub(super) async fn open_session(
     let client = owners::of_call(&request);
     let (header, session_id) = match forwarder.open_session(client, until_of(&request)).await {
         Ok((index, session)) => (forwarder.context.header(index), session),
-        Err(failure) => (failure.into_refusal().0, 0),
+        Err(failure) => {
+            let (header, _reason) = failure.into_refusal();
+            (header, 0)
+        }
     };
     pb::OpenSessionResponse { header: Some(header), session_id }
 }
@@ -43,7 +46,7 @@ pub(super) async fn propose(
     let deadline = until_of(&request);
     let pb::ProposeRequest { data, session } = request.into_inner();
     Ok(match forwarder.write(data, session, client, deadline).await {
-        Ok(Served { index, result, duplicate, .. }) => {
+        Ok(ServedRequest { index, result, duplicate, .. }) => {
             forwarder.context.check_result(&result)?;
             ProposeAnswer::done(forwarder.context.header(index), result, duplicate)
         }

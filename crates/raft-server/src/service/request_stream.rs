@@ -61,7 +61,7 @@ pub(super) struct RequestStream<R> {
     id: u64,
     stream: BidiStream,
     /// Whether the task has stopped reading requests.
-    read_all: bool,
+    has_stopped_reading: bool,
     /// The requests that have arrived and are not accepted yet, or the reasons to refuse them.
     arrived: VecDeque<Result<R, Rejection>>,
     /// The number of requests that were accepted and not answered.
@@ -74,7 +74,7 @@ pub(super) struct RequestStream<R> {
     /// A long result keeps its memory reserved until the client has read most of it.
     long_result: Option<Bytes>,
     /// The error that ended the requests. `None` if they ended normally.
-    broken: Option<Status>,
+    read_error: Option<Status>,
     /// Completes when the stream must accept no further requests.
     stop: Option<BoxFuture<'static, ()>>,
 }
@@ -95,14 +95,14 @@ impl<R: StreamedRequest> RequestStream<R> {
             token: None,
             id: STREAMS.fetch_add(1, Ordering::Relaxed),
             stream,
-            read_all: false,
+            has_stopped_reading: false,
             arrived: VecDeque::new(),
             in_flight: 0,
             batches: VecDeque::new(),
             results: StreamResults::new(budget, R::LOST),
             unsent: VecDeque::new(),
             long_result: None,
-            broken: None,
+            read_error: None,
             stop: Some(Box::pin(stop)),
         }
     }
@@ -138,8 +138,12 @@ impl<R: StreamedRequest> RequestStream<R> {
             }
             let in_flight = self.in_flight;
             self.accept_requests(context);
-            if self.read_all && self.in_flight == 0 {
-                return Poll::Ready(Ok(self.broken.take().map_or(Ok(()), Err)));
+            if self.has_stopped_reading && self.in_flight == 0 {
+                let final_status = match self.read_error.take() {
+                    Some(error) => Err(error),
+                    None => Ok(()),
+                };
+                return Poll::Ready(Ok(final_status));
             }
             let has_answers = flushed.is_ready() && !self.unsent.is_empty();
             if !has_answers && in_flight == self.in_flight {
@@ -245,7 +249,7 @@ impl<R: StreamedRequest> RequestStream<R> {
     /// Reads requests for the next batch. Returns whether there are any.
     fn read_requests(&mut self, context: &mut Context<'_>) -> bool {
         let mut bytes: usize = self.arrived.iter().flatten().map(R::bytes).sum();
-        while !self.read_all
+        while !self.has_stopped_reading
             && self.arrived.len() < BATCH_REQUESTS.min(IN_FLIGHT_MAX - self.in_flight)
             && bytes < BATCH_BYTES
             && let Poll::Ready(message) = self.stream.poll_message(context)
@@ -265,10 +269,10 @@ impl<R: StreamedRequest> RequestStream<R> {
                     )));
                 }
                 Some(Err(status)) => {
-                    self.read_all = true;
-                    self.broken = Some(status);
+                    self.has_stopped_reading = true;
+                    self.read_error = Some(status);
                 }
-                None => self.read_all = true,
+                None => self.has_stopped_reading = true,
             }
         }
         !self.arrived.is_empty()
@@ -281,7 +285,7 @@ impl<R: StreamedRequest> RequestStream<R> {
     }
 
     fn read_no_more(&mut self) {
-        self.read_all = true;
+        self.has_stopped_reading = true;
         self.arrived.clear();
     }
 }

@@ -248,8 +248,8 @@ pub(crate) async fn serve_peers(
         stop: generation.token(),
     };
     let ends = (service, Routes::default());
-    let never = std::future::pending();
-    raft_rpc::server::serve_with_renewals(incoming, ends, options, (never, renewals)).await;
+    let never_stop = std::future::pending();
+    raft_rpc::server::serve_with_renewals(incoming, ends, options, (never_stop, renewals)).await;
 }
 
 /// Ends the streams of all connections when the certificates or the rights of the clients change.

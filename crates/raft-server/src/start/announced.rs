@@ -68,8 +68,9 @@ async fn publish(context: ServiceContext, own: MemberRecord, announces: bool) {
         }
         let Some(status) = context.handle.status().await else { return };
         let recorded = MemberRecord::of(&status.membership, id);
-        let is_awaited =
-            recorded.wants_vote || recorded.name.is_empty() && !recorded.peer_urls.is_empty();
+        // etcd's API adds a member with URLs for peers, but without a name.
+        let was_added_without_name = recorded.name.is_empty() && !recorded.peer_urls.is_empty();
+        let is_awaited = recorded.wants_vote || was_added_without_name;
         if (announces || is_awaited)
             && members::published(&status.membership, id, &change.record) != recorded
         {
@@ -131,8 +132,10 @@ async fn stop_after_removal(context: ServiceContext, stop: CancellationToken) {
     let node = &context.node;
     let mut view = context.handle.watch();
     let excludes_node = |cluster: ClusterMembers| {
+        let own_cluster_id = node.identity.probable_cluster_id();
+        let is_id_unknown = own_cluster_id == 0;
         let is_own_cluster = cluster.cluster == node.config.name
-            && [0, cluster.cluster_id].contains(&node.identity.probable_cluster_id());
+            && (is_id_unknown || cluster.cluster_id == own_cluster_id);
         cluster.is_current && is_own_cluster && cluster.members.iter().all(|it| it.id != node.id.0)
     };
     loop {

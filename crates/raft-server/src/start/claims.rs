@@ -32,7 +32,7 @@ const CLAIM: &str = "another cluster with the same name has this node as its mem
 const WRITE_MAX: Duration = Duration::from_secs(1);
 
 /// The pause between two calls to claimants, and between two checks whether this node's new cluster
-/// has its id.
+/// has its random id.
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// Refuses the data directory of a node that has exited because of a claim.
@@ -55,7 +55,7 @@ pub(super) async fn exit_when_claimed(context: ServiceContext, own: String, has_
     // A node that has joined, or has got its data from `restore` or `recover`, has no initial members.
     let Ok(Some(Identity { bootstrap, .. })) = Identity::load(&ReadOnlyDisk, &dir) else { return };
     while !bootstrap.is_empty() && claimant.changed().await.is_ok() {
-        while node.identity.cluster_id() == 0 {
+        while !node.identity.knows_cluster_id() {
             sleep(PAUSE).await;
         }
         let address = claimant.borrow_and_update().clone();
@@ -65,7 +65,8 @@ pub(super) async fn exit_when_claimed(context: ServiceContext, own: String, has_
         let is_unused = status.items == 0 && status.sessions == 0 && status.applied == status.last;
         if let Ok(other) = answer
             && other.cluster == node.config.name
-            && ![0, node.identity.cluster_id()].contains(&other.cluster_id)
+            && other.cluster_id != 0 // The caller knows its cluster's random id.
+            && other.cluster_id != node.identity.cluster_id()
             && status.membership.members() == bootstrap.members()
             && has_grown_from(&other, &bootstrap, &own, has_flags)
             // Without a leader, the caller may be a leftover of a cluster that was given up.

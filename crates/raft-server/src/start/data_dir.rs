@@ -136,7 +136,7 @@ pub(super) fn identify<S: StateMachine>(replica: &Replica<S>) -> ClusterIdentity
     identity.machine = S::NAME;
     identity.note_newest_rules(replica.machine().version());
     identity.learn(replica.cluster_id(), used(replica));
-    if replica.cluster_id() == 0 {
+    if !identity.knows_cluster_id() {
         identity.note_logged_id(replica.cluster_id_in_log());
     }
     identity

@@ -29,7 +29,7 @@ pub(super) struct DiskThreads<S: StateMachine> {
     pub(super) backups: TaskTracker,
     /// Returns the lock of the data directory when the log's writer has ended. A writer with a stalled disk
     /// can outlast its node, and no other node may open the directory meanwhile.
-    pub(super) written: oneshot::Receiver<Box<dyn DirLock>>,
+    pub(super) returned_lock: oneshot::Receiver<Box<dyn DirLock>>,
 }
 
 /// The queues of the threads. After this value is dropped, the threads finish their jobs and end.
@@ -51,7 +51,7 @@ impl<S: StateMachine> DiskThreads<S> {
         wal: Wal,
         lock: Box<dyn DirLock>,
         store: SnapshotStore,
-        stages: &Arc<WriteLatency>,
+        write_latency: &Arc<WriteLatency>,
         budget: &Arc<MemoryBudget>,
         running: &TaskTracker,
     ) -> Result<Self, ServerError> {
@@ -61,24 +61,24 @@ impl<S: StateMachine> DiskThreads<S> {
         };
         let preparations = Arc::new(Queue::new(1));
         let stats = Arc::new(writer::Stats::default());
-        let (completions_end, completions) = mpsc::channel(COMPLETIONS_MAX);
-        let (written_end, written) = oneshot::channel();
+        let (completions_sender, completions) = mpsc::channel(COMPLETIONS_MAX);
+        let (lock_sender, returned_lock) = oneshot::channel();
 
         let writer = Writer {
             wal,
             jobs: Arc::clone(&queues.log),
-            completions: completions_end.clone(),
+            completions: completions_sender.clone(),
             preparations: Arc::clone(&preparations),
             stats: Arc::clone(&stats),
-            stages: Arc::clone(stages),
-            followed: Vec::new(),
+            write_latency: Arc::clone(write_latency),
+            entries_arrived_at: Vec::new(),
             space: writer::Space::default(),
         };
         let to_prepare = Arc::clone(&preparations);
         spawn("log", running, move || {
             writer.run();
             preparations.close();
-            drop(written_end.send(lock));
+            drop(lock_sender.send(lock));
         })?;
 
         let log_jobs = Arc::clone(&queues.log);
@@ -91,9 +91,9 @@ impl<S: StateMachine> DiskThreads<S> {
         let snapshot_steps = Arc::new(snapshots::Steps::default());
         let steps = Arc::clone(&snapshot_steps);
         spawn("snapshots", running, move || {
-            snapshots::run(store, &jobs, &completions_end, &budget, waiting, &steps);
+            snapshots::run(store, &jobs, &completions_sender, &budget, waiting, &steps);
         })?;
-        Ok(Self { queues, completions, stats, snapshot_steps, backups, written })
+        Ok(Self { queues, completions, stats, snapshot_steps, backups, returned_lock })
     }
 }
 

@@ -41,7 +41,10 @@ pub(crate) fn first_start(flags: &Flags) -> Result<FirstStart, Failure> {
     let answer = block_on(async {
         // No other machine dials the default address on localhost, so a single member with that
         // address does not wait for callers.
-        if addresses.is_empty() && !draft.nodes[0].peer.starts_with("localhost:") {
+        if addresses.is_empty()
+            && let [only_node] = draft.nodes.as_slice()
+            && !only_node.peer.starts_with("localhost:")
+        {
             return ask_callers(&draft, id, security).await;
         }
         let deadline = Instant::now() + JOIN_TIMEOUT;
@@ -82,7 +85,8 @@ async fn ask_callers(
     id: NodeId,
     security: Security,
 ) -> Result<Result<ClusterMembers, String>, ServerError> {
-    let addresses = draft.listen_lists(&draft.nodes[0]).peer;
+    let only_node = &draft.nodes[0];
+    let addresses = draft.listen_lists(only_node).peer;
     let port = Port::bind("peers", &addresses, &[], id).await?.listen()?;
     let identity = Arc::new(ClusterIdentity::of_new_process());
     identity.note_newest_rules(raft_kv::RULES_MAX);

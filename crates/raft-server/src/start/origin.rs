@@ -21,8 +21,10 @@ const FILE: &str = "ORIGIN";
 pub(super) fn of_copy(data_dir: &Path) -> Option<String> {
     let written: Value = serde_json::from_slice(&fs::read(data_dir.join(FILE)).ok()?).ok()?;
     let now = describe(data_dir).ok()?;
-    is_of_another_file(&written, &now)
-        .then(|| written["data_dir"].as_str().unwrap_or_default().to_owned())
+    if !is_of_another_file(&written, &now) {
+        return None;
+    }
+    Some(written["data_dir"].as_str().unwrap_or_default().to_owned())
 }
 
 /// Whether two descriptions belong to different files. The creation time decides alone, because a

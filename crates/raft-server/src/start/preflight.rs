@@ -275,7 +275,8 @@ fn names_loopback(address: &str) -> bool {
 /// Whether an address such as 0.0.0.0 stands for all addresses of a machine. A process can listen
 /// there, but another machine that dials it reaches itself.
 fn names_no_host(address: &str) -> bool {
-    host(address).1.is_some_and(|ip| ip.to_canonical().is_unspecified())
+    let (_, ip) = host(address);
+    ip.is_some_and(|ip| ip.to_canonical().is_unspecified())
 }
 
 /// Returns the host of an address, and the same host as an IP address if it is written like that.

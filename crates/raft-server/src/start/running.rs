@@ -76,8 +76,8 @@ pub(super) struct Running<S: StateMachine> {
     /// The driver stops these services when the node no longer serves clients.
     services: ClientServices,
     queues: Queues<S>,
-    /// See [`DiskThreads::written`].
-    written: oneshot::Receiver<Box<dyn DirLock>>,
+    /// See [`DiskThreads::returned_lock`].
+    returned_lock: oneshot::Receiver<Box<dyn DirLock>>,
 }
 
 impl<S: StateMachine> Running<S> {
@@ -153,7 +153,7 @@ impl<S: StateMachine> Running<S> {
             peers,
             driver: Driver::new(replica, inbox, outputs, clock, counters, rejoin, leave),
             queues: disk.queues,
-            written: disk.written,
+            returned_lock: disk.returned_lock,
         })
     }
 
@@ -222,7 +222,7 @@ impl<S: StateMachine> Running<S> {
 
         // The log's writer finishes its jobs and ends when its queue is closed.
         drop(self.queues);
-        let lock = timeout(FLUSH_MAX, self.written).await;
+        let lock = timeout(FLUSH_MAX, self.returned_lock).await;
         if lock.is_err() {
             tracing::warn!(%node, "exiting before the disk has finished the last writes. They were not acknowledged");
         }

@@ -45,7 +45,9 @@ impl Steps {
     /// The number of the last finished step, and that of the step under way.
     pub(crate) fn now(&self) -> (u64, Option<u64>) {
         let count = self.0.load(Ordering::Relaxed);
-        (count / 2, (count % 2 == 1).then_some(count / 2 + 1))
+        let finished = count / 2;
+        let is_in_step = count % 2 == 1;
+        (finished, is_in_step.then_some(finished + 1))
     }
 
     fn begin(&self) {
@@ -158,7 +160,11 @@ impl Resumptions {
     /// bytes from the leader. The first number is 0 if the job resumed no transfer.
     fn is_notable(&mut self, resumed: u64, stored: usize) -> bool {
         let is_notable = resumed != 0 && !self.logged;
-        self.logged = stored == 0 && (self.logged || is_notable);
+        if stored > 0 {
+            self.logged = false;
+        } else if is_notable {
+            self.logged = true;
+        }
         is_notable
     }
 }
@@ -176,7 +182,7 @@ fn pace<S: StateMachine>(
         steps.end();
         let worked = since.map_or(Duration::ZERO, |since| since.elapsed());
         // Writes without room wait for the next snapshot, which begins only after this job.
-        let delays_writes = !budget.is_building() && budget.room(false) == 0;
+        let delays_writes = !budget.is_building() && budget.room_for_large() == 0;
         if !budget.must_hurry_after_step() && !delays_writes && backups.is_empty() {
             let min = if budget.is_building() { Duration::ZERO } else { REMOVAL_PAUSE };
             let pause = worked.saturating_mul(PAUSE_FACTOR).clamp(min, PAUSE_MAX);

@@ -28,18 +28,18 @@ use crate::storage::Completion;
 /// A job for the log's writer.
 pub(crate) enum Job {
     /// Makes this data durable.
-    Persist(Persist, Origin),
+    Persist(Persist, JobTimes),
     /// A new segment is ready for later use.
     Prepared(Prepared),
 }
 
 /// The times at which a job began.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Origin {
+pub(crate) struct JobTimes {
     /// When the replica requested the write.
-    pub(crate) wanted: StdInstant,
+    pub(crate) requested_at: StdInstant,
     /// If the job persists entries from a leader: when they arrived.
-    pub(crate) followed: Option<StdInstant>,
+    pub(crate) entries_arrived_at: Option<StdInstant>,
 }
 
 /// Counters of the writer since the start, for the status page.
@@ -61,9 +61,9 @@ pub(crate) struct Writer<S: StateMachine> {
     /// Segments that another thread prepares.
     pub(crate) preparations: Arc<Queue<PrepareJob>>,
     pub(crate) stats: Arc<Stats>,
-    pub(crate) stages: Arc<WriteLatency>,
+    pub(crate) write_latency: Arc<WriteLatency>,
     /// The arrival times of the entries from leaders that are being written.
-    pub(crate) followed: Vec<StdInstant>,
+    pub(crate) entries_arrived_at: Vec<StdInstant>,
     /// The last state that was reported to the driver.
     pub(crate) space: Space,
 }
@@ -137,9 +137,9 @@ impl<S: StateMachine> Writer<S> {
         let taken = StdInstant::now();
         for job in jobs {
             match job {
-                Job::Persist(persist, Origin { wanted, followed }) => {
-                    self.stages.wal_wait.record_between(wanted, taken);
-                    self.followed.extend(followed);
+                Job::Persist(persist, JobTimes { requested_at, entries_arrived_at }) => {
+                    self.write_latency.wal_wait.record_between(requested_at, taken);
+                    self.entries_arrived_at.extend(entries_arrived_at);
                     persists.push(persist);
                 }
                 Job::Prepared(prepared) => self.wal.prepared(prepared),
@@ -178,8 +178,8 @@ impl<S: StateMachine> Writer<S> {
         let written = self.wal.run_watched(persists, &mut || synced_from = Some(StdInstant::now()));
         let ended = StdInstant::now();
         if let Some(from) = synced_from {
-            self.stages.wal_write.record_between(began, from);
-            self.stages.fsync.record_between(from, ended);
+            self.write_latency.wal_write.record_between(began, from);
+            self.write_latency.fsync.record_between(from, ended);
         }
         let length = ended.saturating_duration_since(began);
         if length >= WRITE_NOTABLE {
@@ -187,7 +187,7 @@ impl<S: StateMachine> Writer<S> {
         }
         match written {
             Ok(durable) => {
-                self.note_followed();
+                self.record_follower_latency();
                 self.stats.note(&self.wal);
                 durable
             }
@@ -196,11 +196,12 @@ impl<S: StateMachine> Writer<S> {
     }
 
     /// Records how long leaders have waited for the acknowledgements that leave now.
-    fn note_followed(&mut self) {
-        if !self.followed.is_empty() {
+    fn record_follower_latency(&mut self) {
+        if !self.entries_arrived_at.is_empty() {
             let now = StdInstant::now();
-            let waits = self.followed.drain(..).map(|since| now.saturating_duration_since(since));
-            self.stages.follow.record_all(waits);
+            let waits =
+                self.entries_arrived_at.drain(..).map(|since| now.saturating_duration_since(since));
+            self.write_latency.follow.record_all(waits);
         }
     }
 

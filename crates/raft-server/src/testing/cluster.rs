@@ -180,7 +180,8 @@ impl<S: StateMachine + Default> Cluster<S> {
                 states.push((format!("node {id}"), applied, state));
             }
             assert!(!states.is_empty(), "no node runs");
-            states.iter().all(|(_, applied, _)| *applied == states[0].1).then_some(states)
+            let (_, first_applied, _) = states[0];
+            states.iter().all(|(_, applied, _)| *applied == first_applied).then_some(states)
         };
         let states = async {
             self.nodes.catch_up().await?;
@@ -219,7 +220,8 @@ struct Nodes {
     client: Client,
     running: Mutex<BTreeMap<u64, Node>>,
     time_offset_ms: AtomicU64,
-    /// Bound sockets that do not listen. The system gives their ports to no other socket, also while a node is down.
+    /// Bound sockets that do not listen. They keep the system from assigning their ports to other
+    /// sockets, even while a node is down.
     _reserved_ports: Vec<TcpSocket>,
     _dir: TempDir,
 }
@@ -272,7 +274,11 @@ impl Nodes {
             return Ok(());
         }
         let node = self.running.lock().remove(&id);
-        node.map_or(Ok(()), Node::kill).map_err(not_started)
+        // The node has ended by itself, and `kill` returns its error.
+        match node {
+            Some(node) => node.kill().map_err(not_started),
+            None => Ok(()),
+        }
     }
 
     async fn share_time_offset(&self) {

@@ -132,8 +132,11 @@ fn run<S: StateMachine + Default>(
     let mut unwritten = None;
     for (at, command) in commands.iter().enumerate() {
         let valid = machine.validate_by_rules(command, version).map_err(|why| why.0);
-        let reply = valid.map(|()| machine.apply_by_rules(command, version, 1000 * at as u64));
-        if at % (1 + at / DENSE) != 0 && at + 1 < commands.len() {
+        let time_ms = 1000 * at as u64;
+        let reply = valid.map(|()| machine.apply_by_rules(command, version, time_ms));
+        let snapshot_distance = 1 + at / DENSE;
+        let is_snapshot_due = at % snapshot_distance == 0 || at + 1 == commands.len();
+        if !is_snapshot_due {
             steps.push(Step { reply, snapshot: Vec::new(), answers: Vec::new() });
             continue;
         }

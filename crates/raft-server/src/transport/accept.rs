@@ -58,7 +58,7 @@ struct Listener {
 /// The channels to the thread for the handshakes. Each connection in them holds a slot of the port.
 struct Handshakes {
     begun: Sender<PendingConnection>,
-    done: Receiver<Admitted>,
+    done: Receiver<AdmittedConnection>,
     tls: Arc<NodeTls>,
 }
 
@@ -70,7 +70,7 @@ struct PendingConnection {
 }
 
 /// A connection after its handshake.
-struct Admitted {
+struct AdmittedConnection {
     stream: std::net::TcpStream,
     /// `None` if the connection does not use TLS.
     tls: Option<Box<TlsStream<MovableStream>>>,
@@ -159,7 +159,7 @@ impl Listener {
         let handshakes = if is_plain { None } else { self.handshakes.as_ref() };
         let Some(handshakes) = handshakes else {
             let remote = Remote { address: Some(address), ..Remote::default() };
-            let admitted = Admitted { stream, tls: None, remote, slot, generation: 0 };
+            let admitted = AdmittedConnection { stream, tls: None, remote, slot, generation: 0 };
             return admitted.into_socket(&self.threads).map(Some);
         };
         let connection = PendingConnection { stream, address, slot };
@@ -171,7 +171,7 @@ impl Listener {
 
 /// Returns the next connection that has completed its handshake. Closes a connection if the
 /// certificates have changed during the handshake, because its authority may no longer be trusted.
-async fn admitted(handshakes: Option<&mut Handshakes>) -> Admitted {
+async fn admitted(handshakes: Option<&mut Handshakes>) -> AdmittedConnection {
     if let Some(Handshakes { done, tls, .. }) = handshakes {
         while let Some(admitted) = done.recv().await {
             if admitted.generation == tls.generation() {
@@ -182,7 +182,7 @@ async fn admitted(handshakes: Option<&mut Handshakes>) -> Admitted {
     pending().await
 }
 
-impl Admitted {
+impl AdmittedConnection {
     fn into_socket(self, threads: &ConnectionThreads) -> io::Result<Socket> {
         let Self { stream, tls, remote, slot, .. } = self;
         let thread = threads.choose();
@@ -202,14 +202,14 @@ impl Handshakes {
     fn start(tls: Arc<NodeTls>, role: PortRole, limit: Arc<ConnectionLimit>) -> Self {
         let length = Semaphore::MAX_PERMITS;
         let (begun, connections) = channel(length);
-        let (done_end, done) = channel(length);
+        let (done_sender, done) = channel(length);
         let handshakes = Self { begun, done, tls: Arc::clone(&tls) };
         let thread = thread::Builder::new().name(format!("tls {}", role.whom()));
         let started = thread.spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
             match runtime {
                 Ok(runtime) => {
-                    runtime.block_on(perform(connections, done_end, &tls, role, &limit));
+                    runtime.block_on(perform(connections, done_sender, &tls, role, &limit));
                 }
                 Err(error) => {
                     fatal::end(&error, format_args!("cannot start the TLS thread: {error}"))
@@ -226,7 +226,7 @@ impl Handshakes {
 /// Performs all handshakes of a port, until the port is closed.
 async fn perform(
     mut connections: Receiver<PendingConnection>,
-    done: Sender<Admitted>,
+    done: Sender<AdmittedConnection>,
     tls: &Arc<NodeTls>,
     role: PortRole,
     limit: &Arc<ConnectionLimit>,
@@ -272,7 +272,7 @@ async fn admit(
     tls: &NodeTls,
     role: PortRole,
     connection: PendingConnection,
-) -> Result<Admitted, TlsError> {
+) -> Result<AdmittedConnection, TlsError> {
     let PendingConnection { stream, address, mut slot } = connection;
     let stream = TcpStream::from_std(stream)?;
     let address = Some(address);
@@ -282,7 +282,13 @@ async fn admit(
         slot.note_handshake();
     } else if tls.is_optional() {
         let remote = Remote { address, certificate: None, role, generation };
-        return Ok(Admitted { stream: stream.into_std()?, tls: None, remote, slot, generation });
+        return Ok(AdmittedConnection {
+            stream: stream.into_std()?,
+            tls: None,
+            remote,
+            slot,
+            generation,
+        });
     }
     let (mut secured, certificate) = tokio::select! {
         biased;
@@ -294,7 +300,7 @@ async fn admit(
     }
     let remote = Remote { address, certificate: certificate.map(Arc::new), role, generation };
     let stream = secured.get_mut().detach()?;
-    Ok(Admitted { stream, tls: Some(Box::new(secured)), remote, slot, generation })
+    Ok(AdmittedConnection { stream, tls: Some(Box::new(secured)), remote, slot, generation })
 }
 
 /// Returns the first byte of a connection, and leaves it there. Fails if another connection needs the slot before the

@@ -31,19 +31,19 @@ use crate::process::clock::wall_ms;
 /// member may have to be informed of its removal.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct AddressBook {
-    known: BTreeMap<NodeId, Known>,
+    known: BTreeMap<NodeId, KnownAddresses>,
     /// The members of the latest configuration.
     members: BTreeSet<NodeId>,
     /// Addresses from the option --dial. They replace all other addresses of these nodes, for
     /// example to reach a node through a proxy.
-    dialed: BTreeMap<NodeId, String>,
+    dial_overrides: BTreeMap<NodeId, String>,
     /// Where the peers that are dialled by a host name have connected from.
     seen: Sightings,
 }
 
 /// The addresses of one node, by their source.
 #[derive(Clone, Debug, Default)]
-struct Known {
+struct KnownAddresses {
     log: NodeAddresses,
     file: NodeAddresses,
     announced: NodeAddresses,
@@ -65,13 +65,17 @@ impl SharedAddressBook {
     pub(crate) fn new(
         config: &ClusterSpec,
         me: &NodeConfig,
-        dialed: BTreeMap<NodeId, String>,
+        dial_overrides: BTreeMap<NodeId, String>,
     ) -> Self {
         let mut known = BTreeMap::new();
         for node in config.nodes.iter().filter(|node| node.id != me.id).chain([me]) {
-            known.insert(node.id, Known { file: node.contact(), ..Known::default() });
+            known.insert(
+                node.id,
+                KnownAddresses { file: node.contact(), ..KnownAddresses::default() },
+            );
         }
-        let (now, _) = watch::channel(AddressBook { known, dialed, ..AddressBook::default() });
+        let (now, _) =
+            watch::channel(AddressBook { known, dial_overrides, ..AddressBook::default() });
         let file = config.file_with_addresses().map(|path| Mutex::new(path.to_owned()));
         Self { me: me.id, now, file, data_dir: me.data_dir.clone() }
     }
@@ -141,7 +145,7 @@ impl SharedAddressBook {
     /// Whether a node that announces `address` is at an address where this node would dial it.
     pub(crate) fn place(&self, id: NodeId, address: &str) -> Place {
         let address_book = self.now.borrow();
-        let Some(Known { log, file, announced: _ }) = address_book.known.get(&id) else {
+        let Some(KnownAddresses { log, file, announced: _ }) = address_book.known.get(&id) else {
             return Place::Expected;
         };
         let named: Vec<&str> = [&log.peer, &file.peer]
@@ -149,8 +153,8 @@ impl SharedAddressBook {
             .map(String::as_str)
             .filter(|it| !it.is_empty())
             .collect();
-        let dialed = address_book.dialed.get(&id).is_some_and(|dialed| dialed == address);
-        if address.is_empty() || named.is_empty() || named.contains(&address) || dialed {
+        let is_override = address_book.dial_overrides.get(&id).is_some_and(|it| it == address);
+        if address.is_empty() || named.is_empty() || named.contains(&address) || is_override {
             Place::Expected
         } else {
             Place::Elsewhere
@@ -169,7 +173,7 @@ impl SharedAddressBook {
 
     /// Reads the cluster file again. If the file now contains `address` for the peer `id`, uses
     /// that address and returns true.
-    pub(crate) async fn follow(&self, id: NodeId, address: &str) -> bool {
+    pub(crate) async fn adopt_address_from_file(&self, id: NodeId, address: &str) -> bool {
         let Some(file) = &self.file else { return false };
         let path = file.lock().await;
         let file = path.clone();
@@ -259,10 +263,12 @@ impl AddressBook {
 
     /// Returns the addresses at which to dial a peer, the most likely address first.
     pub(crate) fn peer_addresses(&self, id: NodeId) -> Vec<String> {
-        if let Some(address) = self.dialed.get(&id) {
+        if let Some(address) = self.dial_overrides.get(&id) {
             return vec![address.clone()];
         }
-        let Some(Known { log, file, announced }) = self.known.get(&id) else { return Vec::new() };
+        let Some(KnownAddresses { log, file, announced }) = self.known.get(&id) else {
+            return Vec::new();
+        };
         let mut addresses: Vec<String> = Vec::new();
         for NodeAddresses { peer, .. } in [log, file] {
             if !peer.is_empty() && !addresses.contains(peer) {
@@ -297,7 +303,7 @@ impl AddressBook {
     /// An IP address is never outdated, and no connection may bypass the proxy of --dial. So these
     /// addresses have no detour.
     pub(crate) fn detour(&self, id: NodeId, address: &str) -> Option<(SocketAddr, Incarnation)> {
-        if self.dialed.contains_key(&id) {
+        if self.dial_overrides.contains_key(&id) {
             return None;
         }
         let seen = self.seen.get(&id)?;
@@ -319,12 +325,12 @@ mod tests {
     fn only_the_host_name_of_a_peer_has_a_detour() {
         let id = NodeId(2);
         let incarnation = Incarnation(7);
-        let detour = |peer: &str, dialed: Option<&str>, address: &str| {
+        let detour = |peer: &str, proxy: Option<&str>, address: &str| {
             let file = NodeAddresses { peer: peer.to_owned(), ..NodeAddresses::default() };
             let ip = [10, 0, 0, 9].into();
             let address_book = AddressBook {
-                known: [(id, Known { file, ..Known::default() })].into(),
-                dialed: dialed.map(|proxy| (id, proxy.to_owned())).into_iter().collect(),
+                known: [(id, KnownAddresses { file, ..KnownAddresses::default() })].into(),
+                dial_overrides: proxy.map(|proxy| (id, proxy.to_owned())).into_iter().collect(),
                 seen: [(id, Sighting { ip, incarnation, process: ProcessId(1) })].into(),
                 ..AddressBook::default()
             };

@@ -36,7 +36,7 @@ pub(crate) struct Watch {
     pub(crate) address: String,
     pub(crate) address_book: Arc<SharedAddressBook>,
     /// The address at which, according to a peer, another process is the member with this node's id.
-    pub(crate) suspicion: watch::Receiver<String>,
+    pub(crate) suspected_duplicate: watch::Receiver<String>,
 }
 
 impl Watch {
@@ -55,7 +55,7 @@ impl Watch {
             }
             tokio::select! {
                 () = sleep(pause), if differs => pause = (pause * 2).min(PAUSE_MAX),
-                Ok(()) = self.suspicion.changed() => {
+                Ok(()) = self.suspected_duplicate.changed() => {
                     pause = PAUSE_MIN;
                     self.find_duplicate().await;
                 }
@@ -67,7 +67,7 @@ impl Watch {
     /// Checks the report of a peer. After a restart, the peer may mean the previous process, which no
     /// longer answers.
     async fn find_duplicate(&self) {
-        let address = self.suspicion.borrow().clone();
+        let address = self.suspected_duplicate.borrow().clone();
         if !self.me.may_be_copy() && find_original(&self.me, &address).await.is_some() {
             tracing::warn!(node = %self.me.id, address, "found another process with this node's id and data directory");
             self.me.has_duplicate.store(true, Ordering::Relaxed);

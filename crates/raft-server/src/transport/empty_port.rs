@@ -79,7 +79,7 @@ impl Handler for Connection {
 
 /// Ends the stream without a refusal. A refused caller would pause for seconds, and miss the next start.
 async fn note_caller(me: LocalNode, mut stream: BidiStream) {
-    stream.put(&me.notice(String::new()));
+    stream.put(&me.greeting());
     if stream.flush().await.is_ok()
         && let Some(Ok(first)) = stream.message().await
         && let Ok(pb::PeerFrame { cluster, contact: Some(contact), .. }) =

@@ -29,9 +29,9 @@ impl PeerFence {
         &self,
         speaker: Speaker,
         place: Place,
-        answers: Option<ProcessId>,
+        answering_process: Option<ProcessId>,
     ) -> Result<FencedStream, Verdict> {
-        let verdict = self.0.lock().settle(speaker, place, answers);
+        let verdict = self.0.lock().settle(speaker, place, answering_process);
         if verdict == Verdict::Heard { Ok(self.fenced(speaker)) } else { Err(verdict) }
     }
 

@@ -56,7 +56,8 @@ struct Caller {
 #[derive(Debug, Default)]
 struct Refusal {
     why: String,
-    /// The address of the process that is accepted as the caller's member.
+    /// The address of another process that already runs with the caller's node id. Empty if the
+    /// refusal has another reason.
     in_use_at: String,
 }
 
@@ -141,22 +142,22 @@ impl Inbound {
             let decoded = message.and_then(|message| {
                 WithSender::decode(message).map_err(|error| Status::internal(error.to_string()))
             });
-            let WithSender { message: frame, process, machine, is_watched } = match decoded {
+            let WithSender { message: frame, process, machine, has_watchers } = match decoded {
                 Ok(received) => received,
                 Err(status) => {
                     self.on_broken(&status);
                     return None;
                 }
             };
-            let describes_sender = process.process != 0;
+            let describes_sender = is_announced(&process);
             if let Err(refusal) = self.admit(&frame, process, &machine, &mut caller, remote).await {
                 self.counters.refused.fetch_add(1, Ordering::Relaxed);
                 self.log_refusal(&frame, remote.ip(), &refusal.why);
-                return Some(self.notice(refusal));
+                return Some(self.refusal_notice(refusal));
             }
             let from = NodeId(frame.from);
             if describes_sender {
-                self.me.identity.note_watched(from, is_watched);
+                self.me.identity.note_peer_watchers(from, has_watchers);
             }
             match from_frame(frame, &mut arena) {
                 Ok(messages) if messages.is_empty() => (),
@@ -184,18 +185,20 @@ impl Inbound {
         remote: &Remote,
     ) -> Result<(), Refusal> {
         let from = NodeId(frame.from);
+        // A caller with this cluster's name that is not a member may show that this node has lost
+        // its data: see `start::claims`. Its address is noted even if the checks below refuse it.
         if let Some(contact) = &frame.contact
             && frame.cluster == self.me.cluster.0
             && !self.address_book.members().contains(&from)
         {
             self.me.identity.claimant.send_replace(contact.peer.clone());
         }
-        self.check(frame)?;
+        self.check_frame_header(frame)?;
 
         let Some(Caller { fenced, process }) = caller else {
             // This is the first frame of the stream.
             self.check_certificate(frame, &sender, remote).await?;
-            self.me.check(self.me.id, from, &sender)?;
+            self.me.check_caller(from, &sender)?;
             self.me.check_machine(from, machine)?;
             let fenced = self.begin(frame, &sender).await?;
             if let Some(contact) = &frame.contact {
@@ -212,11 +215,11 @@ impl Inbound {
             return Ok(());
         };
 
-        if sender.process != 0 {
+        if is_announced(&sender) {
             *process = sender;
         }
-        // Either side may have learned its cluster's id or level since the stream began.
-        self.me.check(self.me.id, from, process)?;
+        // Either side may have learned the cluster's random id or level since the stream began.
+        self.me.check_caller(from, process)?;
         if fenced.may_speak(speaker(frame, process)) {
             return Ok(());
         }
@@ -263,16 +266,17 @@ impl Inbound {
         let mut answer = self.find_member(speaker).await;
         if answer.is_none()
             && place == Place::Elsewhere
-            && self.address_book.follow(from, announced).await
+            && self.address_book.adopt_address_from_file(from, announced).await
         {
             place = Place::Expected;
             answer = self.find_member(speaker).await;
         }
-        let answers = answer.as_ref().map(|answer| answer.speaker.process);
-        self.fence.settle(speaker, place, answers).map_err(|verdict| {
+        let answering_process = answer.as_ref().map(|answer| answer.speaker.process);
+        self.fence.settle(speaker, place, answering_process).map_err(|verdict| {
             let expected = self.address_book.peer_addresses(from).join(" or ");
             match verdict {
                 Verdict::Misplaced => misplaced(from, &expected, announced),
+                // `Heard` means accepted, so `settle` never returns it as an error.
                 Verdict::InUse | Verdict::Heard => {
                     in_use(from, answer.map_or(expected, |answer| answer.address.to_string()))
                 }
@@ -285,7 +289,8 @@ impl Inbound {
         for address in self.address_book.peer_addresses(speaker.node) {
             let answer = ask(&self.me, &address).await.filter(|answer| {
                 answer.cluster == self.me.cluster
-                    && answer.speaker == Speaker { process: answer.speaker.process, ..speaker }
+                    && answer.speaker.node == speaker.node
+                    && answer.speaker.incarnation == speaker.incarnation
             });
             if answer.is_some() {
                 return answer;
@@ -315,7 +320,7 @@ impl Inbound {
         tracing::debug!(node = %self.me.id, why = status.message(), "lost a connection from a peer");
     }
 
-    fn check(&self, frame: &pb::PeerFrame) -> Result<(), String> {
+    fn check_frame_header(&self, frame: &pb::PeerFrame) -> Result<(), String> {
         let me = &self.me;
         if frame.cluster != me.cluster.0 {
             return Err(format!("{} belongs to another cluster", me.id));
@@ -331,19 +336,23 @@ impl Inbound {
         Ok(())
     }
 
-    /// The first notice of a stream. A process that may run on a copy names the member's address, so
-    /// that the caller accepts it nowhere else.
+    /// The first notice of a stream. If this process may run on a copy of a data directory, the
+    /// notice contains this node's own address. The caller then does not accept this process at a
+    /// detour.
     fn greeting(&self) -> WithSender<pb::PeerNotice> {
         let in_use_at = if self.me.may_be_copy() {
             self.address_book.peer_addresses(self.me.id).into_iter().next().unwrap_or_default()
         } else {
             String::new()
         };
-        self.notice(Refusal { why: String::new(), in_use_at })
+        let mut greeting = self.me.greeting();
+        greeting.process.in_use_at = in_use_at;
+        greeting
     }
 
-    fn notice(&self, Refusal { why, in_use_at }: Refusal) -> WithSender<pb::PeerNotice> {
-        let mut notice = self.me.notice(why);
+    fn refusal_notice(&self, Refusal { why, in_use_at }: Refusal) -> WithSender<pb::PeerNotice> {
+        let mut notice = self.me.greeting();
+        notice.message.refusal = why;
         notice.process.in_use_at = in_use_at;
         notice
     }
@@ -353,6 +362,12 @@ impl From<String> for Refusal {
     fn from(why: String) -> Self {
         Self { why, in_use_at: String::new() }
     }
+}
+
+/// Whether a frame contains a description of its sender's process. A peer sends one with its first
+/// frame, and after a change. In other frames, and from older programs, the process id is 0.
+fn is_announced(sender: &pb::PeerProcess) -> bool {
+    sender.process != 0
 }
 
 /// Returns the process that sent a frame.

@@ -44,7 +44,7 @@ pub(crate) struct Dialing {
     /// Receives the peers whose processes have exited.
     pub(crate) gone: mpsc::Sender<NodeId>,
     /// The address at which, according to a peer, another process is the member with this node's id.
-    pub(crate) suspicion: watch::Sender<String>,
+    pub(crate) suspected_duplicate: watch::Sender<String>,
 }
 
 /// Keeps the stream to a single peer open.
@@ -60,16 +60,16 @@ struct Dialer {
     fence: PeerFence,
     frame_bytes_max: usize,
     gone: mpsc::Sender<NodeId>,
-    suspicion: watch::Sender<String>,
+    suspected_duplicate: watch::Sender<String>,
     /// The last logged error for each address. It is cleared when a stream works.
-    logged: BTreeMap<String, String>,
+    logged_errors: BTreeMap<String, String>,
     /// Whether the peer refused the last stream after it had accepted the connection.
     was_refused: bool,
 }
 
 /// The reason why a stream ended or could not be opened.
 #[derive(Debug, PartialEq, Eq)]
-enum Broken {
+enum StreamEnd {
     /// No process answers at the address.
     Unreachable(String),
     /// Another node answers at the address, or the peer refuses this node. Only an operator can
@@ -128,8 +128,8 @@ impl Dialing {
                     fence: self.fence.clone(),
                     frame_bytes_max: self.frame_bytes_max,
                     gone: self.gone.clone(),
-                    suspicion: self.suspicion.clone(),
-                    logged: BTreeMap::new(),
+                    suspected_duplicate: self.suspected_duplicate.clone(),
+                    logged_errors: BTreeMap::new(),
                     was_refused: false,
                 };
                 dialers.spawn(dialer.run());
@@ -145,43 +145,47 @@ impl Dialer {
     /// Keeps the stream open as long as the peer is a member or this node has messages for it.
     async fn run(mut self) {
         let mut pause = PAUSE_MIN;
-        let mut wanted = Some(Instant::now());
+        let mut last_wanted_at = Some(Instant::now());
         // The address at which the last stream broke, if its port was still open then. On a busy
         // machine, a killed process can take long to close all its sockets.
-        let mut unexplained = None;
+        let mut broken_at_address = None;
         for attempt in 0_usize.. {
-            self.until_wanted(&mut wanted).await;
+            self.until_wanted(&mut last_wanted_at).await;
             self.choose_address(attempt);
             let broken = self.stream().await;
             self.outbox.close();
             self.log_broken(&broken);
             let mismatch = match &broken {
-                Broken::Refused(why) => Some(format!("{why} (at {})", self.address)),
+                StreamEnd::Refused(why) => Some(format!("{why} (at {})", self.address)),
                 _ => None,
             };
             self.me.identity.note_mismatch(self.peer, mismatch);
 
-            let may_have_exited = unexplained.take().is_some_and(|address| address == self.address);
+            let may_have_exited =
+                broken_at_address.take().is_some_and(|address| address == self.address);
             let delay = match broken {
-                Broken::Lost(_) => {
+                StreamEnd::Lost(_) => {
                     pause = PAUSE_MIN;
-                    unexplained = (!self.probe_exit().await).then(|| self.address.clone());
+                    let has_exited = self.probe_exit().await;
+                    if !has_exited {
+                        broken_at_address = Some(self.address.clone());
+                    }
                     pause
                 }
-                Broken::Unreachable(_) => {
+                StreamEnd::Unreachable(_) => {
                     if may_have_exited {
                         self.probe_exit().await;
                     }
                     pause = (pause * 2).min(PAUSE_MAX);
                     pause
                 }
-                Broken::InUse { at, .. } => {
-                    self.suspicion.send_replace(at);
+                StreamEnd::InUse { at, .. } => {
+                    self.suspected_duplicate.send_replace(at);
                     PAUSE_MAX
                 }
-                Broken::Refused(_) => PAUSE_REFUSED,
-                Broken::Unwanted => {
-                    wanted = None;
+                StreamEnd::Refused(_) => PAUSE_REFUSED,
+                StreamEnd::Unwanted => {
+                    last_wanted_at = None;
                     continue;
                 }
             };
@@ -190,25 +194,25 @@ impl Dialer {
                 () = self.outbox.wait_for_peer(), if delay <= PAUSE_MAX => {
                     // The peer runs. If its port does not answer yet, it will do so soon.
                     pause = PAUSE_MIN;
-                    wanted = Some(Instant::now());
+                    last_wanted_at = Some(Instant::now());
                 }
                 Ok(()) = self.address_book.changed() => (),
             }
         }
     }
 
-    /// Waits while the peer is not a member and there are no messages for it. `wanted` is the last
-    /// time at which this node had a reason to dial the peer.
-    async fn until_wanted(&mut self, wanted: &mut Option<Instant>) {
+    /// Waits while the peer is not a member and there are no messages for it. `last_wanted_at` is
+    /// the last time at which this node had a reason to dial the peer.
+    async fn until_wanted(&mut self, last_wanted_at: &mut Option<Instant>) {
         loop {
             if self.address_book.borrow_and_update().is_member(self.peer) {
-                *wanted = Some(Instant::now());
+                *last_wanted_at = Some(Instant::now());
             }
-            if wanted.is_some_and(|wanted| wanted.elapsed() < REMOVED_PEER_LINGER) {
+            if last_wanted_at.is_some_and(|at| at.elapsed() < REMOVED_PEER_LINGER) {
                 return;
             }
             tokio::select! {
-                () = self.outbox.needed() => *wanted = Some(Instant::now()),
+                () = self.outbox.needed() => *last_wanted_at = Some(Instant::now()),
                 changed = self.address_book.changed() => if changed.is_err() { pending().await },
             }
         }
@@ -250,36 +254,36 @@ impl Dialer {
     }
 
     /// Logs why a stream ended, but not the same reason twice in a row.
-    fn log_broken(&mut self, broken: &Broken) {
-        let (Broken::Unreachable(why)
-        | Broken::Refused(why)
-        | Broken::InUse { why, .. }
-        | Broken::Lost(why)) = broken
+    fn log_broken(&mut self, broken: &StreamEnd) {
+        let (StreamEnd::Unreachable(why)
+        | StreamEnd::Refused(why)
+        | StreamEnd::InUse { why, .. }
+        | StreamEnd::Lost(why)) = broken
         else {
             tracing::info!(node = %self.me.id, peer = %self.peer, "closed the connection to a node that is not a member of the cluster");
             return;
         };
-        self.was_refused = matches!(broken, Broken::Refused(_) | Broken::InUse { .. });
-        if self.logged.get(&self.address) == Some(why) {
+        self.was_refused = matches!(broken, StreamEnd::Refused(_) | StreamEnd::InUse { .. });
+        if self.logged_errors.get(&self.address) == Some(why) {
             return;
         }
         let node = self.me.id;
         let peer = self.peer;
         let address = self.address.as_str();
         match broken {
-            Broken::Unreachable(_) => {
+            StreamEnd::Unreachable(_) => {
                 tracing::info!(%node, %peer, %address, why, "could not connect to peer");
             }
-            Broken::Lost(_) => {
+            StreamEnd::Lost(_) => {
                 tracing::info!(%node, %peer, %address, why, "lost connection to peer");
             }
             _ => tracing::warn!(%node, %peer, %address, why, "connection rejected"),
         }
-        self.logged.insert(self.address.clone(), why.clone());
+        self.logged_errors.insert(self.address.clone(), why.clone());
     }
 
     /// Opens a stream, and uses it until it ends.
-    async fn stream(&mut self) -> Broken {
+    async fn stream(&mut self) -> StreamEnd {
         self.outbox.forget_refusal();
         let (mut stream, process, fenced) = match self.greet(&self.address).await {
             Ok((stream, WithSender { message, process, .. })) => {
@@ -294,7 +298,7 @@ impl Dialer {
         self.me.identity.note_peer(self.peer, Supported::announced(&process));
         self.outbox.open();
         stream.put(&self.first_frame());
-        let sending = Sending {
+        let sending = OutboundStream {
             stream,
             batches,
             me: self.me.clone(),
@@ -310,8 +314,8 @@ impl Dialer {
     async fn greet(
         &self,
         address: &str,
-    ) -> Result<(BidiStream, WithSender<pb::PeerNotice>), Broken> {
-        let unreachable = |why: &str| Broken::Unreachable(why.to_owned());
+    ) -> Result<(BidiStream, WithSender<pb::PeerNotice>), StreamEnd> {
+        let unreachable = |why: &str| StreamEnd::Unreachable(why.to_owned());
         // After a timeout, the peer's reachability stays as it was, because the port of a paused
         // process accepts no more connections when its backlog is full.
         let connected = timeout(self.me.connect_timeout, TcpStream::connect(address)).await;
@@ -338,7 +342,7 @@ impl Dialer {
         };
         let (mut stream, greeting) =
             greeted.map_err(|_late| unreachable("the peer did not identify itself in time"))??;
-        let Err(why) = self.check(&greeting) else { return Ok((stream, greeting)) };
+        let Err(why) = self.check_greeting(&greeting) else { return Ok((stream, greeting)) };
 
         let WithSender { message, process, .. } = &greeting;
         let is_other = message.node_id != self.peer.0 || self.me.has_other_cluster_id(process);
@@ -351,10 +355,10 @@ impl Dialer {
                 next_notice(&mut stream).await?.ok()
             };
             if let Ok(None) = timeout(self.answer_timeout(), answer).await {
-                return Err(Broken::Unreachable(why));
+                return Err(StreamEnd::Unreachable(why));
             }
         }
-        Err(Broken::Refused(why))
+        Err(StreamEnd::Refused(why))
     }
 
     /// The time limit for the peer's first notice, with the handshakes, and for its refusal of a stream.
@@ -367,10 +371,10 @@ impl Dialer {
         &self,
         stream: TcpStream,
         address: &str,
-    ) -> Result<(BidiStream, WithSender<pb::PeerNotice>), Broken> {
+    ) -> Result<(BidiStream, WithSender<pb::PeerNotice>), StreamEnd> {
         let broken = |error: &(dyn Error + 'static)| match TlsError::find(error) {
-            Some(refused) => Broken::Refused(refused.to_string()),
-            None => Broken::Unreachable(innermost(error)),
+            Some(refused) => StreamEnd::Refused(refused.to_string()),
+            None => StreamEnd::Unreachable(innermost(error)),
         };
         let own = self.address_book.borrow().certified_address(self.peer, address);
         let socket = self.me.security.secure(stream, address, Some((self.peer, &own))).await;
@@ -382,12 +386,12 @@ impl Dialer {
             Some(Err(status)) => describe_status(&status),
             None => "the peer closed the connection before it identified itself".to_owned(),
         };
-        Err(Broken::Unreachable(why))
+        Err(StreamEnd::Unreachable(why))
     }
 
     /// Opens a stream to the IP address from which the peer has connected, after its host name has
     /// failed. Only the name proves that a process is the member. So the process at this address
-    /// replaces no other process, and is not accepted if it may run on a copy.
+    /// never replaces another process, and is refused if it may run on a copy of a data directory.
     async fn take_detour(&mut self) -> Option<(BidiStream, pb::PeerProcess, FencedStream)> {
         let (address, incarnation) = self.address_book.borrow().detour(self.peer, &self.address)?;
         // A refusal at an outdated address says nothing about the peer.
@@ -397,10 +401,11 @@ impl Dialer {
         if message.incarnation != incarnation.0 {
             return None;
         }
-        if !process.in_use_at.is_empty() {
+        let may_be_copy = !process.in_use_at.is_empty();
+        if may_be_copy {
             let why = "the process there may run on a copy";
             let address = address.to_string();
-            if self.logged.insert(address.clone(), why.to_owned()).is_none() {
+            if self.logged_errors.insert(address.clone(), why.to_owned()).is_none() {
                 tracing::warn!(node = %self.me.id, peer = %self.peer, address, why, "connection rejected");
             }
             return None;
@@ -423,7 +428,7 @@ impl Dialer {
     }
 
     /// Sends messages until the stream ends.
-    async fn send(&mut self, mut sending: Sending) -> Broken {
+    async fn send(&mut self, mut sending: OutboundStream) -> StreamEnd {
         if self.was_refused {
             // The peer refuses a stream only after it knows the caller. If it refuses again, the
             // log needs no new line.
@@ -432,12 +437,12 @@ impl Dialer {
                 return broken;
             }
         }
-        self.logged.clear();
+        self.logged_errors.clear();
         self.me.identity.note_mismatch(self.peer, None);
         tracing::info!(node = %self.me.id, peer = %self.peer, "connected to peer");
         tokio::select! {
             broken = poll_fn(|context| sending.poll(context)) => broken,
-            () = self.until_unwanted() => Broken::Unwanted,
+            () = self.until_unwanted() => StreamEnd::Unwanted,
         }
     }
 
@@ -450,7 +455,7 @@ impl Dialer {
     }
 
     /// Checks that the answering process is the dialled peer.
-    fn check(
+    fn check_greeting(
         &self,
         WithSender { message: greeting, process, machine, .. }: &WithSender<pb::PeerNotice>,
     ) -> Result<(), String> {
@@ -464,7 +469,7 @@ impl Dialer {
             return Err(format!("{} answers there", NodeId(greeting.node_id)));
         }
         self.me.check_machine(self.peer, machine)?;
-        self.me.check(self.peer, self.peer, process)
+        self.me.check_dialled_peer(self.peer, process)
     }
 }
 
@@ -481,7 +486,7 @@ fn introduction(me: &LocalNode, to: NodeId) -> pb::PeerFrame {
 }
 
 /// An accepted stream.
-struct Sending {
+struct OutboundStream {
     stream: BidiStream,
     batches: Batches,
     me: LocalNode,
@@ -506,16 +511,16 @@ impl ChangingValues {
     }
 }
 
-impl Sending {
+impl OutboundStream {
     /// Sends messages until the stream ends. After its first notice, the peer only sends the reason
     /// for a refusal.
-    fn poll(&mut self, context: &mut Context<'_>) -> Poll<Broken> {
+    fn poll(&mut self, context: &mut Context<'_>) -> Poll<StreamEnd> {
         loop {
             while self.stream.unsent() < UNSENT_MAX
                 && let Poll::Ready(batch) = self.batches.poll_next_unpin(context)
             {
                 let Some(batch) = batch else {
-                    return Poll::Ready(Broken::Lost("replaced by a new connection".to_owned()));
+                    return Poll::Ready(StreamEnd::Lost("replaced by a new connection".to_owned()));
                 };
                 if let Err(broken) = self.check() {
                     return Poll::Ready(broken);
@@ -534,24 +539,24 @@ impl Sending {
             return Poll::Ready(match ready!(poll_notice(&mut self.stream, context)) {
                 Some(Ok(WithSender { message, .. })) if message.refusal.is_empty() => continue,
                 Some(Ok(WithSender { message, process, .. })) if process.in_use_at.is_empty() => {
-                    Broken::Refused(message.refusal)
+                    StreamEnd::Refused(message.refusal)
                 }
                 Some(Ok(WithSender { message, process, .. })) => {
-                    Broken::InUse { why: message.refusal, at: process.in_use_at }
+                    StreamEnd::InUse { why: message.refusal, at: process.in_use_at }
                 }
-                None => Broken::Lost("closed by the peer".to_owned()),
-                Some(Err(status)) => Broken::Lost(describe_status(&status)),
+                None => StreamEnd::Lost("closed by the peer".to_owned()),
+                Some(Err(status)) => StreamEnd::Lost(describe_status(&status)),
             });
         }
     }
 
     /// Checks before each batch that the peer is still accepted and supports the cluster's formats.
     /// Announces the values that have changed.
-    fn check(&mut self) -> Result<(), Broken> {
+    fn check(&mut self) -> Result<(), StreamEnd> {
         if !self.fenced.is_current() {
-            return Err(Broken::Lost("another process speaks for the peer now".to_owned()));
+            return Err(StreamEnd::Lost("another process speaks for the peer now".to_owned()));
         }
-        self.me.check(self.peer, self.peer, &self.process).map_err(Broken::Refused)?;
+        self.me.check_dialled_peer(self.peer, &self.process).map_err(StreamEnd::Refused)?;
         let known = ChangingValues::of(&self.me);
         if self.announced != known {
             self.announced = known;

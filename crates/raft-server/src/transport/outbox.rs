@@ -45,7 +45,7 @@ struct OutboxState {
     /// after an election timeout.
     unsent_pre_vote: Option<Message>,
     /// The term and the round of the oldest heartbeat without a reply, and when it was queued.
-    unanswered: Option<((Term, u64), Instant)>,
+    unanswered_heartbeat: Option<((Term, u64), Instant)>,
     /// Whether the peer is connected and accepted.
     open: bool,
     /// The number of connections so far, so that the task of an old connection takes no messages of
@@ -98,7 +98,7 @@ impl Outbox {
         }
         if let Body::Heartbeat(heartbeat) = &message.body {
             state
-                .unanswered
+                .unanswered_heartbeat
                 .get_or_insert_with(|| ((message.term, heartbeat.round), Instant::now()));
         }
         state.bytes += cost;
@@ -123,7 +123,7 @@ impl Outbox {
         let mut state = self.state.lock();
         state.open = true;
         state.port = Reachability::Unknown;
-        state.unanswered = None;
+        state.unanswered_heartbeat = None;
         let unsent_pre_vote = state.unsent_pre_vote.take();
         drop(state);
         if let Some(unsent_pre_vote) = unsent_pre_vote {
@@ -141,7 +141,7 @@ impl Outbox {
     pub(super) fn note_reply(&self, term: Term, round: u64) {
         let answered = (term, round);
         let mut state = self.state.lock();
-        if let Some((sent, at)) = state.unanswered.take_if(|(sent, _)| *sent <= answered)
+        if let Some((sent, at)) = state.unanswered_heartbeat.take_if(|(sent, _)| *sent <= answered)
             && sent == answered
         {
             self.round_trips.add(at.elapsed(), 1);

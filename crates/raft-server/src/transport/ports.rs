@@ -105,8 +105,8 @@ impl Port {
         loop {
             let is_last = deadline <= Instant::now();
             let error = match bind(address).await {
-                Ok(Bound { sockets, taken: None }) => return Ok(sockets),
-                Ok(Bound { sockets, taken: Some((taken, error)) }) => {
+                Ok(BoundSockets { sockets, taken: None }) => return Ok(sockets),
+                Ok(BoundSockets { sockets, taken: Some((taken, error)) }) => {
                     if is_last && !sockets.is_empty() {
                         tracing::warn!(%node, %taken, %error, "could not listen for {whom} at one of the addresses");
                         return Ok(sockets);
@@ -174,7 +174,7 @@ impl OpenPort {
     pub(crate) async fn bind(addresses: &[String]) -> io::Result<Self> {
         let mut all = Sockets::new();
         for address in addresses {
-            let Bound { sockets, taken } = bind(address).await?;
+            let BoundSockets { sockets, taken } = bind(address).await?;
             match taken {
                 Some((_, error)) if sockets.is_empty() => return Err(error),
                 _ => all.extend(sockets),
@@ -214,21 +214,21 @@ impl OpenPort {
 }
 
 /// The sockets for a port at the addresses of a host name.
-struct Bound {
+struct BoundSockets {
     sockets: Sockets,
     /// An address at which another process uses the port, with the error.
     taken: Option<(SocketAddr, io::Error)>,
 }
 
-async fn bind(name: &str) -> io::Result<Bound> {
+async fn bind(name: &str) -> io::Result<BoundSockets> {
     bind_all(lookup_host(name).await?.collect())
 }
 
 /// Binds to those of the addresses that belong to this machine. Despite `SO_REUSEADDR`, binding
 /// fails at an address where another process listens.
-fn bind_all(addresses: BTreeSet<SocketAddr>) -> io::Result<Bound> {
+fn bind_all(addresses: BTreeSet<SocketAddr>) -> io::Result<BoundSockets> {
     let has_ipv4 = addresses.iter().any(SocketAddr::is_ipv4);
-    let mut bound = Bound { sockets: Sockets::new(), taken: None };
+    let mut bound = BoundSockets { sockets: Sockets::new(), taken: None };
     let mut failed = None;
     for address in addresses {
         match bind_to(address, has_ipv4) {
@@ -277,7 +277,7 @@ mod tests {
     async fn a_port_is_open_at_all_addresses_of_a_name() {
         for hosts in [&["127.0.0.1", "127.0.0.2", "[::1]"][..], &["0.0.0.0", "[::]"]] {
             let wanted = addresses(free_port(), hosts);
-            let Bound { sockets, taken: None } = bind_all(wanted.clone()).unwrap() else {
+            let BoundSockets { sockets, taken: None } = bind_all(wanted.clone()).unwrap() else {
                 panic!("nobody else has this port");
             };
             let port = OpenPort::open(sockets, &BTreeSet::new()).unwrap();

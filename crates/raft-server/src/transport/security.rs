@@ -43,7 +43,7 @@ pub(crate) enum PortRole {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Remote {
     pub(crate) address: Option<SocketAddr>,
-    /// `None` if the connection does not use TLS, or the port asks for no certificate.
+    /// `None` if the connection does not use TLS, or the port does not ask for a certificate.
     pub(crate) certificate: Option<Arc<PresentedCertificate>>,
     /// The port whose authorities vouch for the certificate.
     pub(crate) role: PortRole,
@@ -104,7 +104,7 @@ impl Security {
 
     /// Whether each port has its own settings, so that a node has no certificate for the port for clients.
     pub(crate) fn separates_ports(&self) -> bool {
-        self.0.is_some() && self.cluster().is_none()
+        self.tls().is_some_and(|tls| matches!(tls.naming, Naming::Hosts(_)))
     }
 
     /// Reads the files again and again, until the node stops.

@@ -16,15 +16,15 @@ pub(crate) struct WithSender<M> {
     /// The name of the sender's state machine. Empty if the sender has not announced it.
     pub(crate) machine: String,
     /// Whether the sender has watchers, so that it wants to hear of each commit at once.
-    pub(crate) is_watched: bool,
+    pub(crate) has_watchers: bool,
 }
 
 /// The first field number of `PeerProcess`.
 const PROCESS_TAG_MIN: u32 = 101;
 
-/// The field numbers of `machine` and `is_watched`, which `PeerProcess` reserves.
+/// The field numbers of `machine` and `has_watchers`, which `PeerProcess` reserves.
 const MACHINE_TAG: u32 = 106;
-const IS_WATCHED_TAG: u32 = 107;
+const HAS_WATCHERS_TAG: u32 = 107;
 
 impl<M: Message> Message for WithSender<M> {
     fn encode_raw(&self, buffer: &mut impl BufMut) {
@@ -33,8 +33,8 @@ impl<M: Message> Message for WithSender<M> {
         if !self.machine.is_empty() {
             string::encode(MACHINE_TAG, &self.machine, buffer);
         }
-        if self.is_watched {
-            encoding::bool::encode(IS_WATCHED_TAG, &true, buffer);
+        if self.has_watchers {
+            encoding::bool::encode(HAS_WATCHERS_TAG, &true, buffer);
         }
     }
 
@@ -49,8 +49,8 @@ impl<M: Message> Message for WithSender<M> {
             self.message.merge_field(tag, wire_type, buffer, context)
         } else if tag == MACHINE_TAG {
             string::merge(wire_type, &mut self.machine, buffer, context)
-        } else if tag == IS_WATCHED_TAG {
-            encoding::bool::merge(wire_type, &mut self.is_watched, buffer, context)
+        } else if tag == HAS_WATCHERS_TAG {
+            encoding::bool::merge(wire_type, &mut self.has_watchers, buffer, context)
         } else {
             self.process.merge_field(tag, wire_type, buffer, context)
         }
@@ -62,8 +62,11 @@ impl<M: Message> Message for WithSender<M> {
         } else {
             string::encoded_len(MACHINE_TAG, &self.machine)
         };
-        let flag =
-            usize::from(self.is_watched) * encoding::bool::encoded_len(IS_WATCHED_TAG, &true);
+        let flag = if self.has_watchers {
+            encoding::bool::encoded_len(HAS_WATCHERS_TAG, &true)
+        } else {
+            0
+        };
         self.message.encoded_len() + self.process.encoded_len() + machine + flag
     }
 
@@ -71,7 +74,7 @@ impl<M: Message> Message for WithSender<M> {
         self.message.clear();
         self.process.clear();
         self.machine.clear();
-        self.is_watched = false;
+        self.has_watchers = false;
     }
 }
 
@@ -88,7 +91,7 @@ mod tests {
             message: message.clone(),
             process,
             machine: "bank".into(),
-            is_watched: true,
+            has_watchers: true,
         };
         let bytes = received.encode_to_vec();
         assert_eq!(WithSender::decode(bytes.as_slice()).unwrap(), received);

@@ -131,8 +131,8 @@ async fn a_full_disk_refuses_writes_until_there_is_space() {
     disk.free();
     let pid = cluster.pid(1);
     cluster.put("last", b"value").await;
-    let again = (0..100).map(|number| format!("again {number}"));
-    for key in again {
+    let later_keys = (0..100).map(|number| format!("again {number}"));
+    for key in later_keys {
         assert!(put(&cluster, 1, &key, 10_000).await.unwrap().success);
     }
     assert_eq!(pid, cluster.pid(1), "it is the same process");

@@ -20,9 +20,9 @@ async fn a_transfer_goes_on_after_the_receiver_was_killed() {
     cluster.kill(behind);
     let before = staged_bytes(&cluster, behind);
     cluster.start(behind);
-    let again = received_all(&cluster, behind).await;
+    let after_restart = received_all(&cluster, behind).await;
     // The chunk that the node was writing at the SIGKILL may be sent again.
-    assert!(again < size - before + MIB, "{before} and then {again} of {size}");
+    assert!(after_restart < size - before + MIB, "{before} and then {after_restart} of {size}");
 }
 
 /// The sender of a snapshot is killed. If the next leader has the same snapshot, the node requests

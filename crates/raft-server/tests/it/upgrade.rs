@@ -174,9 +174,9 @@ async fn an_old_cluster_is_upgraded_under_load() {
         () = upgrade => (),
     }
     let cluster_id = cluster.reaches(LEVEL_MAX).await;
-    let again = cluster.upgrade(cluster.leader().await).await;
-    assert!(again.header.unwrap().success, "a repetition does no harm");
-    assert_eq!((again.level_before, again.level), (LEVEL_MAX, LEVEL_MAX));
+    let second_upgrade = cluster.upgrade(cluster.leader().await).await;
+    assert!(second_upgrade.header.unwrap().success, "a repetition does no harm");
+    assert_eq!((second_upgrade.level_before, second_upgrade.level), (LEVEL_MAX, LEVEL_MAX));
 
     for id in cluster.ids() {
         cluster.kill(id);

@@ -10,7 +10,7 @@ use super::{RecoveryError, has_served, place};
 
 /// What a reset has found in the data directory.
 #[derive(Debug)]
-pub(crate) enum Found {
+pub(crate) enum FormerContent {
     /// The directory was missing or empty.
     Nothing,
     /// The directory belongs to the cluster of the file, and is unchanged.
@@ -21,7 +21,10 @@ pub(crate) enum Found {
 
 /// Gives the node a data directory of the cluster that `config` describes. In a new directory, the node waits until the
 /// cluster adds it, even without `--join`.
-pub(crate) fn reset(config: &ClusterSpec, node: &NodeConfig) -> Result<Found, RecoveryError> {
+pub(crate) fn reset(
+    config: &ClusterSpec,
+    node: &NodeConfig,
+) -> Result<FormerContent, RecoveryError> {
     let waiting = Identity {
         cluster_name: config.name.clone(),
         cluster: config.cluster_id(),
@@ -36,7 +39,7 @@ pub(crate) fn reset(config: &ClusterSpec, node: &NodeConfig) -> Result<Found, Re
     let dir = &node.data_dir;
     if !place::has_identity(dir) {
         place::create(dir, None, fill)?;
-        return Ok(Found::Nothing);
+        return Ok(FormerContent::Nothing);
     }
     let is_own = |dir: &Path| {
         let present = Identity::load(&ReadOnlyDisk, dir).map_err(ForceNewClusterError::from)?;
@@ -46,5 +49,5 @@ pub(crate) fn reset(config: &ClusterSpec, node: &NodeConfig) -> Result<Found, Re
         }))
     };
     let replaced = place::replace_unless(dir, is_own, fill)?;
-    Ok(replaced.map_or(Found::OwnCluster, |((), kept)| Found::OtherCluster(kept)))
+    Ok(replaced.map_or(FormerContent::OwnCluster, |((), kept)| FormerContent::OtherCluster(kept)))
 }

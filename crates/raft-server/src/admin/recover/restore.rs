@@ -33,7 +33,7 @@ pub(crate) struct RestoreOptions {
 
 /// The result of a restoration.
 #[derive(Debug)]
-pub(crate) struct Restored {
+pub(crate) struct RestoredCluster {
     /// The state that the new cluster begins with.
     pub(crate) state: ForcedNewCluster,
     /// The data directory of the new cluster's first node.
@@ -74,7 +74,7 @@ pub(crate) fn restore<S: StateMachine>(
     id: NodeId,
     config: &ClusterSpec,
     options: RestoreOptions,
-) -> Result<Restored, RestoreError> {
+) -> Result<RestoredCluster, RestoreError> {
     let RestoreOptions { skips_checksum, drops_auth, has_etcd_flags, learners } = options;
     let member = first_member(config, id).inspect_err(|_| mark_as_failed(config, id))?;
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
@@ -101,7 +101,7 @@ pub(crate) fn restore<S: StateMachine>(
         let replaced = place::replace_unless(&data_dir, |dir| Ok(has_served(dir)), fill)?;
         let exists = || RecoveryError::from(ForceNewClusterError::Exists { dir: data_dir.clone() });
         let ((state, from_etcd), kept) = replaced.ok_or_else(exists)?;
-        return Ok(Restored { state, data_dir, from_etcd, kept: Some(kept) });
+        return Ok(RestoredCluster { state, data_dir, from_etcd, kept: Some(kept) });
     }
 
     let mark = data_dir.join(UNFINISHED_RECOVERY);
@@ -113,7 +113,7 @@ pub(crate) fn restore<S: StateMachine>(
             place::remove_empty(&missing);
         }
     })?;
-    Ok(Restored { state, data_dir, from_etcd, kept: None })
+    Ok(RestoredCluster { state, data_dir, from_etcd, kept: None })
 }
 
 /// Keeps the node for which a restoration was meant from starting without data.

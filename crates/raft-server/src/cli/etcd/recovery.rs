@@ -16,11 +16,11 @@ use crate::start::ask_members;
 pub(super) fn force_new_cluster<S: StateMachine + Default>(flags: &Flags) -> Result<(), Failure> {
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
     let dir = flags.node_dir();
-    let found =
+    let inspection =
         inspect(&disk, &dir).map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
     // The start reports a directory that cannot be read.
-    let Some(identity) = &found.identity else { return Ok(()) };
-    let Some(membership) = found.membership() else { return Ok(()) };
+    let Some(identity) = &inspection.identity else { return Ok(()) };
+    let Some(membership) = inspection.membership() else { return Ok(()) };
     let others = membership.members().into_iter().filter(|id| *id != identity.node);
     let addresses: Vec<_> = others.map(|id| MemberRecord::of(membership, id).peer).collect();
     if addresses.is_empty() {
@@ -37,7 +37,7 @@ pub(super) fn force_new_cluster<S: StateMachine + Default>(flags: &Flags) -> Res
         return Ok(());
     }
 
-    drop(found);
+    drop(inspection);
     let recovered = recover::<S>(&dir, &config)?;
     tracing::warn!(
         last_index = %recovered.state.last.index,

@@ -20,6 +20,7 @@ pub(super) fn run(
     name: &Path,
     format: &JsonFlag,
 ) -> Result<ExitCode, Failure> {
+    // The default quota of a node that is alone on this machine: a third of the memory.
     let strict = importer(available(1) / 3);
     let mut found = read_etcd_snapshot(&strict, file);
     let mut problem = None;

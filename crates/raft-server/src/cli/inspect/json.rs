@@ -18,7 +18,8 @@ pub(super) fn show(report: &Report) -> Value {
         "can_start": inspection.problems.is_empty(),
         "identity": inspection.identity.as_ref().map(|identity| json!({
             "cluster_name": identity.cluster_name,
-            // A hash of the name. `cluster_id` also distinguishes clusters with the same name.
+            // `cluster` is the hash of the cluster's name. `cluster_id` is the cluster's random id,
+            // which also distinguishes clusters with the same name.
             "cluster": identity.cluster.to_string(),
             "cluster_id": cluster_id.map(|id| format!("{id:016x}")),
             "node": identity.node.0,

@@ -12,7 +12,7 @@ impl Instruments {
     pub(super) fn write_etcd(&self, text: &mut MetricsText, health: &NodeHealth, etcd: &Backend) {
         let node = &self.context.node;
         let status = &health.status;
-        let has_leader = u8::from(status.leader.is_some() && !health.is_ignored);
+        let has_leader = u8::from(status.leader.is_some() && !health.is_excluded_from_majority);
         text.gauge("etcd_server_has_leader", "The same as raft_has_leader.", has_leader);
         let leads = u8::from(status.leader == Some(status.id));
         text.gauge("etcd_server_is_leader", "The same as raft_is_leader.", leads);
@@ -62,16 +62,16 @@ impl Instruments {
             (Labels::new("To", format!("{:x}", id.0)), link)
         };
         let links: Vec<_> = peers.map(link).collect();
-        let each = |value: fn(&PeerLink) -> u64| {
+        let per_peer = |value: fn(&PeerLink) -> u64| {
             links.iter().map(move |(to, link)| (to.clone(), link.map_or(0, value)))
         };
         text.counters(
             "etcd_network_peer_sent_failures_total",
             "The same as raft_peer_messages_dropped_total, with the id in hexadecimal.",
-            each(|link| link.dropped),
+            per_peer(|link| link.dropped),
         );
         let help = "The bytes of the messages to this peer.";
-        text.counters("etcd_network_peer_sent_bytes_total", help, each(|link| link.sent_bytes));
+        text.counters("etcd_network_peer_sent_bytes_total", help, per_peer(|link| link.sent_bytes));
         let name = "etcd_network_peer_round_trip_time_seconds";
         text.begin(
             name,
@@ -127,13 +127,14 @@ fn write_calls(text: &mut MetricsText, methods: Vec<MethodCounts>) {
     for (name, called) in
         [("put", "Put"), ("delete", "DeleteRange"), ("range", "Range"), ("txn", "Txn")]
     {
-        let method = methods.iter().find(|method| method.labels[2] == called);
+        let method = methods.iter().find(|counts| {
+            let [_kind, _service, method_name] = counts.labels;
+            method_name == called
+        });
+        // The first code is always `OK`.
+        let successes = method.and_then(|it| it.codes.first()).map_or(0, |&(_ok, count)| count);
         let help = format!("The successful calls of {called} at this node.");
-        text.counter(
-            &format!("etcd_mvcc_{name}_total"),
-            &help,
-            method.map_or(0, |it| it.codes[0].1),
-        );
+        text.counter(&format!("etcd_mvcc_{name}_total"), &help, successes);
     }
     text.counters(
         "grpc_server_started_total",

@@ -24,6 +24,7 @@ fn age() -> Option<Duration> {
     let process = read_to_string("/proc/self/stat").ok()?;
     // The name of the program is in parentheses and may contain spaces.
     let (_, fields) = process.rsplit_once(')')?;
+    // `fields` begins with field 3 of proc_pid_stat(5), and the start time is field 22.
     let started: u32 = fields.split_ascii_whitespace().nth(19)?.parse().ok()?;
     let ticks_per_second = u32::try_from(rustix::param::clock_ticks_per_second()).ok()?;
     let started = f64::from(started) / f64::from(ticks_per_second);

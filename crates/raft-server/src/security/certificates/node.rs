@@ -98,13 +98,15 @@ impl NodeFiles {
 
     /// These files, with another content of the file with the authorities.
     pub(crate) fn with_authorities(mut self, content: Vec<u8>) -> Self {
-        self.contents[2] = content;
+        let [_chain, _key, roots] = &mut self.contents;
+        *roots = content;
         self
     }
 
     /// The content of the file with the authorities.
     pub(crate) fn authorities(&self) -> &[u8] {
-        &self.contents[2]
+        let [_chain, _key, roots] = &self.contents;
+        roots
     }
 
     /// Checks the certificate in every role: as a client of its peers, and as a server for peers and
@@ -140,7 +142,8 @@ impl NodeFiles {
     }
 
     pub(super) fn refused(&self, why: String) -> CertificatesError {
-        CertificatesError::Untrusted { path: self.paths[0].clone(), why }
+        let [chain, _key, _roots] = &self.paths;
+        CertificatesError::Untrusted { path: chain.clone(), why }
     }
 
     /// Finds the times at which the certificates in these credentials expire.

@@ -64,7 +64,8 @@ impl NodeCertificates {
     /// The certificate as the other end sees it.
     pub(crate) fn presented(&self) -> Result<PresentedCertificate, CertificatesError> {
         let invalid = |why| self.files.invalid(CredentialsError::Certificate(why));
-        let chain = Blocks::read(&self.files.contents[0]).map_err(invalid)?.certificates;
+        let [chain_pem, _key, _roots] = &self.files.contents;
+        let chain = Blocks::read(chain_pem).map_err(invalid)?.certificates;
         let own = chain.first().expect("credentials have a certificate");
         Ok(PresentedCertificate::new(own, self.credentials.names().to_vec()))
     }

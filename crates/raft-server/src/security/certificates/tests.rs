@@ -146,8 +146,8 @@ fn mistakes_replace_no_certificate() {
     assert_eq!(fs::read(path("n1.crt")).unwrap(), before);
 }
 
-/// Such a node may have been removed, or it may have joined. So it gets no new certificate unasked, and
-/// a new authority does not lock it out unnoticed.
+/// Such a node may have been removed, or it may have joined. So it gets a new certificate only on
+/// request, and a new authority does not lock it out unnoticed.
 #[test]
 fn a_node_that_is_not_in_the_cluster_file_is_not_renewed() {
     let dir = tempfile::tempdir().unwrap();

@@ -153,7 +153,7 @@ fn the_gate_asks_for_nothing_that_the_node_has() {
         Decision::CatchUp(Missing::RootPassword) => {
             users.root == RootState::Awaited && !users.auth.is_enabled()
         }
-        Decision::CatchUp(Missing::Signature) => matches!(token, TokenState::Unchecked { .. }),
+        Decision::CatchUp(Missing::TokenSignature) => matches!(token, TokenState::Unchecked { .. }),
         Decision::CatchUp(Missing::ChangesIfPossible) => {
             users.recency != Recency::Current && !users.lacks_leader
         }

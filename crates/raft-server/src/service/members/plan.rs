@@ -22,9 +22,10 @@ pub(super) fn check(change: &MemberChange) -> Result<(), MemberError> {
         NodeAddresses { peer: peer.clone(), client: client.clone(), http: http.clone() };
     let tcp_urls = client_urls.iter().filter(|url| !url.starts_with("unix"));
     let sets_urls = matches!(change.kind(), ChangeKind::Add | ChangeKind::Update);
+    let lacks_peer_urls = sets_urls && peer_urls.is_empty();
     if change.record.encoded_len() > RECORD_BYTES_MAX
         || addresses.check().is_err()
-        || sets_urls && peer_urls.is_empty()
+        || lacks_peer_urls
         || peer_urls.iter().chain(tcp_urls).any(|url| split_url(url).is_none())
     {
         return Err(MemberError::InvalidUrls);
@@ -93,7 +94,8 @@ pub(super) fn target(
 pub(crate) fn published(present: &Membership, id: NodeId, own: &MemberRecord) -> MemberRecord {
     let MemberRecord { mut peer, name, mut peer_urls, .. } = MemberRecord::of(present, id);
     if peer_urls.is_empty() {
-        if peer.is_empty() || present.len() == 1 && name.is_empty() {
+        let is_first_start_alone = present.len() == 1 && name.is_empty();
+        if peer.is_empty() || is_first_start_alone {
             peer.clone_from(&own.peer);
         }
         if addresses_of(&own.peer_urls).next() == Some(peer.as_str()) {
@@ -124,5 +126,5 @@ fn with_peer_urls(
 }
 
 fn addresses_of(urls: &[String]) -> impl Iterator<Item = &str> {
-    urls.iter().filter_map(|url| Some(split_url(url)?.1))
+    urls.iter().filter_map(|url| split_url(url)).map(|(_, address)| address)
 }

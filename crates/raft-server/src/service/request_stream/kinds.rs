@@ -8,7 +8,7 @@ use raft_replica::{Consistency, Owner, Refused};
 use smallvec::SmallVec;
 
 use crate::handle::{Operation, OperationKind, Rejection, Write};
-use crate::service::owners::Forwarded;
+use crate::service::owners::ForwardedRequest;
 use crate::service::{ServiceContext, command};
 
 /// A request in a stream.
@@ -32,12 +32,12 @@ pub(in crate::service) trait StreamedRequest: Send + Sized + 'static {
 }
 
 impl StreamedRequest for Write {
-    type Message = Forwarded;
+    type Message = ForwardedRequest;
     const KIND: OperationKind = OperationKind::Write;
     const LOST: Refused = Refused::OutcomeUnknown;
 
     fn of(
-        message: Forwarded,
+        message: ForwardedRequest,
         context: &ServiceContext,
         sender: &Owner,
         identity: Option<&Identity>,

@@ -9,7 +9,7 @@ use chaos_files::disk::{CONTROL_FILE, Control};
 pub(super) struct Source {
     path: PathBuf,
     /// The content of the file at the last read.
-    seen: Vec<u8>,
+    last_content: Vec<u8>,
     /// Whether the last content was invalid and has not been reported yet, because the file may
     /// have been read while it was being written.
     has_unreported_error: bool,
@@ -17,22 +17,23 @@ pub(super) struct Source {
 
 impl Source {
     pub(super) fn new(dir: &Path) -> Self {
-        Self { path: dir.join(CONTROL_FILE), seen: Vec::new(), has_unreported_error: false }
+        Self { path: dir.join(CONTROL_FILE), last_content: Vec::new(), has_unreported_error: false }
     }
 
     /// Reads the control at the start. Without a file, there are no faults.
     pub(super) fn first(&mut self) -> Result<Control, String> {
-        self.seen = self.read()?;
-        if self.seen.is_empty() { Ok(Control::default()) } else { self.parse() }
+        self.last_content = self.read()?;
+        if self.last_content.is_empty() { Ok(Control::default()) } else { self.parse() }
     }
 
     /// Returns the control if the file has changed. An invalid file is reported only if the next
     /// read finds the same content, and only once.
     pub(super) fn poll(&mut self) -> Result<Option<Control>, String> {
         let now = self.read()?;
-        let same = now == self.seen;
-        self.seen = now;
-        if self.seen.is_empty() || same && !self.has_unreported_error {
+        let same = now == self.last_content;
+        self.last_content = now;
+        let is_already_handled = same && !self.has_unreported_error;
+        if self.last_content.is_empty() || is_already_handled {
             return Ok(None);
         }
         let parsed = self.parse();
@@ -52,7 +53,7 @@ impl Source {
     }
 
     fn parse(&self) -> Result<Control, String> {
-        let read = serde_json::from_slice(&self.seen).map_err(|error| error.to_string());
+        let read = serde_json::from_slice(&self.last_content).map_err(|error| error.to_string());
         read.and_then(check).map_err(|what| format!("{}: {what}", self.path.display()))
     }
 }

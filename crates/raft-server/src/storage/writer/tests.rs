@@ -21,7 +21,7 @@ fn job(seq: u64) -> Job {
     let entry = Entry { id, payload: Payload::Data(vec![7; 600 << 10].into()) };
     let hard_state = (seq == 1).then(|| HardState { term: Term(1), ..HardState::default() });
     let persist = Persist { seq, hard_state, entries: vec![entry].into(), ..Persist::default() };
-    Job::Persist(persist, Origin { wanted: StdInstant::now(), followed: None })
+    Job::Persist(persist, JobTimes { requested_at: StdInstant::now(), entries_arrived_at: None })
 }
 
 /// While the log waits for space, further jobs arrive. They do not overtake the jobs that already
@@ -50,8 +50,8 @@ fn jobs_keep_their_order_on_a_full_disk() {
         completions,
         preparations: Arc::new(Queue::new(1)),
         stats: Arc::default(),
-        stages: Arc::default(),
-        followed: Vec::new(),
+        write_latency: Arc::default(),
+        entries_arrived_at: Vec::new(),
         space: Space::default(),
     };
     for seq in 1..=5 {

@@ -318,15 +318,15 @@ async fn rights_belong_to_the_common_name() {
     fs::write(cluster.config(), cluster.yaml("test", more)).unwrap();
     cluster.run(1, server(&cluster.config(), 1));
     logged(&cluster, "ready").await;
-    let of = async |name| open(&cluster, &cluster.client_address(1), name).await.unwrap();
+    let connect_as = async |name| open(&cluster, &cluster.client_address(1), name).await.unwrap();
     for (name, key) in [("admin", "k"), ("web", "web/k")] {
-        assert_eq!(put(of(name).await, key).await, Ok(()), "{name}");
+        assert_eq!(put(connect_as(name).await, key).await, Ok(()), "{name}");
     }
     for name in ["web", "Admin", ".nodes", "m1"] {
-        assert_eq!(put(of(name).await, "k").await, Err(Code::PermissionDenied), "{name}");
+        assert_eq!(put(connect_as(name).await, "k").await, Err(Code::PermissionDenied), "{name}");
     }
     let read = RangeRequest { key: "web/k".into(), ..RangeRequest::default() };
-    let denied = KvClient::new(of("web").await).range(read).await.unwrap_err();
+    let denied = KvClient::new(connect_as("web").await).range(read).await.unwrap_err();
     assert_eq!(denied.code(), Code::PermissionDenied);
 }
 
