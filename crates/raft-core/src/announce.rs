@@ -1,8 +1,8 @@
 //! Tells followers of a commit before the next append or heartbeat would.
 //!
 //! An announcement is a heartbeat of the current round. It leaves later than the first heartbeat of
-//! this round, so its answer confirms no read too early. It changes no state of the protocol, and the
-//! driver decides when it is worth a message.
+//! this round, so its answer cannot confirm a read too early. It does not change the state of the
+//! protocol, and the driver decides when it is worth a message.
 //!
 //! A follower can also learn of a commit from the leader's answer to a write that it has forwarded.
 
@@ -36,7 +36,7 @@ impl CommitAnnouncer {
         }
     }
 
-    /// Whether the node leads, and a peer has entries of whose commit it has not heard.
+    /// Whether the node leads, and has yet to tell a peer that some of its entries are committed.
     pub fn is_due(&self, node: &Node) -> bool {
         self.unannounced(node).next().is_some()
     }

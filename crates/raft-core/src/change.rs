@@ -53,7 +53,7 @@ const ROUNDS_MAX: u32 = 10;
 
 /// The number of election timeouts after which a silent new member counts as dead. The limit is
 /// generous, because the other nodes must find the new member first, and it may still be starting.
-const SILENCE_MAX: u32 = 10;
+const SILENT_TIMEOUTS_MAX: u32 = 10;
 
 /// The number of election timeouts for which a node believes that it was removed. After that, it
 /// asks again.
@@ -199,7 +199,7 @@ impl Node {
             return Ok(true);
         }
         // Silence before the request does not count.
-        if peer.heard.max(round.since).after(timeout.saturating_mul(SILENCE_MAX)) <= now {
+        if peer.heard.max(round.since).after(timeout.saturating_mul(SILENT_TIMEOUTS_MAX)) <= now {
             return Err(MembershipRefusal::Behind { id });
         }
         if !waits || !self.is_incarnation_known(id) {
@@ -310,8 +310,8 @@ impl Node {
         let active = self.members.active();
         // The node's own log may contain the removal, and the node may not know yet that it is
         // committed.
-        let is_news = self.members.since() < as_of
-            || self.members.since() == as_of && !active.contains(self.config.id);
+        let is_in_own_log = self.members.since() == as_of && !active.contains(self.config.id);
+        let is_news = self.members.since() < as_of || is_in_own_log;
         if active.contains(from) && is_news {
             let is_known = self.removed.is_some();
             let quiet_until = self

@@ -5,9 +5,9 @@
 //! narrow link or a slow disk gets no long queue.
 //!
 //! The peer answers each chunk with the number of bytes that it has, and does not name the chunk. So an answer
-//! without progress proves no loss. If an answer is overdue, the leader sends a *question*, which is a chunk
-//! without data, and begins again with the smallest window. Only if the next answer shows no progress, the
-//! leader goes back to the first missing byte.
+//! without progress does not prove a loss. If an answer is overdue, the leader sends a *question*,
+//! which is a chunk without data, and begins again with the smallest window. Only if the next
+//! answer shows no progress, the leader goes back to the first missing byte.
 
 use alloc::collections::VecDeque;
 use core::time::Duration;
@@ -17,7 +17,7 @@ use crate::types::Instant;
 
 /// After a loss, the window grows only by the confirmed bytes divided by this number. The peer may
 /// have less memory than the leader, or an older program that takes a single chunk at a time.
-const CAUTIOUS_PART: u64 = 8;
+const GROWTH_AFTER_LOSS_DIVISOR: u64 = 8;
 
 /// When a message left.
 #[derive(Clone, Copy, Debug)]
@@ -42,6 +42,7 @@ pub(crate) struct ChunkFlow {
     window: u64,
     /// The time that the last confirmed chunk has taken.
     latency: Duration,
+    /// Whether a chunk of this transfer has been lost.
     has_lost: bool,
 }
 
@@ -65,7 +66,8 @@ impl ChunkFlow {
         let has_room = under_way <= self.window
             && under_way < bytes_max(config)
             && self.inflight.len() < config.inflight_messages_max;
-        let may_send = self.inflight.is_empty() || offset < size && has_room;
+        let may_send_more = offset < size && has_room;
+        let may_send = self.inflight.is_empty() || may_send_more;
         if !may_send || self.reading.is_some() || self.question.is_some() {
             return None;
         }
@@ -116,7 +118,7 @@ impl ChunkFlow {
             self.window = if config.election_timeout < took {
                 self.window.saturating_sub(bytes)
             } else {
-                let growth = if self.has_lost { bytes / CAUTIOUS_PART } else { bytes };
+                let growth = if self.has_lost { bytes / GROWTH_AFTER_LOSS_DIVISOR } else { bytes };
                 self.window.saturating_add(growth).min(bytes_max(config))
             };
         }

@@ -2,8 +2,8 @@
 //!
 //! A follower that hears no leader for an election timeout tries to replace it, in two rounds. In the *pre-vote*, it
 //! asks whether the other nodes would vote for it, which changes no term and no vote. If a majority would, it raises
-//! its term, votes for itself, and asks for real votes. So a node that is cut off never raises its term, and deposes no
-//! leader when it returns.
+//! its term, votes for itself, and asks for real votes. So a node that is cut off never raises its term, and does not
+//! depose the leader when it returns.
 //!
 //! Any two majorities share a node. That node votes only once in a term, so a term has at most one leader. It also
 //! refuses a candidate whose log is less up to date than its own log, so the winner has every committed entry.
@@ -34,21 +34,21 @@ const NON_VOTER_CAMPAIGN_TIMEOUTS: u32 = 4;
 
 /// The number of disk writes for which an election has time: the writes under way, the candidate's
 /// vote, and the votes of the other nodes.
-pub(crate) const SYNCS: u32 = 3;
+pub(crate) const SYNCS_PER_ELECTION: u32 = 3;
 
 /// How often the time for an election can double. It doubles after each election that no node has
 /// won.
-const DOUBLED_MAX: u32 = 4;
+const DOUBLINGS_MAX: u32 = 4;
 
 /// The maximum additional time for a first election, in election timeouts. A single stall of the disk must
 /// not delay elections for long. But every sync may be that slow, so this limit also doubles after
 /// each election that no node has won.
-const SLACK_MAX: u32 = 20;
+const SLACK_TIMEOUTS_MAX: u32 = 20;
 
 impl Node {
     /// Asks the other nodes whether they would vote for this node, because the leader is silent.
     /// The request does not change the term of any node. A node that is cut off asks in vain for
-    /// ever, and disturbs no leader when it returns.
+    /// ever, and does not disturb the leader when it returns.
     pub(crate) fn start_pre_vote(&mut self) {
         self.refuse_pending();
         if matches!(self.role, Role::Candidate(..)) {
@@ -215,7 +215,7 @@ impl Node {
         let term = self.hard_state.term;
         let vote = self.hard_state.vote;
         let is_own_term = !is_pre_vote && message.term == term;
-        let is_late = message.term < term || is_pre_vote && message.term == term;
+        let is_late = if is_pre_vote { message.term <= term } else { message.term < term };
         let has_voted = if is_pre_vote {
             self.awaits_other_winner(message.from)
         } else {
@@ -324,15 +324,16 @@ impl Node {
     /// nodes with slow disks would depose each other's candidates for ever.
     fn draw_decision_deadline(&mut self) -> Instant {
         let timeout = self.config.election_timeout;
-        let doubled = timeout.saturating_mul((1 << self.undecided.min(DOUBLED_MAX)) - 1);
-        let slack = self.time_for_writes().max(doubled).max(self.time_for_distant_votes());
+        let extra_timeouts = (1 << self.undecided.min(DOUBLINGS_MAX)) - 1;
+        let backoff = timeout.saturating_mul(extra_timeouts);
+        let slack = self.time_for_writes().max(backoff).max(self.time_for_distant_votes());
         self.draw_campaign_deadline().after(slack)
     }
 
     /// The time that the disk writes of an election take.
     fn time_for_writes(&self) -> Duration {
-        let writes = self.disk.expected_latency(self.now).saturating_mul(SYNCS);
-        let timeouts_max = SLACK_MAX << self.undecided.min(DOUBLED_MAX);
+        let writes = self.disk.expected_latency(self.now).saturating_mul(SYNCS_PER_ELECTION);
+        let timeouts_max = SLACK_TIMEOUTS_MAX << self.undecided.min(DOUBLINGS_MAX);
         writes.min(self.config.election_timeout.saturating_mul(timeouts_max))
     }
 

@@ -76,7 +76,7 @@ impl Node {
         let start = self.now.after(self.config.election_timeout);
         let turn = start.after(length.saturating_mul(self.turn(leader)));
         // The other followers may have heard the leader a little later, and refuse until their own timeout.
-        let margin = micros((range / MARGIN_PARTS).min(length / 2));
+        let margin = micros((range / MARGIN_DIVISOR).min(length / 2));
         Instant(turn.0.saturating_add(margin).saturating_add(self.rng.up_to(margin)))
     }
 
@@ -106,7 +106,7 @@ impl Node {
     /// The time between two turns. If two nodes vote for themselves at the same time, the next
     /// election begins several writes later. So the turns are further apart on a slow disk.
     fn stagger(&self) -> Duration {
-        let part = self.disk.latency().checked_div(LATENCY_PARTS).unwrap_or_default();
+        let part = self.disk.latency().checked_div(LATENCY_DIVISOR).unwrap_or_default();
         self.config.failover_stagger.max(part)
     }
 
@@ -116,7 +116,7 @@ impl Node {
     pub(crate) fn in_turn(&mut self, from: Instant, lost: NodeId) -> Instant {
         let turn = self.turn(lost);
         let stagger = self.stagger();
-        let jitter = micros(stagger.checked_div(JITTER_PARTS).unwrap_or_default());
+        let jitter = micros(stagger.checked_div(JITTER_DIVISOR).unwrap_or_default());
         let late = self.rng.up_to(jitter);
         Instant(from.after(stagger.saturating_mul(turn)).0.saturating_add(late))
     }
@@ -138,14 +138,14 @@ impl Node {
 const STAGGERS_MAX: u32 = 2;
 
 /// A turn lasts at least as long as a write divided by this number.
-const LATENCY_PARTS: u32 = 4;
+const LATENCY_DIVISOR: u32 = 4;
 
 /// The maximum random delay is a turn divided by this number.
-const JITTER_PARTS: u32 = 4;
+const JITTER_DIVISOR: u32 = 4;
 
 /// After an election timeout, a voter campaigns one to two margins after the start of its turn. A
 /// margin is `election_jitter` divided by this number, but at most half a turn.
-const MARGIN_PARTS: u32 = 32;
+const MARGIN_DIVISOR: u32 = 32;
 
 /// A node that need not wait divides its delay by this number, which gives zero with usual
 /// settings. The simulator's exploration uses very long turns, so that a delay remains in which

@@ -62,15 +62,17 @@ impl Node {
         let Some(member) = self.members.active().member_id(message.from) else {
             return self.verify_non_member(message);
         };
-        let latest = self.last_member_with_id(member.node).map(|(&held, &holder)| (held, holder));
-        let latest = latest.filter(|(held, _)| member <= *held);
+        let latest = self
+            .last_member_with_id(member.node)
+            .map(|(&recorded, &incarnation)| (recorded, incarnation));
+        let latest = latest.filter(|(recorded, _)| member <= *recorded);
         if latest == Some((member, message.incarnation)) {
             return Ok(());
         }
-        let newest = latest.map_or(member, |(held, _)| held);
+        let newest = latest.map_or(member, |(recorded, _)| recorded);
         let claimed = claimed_member_id(message).filter(|claimed| newest < *claimed);
         match (latest, claimed) {
-            (Some((_, holder)), _) if holder == message.incarnation => {
+            (Some((_, incarnation)), _) if incarnation == message.incarnation => {
                 self.verify_readded_member(message)
             }
             (_, Some(claimed)) => {
@@ -97,7 +99,7 @@ impl Node {
     /// change nothing. A removed node learns of its removal from the answer.
     fn verify_non_member(&self, message: &Message) -> Result<(), DropReason> {
         let names_membership_entry =
-            claimed_member_id(message).is_some_and(|member| member.since != LogId::ZERO);
+            claimed_member_id(message).is_some_and(|member| !member.is_initial());
         let followed = self.leader() == Some(message.from) && message.term == self.hard_state.term;
         let asks = matches!(message.body, Body::PreVote(_));
         if asks || names_membership_entry || followed || !self.is_stranger(message.from) {
@@ -129,7 +131,7 @@ impl Node {
                 | Body::Stranger { .. }
                 | Body::Removed { .. }
         );
-        let promises_nothing = conflict || refuses && member.since == LogId::ZERO;
+        let promises_nothing = conflict || (refuses && member.is_initial());
         if promises_nothing { Ok(()) } else { Err(DropReason::NotAMember) }
     }
 
@@ -156,9 +158,8 @@ impl Node {
     /// Whether this node knows which disk belongs to a member. A leader makes no member a voter
     /// without knowing its disk, because any disk with the member's id could then vote.
     pub(crate) fn is_incarnation_known(&self, id: NodeId) -> bool {
-        let is_known = |member: MemberId| {
-            member.since == LogId::ZERO || self.hard_state.peers.contains_key(&member)
-        };
+        let is_known =
+            |member: MemberId| member.is_initial() || self.hard_state.peers.contains_key(&member);
         id == self.config.id || self.members.active().member_id(id).is_some_and(is_known)
     }
 
@@ -191,7 +192,7 @@ impl Node {
 
     /// The latest recorded member with this id, and its incarnation.
     fn last_member_with_id(&self, id: NodeId) -> Option<(&MemberId, &Incarnation)> {
-        self.hard_state.peers.iter().rev().find(|(held, _)| held.node == id)
+        self.hard_state.peers.iter().rev().find(|(recorded, _)| recorded.node == id)
     }
 
     /// Finds the members whose messages need no further check. Their current membership entry is
@@ -199,8 +200,8 @@ impl Node {
     pub(crate) fn compute_verified_senders(&self) -> VerifiedSenders {
         let active = self.members.active();
         let present = |id| {
-            let (member, holder) = self.last_member_with_id(id)?;
-            (active.member_id(id) == Some(*member)).then_some((id, *holder))
+            let (member, incarnation) = self.last_member_with_id(id)?;
+            (active.member_id(id) == Some(*member)).then_some((id, *incarnation))
         };
         VerifiedSenders(active.members().into_iter().filter_map(present).collect())
     }
@@ -282,8 +283,10 @@ impl Node {
     /// change was never committed.
     fn counts_on(&self, member: &MemberId) -> bool {
         let settled = self.members.at(self.commit);
-        member.since == LogId::ZERO
-            || settled.is_voter(member.node) && settled.member_id(member.node) == Some(*member)
+        if member.is_initial() {
+            return true;
+        }
+        settled.is_voter(member.node) && settled.member_id(member.node) == Some(*member)
     }
 
     /// Records the incarnations that a leader reports. If the same message adds members, the caller
@@ -295,21 +298,19 @@ impl Node {
         let own = self.config.id;
         let members = &self.members;
         let peers = &self.hard_state.peers;
-        let founder = |member: &MemberId, met: Incarnation| {
-            self.is_bootstrap_member
-                && member.since == LogId::ZERO
-                && met == self.config.incarnation
+        let is_own_initial_disk = |member: &MemberId, met: Incarnation| {
+            self.is_bootstrap_member && member.is_initial() && met == self.config.incarnation
         };
         let holds = |it: &Membership, member: &MemberId| it.member_id(member.node) == Some(*member);
         let votes = |member: &MemberId| {
             let votes_in = |it: &Membership| it.is_voter(member.node) && holds(it, member);
-            member.since == LogId::ZERO || members.all().any(votes_in)
+            member.is_initial() || members.all().any(votes_in)
         };
         // A report about this node's own id matters even before the configuration that it concerns
         // arrives.
         let concerns = |member: &MemberId, met: Incarnation| {
             if member.node == own {
-                !founder(member, met)
+                !is_own_initial_disk(member, met)
             } else {
                 members.all().any(|it| holds(it, member))
             }
@@ -340,16 +341,16 @@ impl Node {
         known.map(|(&member, &it)| (member, it)).collect()
     }
 
-    /// Deletes the incarnations of members that are in no configuration any more, because they can
-    /// never return with the same membership entry. Reports about configurations that have not
+    /// Deletes the incarnations of members that have left all known configurations, because they
+    /// can never return with the same membership entry. Reports about configurations that have not
     /// arrived here yet stay.
     pub(crate) fn forget_removed_members(&mut self) {
         let members = &self.members;
         let last = self.log.last();
-        let held =
+        let is_configured =
             |member: &MemberId| members.all().any(|it| it.member_id(member.node) == Some(*member));
         let before = self.hard_state.peers.len();
-        self.hard_state.peers.retain(|member, _| last < member.since || held(member));
+        self.hard_state.peers.retain(|member, _| last < member.since || is_configured(member));
         if self.hard_state.peers.len() != before {
             self.persist_hard_state();
         }
@@ -376,9 +377,9 @@ impl Node {
     /// again.
     pub(crate) fn is_eligible(&self) -> bool {
         let mut unsettled = self.members.unsettled(self.commit);
-        let asked = unsettled.any(|it| it.is_voter(self.config.id) && self.is_member_in(it))
+        let may_campaign = unsettled.any(|it| it.is_voter(self.config.id) && self.is_member_in(it))
             || self.now < self.promotable_until;
-        asked && self.lost_commit <= self.log.last().index
+        may_campaign && !self.has_lost_entries()
     }
 
     /// Whether this disk is the member that a configuration has under this node's id. A log that
@@ -387,8 +388,8 @@ impl Node {
     pub(crate) fn is_member_in(&self, membership: &Membership) -> bool {
         let Some(member) = membership.member_id(self.config.id) else { return false };
         match self.hard_state.peers.get(&member) {
-            Some(holder) => *holder == self.config.incarnation,
-            None => self.is_bootstrap_member && member.since == LogId::ZERO,
+            Some(incarnation) => *incarnation == self.config.incarnation,
+            None => self.is_bootstrap_member && member.is_initial(),
         }
     }
 
@@ -398,7 +399,7 @@ impl Node {
     /// membership entry without having heard of it.
     pub(crate) fn is_meant_for_this_disk(&self, since: LogId) -> bool {
         match self.hard_state.peers.get(&MemberId { node: self.config.id, since }) {
-            Some(holder) => *holder == self.config.incarnation,
+            Some(incarnation) => *incarnation == self.config.incarnation,
             None if since == LogId::ZERO => self.is_bootstrap_member,
             None => self.own_since() < since,
         }
@@ -415,8 +416,8 @@ impl Node {
 
     /// This node's latest membership entry, or zero if it has none.
     pub(crate) fn own_since(&self) -> LogId {
-        let own = |(member, holder): &(&MemberId, &Incarnation)| {
-            member.node == self.config.id && **holder == self.config.incarnation
+        let own = |(member, incarnation): &(&MemberId, &Incarnation)| {
+            member.node == self.config.id && **incarnation == self.config.incarnation
         };
         self.hard_state
             .peers
@@ -465,8 +466,8 @@ fn is_from_bootstrap_member(member: MemberId, message: &Message) -> bool {
 fn claimed_member_id(message: &Message) -> Option<MemberId> {
     let node = message.from;
     let own_in = |met: &BTreeMap<MemberId, Incarnation>| {
-        let own = |(member, holder): &(&MemberId, &Incarnation)| {
-            member.node == node && **holder == message.incarnation
+        let own = |(member, incarnation): &(&MemberId, &Incarnation)| {
+            member.node == node && **incarnation == message.incarnation
         };
         met.iter().filter(own).map(|(member, _)| *member).next_back()
     };

@@ -22,10 +22,10 @@
 //! A cluster keeps a log of commands in the same order on each member, as long as a majority of the
 //! members works. Time is divided into *terms*. Each term has at most one *leader*, which a
 //! majority elects. Before an election, a [`Node`] asks the others whether it would win, so that a
-//! hopeless candidate disturbs no leader. The leader appends commands to its log and sends them to
-//! the other members. An entry that a majority has on disk is *committed*: it never changes again,
-//! and the members apply it. Only a node with all committed entries can become leader. It replaces
-//! entries of other members that conflict with its own log.
+//! hopeless candidate does not disturb the leader. The leader appends commands to its log and sends
+//! them to the other members. An entry that a majority has on disk is *committed*: it never changes
+//! again, and the members apply it. Only a node with all committed entries can become leader. It
+//! replaces entries of other members that conflict with its own log.
 //!
 //! The rules are those of Ongaro and Ousterhout, "In Search of an Understandable Consensus
 //! Algorithm" (cited as §n), and of Ongaro's dissertation.
@@ -53,8 +53,8 @@
 //!
 //! # Features
 //!
-//! * Elections with pre-vote, and leaders that step down when they hear from no majority, so that a
-//!   node that was cut off disturbs no leader ([`Config::election_timeout`]).
+//! * Elections with pre-vote, and leaders that step down when a majority stops answering. So a node
+//!   that was cut off does not disturb the leader ([`Config::election_timeout`]).
 //! * Failover before the timeout, when the leader's process is known to be gone
 //!   ([`Config::fast_failover`]). A leader transfers its leadership on request
 //!   ([`Input::Transfer`]), and also if its disk stalls or if it is no longer a voter.

@@ -219,10 +219,10 @@ impl Log {
     /// Returns `None` if all entries in memory have a later term.
     pub(crate) fn last_at_most(&self, term: Term, index: Index) -> Option<LogId> {
         let end = index.min(self.last.index);
-        let held = self.position(end).map_or(0, |position| position.saturating_add(1));
+        let candidates = self.position(end).map_or(0, |position| position.saturating_add(1));
         // Terms never decrease, so the entries with such a term are a prefix.
         let mut low = 0;
-        let mut high = held;
+        let mut high = candidates;
         while low < high {
             let middle = low.midpoint(high);
             match self.marks.get(middle) {

@@ -51,6 +51,13 @@ pub struct MemberId {
     pub since: LogId,
 }
 
+impl MemberId {
+    /// Whether this is an initial member, which was not added by a log entry.
+    pub(crate) fn is_initial(&self) -> bool {
+        self.since == LogId::ZERO
+    }
+}
+
 impl Membership {
     /// A configuration with these voters, which is not joint.
     pub fn of_voters(voters: impl IntoIterator<Item = NodeId>) -> Self {
@@ -115,7 +122,7 @@ impl Membership {
 
     /// Whether all members have the same membership entries and contacts in `other`.
     pub(crate) fn has_members_of(&self, other: &Self) -> bool {
-        let member = |of: &Self, id| (of.since(id), of.contact(id));
+        let member = |membership: &Self, id| (membership.since(id), membership.contact(id));
         self.members().into_iter().all(|id| member(self, id) == member(other, id))
     }
 
@@ -125,8 +132,10 @@ impl Membership {
 
     /// An estimate of the configuration's size in memory, on the wire and on disk, in bytes.
     pub(crate) fn size(&self) -> usize {
-        let contacts = self.seats.values().map(|member| 32 + member.contact.len()).sum::<usize>();
-        contacts.saturating_add(self.len().saturating_mul(8))
+        const MEMBER_OVERHEAD: usize = 32;
+        let contacts =
+            self.seats.values().map(|member| MEMBER_OVERHEAD + member.contact.len()).sum::<usize>();
+        contacts.saturating_add(self.len().saturating_mul(size_of::<NodeId>()))
     }
 
     /// Whether a change may ask for this configuration: it is not joint, has a voter, and no member
@@ -183,7 +192,7 @@ impl Membership {
 
 impl fmt::Display for MemberId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.since == LogId::ZERO {
+        if self.is_initial() {
             return self.node.fmt(f);
         }
         write!(f, "{}(since {})", self.node, self.since)

@@ -46,8 +46,8 @@ impl MembershipHistory {
 
     /// The configuration as of `index`.
     pub(crate) fn at(&self, index: Index) -> &Membership {
-        let held = self.history.iter().rev().find(|(since, _)| since.index <= index);
-        held.map_or(&self.active, |(_, membership)| membership)
+        let latest = self.history.iter().rev().find(|(since, _)| since.index <= index);
+        latest.map_or(&self.active, |(_, membership)| membership)
     }
 
     /// Adds a configuration that was appended to the log.

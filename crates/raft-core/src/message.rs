@@ -156,6 +156,9 @@ pub struct Heartbeat {
     pub met: BTreeMap<MemberId, Incarnation>,
 }
 
+/// The [`HeartbeatReply::round`] of a reply that confirms nothing. Real rounds count from 1.
+pub(crate) const NO_ROUND: u64 = 0;
+
 /// The answer to a heartbeat.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HeartbeatReply {

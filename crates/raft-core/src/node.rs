@@ -29,7 +29,7 @@ use crate::input::Input;
 use crate::log::Log;
 use crate::membership::Membership;
 use crate::membership_history::MembershipHistory;
-use crate::message::{Body, HeartbeatReply, Message, SnapshotChunk};
+use crate::message::{Body, HeartbeatReply, Message, NO_ROUND, SnapshotChunk};
 use crate::pending_writes::PendingWrites;
 use crate::rng::Rng;
 use crate::role::{Follower, Role};
@@ -92,7 +92,7 @@ pub struct Node {
     pub(crate) undecided: u32,
     /// The highest index that this node had acknowledged, according to a leader, and no longer has.
     /// A majority may depend on this acknowledgement. So the node votes only for candidates whose
-    /// log reaches this index.
+    /// log reaches this index. 0 if no entry is known to be lost.
     pub(crate) lost_commit: Index,
     /// The time until which this node may campaign although it is not a voter in its own log: see
     /// [`Node::allow_campaign`].
@@ -372,7 +372,7 @@ impl Node {
             Body::Vote(_) => self.refuse_vote(message.from, message.term),
             Body::Append(_) | Body::Heartbeat(_) | Body::SnapshotChunk(_) => {
                 let none = Index(0);
-                let reply = self.heartbeat_reply(0, none, none);
+                let reply = self.heartbeat_reply(NO_ROUND, none, none);
                 self.send_after_persist(message.from, Body::HeartbeatReply(reply));
             }
             // The answer concerns the next term. Its sender need not have reached this node's term.
@@ -435,21 +435,21 @@ impl Node {
         // ahead, the node drops it, but still moves ahead by this much. A later term without a vote
         // does no harm, and nodes whose terms are really so far apart must be able to reach a
         // common term.
-        let credible = Term(self.hard_state.term.0.saturating_add(TERMS_AHEAD_MAX));
+        let credible_term_max = Term(self.hard_state.term.0.saturating_add(TERMS_AHEAD_MAX));
         if let Body::PreVoteReply(reply) = &message.body
             && matches!(self.role, Role::PreCandidate(_))
-            && message.term <= credible
+            && message.term <= credible_term_max
         {
             if !reply.granted && self.heard_term < message.term {
                 self.ask_in_later_term(message.term);
             }
             return true;
         }
-        self.become_follower(message.term.min(credible), None);
-        if credible < message.term {
+        self.become_follower(message.term.min(credible_term_max), None);
+        if credible_term_max < message.term {
             self.drop_message(message.from, DropReason::Malformed);
         }
-        message.term <= credible
+        message.term <= credible_term_max
     }
 
     /// Whether `id` is in none of the configurations that this node knows.
@@ -458,9 +458,9 @@ impl Node {
     }
 
     fn on_persisted(&mut self, seq: u64) {
-        let was_unknown = self.disk.latency().is_zero();
+        let was_latency_unknown = self.disk.latency().is_zero();
         self.disk.finish(seq, self.now, self.config.election_timeout);
-        if was_unknown {
+        if was_latency_unknown {
             self.extend_election();
         }
         self.become_leader_if_elected();

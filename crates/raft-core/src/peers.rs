@@ -16,11 +16,11 @@ pub(crate) struct Peers(Vec<(NodeId, Peer)>);
 
 impl Peers {
     pub(crate) fn get(&self, id: NodeId) -> Option<&Peer> {
-        self.0.iter().find(|(held, _)| *held == id).map(|(_, peer)| peer)
+        self.0.iter().find(|(peer_id, _)| *peer_id == id).map(|(_, peer)| peer)
     }
 
     pub(crate) fn get_mut(&mut self, id: NodeId) -> Option<&mut Peer> {
-        self.0.iter_mut().find(|(held, _)| *held == id).map(|(_, peer)| peer)
+        self.0.iter_mut().find(|(peer_id, _)| *peer_id == id).map(|(_, peer)| peer)
     }
 
     /// The peer at a position. This allows a loop over all peers that changes the node.
@@ -45,7 +45,7 @@ impl Peers {
     ) -> Vec<NodeId> {
         let gone = self.0.extract_if(.., |(id, _)| !ids.contains(id)).map(|(id, _)| id).collect();
         for &id in ids {
-            if let Err(position) = self.0.binary_search_by_key(&id, |(held, _)| *held) {
+            if let Err(position) = self.0.binary_search_by_key(&id, |(peer_id, _)| *peer_id) {
                 self.0.insert(position, (id, fresh()));
             }
         }

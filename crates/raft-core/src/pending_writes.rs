@@ -23,7 +23,8 @@ pub(crate) struct PendingWrites {
     pending: VecDeque<Write>,
     /// The time at which the last stalled write was finished.
     stalled_until: Option<Instant>,
-    /// The duration of the last finished write, including the wait for earlier writes.
+    /// The duration of the last finished write, including the wait for earlier writes. Zero before
+    /// the first write has finished.
     latency: Duration,
 }
 

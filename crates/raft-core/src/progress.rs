@@ -17,7 +17,7 @@ pub(crate) struct Peer {
     pub(crate) heard: Instant,
     /// The last heartbeat round before the node became a peer.
     pub(crate) before: u64,
-    /// The latest heartbeat round that the peer answered.
+    /// The latest heartbeat round that the peer answered. 0 before its first answer.
     pub(crate) acked_round: u64,
     /// Whether the peer's process was found gone since its last answer.
     pub(crate) down: bool,

@@ -53,7 +53,8 @@ fn reached_by_majority<T: Ord + Copy + Default>(
 ) -> T {
     // A leader calls this function at every step, so a cluster of usual size must not cause an
     // allocation.
-    let mut few = [T::default(); 9];
+    const USUAL_VOTERS_MAX: usize = 9;
+    let mut few = [T::default(); USUAL_VOTERS_MAX];
     let mut many = Vec::new();
     let values = if let Some(values) = few.get_mut(..voters.len()) {
         values
@@ -61,8 +62,8 @@ fn reached_by_majority<T: Ord + Copy + Default>(
         many.resize(voters.len(), T::default());
         many.as_mut_slice()
     };
-    for (held, &id) in values.iter_mut().zip(voters) {
-        *held = value(id);
+    for (slot, &id) in values.iter_mut().zip(voters) {
+        *slot = value(id);
     }
     values.sort_unstable();
     // In ascending order, a majority of n values is greater than or equal to the value at position

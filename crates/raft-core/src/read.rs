@@ -12,7 +12,7 @@
 //! * A new leader releases no read before it has committed an entry of its own term. Until then, its commit index may
 //!   be too low.
 //! * Only the answer to a `ReadIndex` request that left after a follower's read arrived can release this read.
-//! * Safety depends on no clock.
+//! * Safety does not depend on any clock.
 
 use crate::effects::{DropReason, ReadReady, Refusal};
 use crate::message::{Body, ReadId};
@@ -23,7 +23,7 @@ use crate::types::{Index, NodeId, Token};
 
 /// While a heartbeat round is under way, new reads wait to share the next round. They wait at most
 /// a heartbeat interval divided by this number.
-const GATHERING_PART: u32 = 50;
+const GATHERING_DIVISOR: u32 = 50;
 
 /// The leader's part of a read.
 impl Node {
@@ -69,7 +69,8 @@ impl Node {
         if !leader.reads.front().is_some_and(has_round) {
             self.broadcast_heartbeat();
         } else if let Role::Leader(leader) = &mut self.role {
-            let gathering = self.config.heartbeat.checked_div(GATHERING_PART).unwrap_or_default();
+            let gathering =
+                self.config.heartbeat.checked_div(GATHERING_DIVISOR).unwrap_or_default();
             leader.heartbeat_due = leader.heartbeat_due.min(self.now.after(gathering));
         }
     }

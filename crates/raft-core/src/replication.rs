@@ -28,7 +28,7 @@ use crate::effects::{DropReason, Event, Refusal};
 use crate::entries::Entries;
 use crate::input::Proposal;
 use crate::membership::Membership;
-use crate::message::{Append, AppendReply, Body, Heartbeat, HeartbeatReply};
+use crate::message::{Append, AppendReply, Body, Heartbeat, HeartbeatReply, NO_ROUND};
 use crate::node::Node;
 use crate::progress::{Inflight, Peer, Progress};
 use crate::quorum;
@@ -268,15 +268,17 @@ impl Node {
         if !by_others && self.members.active().voters.len() > 1 {
             return;
         }
-        let held = quorum::reached(self.members.active(), |id| {
+        let quorum_index = quorum::reached(self.members.active(), |id| {
             if id == self.config.id {
                 self.disk.durable()
             } else {
                 leader.peers.get(id).map_or(Index(0), |peer| peer.matched)
             }
         });
-        if self.commit < held && self.log.term_at(held) == Some(self.hard_state.term) {
-            self.commit = held;
+        if self.commit < quorum_index
+            && self.log.term_at(quorum_index) == Some(self.hard_state.term)
+        {
+            self.commit = quorum_index;
             self.release_reads();
         }
     }
@@ -301,9 +303,9 @@ impl Node {
     }
 
     pub(crate) fn on_heartbeat_reply(&mut self, from: NodeId, reply: &HeartbeatReply) {
-        // A reply to round 0 confirms nothing: the peer has lost entries, see
+        // A reply without a round confirms nothing: the peer has lost entries, see
         // [`Node::has_forgotten`].
-        if reply.round == 0 || !self.note_heard(from) {
+        if reply.round == NO_ROUND || !self.note_heard(from) {
             return;
         }
         let Role::Leader(leader) = &mut self.role else { return };

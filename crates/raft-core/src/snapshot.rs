@@ -28,7 +28,7 @@ impl Node {
     /// some trailing entries for peers that are a little behind, and the entries that peers will
     /// need after the snapshots that they are receiving now.
     pub(crate) fn on_snapshot_built(&mut self, meta: SnapshotMeta) {
-        let newest = self.snapshot.as_ref().map_or(Index(0), |held| held.last.index);
+        let newest = self.snapshot.as_ref().map_or(Index(0), |snapshot| snapshot.last.index);
         let usable = newest < meta.last.index
             && meta.last.index <= self.applied
             && meta.last.index <= self.disk.durable()
@@ -86,6 +86,7 @@ impl Node {
     }
 
     /// The first entry that must stay in the log although the snapshot `newest` covers it.
+    /// `Index(u64::MAX)` if there is none.
     ///
     /// A live peer needs such entries if it is receiving an older snapshot, or the entries after
     /// that snapshot. Without them, the peer would need the newer snapshot, and would be behind
@@ -163,8 +164,8 @@ impl Node {
             let meta = meta.clone();
             let offset = flow.confirmed();
             let met = self.known_incarnations();
-            let nothing = SnapshotChunk { meta, offset, data: Bytes::new(), checksum: 0, met };
-            self.send(to, Body::SnapshotChunk(Box::new(nothing)));
+            let empty_chunk = SnapshotChunk { meta, offset, data: Bytes::new(), checksum: 0, met };
+            self.send(to, Body::SnapshotChunk(Box::new(empty_chunk)));
         }
     }
 
@@ -281,9 +282,9 @@ impl Node {
         let fits = end.is_some_and(|end| end <= meta.size);
         // No log gets so long. A snapshot with such an index would leave no indexes for later
         // entries.
-        let endless = meta.last.index > INDEX_MAX;
-        let later = self.hard_state.term < meta.last.term;
-        if !fits || endless || later || meta.membership.voters.is_empty() {
+        let is_index_too_high = meta.last.index > INDEX_MAX;
+        let is_of_later_term = self.hard_state.term < meta.last.term;
+        if !fits || is_index_too_high || is_of_later_term || meta.membership.voters.is_empty() {
             self.drop_message(from, DropReason::Malformed);
             return;
         }
@@ -312,7 +313,8 @@ impl Node {
     fn may_stage(&self, data: &Bytes) -> bool {
         let has_room = self.staging.len() < self.config.inflight_messages_max
             && self.staging.iter().sum::<usize>() < self.config.inflight_bytes_max;
-        self.staging.is_empty() || has_room && !data.is_empty()
+        let may_queue = has_room && !data.is_empty();
+        self.staging.is_empty() || may_queue
     }
 
     /// Handles a chunk in the staging file. After the last chunk, the snapshot replaces this node's

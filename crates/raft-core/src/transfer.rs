@@ -6,7 +6,7 @@
 //! continues as before.
 
 use crate::effects::{ElectionCause, Event, Refusal, TransferRefusal};
-use crate::election::SYNCS;
+use crate::election::SYNCS_PER_ELECTION;
 use crate::message::Body;
 use crate::node::Node;
 use crate::progress::{Peer, Progress};
@@ -97,7 +97,8 @@ impl Node {
     /// could have a full disk as well, and leadership would move in circles.
     pub fn successor_with_space(&self) -> Option<NodeId> {
         let Role::Leader(leader) = &self.role else { return None };
-        self.most_complete(leader, |peer| peer.acked_round != 0)
+        let has_answered_heartbeat = |peer: &Peer| peer.acked_round != 0;
+        self.most_complete(leader, has_answered_heartbeat)
     }
 
     #[doc(hidden)]
@@ -109,7 +110,7 @@ impl Node {
     fn start_transfer(&mut self, request: Option<TransferRequest>, to: NodeId) {
         // The successor's vote must reach disks that are probably about as fast as this node's
         // disk.
-        let syncs = self.disk.latency().saturating_mul(SYNCS);
+        let syncs = self.disk.latency().saturating_mul(SYNCS_PER_ELECTION);
         let deadline = self.now.after(self.config.election_timeout).after(syncs);
         let Role::Leader(leader) = &mut self.role else { return };
         leader.transfer = Some(Transfer { request, to, deadline, sent: false });
@@ -228,8 +229,11 @@ impl Node {
     /// Answers the request for a transfer, because `leader` is now the leader.
     pub(crate) fn note_successor(&mut self, leader: NodeId) {
         let Some(AwaitedSuccessor { request, .. }) = self.awaited_successor.take() else { return };
-        let own = self.config.id;
-        if request.to.map_or(leader != own, |to| to == leader) {
+        let is_wanted_leader = match request.to {
+            Some(to) => leader == to,
+            None => leader != self.config.id,
+        };
+        if is_wanted_leader {
             self.effects.done.push(request.token);
         } else {
             self.refuse(request.token, Refusal::Unknown);

@@ -14,7 +14,8 @@ use crate::membership::{MemberId, Membership};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NodeId(pub u64);
 
-/// Identifies a cluster, so that a node refuses messages for another cluster.
+/// Identifies a cluster, so that a node refuses messages for another cluster. The server uses the
+/// hash of the cluster's name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ClusterId(pub u64);
 

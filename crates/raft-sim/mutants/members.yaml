@@ -14,8 +14,8 @@
     - script membership/any_leader_finishes_a_joint_change
   places:
     - file: crates/raft-core/src/replication.rs
-      find: let held = quorum::reached(self.members.active(), |id| {
-      replace: let held = quorum::reached(self.members.at(self.commit), |id| {
+      find: let quorum_index = quorum::reached(self.members.active(), |id| {
+      replace: let quorum_index = quorum::reached(self.members.at(self.commit), |id| {
 
 - name: a configuration is not rolled back
   found_by:

@@ -145,8 +145,8 @@
     - explore --terms 2 --entries 1 --hints 0 --timeouts 2 --crashes 0 --append-entries 1
   places:
     - file: crates/raft-core/src/replication.rs
-      find: if self.commit < held && self.log.term_at(held) == Some(self.hard_state.term) {
-      replace: if self.commit < held {
+      find: if self.commit < quorum_index && self.log.term_at(quorum_index) == Some(self.hard_state.term) {
+      replace: if self.commit < quorum_index {
 
 - name: the commit index is taken from unsorted match indexes
   found_by:

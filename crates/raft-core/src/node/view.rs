@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use super::Node;
 use crate::effects::RoleName;
-use crate::membership::Membership;
+use crate::membership::{MemberId, Membership};
 use crate::role::Role;
 use crate::types::{ClusterId, Entry, Incarnation, Index, LogId, NodeId, SnapshotMeta, Term};
 
@@ -83,7 +83,7 @@ impl Node {
     pub fn unmet_founders(&self) -> Vec<NodeId> {
         let active = self.members.active();
         let is_unmet = |id: &NodeId| {
-            let member = active.member_id(*id).filter(|member| member.since == LogId::ZERO);
+            let member = active.member_id(*id).filter(MemberId::is_initial);
             *id != self.config.id
                 && member.is_some_and(|member| !self.hard_state.peers.contains_key(&member))
         };
@@ -125,7 +125,8 @@ impl Node {
     pub fn is_removed(&self) -> bool {
         let active = self.members.active();
         let left = !active.is_empty() && !active.contains(self.config.id);
-        self.removed.is_some() || left && self.members.since().index <= self.commit
+        let has_committed_removal = left && self.members.since().index <= self.commit;
+        self.removed.is_some() || has_committed_removal
     }
 
     /// The target of the current leadership transfer, if there is any.

@@ -3,7 +3,7 @@
 
 use crate::effects::{DropReason, Event};
 use crate::entries::Entries;
-use crate::message::{Append, AppendReply, Body, Heartbeat};
+use crate::message::{Append, AppendReply, Body, Heartbeat, NO_ROUND};
 use crate::node::Node;
 use crate::role::Role;
 use crate::types::{Entry, Index, LogId, NodeId};
@@ -58,7 +58,7 @@ impl Node {
                 let end = Index(prev.index.0.saturating_add(u64::try_from(known).unwrap_or(0)));
                 return Some(Fresh { entries, end });
             }
-        } else if !self.has_before(prev) {
+        } else if !self.has_prev_entry(prev) {
             self.refuse_append(from, prev);
             return None;
         }
@@ -86,7 +86,7 @@ impl Node {
     }
 
     /// Whether the log contains the entry just before the entries of an append (§5.3).
-    fn has_before(&self, prev: LogId) -> bool {
+    fn has_prev_entry(&self, prev: LogId) -> bool {
         self.log.contains(prev)
     }
 
@@ -114,7 +114,7 @@ impl Node {
             // no longer has them. The reply confirms nothing. It only lets the leader check this
             // node's incarnation.
             let none = Index(0);
-            let reply = self.heartbeat_reply(0, none, none);
+            let reply = self.heartbeat_reply(NO_ROUND, none, none);
             self.send_after_persist(from, Body::HeartbeatReply(reply));
             self.lost_commit = self.lost_commit.max(heartbeat.commit);
             self.drop_message(from, DropReason::Forgotten);

@@ -120,7 +120,8 @@ impl Cluster {
         let settings = self.settings.clone();
         let bootstrap = self.membership();
         let disk = self.disks.entry(id).or_default();
-        if disk.incarnation == 0 {
+        let is_new_disk = disk.incarnation == 0;
+        if is_new_disk {
             disk.incarnation = 1;
         }
         // A node that joins later does not know the members, even if it has the id of an initial
@@ -603,7 +604,9 @@ fn check_logs(node: &Node, peer: &Node) {
     for index in (1..=node.last().index.0.min(peer.last().index.0)).rev().map(Index) {
         let Some(ours) = node.entry(index) else { return };
         let Some(theirs) = peer.entry(index) else { return };
-        agree |= ours.id == theirs.id;
+        if ours.id == theirs.id {
+            agree = true;
+        }
         assert!(!agree || ours == theirs, "{} and {} differ at {index}", node.id(), peer.id());
     }
 }

@@ -179,8 +179,8 @@ impl Script {
                 cluster.wires.retain(|message| !matches(message));
             }
             Verb::Duplicate => {
-                let again: Vec<_> = cluster.wires.iter().cloned().collect();
-                cluster.wires.extend(again);
+                let duplicates: Vec<_> = cluster.wires.iter().cloned().collect();
+                cluster.wires.extend(duplicates);
             }
             Verb::Reverse => cluster.wires.make_contiguous().reverse(),
             Verb::Cut { from, to } => {
