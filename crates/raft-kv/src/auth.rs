@@ -193,7 +193,8 @@ impl Auth {
 
     fn rights_of_user(&self, name: &str, serial: Option<u64>) -> Result<Rights, StoreError> {
         let user = self.user(name);
-        if serial.is_some() && serial != user.map(|user| user.serial) {
+        let has_token = serial.is_some();
+        if has_token && serial != user.map(|user| user.serial) {
             return Err(StoreError::InvalidToken);
         }
         let roles = &user.ok_or(StoreError::PermissionDenied)?.roles;

@@ -180,8 +180,12 @@ impl<'a> CommandRef<'a> {
             Some(len) if len > KEY_BYTES_MAX => return Err(InvalidCommand::KeyTooLong(len)),
             Some(_) | None => (),
         }
-        let too_long = values.iter().flatten().find(|value| value.len() > VALUE_BYTES_MAX);
-        too_long.map_or(Ok(()), |value| Err(InvalidCommand::ValueTooLong(value.len())))
+        for value in values.iter().flatten() {
+            if value.len() > VALUE_BYTES_MAX {
+                return Err(InvalidCommand::ValueTooLong(value.len()));
+            }
+        }
+        Ok(())
     }
 }
 

@@ -55,7 +55,7 @@ impl<'a> KeyRange<'a> {
 /// The `range_end` of all keys that begin with `prefix`. Internal.
 pub fn prefix_end(prefix: &[u8]) -> Bytes {
     let Some(last) = prefix.iter().rposition(|&byte| byte != 0xff) else {
-        return Bytes::from_static(&[0]);
+        return Bytes::from_static(&[0]); // The range has no end.
     };
     let mut end = prefix[..=last].to_vec();
     end[last] += 1;

@@ -36,7 +36,8 @@ const STARTS_MAX: usize = 1000;
 const SWEEPS_MAX: usize = 2 * STARTS_MAX;
 
 /// The timers of all leases on one node. A restarted node needs a new clock, which gives each lease
-/// its full TTL. A received snapshot needs none, because serial numbers are the same on all nodes.
+/// its full TTL. The clock can stay when the node receives a snapshot, because serial numbers are
+/// the same on all nodes.
 #[derive(Clone, Debug, Default)]
 pub struct LeaseClock {
     timers: Tree<i64, Timer>,

@@ -69,6 +69,7 @@ pub fn holder(name: &[u8]) -> RangeRequest {
 /// Creates the client's key, unless it exists. The candidate of an election has a value, which also
 /// replaces the value of an existing key. [`Claim::from_response`] reads the response.
 pub fn enqueue(name: &[u8], lease: i64, value: Option<Bytes>) -> TxnRequest {
+    // A key that does not exist compares as if its create revision were 0.
     let absent = Claim { key: key(name, lease), revision: 0 };
     let own = RangeRequest { key: absent.key.clone(), keys_only: true, ..RangeRequest::default() };
     let first = op(Op::RequestRange(RangeRequest { keys_only: true, ..holder(name) }));
@@ -96,12 +97,16 @@ impl Claim {
     /// Reads the response to [`enqueue`]: the claim, and whether it holds the lock already. `None` for
     /// the response to another transaction.
     pub fn from_response(name: &[u8], lease: i64, response: &TxnResponse) -> Option<(Self, bool)> {
+        // The positions of the operations in both branches of `enqueue`.
+        const OWN_KEY: usize = 0;
+        const HOLDER: usize = 1;
+
         let revision = if response.succeeded {
             response.header?.revision
         } else {
-            found(response, 0)?.first()?.create_revision
+            keys_read_by(response, OWN_KEY)?.first()?.create_revision
         };
-        let holds = found(response, 1)?.first()?.create_revision == revision;
+        let holds = keys_read_by(response, HOLDER)?.first()?.create_revision == revision;
         Some((Self { key: key(name, lease), revision }, holds))
     }
 
@@ -151,7 +156,7 @@ impl LockState {
             return Some(Self::Lost);
         }
         let revision = response.header?.revision;
-        let before = found(response, 0)?.first();
+        let before = keys_read_by(response, 0)?.first();
         Some(before.map_or(Self::Holds, |it| Self::Behind { key: it.key.clone(), revision }))
     }
 }
@@ -161,7 +166,7 @@ fn op(request: Op) -> RequestOp {
 }
 
 /// The keys that the operation at this position has read.
-fn found(response: &TxnResponse, position: usize) -> Option<&[KeyValue]> {
+fn keys_read_by(response: &TxnResponse, position: usize) -> Option<&[KeyValue]> {
     match response.responses.get(position)?.response.as_ref()? {
         OpResult::ResponseRange(range) => Some(&range.kvs),
         _ => None,

@@ -31,6 +31,9 @@ pub const OPERATIONS_MAX: usize = 16_384;
 /// Maximum time to live of a lease, in seconds.
 pub const TTL_MAX: i64 = 9_000_000_000;
 
+/// The lease id of a key that is not attached to a lease.
+pub(crate) const NO_LEASE: i64 = 0;
+
 /// A command that needs version 2 of the rules.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Request {
@@ -225,9 +228,15 @@ impl Request {
     pub fn keys(&self) -> Vec<(KeyRange<'_>, KeyUse)> {
         let mut keys = Vec::new();
         match self {
-            Self::Put(put) => written(KeyRange::new(&put.key, &[]), put.prev_kv, &mut keys),
+            Self::Put(put) => {
+                add_written_range(KeyRange::new(&put.key, &[]), put.prev_kv, &mut keys);
+            }
             Self::DeleteRange(delete) => {
-                written(KeyRange::new(&delete.key, &delete.range_end), delete.prev_kv, &mut keys);
+                add_written_range(
+                    KeyRange::new(&delete.key, &delete.range_end),
+                    delete.prev_kv,
+                    &mut keys,
+                );
             }
             Self::Txn(txn) => return keys_of_txn(txn),
             Self::Compact(_) | Self::Grant(_) | Self::Renew(_) | Self::Revoke(_) => (),
@@ -245,7 +254,7 @@ impl Request {
             Self::Txn(txn) => leases_of_txn(txn, &mut leases),
             Self::DeleteRange(_) | Self::Compact(_) | Self::Grant(_) => (),
         }
-        leases.retain(|&id| id != 0);
+        leases.retain(|&id| id != NO_LEASE);
         leases.sort_unstable();
         leases.dedup();
         leases
@@ -271,9 +280,11 @@ pub fn keys_of_txn(txn: &TxnRequest) -> Vec<(KeyRange<'_>, KeyUse)> {
             Op::RequestRange(it) => {
                 keys.push((KeyRange::new(&it.key, &it.range_end), KeyUse::Read));
             }
-            Op::RequestPut(it) => written(KeyRange::new(&it.key, &[]), it.prev_kv, &mut keys),
+            Op::RequestPut(it) => {
+                add_written_range(KeyRange::new(&it.key, &[]), it.prev_kv, &mut keys);
+            }
             Op::RequestDeleteRange(it) => {
-                written(KeyRange::new(&it.key, &it.range_end), it.prev_kv, &mut keys);
+                add_written_range(KeyRange::new(&it.key, &it.range_end), it.prev_kv, &mut keys);
             }
             Op::RequestTxn(nested) => keys.extend(keys_of_txn(nested)),
         }
@@ -281,7 +292,11 @@ pub fn keys_of_txn(txn: &TxnRequest) -> Vec<(KeyRange<'_>, KeyUse)> {
     keys
 }
 
-fn written<'a>(range: KeyRange<'a>, prev_kv: bool, keys: &mut Vec<(KeyRange<'a>, KeyUse)>) {
+fn add_written_range<'a>(
+    range: KeyRange<'a>,
+    prev_kv: bool,
+    keys: &mut Vec<(KeyRange<'a>, KeyUse)>,
+) {
     keys.push((range, KeyUse::Write));
     if prev_kv {
         keys.push((range, KeyUse::Read));

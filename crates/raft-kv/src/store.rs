@@ -48,7 +48,7 @@ use crate::auth::{Auth, AuthChange};
 use crate::command::{Command, CommandRef, InvalidCommand, Reply};
 use crate::key::Key;
 use crate::query::{Answer, Query};
-use crate::request::{Request, Response, StoreError};
+use crate::request::{NO_LEASE, Request, Response, StoreError};
 use crate::tree::Tree;
 use crate::{KeyRange, RANGE_BYTES_MAX, RANGE_PAIRS_MAX, VALUE_BYTES_MAX};
 
@@ -68,12 +68,18 @@ pub struct Store {
     revision: i64,
     /// The revision before the running command.
     base_revision: i64,
-    /// The revision of the last compaction, or -1.
+    /// The revision of the last compaction. -1 before the first compaction.
     compacted: i64,
     history: History,
     leases: Leases,
     auth: Arc<Auth>,
 }
+
+/// The first version of the rules with revisions, history and leases.
+const RULES_WITH_REVISIONS: u32 = 2;
+
+/// The first version of the rules with users and roles.
+const RULES_WITH_USERS: u32 = 3;
 
 /// The newest version of the rules.
 pub const RULES_MAX: u32 = 3;
@@ -221,7 +227,7 @@ impl Store {
     /// Answers an encoded query, and encodes the answer.
     pub fn query_bytes(&self, query: &[u8]) -> Result<Bytes, String> {
         let denied = |error| Ok(Response::encode(&Err(error)));
-        let (rights, query) = match self.auth.open(query) {
+        let (rights, query) = match self.auth.split_rights(query) {
             Ok(opened) => opened,
             Err(error) => return denied(error),
         };
@@ -271,7 +277,7 @@ impl Store {
     fn apply_valid(&mut self, command: CommandRef<'_>, memory: Option<&Bytes>) -> Reply {
         match command {
             CommandRef::Put { key, value } => {
-                Reply::Put { replaced: self.set(key, value, 0, memory) }
+                Reply::Put { replaced: self.set(key, value, NO_LEASE, memory) }
             }
             CommandRef::Delete { key } => Reply::Deleted { existed: self.remove(key) },
             CommandRef::Cas { key, expected, value } => {
@@ -280,7 +286,7 @@ impl Store {
                     return Reply::Cas { swapped: false, actual: actual.cloned() };
                 }
                 match value {
-                    Some(value) => self.set(key, value, 0, memory),
+                    Some(value) => self.set(key, value, NO_LEASE, memory),
                     None => self.remove(key),
                 };
                 Reply::Cas { swapped: true, actual: None }
@@ -294,35 +300,37 @@ impl Store {
         }
     }
 
-    /// Sets a key, and attaches it to `lease`, or to no lease for 0. Returns whether the key had a
-    /// value before. If `memory` contains the value, the store may share it instead of copying.
+    /// Sets a key, and attaches it to `lease`, which may be [`NO_LEASE`]. Returns whether the key
+    /// had a value before. If `memory` contains the value, the store may share it and not copy it.
     fn set(&mut self, key: &[u8], value: &[u8], lease: i64, memory: Option<&Bytes>) -> bool {
-        let kept = memory.and_then(|memory| shared(value, memory));
+        let shared_value = memory.and_then(|memory| shared(value, memory));
         // The map and the history share a long value.
-        let kept = kept.or_else(|| History::shares(value).then(|| Bytes::copy_from_slice(value)));
+        let shared_value =
+            shared_value.or_else(|| History::shares(value).then(|| Bytes::copy_from_slice(value)));
         let existing = match Key::short(key) {
             Some(short) => self.pairs.get_mut(&short),
             None => self.pairs.get_mut(key),
         };
 
         let mut info = KeyInfo::FIRST;
-        if self.rules > 1 {
+        if self.rules >= RULES_WITH_REVISIONS {
             let revision = self.base_revision + 1;
             let old = existing.as_ref().map(|(_, entry)| entry.version());
             info = KeyInfo::after_put(old.map(|old| old.info), revision, lease);
-            let value = kept.as_ref().map_or(Value::Copied(value), Value::Shared);
+            let value = shared_value.as_ref().map_or(Value::Copied(value), Value::Shared);
             self.history.push(&Change { revision, key, old, new: Some(Version { info, value }) });
             self.revision = revision;
         }
 
         self.bytes += (key.len() + value.len()) as u64;
         let Some((stored_key, entry)) = existing else {
-            let value = kept.unwrap_or_else(|| Bytes::copy_from_slice(value));
+            let value = shared_value.unwrap_or_else(|| Bytes::copy_from_slice(value));
             self.insert(Key::from_slice(key), Entry { value, info });
             return false;
         };
         self.bytes -= (key.len() + entry.value.len()) as u64;
-        let value = kept.unwrap_or_else(|| copied_over(std::mem::take(&mut entry.value), value));
+        let value =
+            shared_value.unwrap_or_else(|| copied_over(std::mem::take(&mut entry.value), value));
         let former_lease = std::mem::replace(entry, Entry { value, info }).info.lease;
         self.leases.reattach(stored_key, former_lease, info.lease);
         true
@@ -330,7 +338,7 @@ impl Store {
 
     /// Adds a new key to the map and to its lease.
     fn insert(&mut self, key: Key, entry: Entry) {
-        self.leases.reattach(&key, 0, entry.info.lease);
+        self.leases.reattach(&key, NO_LEASE, entry.info.lease);
         self.pairs.insert(key, entry);
     }
 
@@ -338,10 +346,10 @@ impl Store {
     fn remove(&mut self, key: &[u8]) -> bool {
         let Some((key, old)) = self.pairs.remove(key) else { return false };
         self.bytes -= (key.as_slice().len() + old.value.len()) as u64;
-        if self.rules > 1 {
+        if self.rules >= RULES_WITH_REVISIONS {
             self.revision = self.base_revision + 1;
             self.history.push_deletion(self.revision, &key, &old);
-            self.leases.reattach(&key, old.info.lease, 0);
+            self.leases.reattach(&key, old.info.lease, NO_LEASE);
         }
         true
     }
@@ -353,7 +361,7 @@ impl Store {
             return Reply::Invalid(InvalidCommand::ValueTooLong(len).to_string());
         }
         let value = Bytes::from([old, data].concat());
-        self.set(key, &value, 0, Some(&value));
+        self.set(key, &value, NO_LEASE, Some(&value));
         Reply::Appended { len: len as u64 }
     }
 

@@ -115,7 +115,8 @@ impl<K, V> Tree<K, V> {
                 Node::Branch(children) => {
                     let at = child_for(children, key);
                     visit(children, at);
-                    node = &children[at].1.node;
+                    let (_, child) = &children[at];
+                    node = &child.node;
                 }
             }
         }
@@ -138,7 +139,8 @@ impl<K: Ord + Clone, V: Clone> Tree<K, V> {
                 }
                 Node::Branch(children) => {
                     let at = child_for(children, key);
-                    node = &mut Arc::make_mut(children)[at].1.node;
+                    let (_, child) = &mut Arc::make_mut(children)[at];
+                    node = &mut child.node;
                 }
             }
         }
@@ -147,9 +149,10 @@ impl<K: Ord + Clone, V: Clone> Tree<K, V> {
     /// Returns the former value.
     pub(crate) fn insert(&mut self, key: K, value: V) -> Option<V> {
         let (former, right) = self.0.insert(key, value, true);
-        if let Some(right) = right {
+        if let Some((bound, right)) = right {
             let Self(left) = std::mem::take(self);
-            self.0 = Subtree::of_children(vec![(right.0.clone(), left), right]);
+            // At the left edge of the tree, any bound will do.
+            self.0 = Subtree::of_children(vec![(bound.clone(), left), (bound, right)]);
         }
         former
     }
@@ -192,7 +195,10 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
             Node::Leaf(items) => {
                 let items = Arc::make_mut(items);
                 match search(items, &key) {
-                    Ok(at) => return (Some(std::mem::replace(&mut items[at].1, value)), None),
+                    Ok(at) => {
+                        let (_, stored) = &mut items[at];
+                        return (Some(std::mem::replace(stored, value)), None);
+                    }
                     Err(at) => insert_at(items, at, (key, value)),
                 }
             }
@@ -200,7 +206,8 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
                 let children = Arc::make_mut(children);
                 let at = child_for(children, &key);
                 let is_last = is_last && at + 1 == children.len();
-                match children[at].1.insert(key, value, is_last) {
+                let (_, child) = &mut children[at];
+                match child.insert(key, value, is_last) {
                     (Some(former), _) => return (Some(former), None),
                     (None, Some(right)) => insert_at(children, at + 1, right),
                     (None, None) => false,
@@ -220,12 +227,12 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
         }
         // Each branch needs two children, so that a small child has a neighbour.
         let at = if keeps_most { len - 2 } else { len / 2 };
-        let right = match &mut self.node {
+        let (bound, right) = match &mut self.node {
             Node::Leaf(items) => split(Arc::make_mut(items), at, Self::of_items),
             Node::Branch(children) => split(Arc::make_mut(children), at, Self::of_children),
         };
-        self.count -= right.1.count;
-        Some(right)
+        self.count -= right.count;
+        Some((bound, right))
     }
 
     fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<(K, V)>
@@ -240,9 +247,11 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
             Node::Branch(children) => {
                 let children = Arc::make_mut(children);
                 let at = child_for(children, key);
-                let removed = children[at].1.remove(key)?;
-                let (len, max) = children[at].1.fill();
+                let (_, child) = &mut children[at];
+                let removed = child.remove(key)?;
+                let (len, max) = child.fill();
                 if len + 1 < max / 2 {
+                    // The first child has no left neighbour, so the second child merges into it.
                     Self::merge(children, at.max(1));
                 }
                 removed
@@ -255,7 +264,7 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
     /// Merges a child into its left neighbour. If the result is too large, each gets half of it.
     fn merge(children: &mut Vec<Child<K, V>>, at: usize) {
         let (_, right) = remove_at(children, at);
-        let left = &mut children[at - 1].1;
+        let (_, left) = &mut children[at - 1];
         left.count += right.count;
         match (&mut left.node, right.node) {
             (Node::Leaf(left), Node::Leaf(right)) => append(Arc::make_mut(left), right),
@@ -277,7 +286,8 @@ fn search<K: Borrow<Q>, Q: Ord + ?Sized, T>(items: &[(K, T)], key: &Q) -> Result
     let mut high = items.len();
     while low < high {
         let middle = low.midpoint(high);
-        match items[middle].0.borrow().cmp(key) {
+        let (middle_key, _) = &items[middle];
+        match middle_key.borrow().cmp(key) {
             Ordering::Less => low = middle + 1,
             Ordering::Greater => high = middle,
             Ordering::Equal => return Ok(middle),
@@ -329,7 +339,8 @@ fn append<T: Clone>(items: &mut Vec<T>, more: Arc<Vec<T>>) {
 fn split<K: Clone, T, N>(items: &mut Vec<(K, T)>, at: usize, node: fn(Vec<(K, T)>) -> N) -> (K, N) {
     let right = items.split_off(at);
     fit(items);
-    (right[0].0.clone(), node(right))
+    let (first_key, _) = &right[0];
+    (first_key.clone(), node(right))
 }
 
 /// Frees the spare memory. After `shrink_to_fit`, the allocator would keep up to half of it.
@@ -350,7 +361,8 @@ impl<'a, K, V> Iter<'a, K, V> {
                 }
                 Node::Branch(children) => {
                     self.branches.push(children[1..].iter());
-                    node = &children[0].1.node;
+                    let (_, first_child) = &children[0];
+                    node = &first_child.node;
                 }
             }
         }

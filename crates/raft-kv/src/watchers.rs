@@ -34,8 +34,18 @@ use crate::{KeyRange, Store};
 /// The work for a call of [`Watchers::advance`] that takes a fraction of a millisecond.
 pub const WORK: usize = 1_000;
 
+/// The units of work for creating and for cancelling a watcher.
+const CREATE_WORK: usize = 8;
+const CANCEL_WORK: usize = 4;
+
+/// Visiting this many watchers is a unit of work.
+const WATCHERS_PER_WORK: usize = 16;
+
 /// The maximum number of watchers. It limits the steps that visit all watchers.
 const WATCHERS_MAX: usize = 100_000;
+
+/// The memory that a watcher counts for, besides its keys.
+const WATCHER_BYTES: usize = 768;
 
 /// The memory that an open stream counts for.
 const STREAM_BYTES: usize = 4 << 10;
@@ -71,7 +81,7 @@ impl Default for WatchLimits {
             watchers_bytes_max: 64 << 20,
             unsent_bytes_max: 64 << 20,
             stream_bytes_max: 1 << 20,
-            fragment_bytes: 3 << 19,
+            fragment_bytes: 3 << 19, // 1.5 MiB
             progress_interval: Duration::from_secs(5),
         }
     }
@@ -89,13 +99,14 @@ type WatcherId = (StreamId, i64);
 pub struct Watchers {
     memory: Memory,
     streams: BTreeMap<StreamId, Stream>,
-    opened: u64,
+    last_stream_id: u64,
     index: WatcherIndex,
     /// The watchers of closed streams that are still in the index.
     closed: Vec<(StreamId, BTreeMap<i64, Watcher>)>,
     /// The first revision that the up-to-date watchers have not got.
     position: i64,
-    /// No watcher that is behind and reads in time needs an earlier revision.
+    /// A lower bound of the revisions needed by watchers that are behind but read in time.
+    /// `i64::MAX` if there is no such watcher.
     oldest_behind: i64,
     round: Round,
     /// No watcher is created or cancelled by a request while a pass is unfinished.
@@ -103,6 +114,7 @@ pub struct Watchers {
     jobs: VecDeque<(StreamId, Job)>,
     /// The streams that have watchers that are behind, and space for their events.
     catching_up: VecDeque<StreamId>,
+    /// The streams that [`Watchers::take_ready`] will return.
     ready: BTreeSet<StreamId>,
     /// Before this time a tick has nothing to do, because no stream has unsent responses or is behind.
     idle_until: Duration,
@@ -142,9 +154,9 @@ struct Stream {
     /// The cost of unanswered requests, of batches, and of responses that have not been sent.
     unsent: usize,
     /// The part of `unsent` that the driver has taken.
-    taken: usize,
+    taken_bytes: usize,
     /// The free memory without which catching up would fail again.
-    needed: usize,
+    bytes_needed: usize,
     /// Whether a watcher may be behind.
     is_behind: bool,
     /// Whether the stream is in [`Watchers::catching_up`].
@@ -163,7 +175,8 @@ struct Watcher {
     key: Bytes,
     range_end: Bytes,
     options: WatchOptions,
-    /// The watcher needs no earlier revision. If it is up to date, the shared position may be higher.
+    /// The first revision that the watcher may still need. If the watcher is up to date, the shared
+    /// position may be higher.
     next: i64,
     state: WatcherState,
     /// Whether the watcher has got no event since it was created.
@@ -176,6 +189,7 @@ struct Watcher {
 #[derive(Clone, Copy, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "the independent options of a request")]
 struct WatchOptions {
+    /// 0 asks for the changes after the current revision.
     start_revision: i64,
     puts: bool,
     deletes: bool,
@@ -201,7 +215,7 @@ impl Watchers {
         Self {
             memory: Memory { limits, watchers: 0, unsent: 0 },
             streams: BTreeMap::new(),
-            opened: 0,
+            last_stream_id: 0,
             index: WatcherIndex::default(),
             closed: Vec::new(),
             position: 1,
@@ -248,8 +262,8 @@ impl Watchers {
         if !self.memory.reserve_for_watchers(STREAM_BYTES) {
             return None;
         }
-        self.opened += 1;
-        let id = StreamId(self.opened);
+        self.last_stream_id += 1;
+        let id = StreamId(self.last_stream_id);
         self.streams.insert(id, Stream::default());
         Some(id)
     }
@@ -258,7 +272,7 @@ impl Watchers {
     pub fn close(&mut self, id: StreamId) {
         let Some(stream) = self.streams.remove(&id) else { return };
         self.memory.watchers -= STREAM_BYTES;
-        self.memory.unsent -= stream.unsent - stream.taken;
+        self.memory.unsent -= stream.unsent - stream.taken_bytes;
         self.ready.remove(&id);
         self.closed.push((id, stream.watchers));
     }
@@ -292,7 +306,7 @@ impl Watchers {
                 if stream.unsent > 0 || stream.is_behind { Some(now) } else { stream.notify_at };
             self.idle_until = self.idle_until.min(due.unwrap_or(Duration::MAX));
 
-            if stream.taken == 0 && stream.responses.is_empty() {
+            if stream.taken_bytes == 0 && stream.responses.is_empty() {
                 stream.stalled_since = None;
             } else if *stream.stalled_since.get_or_insert(now) + STALL_MAX <= now {
                 stalled.push((stream.unsent, id));
@@ -417,8 +431,9 @@ impl Watchers {
             // A queued request counts as unsent, so a stream without unsent bytes skips the search
             // through the jobs of all streams.
             let jobs = self.jobs.iter().take_while(|_| stream.unsent != 0);
-            let requested =
-                jobs.filter(move |(of, _)| *of == id).filter_map(|(_, job)| job.watcher());
+            let requested = jobs
+                .filter(move |(stream_id, _)| *stream_id == id)
+                .filter_map(|(_, job)| job.watcher());
             let watchers = stream.watchers.values().chain(requested);
             let cancelled = stream.cancelled.iter().map(|(key, end)| KeyRange::new(key, end));
             watchers.map(|it| KeyRange::new(&it.key, &it.range_end)).chain(cancelled)
@@ -432,7 +447,7 @@ impl Watchers {
         let bytes = self.memory.limits.fragment_bytes;
         let fragment = if *allows_fragments { first.split_fragment(bytes) } else { None };
         let response = fragment.or_else(|| stream.responses.pop_front().map(|(whole, _)| whole))?;
-        stream.taken += response.cost();
+        stream.taken_bytes += response.cost();
         // A refusal is both `created` and `canceled`, and has no entry in `cancelled`.
         if response.head.canceled && !response.head.created {
             stream.cancelled.pop_front();
@@ -450,7 +465,7 @@ impl Watchers {
         self.memory.unsent -= cost;
         let Some(stream) = self.streams.get_mut(&id) else { return };
         stream.unsent -= cost;
-        stream.taken -= cost;
+        stream.taken_bytes -= cost;
         stream.stalled_since = None;
         stream.queue_if_due(id, &self.memory, &mut self.catching_up);
     }
@@ -485,7 +500,7 @@ impl Watchers {
         let head = WatchResponse { watch_id, canceled: true, ..response };
         let cost = RESPONSE_BYTES + watcher.key.len() + watcher.range_end.len();
         self.respond_with(id, EncodedResponse::new(head, VecDeque::new(), cost));
-        self.spend(4);
+        self.spend(CANCEL_WORK);
     }
 
     fn spend(&mut self, work: usize) {
@@ -522,8 +537,9 @@ impl Stream {
     /// Lets the stream catch up if it is behind, and has enough space to make a pass worthwhile.
     fn queue_if_due(&mut self, id: StreamId, memory: &Memory, queue: &mut VecDeque<StreamId>) {
         // If the limit has fallen, the next pass needs less, because it encodes the revision in parts.
-        let needed = self.needed.min(memory.limits.unsent_bytes_max / 2);
-        let has_space = self.unsent <= memory.stream_bytes_max() / 2 && needed <= memory.free();
+        let bytes_needed = self.bytes_needed.min(memory.limits.unsent_bytes_max / 2);
+        let has_space =
+            self.unsent <= memory.stream_bytes_max() / 2 && bytes_needed <= memory.free();
         if self.is_behind && has_space && !self.is_queued {
             self.is_queued = true;
             queue.push_back(id);
@@ -534,6 +550,6 @@ impl Stream {
 impl Watcher {
     /// The memory that the watcher counts for, with its entry in the index.
     fn bytes(&self) -> usize {
-        768 + 2 * (self.key.len() + self.range_end.len())
+        WATCHER_BYTES + 2 * (self.key.len() + self.range_end.len())
     }
 }

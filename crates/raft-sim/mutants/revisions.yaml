@@ -45,8 +45,8 @@
     - simulation
   places:
     - file: crates/raft-kv/src/store/revisions.rs
-      find: if self.rules > 1 && count > 0 {
-      replace: if self.rules > 1 && count == 1 {
+      find: if self.rules >= RULES_WITH_REVISIONS && count > 0 {
+      replace: if self.rules >= RULES_WITH_REVISIONS && count == 1 {
 
 - name: a watcher with a full stream loses an event
   found_by:
@@ -130,8 +130,8 @@
     - simulation
   places:
     - file: crates/raft-kv/src/store/leases.rs
-      find: if from != to && from != 0 {
-      replace: if from != to && from != 0 && to != 0 {
+      find: if from != to && from != NO_LEASE {
+      replace: if from != to && from != NO_LEASE && to != NO_LEASE {
 
 - name: a lock goes to the second in line
   found_by:

@@ -124,7 +124,12 @@ pub enum AuthError {
 impl AuthError {
     /// Fails with the first error whose condition holds.
     pub(super) fn first_of<const COUNT: usize>(checks: [(bool, Self); COUNT]) -> Result<(), Self> {
-        checks.into_iter().find(|(holds, _)| *holds).map_or(Ok(()), |(_, error)| Err(error))
+        for (holds, error) in checks {
+            if holds {
+                return Err(error);
+            }
+        }
+        Ok(())
     }
 }
 
@@ -198,6 +203,7 @@ impl Auth {
             ChangeKind::DeleteUser => self.remove_user(&name).ok_or(AuthError::UserNotFound)?,
             ChangeKind::ChangePassword => {
                 let user = user.ok_or(AuthError::UserNotFound)?;
+                // A user without a password stays without one.
                 self.put_user(User { hash: user.hash.and(hash), serial, ..user })?;
             }
             ChangeKind::GrantRole => {
@@ -247,10 +253,11 @@ impl Auth {
         let key = key.ok_or(AuthError::Invalid)?;
         let keys = &mut self.token_keys;
         keys.retain(|other| *other != key);
-        let of_member: Vec<_> =
+        let member_positions: Vec<_> =
             (0..keys.len()).filter(|&at| keys[at].member == key.member).collect();
-        if of_member.len() >= MEMBER_KEYS_MAX {
-            keys.remove(of_member[0]);
+        // At a limit, drop the oldest key of this member, or else the oldest key of all.
+        if member_positions.len() >= MEMBER_KEYS_MAX {
+            keys.remove(member_positions[0]);
         } else if keys.len() >= TOKEN_KEYS_MAX {
             keys.remove(0);
         }

@@ -27,6 +27,9 @@ const LISTED: u8 = 1;
 const CERTIFICATE: u8 = 2;
 const USER: u8 = 3;
 
+/// The encoded serial number of a user that a certificate names.
+const NO_SERIAL: u64 = 0;
+
 /// Who a client is, as far as its node has checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Identity {
@@ -39,7 +42,8 @@ pub enum Identity {
     User {
         /// Its name.
         name: Arc<str>,
-        /// For a token: the serial number of the password.
+        /// If the client has shown a token: the serial number of the user's password. `None` if a
+        /// certificate names the user.
         serial: Option<u64>,
     },
     /// A client whose keys the cluster file lists.
@@ -86,9 +90,9 @@ impl Identity {
             }
             Self::Certificate(name) => out.rest(&[CERTIFICATE]).bytes(name.as_bytes()),
             Self::User { name, serial } => {
-                out.rest(&[USER]).bytes(name.as_bytes()).u64(serial.unwrap_or(0))
+                out.rest(&[USER]).bytes(name.as_bytes()).u64(serial.unwrap_or(NO_SERIAL))
             }
-            // No user has the empty name.
+            // A token of the user with the empty name, which cannot exist.
             Self::Invalid => out.rest(&[USER]).bytes(b"").u64(1),
         };
         out.rest(&command).finish()
@@ -139,7 +143,8 @@ pub fn without_identity(command: &[u8]) -> &[u8] {
 
 /// The name of the user or of the certificate that has sent a command.
 pub fn sender_name(command: &[u8]) -> Option<&str> {
-    match split(command)?.0 {
+    let (sender, _) = split(command)?;
+    match sender {
         Sender::Certificate(name) | Sender::User(name, _) => str::from_utf8(name).ok(),
         Sender::Anonymous | Sender::All | Sender::Listed(_) => None,
     }
@@ -186,7 +191,10 @@ impl Auth {
     }
 
     /// Returns the rights of the sender, and the command or query without its identity.
-    pub(crate) fn open<'a>(&self, command: &'a [u8]) -> Result<(Rights, &'a [u8]), StoreError> {
+    pub(crate) fn split_rights<'a>(
+        &self,
+        command: &'a [u8],
+    ) -> Result<(Rights, &'a [u8]), StoreError> {
         let (sender, rest) = split(command).ok_or(StoreError::Malformed)?;
         let text = |name| str::from_utf8(name).or(Err(StoreError::Malformed));
         let rights = match sender {
@@ -197,7 +205,7 @@ impl Auth {
             }
             Sender::Certificate(name) => self.rights_of_unknown(Some(text(name)?))?,
             Sender::User(name, serial) => {
-                self.rights_of_user(text(name)?, (serial != 0).then_some(serial))?
+                self.rights_of_user(text(name)?, (serial != NO_SERIAL).then_some(serial))?
             }
         };
         Ok((rights, rest))

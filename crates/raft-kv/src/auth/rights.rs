@@ -44,9 +44,9 @@ impl Grants {
     /// Prepares the permissions for searches. A permission of an unknown type allows nothing.
     pub(super) fn new(permissions: Vec<Permission>) -> Self {
         let [read, write] = [Type::Read, Type::Write].map(|kind| {
-            let is_meant =
+            let grants_kind =
                 |it: &&Permission| [kind, Type::Readwrite].map(i32::from).contains(&it.perm_type);
-            merged(permissions.iter().filter(is_meant).map(range_of).collect())
+            merged(permissions.iter().filter(grants_kind).map(range_of).collect())
         });
         Self { permissions, read, write }
     }
@@ -73,6 +73,7 @@ fn range_of(permission: &Permission) -> (Bytes, End) {
         // This is how etcd writes all keys. Proposals and open ranges of `raft.v1` also need the empty key.
         ([0], [0]) => (Bytes::new(), End::Open),
         (_, [0]) => (key.clone(), End::Open),
+        // A single key. The next possible key has one more zero byte.
         (_, []) => (key.clone(), End::Before([key, &[0][..]].concat().into())),
         _ => (key.clone(), End::Before(range_end.clone())),
     }
@@ -188,7 +189,7 @@ impl Rights {
                 request.keys().into_iter().all(|(range, key_use)| self.allows(range, key_use))
             }
             Request::Grant(_) | Request::Renew(_) => true,
-            // Only a leader may let a lease expire.
+            // A revocation with a serial number is an expiry, which only a leader may request.
             Request::Revoke(revoke) => revoke.serial.is_none(),
             Request::Compact(_) => false,
         }
@@ -205,6 +206,7 @@ impl Rights {
             | CommandRef::Delete { key }
             | CommandRef::Append { key, .. } => self.decide_write(key),
             CommandRef::Cas { key, .. } => self.decide_swap(key),
+            // A proposal has no key, so it needs the right to write the empty key.
             CommandRef::Propose { .. } => self.decide_write(b""),
         }
     }

@@ -7,7 +7,7 @@ use std::ops::Bound;
 use bytes::Bytes;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
 
-use super::{OPERATIONS_MAX, Request, StoreError, TTL_MAX};
+use super::{NO_LEASE, OPERATIONS_MAX, Request, StoreError, TTL_MAX};
 use crate::messages::range_request::{SortOrder, SortTarget};
 use crate::messages::request_op::Request as Op;
 use crate::messages::{PutRequest, RangeRequest, RequestOp, TxnRequest};
@@ -24,7 +24,9 @@ impl Request {
             Self::DeleteRange(delete) => check_key(&delete.key),
             Self::Txn(txn) => check_txn(txn, list_max),
             Self::Grant(grant) if grant.ttl > TTL_MAX => Err(StoreError::TtlTooLong),
-            Self::Grant(grant) if grant.id == 0 || grant.ttl < 1 => Err(StoreError::Malformed),
+            Self::Grant(grant) if grant.id == NO_LEASE || grant.ttl < 1 => {
+                Err(StoreError::Malformed)
+            }
             Self::Compact(_) | Self::Grant(_) | Self::Renew(_) | Self::Revoke(_) => Ok(()),
         }
     }
@@ -43,8 +45,9 @@ pub fn check_range(range: &RangeRequest) -> Result<(), StoreError> {
 pub fn check_txn(txn: &TxnRequest, list_max: usize) -> Result<(), StoreError> {
     check_operations(txn, list_max)?;
     for branch in [&txn.success, &txn.failure] {
-        // A single operation cannot collide with itself.
-        if !matches!(&branch[..], [] | [RequestOp { request: Some(Op::RequestPut(_)) }]) {
+        // A shortcut: an empty branch or a single put cannot write a key twice.
+        let is_single_put = matches!(&branch[..], [RequestOp { request: Some(Op::RequestPut(_)) }]);
+        if !branch.is_empty() && !is_single_put {
             written_keys(branch)?;
         }
     }
@@ -92,7 +95,10 @@ pub(super) fn fields(
     message: &[u8],
     mut visit: impl FnMut(u32, &[u8]) -> Result<(), StoreError>,
 ) -> Result<(), StoreError> {
-    all_fields(message, |number, content| content.map_or(Ok(()), |content| visit(number, content)))
+    all_fields(message, |number, content| match content {
+        Some(content) => visit(number, content),
+        None => Ok(()),
+    })
 }
 
 /// Visits the number of each field of a message, and its content if it has a length.
@@ -121,13 +127,19 @@ fn check_key(key: &[u8]) -> Result<(), StoreError> {
 
 fn check_put(put: &PutRequest) -> Result<(), StoreError> {
     check_key(&put.key)?;
-    let faults = [
-        (put.ignore_value && !put.value.is_empty(), StoreError::ValueProvided),
-        (put.ignore_lease && put.lease != 0, StoreError::LeaseProvided),
-        (put.key.len() > KEY_BYTES_MAX, StoreError::KeyTooLong),
-        (put.value.len() > VALUE_BYTES_MAX, StoreError::ValueTooLong),
-    ];
-    faults.into_iter().find(|(found, _)| *found).map_or(Ok(()), |(_, error)| Err(error))
+    if put.ignore_value && !put.value.is_empty() {
+        return Err(StoreError::ValueProvided);
+    }
+    if put.ignore_lease && put.lease != NO_LEASE {
+        return Err(StoreError::LeaseProvided);
+    }
+    if put.key.len() > KEY_BYTES_MAX {
+        return Err(StoreError::KeyTooLong);
+    }
+    if put.value.len() > VALUE_BYTES_MAX {
+        return Err(StoreError::ValueTooLong);
+    }
+    Ok(())
 }
 
 fn check_operations(txn: &TxnRequest, list_max: usize) -> Result<(), StoreError> {
@@ -169,6 +181,7 @@ impl<'a> WrittenKeys<'a> {
         if range.is_single() && self.is_deleted(range.key) {
             return;
         }
+        // Merge the range with all ranges that it overlaps, so that the ranges stay disjoint.
         let before = self.deletions.range::<&[u8], _>(..=range.key).next_back();
         if let Some((&key, other)) = before
             && other.contains(range.key)
@@ -178,6 +191,7 @@ impl<'a> WrittenKeys<'a> {
         while let Some((&key, &other)) = self.deletions.range::<&[u8], _>(range.key..).next()
             && range.contains(key)
         {
+            // A single key has an empty `range_end`, so it never extends the range.
             range.range_end = range.range_end.max(other.range_end);
             self.deletions.remove(key);
         }

@@ -32,20 +32,20 @@ pub struct Outline {
 impl Outline {
     /// Reads the outline of any command without an identity.
     pub fn of(command: &[u8]) -> Self {
-        let other = Self { items_written_max: 1, may_take_long: false };
+        let simple = Self { items_written_max: 1, may_take_long: false };
         let outline = match command.split_first() {
             Some((&PUT, put)) => {
-                items_of_put(put).map(|it| Self { items_written_max: it, ..other })
+                items_of_put(put).map(|it| Self { items_written_max: it, ..simple })
             }
             Some((&DELETE_RANGE, delete)) => {
-                has_any(delete, &[RANGE_END]).map(|may_take_long| Self { may_take_long, ..other })
+                has_any(delete, &[RANGE_END]).map(|may_take_long| Self { may_take_long, ..simple })
             }
             Some((&TXN, txn)) => Self::of_txn(txn, 0),
-            Some((&REVOKE, _)) => Ok(Self { may_take_long: true, ..other }),
-            _ => Ok(other),
+            Some((&REVOKE, _)) => Ok(Self { may_take_long: true, ..simple }),
+            _ => Ok(simple),
         };
         // After an error, the store cannot decode the command either, so the command is cheap.
-        outline.unwrap_or(other)
+        outline.unwrap_or(simple)
     }
 
     fn of_txn(txn: &[u8], depth: usize) -> Result<Self, StoreError> {

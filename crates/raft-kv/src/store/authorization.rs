@@ -50,7 +50,7 @@ impl Store {
 
     /// Returns the command without its identity, if its sender has the rights for it now.
     pub(super) fn authorize(&self, command: &Bytes) -> Result<Bytes, StoreError> {
-        let (rights, rest) = self.auth.open(command)?;
+        let (rights, rest) = self.auth.split_rights(command)?;
         let command = command.slice_ref(rest);
         let is_allowed = if rights == Rights::All {
             true

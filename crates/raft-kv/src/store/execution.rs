@@ -50,7 +50,7 @@ impl Execution {
         store: &mut Store,
         memory: Option<&Bytes>,
     ) -> Result<Response, StoreError> {
-        // An operation fails before it changes anything, but earlier operations must be undone.
+        // An operation fails before it changes anything, but earlier operations need a rollback.
         let before = self.ops.iter().skip(1).any(can_fail).then(|| Box::new(store.clone()));
         loop {
             match self.run_part(store, memory, usize::MAX) {

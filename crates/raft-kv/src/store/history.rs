@@ -176,7 +176,9 @@ impl History {
                 && first.last_revision < newest;
             let is_unread = limits.unread_from <= first.last_revision
                 && self.bytes() + deletable <= limits.unread_bytes;
-            if is_unread || (!is_surplus && compacted <= first.last_revision) {
+            let is_compacted = first.last_revision < compacted;
+            let may_drop = is_surplus || is_compacted;
+            if is_unread || !may_drop {
                 return;
             }
             self.start = first.end;

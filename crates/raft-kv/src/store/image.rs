@@ -28,10 +28,11 @@ use prost::Message;
 use super::history::{History, WINDOW_BYTES};
 use super::leases::Lease;
 use super::version::{Change, Entry, KeyInfo, Version};
-use super::{RULES_MAX, Store};
+use super::{RULES_MAX, RULES_WITH_REVISIONS, RULES_WITH_USERS, Store};
 use crate::auth::Auth;
 use crate::key::Key;
 use crate::messages::Role;
+use crate::request::NO_LEASE;
 use crate::{KEY_BYTES_MAX, VALUE_BYTES_MAX};
 
 /// The state of the store at a certain moment, for a snapshot.
@@ -77,7 +78,7 @@ impl Store {
         let proposals_hash = read_u64(input)?;
         let mut store = Self { proposals, proposals_hash, rules, ..Self::new() };
         let count = read_u64(input)?;
-        if rules > 1 {
+        if rules >= RULES_WITH_REVISIONS {
             store.revision = read_number(input)?;
             store.compacted = read_number(input)?;
             store.base_revision = store.revision;
@@ -91,7 +92,7 @@ impl Store {
                 return Err(damaged("keys out of order"));
             }
             let entry = read_entry(input, rules)?;
-            if entry.info.lease != 0 && store.lease(entry.info.lease).is_none() {
+            if entry.info.lease != NO_LEASE && store.lease(entry.info.lease).is_none() {
                 return Err(damaged("a key has a lease that does not exist"));
             }
             store.bytes += (key.len() + entry.value.len()) as u64;
@@ -99,10 +100,10 @@ impl Store {
             previous = key;
         }
 
-        if rules > 1 {
+        if rules >= RULES_WITH_REVISIONS {
             store.read_history(input)?;
         }
-        if rules > 2 {
+        if rules >= RULES_WITH_USERS {
             store.auth = read_auth(input)?.into();
         }
         Ok(store)
@@ -197,7 +198,7 @@ impl StoreImage {
             write_optional(out, new)?;
         }
 
-        if store.rules > 2 {
+        if store.rules >= RULES_WITH_USERS {
             write_auth(out, &store.auth)?;
         }
         out.flush()
@@ -291,12 +292,13 @@ fn write_varints<const COUNT: usize>(
     out: &mut impl Write,
     numbers: [u64; COUNT],
 ) -> io::Result<()> {
-    let mut buffer = [[0; 10]; COUNT];
+    const VARINT_BYTES_MAX: usize = 10;
+    let mut buffer = [[0; VARINT_BYTES_MAX]; COUNT];
     let mut rest = buffer.as_flattened_mut();
     for number in numbers {
         prost::encoding::encode_varint(number, &mut rest);
     }
-    let len = 10 * COUNT - rest.len();
+    let len = VARINT_BYTES_MAX * COUNT - rest.len();
     out.write_all(&buffer.as_flattened()[..len])
 }
 

@@ -6,7 +6,7 @@ use super::Store;
 use super::version::{Entry, KeyInfo};
 use crate::key::Key;
 use crate::messages::LeaseGrantRequest;
-use crate::request::{Request, StoreError};
+use crate::request::{NO_LEASE, OPERATIONS_MAX, Request, StoreError};
 use crate::{KEY_BYTES_MAX, VALUE_BYTES_MAX};
 
 /// These methods change neither the revision nor the history. The caller ends with
@@ -17,7 +17,7 @@ impl Store {
     pub fn import_lease(&mut self, id: i64, ttl: i64) -> Result<(), StoreError> {
         self.check_upgraded()?;
         let grant = LeaseGrantRequest { ttl, id };
-        Request::Grant(grant).check(0)?;
+        Request::Grant(grant).check(OPERATIONS_MAX)?;
         self.grant(grant).map(drop)
     }
 
@@ -29,15 +29,20 @@ impl Store {
         info: KeyInfo,
     ) -> Result<(), StoreError> {
         self.check_upgraded()?;
-        let refusals = [
-            (key.is_empty(), StoreError::KeyEmpty),
-            (KEY_BYTES_MAX < key.len(), StoreError::KeyTooLong),
-            (VALUE_BYTES_MAX < value.len(), StoreError::ValueTooLong),
-            (info.lease != 0 && self.lease(info.lease).is_none(), StoreError::LeaseNotFound),
-            (self.entry(key).is_some(), StoreError::DuplicateKey),
-        ];
-        if let Some((_, error)) = refusals.into_iter().find(|(applies, _)| *applies) {
-            return Err(error);
+        if key.is_empty() {
+            return Err(StoreError::KeyEmpty);
+        }
+        if key.len() > KEY_BYTES_MAX {
+            return Err(StoreError::KeyTooLong);
+        }
+        if value.len() > VALUE_BYTES_MAX {
+            return Err(StoreError::ValueTooLong);
+        }
+        if info.lease != NO_LEASE && self.lease(info.lease).is_none() {
+            return Err(StoreError::LeaseNotFound);
+        }
+        if self.entry(key).is_some() {
+            return Err(StoreError::DuplicateKey);
         }
         self.bytes += (key.len() + value.len()) as u64;
         let entry = Entry { value: Bytes::copy_from_slice(value), info };

@@ -11,7 +11,7 @@ use crate::messages::{
     LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveResponse, LeaseRevokeResponse,
     ResponseHeader,
 };
-use crate::request::{KeyUse, Revoke, StoreError};
+use crate::request::{KeyUse, NO_LEASE, Revoke, StoreError};
 use crate::tree::Tree;
 
 /// A lease in the store.
@@ -51,13 +51,14 @@ impl Leases {
         self.insert(Lease { id, ttl, serial: self.serial });
     }
 
-    /// Moves a key from one lease to another. 0 stands for no lease. The link shares the key's memory.
+    /// Moves a key from one lease to another. Either may be [`NO_LEASE`]. The link shares the key's
+    /// memory.
     #[inline]
     pub(super) fn reattach(&mut self, key: &Key, from: i64, to: i64) {
-        if from != to && from != 0 {
+        if from != to && from != NO_LEASE {
             self.keys.remove(&(from, key.clone()));
         }
-        if from != to && to != 0 {
+        if from != to && to != NO_LEASE {
             self.keys.insert((to, key.clone()), ());
         }
     }
@@ -88,7 +89,8 @@ impl Store {
 
     /// The leases that were granted or renewed after this serial number, in that order. 0 gives all.
     pub fn leases_after(&self, serial: u64) -> impl Iterator<Item = Lease> {
-        let ids = self.leases.by_serial.iter_from(&serial).skip_while(move |it| it.0 == serial);
+        let ids =
+            self.leases.by_serial.iter_from(&serial).skip_while(move |(other, _)| *other == serial);
         ids.map(|&(_, id)| self.lease(id).expect("both trees have the same leases"))
     }
 

@@ -7,11 +7,11 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
-use super::Store;
 use super::execution::Execution;
 use super::leases::Leases;
 use super::range::ReadBudget;
 use super::version::Entry;
+use super::{RULES_WITH_REVISIONS, Store};
 use crate::key::Key;
 use crate::request::{Outline, Request, Response, StoreError};
 use crate::tree::Tree;
@@ -59,7 +59,9 @@ impl LongCommands {
     pub fn prepare(&mut self, store: &Store, command: &Bytes, keys_max: usize) -> u64 {
         match &mut self.running {
             Some(running) if running.is_for(command) => running.run_part(keys_max),
-            _ if store.rules > 1 && Outline::of(store.bare(command)).may_take_long => {
+            _ if store.rules >= RULES_WITH_REVISIONS
+                && Outline::of(store.bare(command)).may_take_long =>
+            {
                 self.running = LongCommand::begin(store, command);
                 self.running.as_ref().map_or(0, |running| PART_STEPS + running.steps())
             }

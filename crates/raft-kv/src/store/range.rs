@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 
 use super::history::SECTION_CHANGES;
-use super::range_view::{Found, RangeView};
+use super::range_view::{KeyVersion, RangeView};
 use super::version::{Change, Entry, Version};
 use super::{Store, mix};
 use crate::KeyRange;
@@ -110,7 +110,8 @@ impl Store {
         self.check_revision(revision.max(0), || self.oldest_revision())
     }
 
-    /// Checks the revision of a read, if the store has the history from `oldest` on.
+    /// Checks the revision of a read, if the store has the history from `oldest` on. A revision of
+    /// 0 stands for the current one.
     pub(super) fn check_revision(
         &self,
         revision: i64,
@@ -144,20 +145,22 @@ impl Store {
         let mut selection = Selection::new(request);
         let range = KeyRange::new(&request.key, &request.range_end);
         let mut count = 0;
-        let mut planned = *budget;
+        let mut response_budget = *budget;
         let keys_max = budget.bytes / KEY_VALUE_OVERHEAD as u64 + UNSORTED_MIN as u64 + 2;
         let former = self.former(range, request.revision, budget)?;
-        let is_whole = self.visit(range, &former, budget, |found, budget| {
+        let is_whole = self.visit(range, &former, budget, |(key, version), budget| {
             count += 1;
-            if selection.offer(found) && request.limit <= 0 {
+            let has_limit = request.limit > 0;
+            if selection.offer((key, version)) && !has_limit {
                 // A response that will be too large fails before its keys are collected.
-                planned.take_bytes(found.0, &[])?;
+                response_budget.take_bytes(key, &[])?;
             }
             // The same holds for a high limit: the selection has at most twice as many keys as the response.
             if selection.found.len() as u64 / 2 > keys_max {
                 return Err(StoreError::ReadsTooMuch);
             }
-            Ok(budget.is_of_command || range.is_single() || !selection.is_complete())
+            let must_visit_all = budget.is_of_command || range.is_single();
+            Ok(must_visit_all || !selection.is_complete())
         })?;
         if !is_whole {
             count =
@@ -183,7 +186,7 @@ impl Store {
     /// The number of current keys in a range.
     fn count(&self, range: KeyRange<'_>) -> usize {
         let end = match range.end() {
-            Bound::Included(only) => return self.entry(only).into_iter().len(),
+            Bound::Included(only) => return usize::from(self.entry(only).is_some()),
             Bound::Excluded(end) => self.pairs.rank(end),
             Bound::Unbounded => self.len(),
         };
@@ -222,16 +225,19 @@ impl Store {
         range: KeyRange<'_>,
         revision: i64,
         budget: &mut ReadBudget,
-    ) -> Result<Former<'_>, StoreError> {
-        let mut former = Former::default();
+    ) -> Result<FormerVersions<'_>, StoreError> {
+        let mut former = FormerVersions::default();
         let may_skip = !budget.is_of_command;
-        let needs_one = may_skip && range.is_single();
+        let needs_one_change = may_skip && range.is_single();
         let is_unchanged =
             || self.entry(range.key).is_some_and(|it| it.info.mod_revision <= revision);
-        if revision <= 0 || self.revision <= revision || (needs_one && is_unchanged()) {
+        let is_current = revision <= 0 || self.revision <= revision;
+        if is_current || (needs_one_change && is_unchanged()) {
             return Ok(former);
         }
-        if needs_one && let Some(change) = self.rare_change_after(range.key, revision, budget)? {
+        if needs_one_change
+            && let Some(change) = self.rare_change_after(range.key, revision, budget)?
+        {
             former.versions.insert(change.key, change.old);
             return Ok(former);
         }
@@ -253,7 +259,7 @@ impl Store {
                 }
                 former.versions.entry(change.key).or_insert(change.old);
                 former.added += i64::from(change.new.is_some()) - i64::from(change.old.is_some());
-                if needs_one {
+                if needs_one_change {
                     break;
                 }
             }
@@ -266,20 +272,20 @@ impl Store {
     fn visit<'a>(
         &'a self,
         range: KeyRange<'_>,
-        former: &Former<'a>,
+        former: &FormerVersions<'a>,
         budget: &mut ReadBudget,
-        mut visit: impl FnMut(Found<'a>, &mut ReadBudget) -> Result<bool, StoreError>,
+        mut visit: impl FnMut(KeyVersion<'a>, &mut ReadBudget) -> Result<bool, StoreError>,
     ) -> Result<bool, StoreError> {
         let mut former = former.versions.iter().map(|(&key, &old)| (key, old)).peekable();
         let current = self.entries(range).map(|(key, it)| (key.as_slice(), Some(it.version())));
         let mut current = current.peekable();
         loop {
             let is_former_next =
-                |(key, _): &(&[u8], _)| current.peek().is_none_or(|it| *key <= it.0);
+                |(key, _): &(&[u8], _)| current.peek().is_none_or(|(next_key, _)| key <= next_key);
             let next = match former.next_if(is_former_next) {
-                Some(old) => {
-                    current.next_if(|(key, _)| *key == old.0);
-                    Some(old)
+                Some((old_key, old_version)) => {
+                    current.next_if(|(key, _)| *key == old_key);
+                    Some((old_key, old_version))
                 }
                 None => current.next(),
             };
@@ -296,7 +302,7 @@ impl Store {
 
 /// What distinguishes a range at an old revision from its current keys.
 #[derive(Default)]
-struct Former<'a> {
+struct FormerVersions<'a> {
     /// The old versions of the keys that have changed since.
     versions: BTreeMap<&'a [u8], Option<Version<'a>>>,
     /// The number of keys that the range has gained since. It may be wrong for a single key.
@@ -306,7 +312,7 @@ struct Former<'a> {
 /// Filters, sorts and limits the keys of a range.
 struct Selection<'a, 'r> {
     request: &'r RangeRequest,
-    found: Vec<Found<'a>>,
+    found: Vec<KeyVersion<'a>>,
     /// One more than the limit, to see whether there are more keys.
     wanted: usize,
     /// Whether only the first keys can be in the result. Like etcd, the store sorts only these keys if
@@ -323,8 +329,10 @@ impl<'a, 'r> Selection<'a, 'r> {
             request.min_create_revision,
             request.max_create_revision,
         ];
+        // A bound of 0 is not set.
+        let has_filter = filters != [0; 4];
         let takes_first = match request.sort_order() {
-            SortOrder::None => request.sort_target() == SortTarget::Key || filters == [0; 4],
+            SortOrder::None => request.sort_target() == SortTarget::Key || !has_filter,
             SortOrder::Ascend => request.sort_target() == SortTarget::Key,
             SortOrder::Descend => false,
         };
@@ -338,7 +346,7 @@ impl<'a, 'r> Selection<'a, 'r> {
     }
 
     /// Returns whether the key may be in the result.
-    fn offer(&mut self, found: Found<'a>) -> bool {
+    fn offer(&mut self, found: KeyVersion<'a>) -> bool {
         let request = self.request;
         let (_, Version { info, .. }) = found;
         let within = |revision: i64, min: i64, max: i64| {
@@ -364,15 +372,16 @@ impl<'a, 'r> Selection<'a, 'r> {
     fn sort(&mut self) {
         let order = self.request.sort_order();
         let target = self.request.sort_target();
-        let compare = |(one_key, one): &Found<'_>, (other_key, other): &Found<'_>| -> Ordering {
-            match target {
-                SortTarget::Key => one_key.cmp(other_key),
-                SortTarget::Version => one.info.version.cmp(&other.info.version),
-                SortTarget::Create => one.info.create_revision.cmp(&other.info.create_revision),
-                SortTarget::Mod => one.info.mod_revision.cmp(&other.info.mod_revision),
-                SortTarget::Value => one.value().cmp(other.value()),
-            }
-        };
+        let compare =
+            |(one_key, one): &KeyVersion<'_>, (other_key, other): &KeyVersion<'_>| -> Ordering {
+                match target {
+                    SortTarget::Key => one_key.cmp(other_key),
+                    SortTarget::Version => one.info.version.cmp(&other.info.version),
+                    SortTarget::Create => one.info.create_revision.cmp(&other.info.create_revision),
+                    SortTarget::Mod => one.info.mod_revision.cmp(&other.info.mod_revision),
+                    SortTarget::Value => one.value().cmp(other.value()),
+                }
+            };
         if order == SortOrder::Descend {
             self.found.sort_by(|one, other| compare(other, one));
         } else if target != SortTarget::Key {
@@ -382,7 +391,7 @@ impl<'a, 'r> Selection<'a, 'r> {
     }
 
     /// The result, and whether the limit has shortened it.
-    fn finish(mut self) -> (Vec<Found<'a>>, bool) {
+    fn finish(mut self) -> (Vec<KeyVersion<'a>>, bool) {
         self.sort();
         let more = self.found.len() == self.wanted;
         self.found.truncate(self.wanted - 1);

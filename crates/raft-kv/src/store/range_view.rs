@@ -7,20 +7,26 @@ use super::version::Version;
 use crate::messages::{RangeResponse, ResponseHeader};
 
 /// A key with its value.
-pub(super) type Found<'a> = (&'a [u8], Version<'a>);
+pub(super) type KeyVersion<'a> = (&'a [u8], Version<'a>);
 
 /// A [`RangeResponse`] that borrows its keys and values.
 #[derive(Debug)]
 pub struct RangeView<'a> {
     /// The store sets only the revision.
     pub header: ResponseHeader,
-    pub(super) found: Vec<Found<'a>>,
+    pub(super) found: Vec<KeyVersion<'a>>,
     pub(super) keys_only: bool,
     pub(super) more: bool,
     pub(super) count: i64,
 }
 
-/// A field of a message. Protobuf leaves out zero and empty fields.
+/// The numbers of the fields of a [`RangeResponse`].
+const HEADER: u32 = 1;
+const KVS: u32 = 2;
+const MORE: u32 = 3;
+const COUNT: u32 = 4;
+
+/// A field of a message: its number and its value. Protobuf leaves out zero and empty fields.
 #[derive(Clone, Copy)]
 enum Field<'a> {
     Number(u32, i64),
@@ -31,17 +37,17 @@ impl RangeView<'_> {
     /// The length of the encoding.
     pub fn encoded_len(&self) -> usize {
         let key_values = self.found.iter().map(|found| delimited_len(len(&self.fields_of(found))));
-        encoding::message::encoded_len(1, &self.header)
+        encoding::message::encoded_len(HEADER, &self.header)
             + key_values.sum::<usize>()
             + len(&self.last_fields())
     }
 
     /// Appends the encoding of the [`RangeResponse`].
     pub fn encode(&self, out: &mut BytesMut) {
-        encoding::message::encode(1, &self.header, out);
+        encoding::message::encode(HEADER, &self.header, out);
         for found in &self.found {
             let fields = self.fields_of(found);
-            put_delimiter(2, len(&fields), out);
+            put_delimiter(KVS, len(&fields), out);
             put(&fields, out);
         }
         put(&self.last_fields(), out);
@@ -56,7 +62,7 @@ impl RangeView<'_> {
     }
 
     /// The fields of a `KeyValue`.
-    fn fields_of<'a>(&self, (key, version): &Found<'a>) -> [Field<'a>; 6] {
+    fn fields_of<'a>(&self, (key, version): &KeyVersion<'a>) -> [Field<'a>; 6] {
         [
             Field::Data(1, key),
             Field::Number(2, version.info.create_revision),
@@ -68,7 +74,7 @@ impl RangeView<'_> {
     }
 
     fn last_fields(&self) -> [Field<'static>; 2] {
-        [Field::Number(3, self.more.into()), Field::Number(4, self.count)]
+        [Field::Number(MORE, self.more.into()), Field::Number(COUNT, self.count)]
     }
 }
 

@@ -6,12 +6,12 @@ use bytes::Bytes;
 use super::execution::Execution;
 use super::history::{History, HistoryLimits, WINDOW_BYTES};
 use super::version::{CHANGE_OVERHEAD, Change, KeyInfo};
-use super::{RULES_MAX, Store, mix};
+use super::{RULES_MAX, RULES_WITH_REVISIONS, RULES_WITH_USERS, Store, mix};
 use crate::KeyRange;
 use crate::auth::{Auth, AuthChange, AuthError, without_identity};
 use crate::messages::request_op::Request as Op;
 use crate::messages::{CompactionResponse, PutRequest, ResponseHeader, TxnRequest};
-use crate::request::{OPERATIONS_MAX, Request, Response, StoreError};
+use crate::request::{NO_LEASE, OPERATIONS_MAX, Request, Response, StoreError};
 
 /// A call of [`Store::limit_history`] drops about this much at most.
 const TRIMMED_BYTES_MAX: u64 = 4 << 20;
@@ -28,10 +28,10 @@ impl Store {
     pub fn use_rules(&mut self, rules: u32) {
         let before = self.rules;
         self.rules = before.max(rules.min(RULES_MAX));
-        if before == 1 {
-            self.skip_revisions(i64::from(!self.is_empty()));
+        if before == 1 && !self.is_empty() {
+            self.skip_revisions(1);
         }
-        if before < 3 && self.rules >= 3 {
+        if before < RULES_WITH_USERS && self.rules >= RULES_WITH_USERS {
             self.auth = Auth::at_revision(1, false).into();
         }
     }
@@ -39,7 +39,7 @@ impl Store {
     /// Raises the revision, and compacts the store there. The keys keep their revisions. Does nothing
     /// under version 1 of the rules.
     pub fn skip_revisions(&mut self, count: i64) {
-        if self.rules > 1 && count > 0 {
+        if self.rules >= RULES_WITH_REVISIONS && count > 0 {
             self.revision += count;
             self.base_revision = self.revision;
             self.compacted = self.revision;
@@ -147,7 +147,7 @@ impl Store {
 
     /// Fails under version 1 of the rules.
     pub fn check_upgraded(&self) -> Result<(), StoreError> {
-        if self.rules > 1 { Ok(()) } else { Err(StoreError::NotUpgraded) }
+        if self.rules >= RULES_WITH_REVISIONS { Ok(()) } else { Err(StoreError::NotUpgraded) }
     }
 }
 
@@ -185,7 +185,7 @@ impl Store {
 
     /// Whether the command is a request. Version 1 of the rules must answer as if it knew none.
     pub(super) fn is_request(&self, command: &[u8]) -> bool {
-        self.rules > 1 && Request::has_tag(command)
+        self.rules >= RULES_WITH_REVISIONS && Request::has_tag(command)
     }
 
     /// Runs a command. All its changes get the same revision.
@@ -256,11 +256,12 @@ impl Store {
 
     fn growth_of_put(&self, put: &PutRequest, overhead: u64) -> u64 {
         let old = self.entry(&put.key);
-        let is_attached = put.lease != 0 && old.is_none_or(|old| old.info.lease == 0);
+        let adds_lease_link =
+            put.lease != NO_LEASE && old.is_none_or(|old| old.info.lease == NO_LEASE);
         let data = match old {
             Some(old) => put.value.len().saturating_sub(old.value.len()) as u64,
             None => (put.key.len() + put.value.len()) as u64 + overhead,
         };
-        data + u64::from(is_attached) * overhead
+        if adds_lease_link { data + overhead } else { data }
     }
 }

@@ -17,7 +17,7 @@ use crate::messages::{
     Compare, DeleteRangeRequest, DeleteRangeResponse, PutRequest, PutResponse, ResponseHeader,
     ResponseOp, TxnRequest, TxnResponse,
 };
-use crate::request::StoreError;
+use crate::request::{NO_LEASE, StoreError};
 
 /// What a transaction will do. All comparisons see the state before the transaction.
 #[derive(Default)]
@@ -107,7 +107,7 @@ impl Store {
     }
 
     fn check_lease(&self, put: &PutRequest) -> Result<(), StoreError> {
-        let exists = put.lease == 0 || self.lease(put.lease).is_some();
+        let exists = put.lease == NO_LEASE || self.lease(put.lease).is_some();
         if exists { Ok(()) } else { Err(StoreError::LeaseNotFound) }
     }
 
@@ -167,15 +167,18 @@ impl Store {
         let mut is_empty = true;
         for (_, entry) in self.entries(KeyRange::new(&compare.key, &compare.range_end)) {
             is_empty = false;
-            // Comparing long values takes longer than finding a key.
+            // Comparing long values takes longer than finding a key: one more step for each KiB.
             let compared = expected_value(compare).len().min(entry.value.len());
             budget.take_steps(1 + compared as u64 / 1024)?;
             if !holds_for(compare, entry.info, &entry.value) {
                 return Ok(false);
             }
         }
+        if !is_empty {
+            return Ok(true);
+        }
         let is_of_value = compare.target == i32::from(CompareTarget::Value);
-        Ok(!is_empty || (!is_of_value && holds_for(compare, KeyInfo::default(), &[])))
+        Ok(!is_of_value && holds_for(compare, KeyInfo::default(), &[]))
     }
 
     pub(super) fn txn_response(

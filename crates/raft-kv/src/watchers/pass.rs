@@ -12,7 +12,10 @@ use bytes::Bytes;
 use super::response::{
     ENCODED_AT_ONCE, EncodedResponse, RESPONSE_BYTES, cost_of_event, encode_event,
 };
-use super::{Memory, Stream, StreamId, WatchOptions, Watcher, WatcherId, WatcherState, Watchers};
+use super::{
+    Memory, Stream, StreamId, WATCHERS_PER_WORK, WatchOptions, Watcher, WatcherId, WatcherState,
+    Watchers,
+};
 use crate::messages::WatchResponse;
 use crate::{Change, KeyRange, Store};
 
@@ -54,7 +57,7 @@ pub(super) struct Pass {
     /// The watchers with a batch.
     batched: VecDeque<WatcherId>,
     has_stopped_watcher: bool,
-    is_read: bool,
+    is_reading_done: bool,
 }
 
 /// The events of a watcher that are not yet in a response.
@@ -78,7 +81,7 @@ impl Pass {
     }
 
     /// The state of the watchers that get events from this pass.
-    fn served(&self) -> WatcherState {
+    fn served_state(&self) -> WatcherState {
         if self.stream.is_some() { WatcherState::Behind } else { WatcherState::UpToDate }
     }
 }
@@ -98,7 +101,7 @@ impl Watchers {
     pub(super) fn begin_catch_up(&mut self, id: StreamId, store: &Store) -> Option<Pass> {
         let stream = self.streams.get_mut(&id)?;
         stream.is_queued = false;
-        stream.needed = 0;
+        stream.bytes_needed = 0;
         let mut first = self.position;
         let mut compacted = Vec::new();
         let mut ranges = Vec::new();
@@ -111,7 +114,7 @@ impl Watchers {
             }
         }
 
-        let work = stream.watchers.len() / 16;
+        let work = stream.watchers.len() / WATCHERS_PER_WORK;
         if compacted.is_empty() {
             let mut left = self.work.saturating_sub(work);
             let try_spend = |cost| {
@@ -124,11 +127,11 @@ impl Watchers {
             let next = store.skip_changes(first, &ranges, try_spend).min(self.position);
             // If skipping has used up the work, read nothing, because a later pass may skip
             // further.
-            let is_read = left == 0 && first < next;
+            let is_reading_done = left == 0 && first < next;
             self.work = left;
             return Some(Pass {
                 stream: Some(id),
-                is_read,
+                is_reading_done,
                 ..Pass::shared(next, self.position - 1)
             });
         }
@@ -142,8 +145,10 @@ impl Watchers {
 
     /// Continues a pass. Returns it if it is not finished.
     pub(super) fn resume(&mut self, mut pass: Pass, store: &Store) -> Option<Pass> {
-        pass.is_read = pass.is_read || self.read(&mut pass, store);
-        if !(pass.is_read && self.flush(&mut pass, store)) {
+        if !pass.is_reading_done {
+            pass.is_reading_done = self.read(&mut pass, store);
+        }
+        if !(pass.is_reading_done && self.flush(&mut pass, store)) {
             return Some(pass);
         }
         match pass.stream {
@@ -201,12 +206,14 @@ impl Watchers {
     /// Adds a change to the batch of a watcher, or stops the watcher if there is no space. Returns the
     /// work of encoding.
     fn offer(&mut self, pass: &mut Pass, (id, watch_id): WatcherId, change: &Change<'_>) -> usize {
-        let Some(Stream { watchers, unsent, needed, .. }) = self.streams.get_mut(&id) else {
+        let Some(Stream { watchers, unsent, bytes_needed, .. }) = self.streams.get_mut(&id) else {
             return 0;
         };
         let watcher = watchers.get_mut(&watch_id).expect("the index has only existing watchers");
-        let served = pass.served();
-        if ![served, WatcherState::Oversized].contains(&watcher.state) || !watcher.wants(change) {
+        let served_state = pass.served_state();
+        if ![served_state, WatcherState::Oversized].contains(&watcher.state)
+            || !watcher.wants(change)
+        {
             return 0;
         }
 
@@ -239,11 +246,11 @@ impl Watchers {
             batch.revision_len += event.len();
             batch.event_len_max = batch.event_len_max.max(event.len());
             let cost = cost_of_event(event) + if batch.cost == 0 { RESPONSE_BYTES } else { 0 };
-            let of_revision = batch.cost - batch.cost_before + cost;
-            if watcher.state != served || of_revision > memory.limits.unsent_bytes_max / 2 {
+            let revision_cost = batch.cost - batch.cost_before + cost;
+            if watcher.state != served_state || revision_cost > memory.limits.unsent_bytes_max / 2 {
                 state = WatcherState::Oversized;
             } else if cost > memory.free() {
-                *needed = of_revision;
+                *bytes_needed = revision_cost;
             } else {
                 batch.events.push(event.clone());
                 batch.cost += cost;
@@ -291,8 +298,8 @@ impl Watchers {
         if !batch.events.is_empty() {
             watcher.is_new = false;
             watcher.is_quiet = false;
-            let revision = if is_stopped { next } else { pass.revision } - 1;
-            let head = WatchResponse { watch_id, ..WatchResponse::at(revision) };
+            let first_unsent = if is_stopped { next } else { pass.revision };
+            let head = WatchResponse { watch_id, ..WatchResponse::at(first_unsent - 1) };
             let response = EncodedResponse::new(head, batch.events.into(), batch.cost);
             stream.responses.push_back((response, watcher.options.fragment));
             self.ready.insert(id);
@@ -318,15 +325,16 @@ impl Watchers {
                 self.memory.unsent += cost;
                 self.ready.insert(id);
                 watcher.next = next + 1;
-                watcher.state = pass.served();
+                watcher.state = pass.served_state();
                 watcher.is_new = false;
                 watcher.is_quiet = false;
                 return;
             }
-            stream.needed = cost;
+            stream.bytes_needed = cost;
         }
 
-        if is_stopped && pass.stream.is_none() {
+        let is_shared_pass = pass.stream.is_none();
+        if is_stopped && is_shared_pass {
             watcher.state = WatcherState::Behind;
             stream.is_behind = true;
             self.oldest_behind = self.oldest_behind.min(next);
@@ -349,7 +357,7 @@ impl Watchers {
             stream.is_behind |= is_behind;
         }
         stream.queue_if_due(id, &self.memory, &mut self.catching_up);
-        let work = stream.watchers.len() / 16;
+        let work = stream.watchers.len() / WATCHERS_PER_WORK;
         self.spend(work);
         self.answer_progress(id);
     }

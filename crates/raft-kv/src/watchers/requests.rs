@@ -4,13 +4,19 @@ use bytes::Bytes;
 
 use super::pass::Batch;
 use super::response::RESPONSE_BYTES;
-use super::{StreamId, WATCHERS_MAX, WatchOptions, Watcher, WatcherState, Watchers};
+use super::{
+    CREATE_WORK, StreamId, WATCHERS_MAX, WATCHERS_PER_WORK, WatchOptions, Watcher, WatcherState,
+    Watchers,
+};
 use crate::messages::watch_create_request::FilterType;
 use crate::messages::watch_request::RequestUnion;
 use crate::messages::{ResponseHeader, WatchCreateRequest, WatchRequest, WatchResponse};
 use crate::{KEY_BYTES_MAX, KeyRange, Store};
 
-/// The watch id of a response that concerns no single watcher.
+/// In a request to create a watcher, this id lets the node choose the next free id.
+const ANY_ID: i64 = 0;
+
+/// The watch id of a response that is not about a particular watcher.
 const NO_WATCHER: i64 = -1;
 
 // The reasons for refusing a watcher. The first three are etcd's.
@@ -23,7 +29,7 @@ const KEY_TOO_LONG: &str = "etcdserver: request is too large";
 /// Work for a stream that waits for its round.
 #[derive(Debug)]
 pub(super) enum Job {
-    /// Creates a watcher with this id. 0 stands for the next free id.
+    /// Creates a watcher with this id, which may be [`ANY_ID`].
     Create(i64, Box<Watcher>),
     Refuse(&'static str),
     Cancel(i64),
@@ -45,6 +51,7 @@ impl Job {
     }
 
     fn create(request: &WatchCreateRequest) -> Self {
+        // The empty key stands for the smallest valid key.
         let key: &[u8] = if request.key.is_empty() { &[0] } else { &request.key };
         if request.start_revision < 0 {
             return Self::Refuse(COMPACTED);
@@ -133,14 +140,14 @@ impl Watchers {
     }
 
     fn create(&mut self, id: StreamId, mut watch_id: i64, mut watcher: Watcher, store: &Store) {
-        self.spend(8);
+        self.spend(CREATE_WORK);
         let Some(stream) = self.streams.get_mut(&id) else { return };
         let head = WatchResponse::at(store.revision());
         if let Err(error) = store.check_upgraded() {
             self.respond(id, head.refusing(&error.to_string()));
             return;
         }
-        if watch_id != 0 && stream.watchers.contains_key(&watch_id) {
+        if watch_id != ANY_ID && stream.watchers.contains_key(&watch_id) {
             self.respond(id, head.refusing(ID_IN_USE));
             return;
         }
@@ -149,14 +156,15 @@ impl Watchers {
             return;
         }
 
-        if watch_id == 0 {
+        if watch_id == ANY_ID {
             while stream.watchers.contains_key(&stream.next_id) {
                 stream.next_id += 1;
             }
             watch_id = stream.next_id;
             stream.next_id += 1;
         }
-        if watcher.next == 0 {
+        let starts_now = watcher.next == 0;
+        if starts_now {
             watcher.next = store.revision() + 1;
         }
         let is_compacted = watcher.next < store.oldest_revision();
@@ -186,7 +194,7 @@ impl Watchers {
         if count > 0 && stream.watchers.values().all(|watcher| watcher.has_reached(revision)) {
             self.respond(id, WatchResponse { watch_id: NO_WATCHER, ..WatchResponse::at(revision) });
         }
-        self.spend(count / 16);
+        self.spend(count / WATCHERS_PER_WORK);
     }
 
     fn notify(&mut self, id: StreamId) {
@@ -199,7 +207,7 @@ impl Watchers {
                 due.push(watch_id);
             }
         }
-        let work = stream.watchers.len() / 16 + due.len();
+        let work = stream.watchers.len() / WATCHERS_PER_WORK + due.len();
         for watch_id in due.into_iter().take(self.memory.free() / 2 / RESPONSE_BYTES) {
             self.respond(id, WatchResponse { watch_id, ..WatchResponse::at(revision) });
         }

@@ -399,7 +399,7 @@ fn stream_that_waits_for_memory_continues_under_a_lower_limit() {
     let others = ["a", "b"].map(|key| member.open(prefix(key, 0)));
     member.put(&["a", "b", "c"], 400_000);
     member.advance();
-    assert_ne!(member.watchers.streams[&member.stream].needed, 0);
+    assert_ne!(member.watchers.streams[&member.stream].bytes_needed, 0);
     member.watchers.set_limits(limits(100_000));
     for other in others {
         member.watchers.close(other);

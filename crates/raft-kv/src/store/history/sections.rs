@@ -6,7 +6,7 @@
 //!
 //! A reference has four bytes, which fit into the overhead that each change counts for.
 
-use std::cmp::Ordering::{Greater, Less};
+use std::cmp::Ordering::{Equal, Greater, Less};
 use std::sync::{Arc, OnceLock};
 
 use bytes::Buf as _;
@@ -84,7 +84,7 @@ impl Sections {
         if self.end <= first.start {
             self.pending_blocks -= 1;
             self.pending_changes -= first.count;
-        } else if self.all.front().is_some_and(|it| it.blocks[0].start == first.start) {
+        } else if self.all.front().is_some_and(|it| it.start() == first.start) {
             self.all.pop_front();
         }
     }
@@ -102,7 +102,7 @@ impl History {
     ) -> i64 {
         let sections = &self.sections.all;
         let start = self.blocks(|block| block.last_revision < from).next().map_or(0, |it| it.start);
-        let first = match sections.binary_search_by(|it| it.blocks[0].start.cmp(&start)) {
+        let first = match sections.binary_search_by(|it| it.start().cmp(&start)) {
             Ok(at) => at,
             Err(0) => return from,
             Err(next) => next - 1,
@@ -125,15 +125,19 @@ impl History {
 }
 
 impl Section {
+    /// The position of the first change.
+    fn start(&self) -> u64 {
+        self.blocks[0].start
+    }
+
     /// The first block that may have a change of the range from this revision on. It is exact for a single key.
     fn first_block(&self, range: &KeyRange<'_>, from: i64) -> Option<usize> {
         let keys = self.keys.get_or_init(|| self.sorted_keys());
         let is_too_old = |it: KeyRef| self.blocks[usize::from(it.block)].last_revision < from;
-        let is_before = |&it: &KeyRef| {
-            self.key(it)
-                .cmp(range.key)
-                .then_with(|| if is_too_old(it) { Less } else { Greater })
-                .is_lt()
+        let is_before = |&it: &KeyRef| match self.key(it).cmp(range.key) {
+            Less => true,
+            Equal => is_too_old(it),
+            Greater => false,
         };
         let first = keys
             .get(keys.partition_point(is_before))
