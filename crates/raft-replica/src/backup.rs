@@ -43,7 +43,7 @@ pub struct BackupFile {
     /// The number of bytes read so far.
     position: u64,
     /// The checksum of the payload read so far.
-    payload: u32,
+    payload_checksum: u32,
     /// The checksum of all bytes read so far.
     checksum: u32,
     /// Makes the node keep the file.
@@ -60,8 +60,13 @@ impl Backup {
     /// The file. `None` if the replica has not answered the request with [`crate::Outcome::Done`].
     pub fn into_file(self) -> Option<Result<BackupFile, StorageError>> {
         let opened = lock(&self.0).opened.take()?;
-        let read =
-            |opened| BackupFile { opened, position: 0, payload: 0, checksum: 0, _backup: self };
+        let read = |opened| BackupFile {
+            opened,
+            position: 0,
+            payload_checksum: 0,
+            checksum: 0,
+            _backup: self,
+        };
         Some(opened.map(read))
     }
 
@@ -115,7 +120,7 @@ impl BackupFile {
     pub fn read(&mut self, len: usize) -> Result<Bytes, StorageError> {
         let OpenedSnapshot { path, file, head, meta } = &self.opened;
         let rest = usize::try_from(self.bytes() - self.position).unwrap_or(usize::MAX);
-        if rest == 0 && self.payload != meta.checksum {
+        if rest == 0 && self.payload_checksum != meta.checksum {
             let start = head.len() as u64;
             let what = "the checksum of what begins here is wrong";
             return Err(StorageError::damaged(path, Some(start), what));
@@ -133,7 +138,7 @@ impl BackupFile {
             data.into()
         };
         if !is_head {
-            self.payload = crc32c::crc32c_append(self.payload, &data);
+            self.payload_checksum = crc32c::crc32c_append(self.payload_checksum, &data);
         }
         self.checksum = crc32c::crc32c_append(self.checksum, &data);
         self.position += data.len() as u64;

@@ -32,7 +32,8 @@ use crate::sessions::Owner;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Envelope {
     /// The log's time in milliseconds, see [`crate::log_time`]. Sessions expire by this time, so
-    /// that they expire at the same entry on every replica.
+    /// that they expire at the same entry on every replica. 0 in checks and upgrades, which have no
+    /// time.
     pub(crate) clock_ms: u64,
     pub(crate) content: Content,
 }
@@ -60,7 +61,7 @@ pub(crate) enum Content {
 }
 
 /// Raises the level of the formats that a cluster uses and the version of the state machine's rules,
-/// and gives the cluster an id if it has none.
+/// and gives the cluster its random id if it has none.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Upgrade {
     pub(crate) level: u64,

@@ -80,7 +80,7 @@ pub enum StorageError {
 
 /// Data that was durable has changed or is missing.
 #[derive(Debug, thiserror::Error)]
-#[error("{} is damaged{}: {what}{}", path.display(), at(*.offset), safe(*.last_good))]
+#[error("{} is damaged{}: {what}{}", path.display(), at(*.offset), intact_up_to(*.last_good))]
 pub struct Damage {
     /// The file.
     pub path: PathBuf,
@@ -254,6 +254,6 @@ fn at(offset: Option<u64>) -> String {
     offset.map_or_else(String::new, |offset| format!(" at byte {offset}"))
 }
 
-fn safe(last_good: Option<LogId>) -> String {
+fn intact_up_to(last_good: Option<LogId>) -> String {
     last_good.map_or_else(String::new, |id| format!("; the log is intact up to {id}"))
 }

@@ -3,8 +3,8 @@
 //! When a majority of a cluster is lost for good, no node can tell which entries were committed.
 //! The log of a surviving node is then the best available copy. This module applies the whole log
 //! to the snapshot of that node, and writes the result as the first snapshot of a new cluster. The
-//! new cluster has its own id, and the node is its only member. The nodes of the old cluster cannot
-//! communicate with it, even if they start again later.
+//! new cluster has another name, and the node is its only member. The nodes of the old cluster
+//! cannot communicate with it, even if they start again later.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -30,7 +30,7 @@ use crate::wal::Wal;
 /// Settings of the new cluster.
 #[derive(Clone, Debug)]
 pub struct NewCluster {
-    /// The cluster's id. It must differ from the id of the old cluster.
+    /// The hash of the cluster's name. It must differ from that of the old cluster.
     pub cluster: ClusterId,
     /// The cluster's name, for people.
     pub name: String,
@@ -72,7 +72,7 @@ pub enum ForceNewClusterError {
         /// The old directory.
         dir: PathBuf,
     },
-    /// The new cluster has the same id as the old cluster.
+    /// The names of the new and the old cluster have the same hash.
     #[error("{} already belongs to cluster `{name}`", dir.display())]
     SameCluster {
         /// The old directory.
@@ -91,21 +91,21 @@ pub enum ForceNewClusterError {
 /// Creates the data directory `into` of a new cluster from the data directory `from`. The function
 /// only reads `from`, and no other process may use `from` meanwhile. `into` must be missing or
 /// empty. After an error or a crash, `into` is incomplete and must not be used: its node would
-/// belong to no cluster.
+/// not be a member of any cluster.
 pub fn force_new_cluster<S: StateMachine>(
-    (looking, from): (&Arc<dyn Disk>, &Path),
+    (source_disk, from): (&Arc<dyn Disk>, &Path),
     (disk, into): (&Arc<dyn Disk>, &Path),
     new: NewCluster,
     empty: impl FnOnce() -> S,
 ) -> Result<ForcedNewCluster, ForceNewClusterError> {
-    let old = read_old(looking, from)?;
+    let old = read_old(source_disk, from)?;
     let identity = old.identity.as_ref().expect("it has been read");
     if identity.cluster == new.cluster {
         let name = identity.cluster_name.clone();
         return Err(ForceNewClusterError::SameCluster { dir: from.into(), name });
     }
     machine_name::check_log::<S>(&old.log.entries, from)?;
-    let store = SnapshotStore::read_only(Arc::clone(looking), from, identity.cluster);
+    let store = SnapshotStore::read_only(Arc::clone(source_disk), from, identity.cluster);
     let mut state = match &old.log.snapshot {
         Some(meta) => store.load(meta)?,
         None => State::new(empty()),
@@ -119,12 +119,12 @@ pub fn force_new_cluster<S: StateMachine>(
         return Err(ForceNewClusterError::Nothing { dir: from.into() });
     }
     let term = old.log.hard_state.term;
-    found_cluster(state, disk, into, identity.node, new, BTreeMap::new(), term)
+    create_cluster(state, disk, into, identity.node, new, BTreeMap::new(), term)
 }
 
 /// Creates the data directory `into` of a new cluster with this state, whose only voter is `node`.
 /// `learners` has the contacts of its other members. The terms of the new cluster are later than `term`.
-pub(crate) fn found_cluster<S: StateMachine>(
+pub(crate) fn create_cluster<S: StateMachine>(
     mut state: State<S>,
     disk: &Arc<dyn Disk>,
     into: &Path,
@@ -133,8 +133,8 @@ pub(crate) fn found_cluster<S: StateMachine>(
     learners: BTreeMap<NodeId, Bytes>,
     term: Term,
 ) -> Result<ForcedNewCluster, ForceNewClusterError> {
-    // With the id of the old cluster, old clients and nodes would accept the new cluster as their
-    // own.
+    // Clear the old cluster's random id, so that `set_level` sets a new one. With the old id, old
+    // clients and nodes would accept the new cluster as their own.
     state.cluster_id = 0;
     state.set_level(LEVEL_MAX, mix(new.incarnation.0).max(1));
     state.machine.on_new_cluster(state.cluster_id);
@@ -156,7 +156,7 @@ pub(crate) fn found_cluster<S: StateMachine>(
     write_new(disk, into, node, new, |store, wal| {
         let image = state.image();
         let meta = store.write(state.applied, &membership, |sink| image.write_to(sink))?;
-        take_over(wal, meta, hard_state)
+        begin_log_after(wal, meta, hard_state)
     })?;
     Ok(ForcedNewCluster {
         node,
@@ -211,7 +211,11 @@ fn write_new(
 }
 
 /// Makes the log begin after the snapshot.
-fn take_over(wal: &mut Wal, meta: SnapshotMeta, hard_state: HardState) -> Result<(), StorageError> {
+fn begin_log_after(
+    wal: &mut Wal,
+    meta: SnapshotMeta,
+    hard_state: HardState,
+) -> Result<(), StorageError> {
     let hard_state = Some(hard_state);
     let persist = Persist { seq: 1, install: Some(meta), hard_state, ..Persist::default() };
     wal.run(vec![persist])?;

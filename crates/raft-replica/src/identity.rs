@@ -12,7 +12,7 @@
 //!
 //! A crash during the creation of the directory leaves `IDENTITY.tmp`, perhaps an empty log, and no
 //! `IDENTITY`. The node has not voted or acknowledged anything yet, so the next start creates the
-//! directory again. If the directory contains a snapshot or a log with entries, this was no
+//! directory again. If the directory contains a snapshot or a log with entries, this was not an
 //! interrupted creation: its `IDENTITY` was lost or renamed, and the node refuses to start. A
 //! directory with an `IDENTITY` but without a log is damaged.
 
@@ -38,7 +38,7 @@ const VERSION_WITH_LEVEL: u32 = 3;
 pub struct Identity {
     /// The cluster's name, for people.
     pub cluster_name: String,
-    /// The cluster's id.
+    /// The hash of the cluster's name.
     pub cluster: ClusterId,
     /// The node's id.
     pub node: NodeId,
@@ -90,15 +90,15 @@ impl Identity {
         let unfinished = names.iter().any(|name| Path::new(name) == temporary);
         let is_empty =
             |name: &str| disk::list_ours(disk, &dir.join(name)).is_ok_and(|names| names.is_empty());
-        let ours = |name: &str| match name {
+        let is_expected = |name: &str| match name {
             LOCK_FILE => true,
             "IDENTITY.tmp" => unfinished,
             // An empty directory may be the mount point of a separate disk.
             "wal" | "snapshots" => unfinished || is_empty(name),
             _ => false,
         };
-        let found = match names.iter().find(|name| !ours(name)) {
-            None => used(disk, dir)?,
+        let found = match names.iter().find(|name| !is_expected(name)) {
+            None => find_used_file(disk, dir)?,
             found => found.cloned(),
         };
         match found {
@@ -149,7 +149,7 @@ impl Identity {
         };
         write()?;
         match Self::load_with_level(disk, dir)? {
-            Some((read, its_level)) if read == *self && its_level == level => Ok(()),
+            Some((stored, stored_level)) if stored == *self && stored_level == level => Ok(()),
             _ => Err(StorageError::damaged(&path, Some(0), "it does not read as it was written")),
         }
     }
@@ -235,7 +235,7 @@ fn verify(bytes: &[u8], check: u32) -> Result<u32, Unreadable> {
 }
 
 /// Finds a file that an interrupted creation cannot have left.
-fn used(disk: &dyn Disk, dir: &Path) -> Result<Option<String>, DiskError> {
+fn find_used_file(disk: &dyn Disk, dir: &Path) -> Result<Option<String>, DiskError> {
     let snapshots = dir.join("snapshots");
     let first = match disk::list_ours(disk, &snapshots) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => None,
@@ -244,5 +244,5 @@ fn used(disk: &dyn Disk, dir: &Path) -> Result<Option<String>, DiskError> {
     if let Some(name) = first {
         return Ok(Some(format!("snapshots/{name}")));
     }
-    Ok(wal::used(disk, dir)?.map(|name| format!("wal/{name}")))
+    Ok(wal::find_used_file(disk, dir)?.map(|name| format!("wal/{name}")))
 }

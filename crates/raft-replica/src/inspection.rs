@@ -71,19 +71,19 @@ impl Inspection {
     /// The last entry that is certainly committed and whose effect on the state is intact on this
     /// disk. This is the last entry of the newest intact snapshot.
     pub fn safe_up_to(&self) -> Option<LogId> {
-        let whole = self.snapshots.iter().filter(|snapshot| snapshot.state_hash.is_some());
-        whole.map(|snapshot| snapshot.meta.last).max()
+        let intact = self.snapshots.iter().filter(|snapshot| snapshot.state_hash.is_some());
+        intact.map(|snapshot| snapshot.meta.last).max()
     }
 
-    /// The random number of the node's cluster, as [`Replica::cluster_id`] returns it. `disk` and
-    /// `root` must be those of the inspection. `None` if the directory does not contain the number,
+    /// The random id of the node's cluster, as [`Replica::cluster_id`] returns it. `disk` and
+    /// `root` must be those of the inspection. `None` if the directory does not contain the id,
     /// because the node has not received it yet, or because older programs created the cluster.
     ///
     /// [`Replica::cluster_id`]: crate::Replica::cluster_id
     pub fn cluster_id(&self, disk: &Arc<dyn Disk>, root: &Path) -> Option<u64> {
         let heads = self.heads(disk, root)?;
         let in_snapshot = heads.iter().filter_map(|head| state::cluster_id_in(head));
-        // The first number stays, so a later entry with another number has no effect.
+        // The first id stays, so a later entry with another id has no effect. 0 stands for no id.
         let in_log = self.log.entries.iter().filter_map(EntryInspection::upgrade);
         in_snapshot.chain(in_log.map(|(_level, id)| id)).find(|&id| id != 0)
     }
@@ -102,8 +102,8 @@ impl Inspection {
     fn heads(&self, disk: &Arc<dyn Disk>, root: &Path) -> Option<Vec<Vec<u8>>> {
         let store =
             SnapshotStore::read_only(Arc::clone(disk), root, self.identity.as_ref()?.cluster);
-        let whole = self.snapshots.iter().rev().filter(|snapshot| snapshot.state_hash.is_some());
-        let heads = whole.filter_map(|snapshot| {
+        let intact = self.snapshots.iter().rev().filter(|snapshot| snapshot.state_hash.is_some());
+        let heads = intact.filter_map(|snapshot| {
             let mut head = Vec::new();
             let payload = store.reader(&snapshot.meta).ok()?;
             payload.take(state::LONG_HEAD).read_to_end(&mut head).ok()?;
@@ -122,10 +122,13 @@ impl Inspection {
             return;
         }
         let store = SnapshotStore::read_only(Arc::clone(disk), root, identity.cluster);
-        let load = |meta| store.load::<S>(meta).map(drop);
-        let checked = machine_name::check_log::<S>(&self.log.entries, root)
-            .and_then(|()| self.log.snapshot.as_ref().map_or(Ok(()), load));
-        self.problems.extend(checked.err());
+        if let Err(error) = machine_name::check_log::<S>(&self.log.entries, root) {
+            self.problems.push(error);
+        } else if let Some(meta) = &self.log.snapshot
+            && let Err(error) = store.load::<S>(meta)
+        {
+            self.problems.push(error);
+        }
     }
 
     /// Whether the directory is new, so that a node can start in it.
@@ -225,8 +228,8 @@ impl EntryInspection {
         }
     }
 
-    /// The new level of the cluster, and the cluster's id if it had none before. `None` for entries
-    /// that do not raise the level.
+    /// The new level of the cluster, and the random id that it gets if it has none. `None` for
+    /// entries that do not raise the level.
     pub fn upgrade(entry: &Entry) -> Option<(u64, u64)> {
         match Content::of(entry)? {
             Content::Upgrade(Upgrade { level, cluster_id, .. }) => Some((level, cluster_id)),
@@ -257,18 +260,19 @@ pub fn inspect(disk: &Arc<dyn Disk>, root: &Path) -> Result<Inspection, StorageE
     if inspection.is_empty() {
         return Ok(inspection);
     }
+    // Only a writer needs the length of segments, so 0 will do.
     let options = inspection.identity.as_ref().map(|identity| identity.wal_options(0));
     // Without an identity, the header of the log still names the owner.
     if let Some(options) = options.or_else(|| log::owner(&**disk, root)) {
         let (found, problem) = log::inspect(&**disk, root, &options);
         inspection.log = found;
         inspection.problems.extend(problem);
-        look_at_snapshots(disk, root, options.cluster, &mut inspection)?;
+        inspect_snapshots(disk, root, options.cluster, &mut inspection)?;
     }
     Ok(inspection)
 }
 
-fn look_at_snapshots(
+fn inspect_snapshots(
     disk: &Arc<dyn Disk>,
     root: &Path,
     cluster: ClusterId,
@@ -287,7 +291,7 @@ fn look_at_snapshots(
         .extend(names.iter().filter(|name| is_temporary(name)).map(|n| dir.join(n)));
     if !names.is_empty() {
         for id in store.list()? {
-            look_at_snapshot(&store, id, inspection);
+            inspect_snapshot(&store, id, inspection);
         }
         inspection.arriving = store.staged()?;
     }
@@ -307,7 +311,7 @@ fn named_snapshot(inspection: &Inspection) -> Option<SnapshotMeta> {
 
 /// Adds a snapshot to the result. Damage in the snapshot that the log names is reported by the
 /// caller.
-fn look_at_snapshot(store: &SnapshotStore, last: LogId, inspection: &mut Inspection) {
+fn inspect_snapshot(store: &SnapshotStore, last: LogId, inspection: &mut Inspection) {
     let (meta, bytes) = match store.header(last) {
         Ok(header) => header,
         Err(error) => {

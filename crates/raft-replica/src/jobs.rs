@@ -53,7 +53,11 @@ impl<S: StateMachine> SnapshotJob<S> {
 pub(crate) enum Job<S: StateMachine> {
     /// Writes a frozen state to a new snapshot. With `retained`, the job may overwrite any other
     /// snapshot.
-    Build { membership: Membership, image: Box<StateImage<S::Image>>, retained: Option<Retained> },
+    Build {
+        membership: Membership,
+        image: Box<StateImage<S::Image>>,
+        retained: Option<RetainedSnapshots>,
+    },
     /// Loads the state from a snapshot.
     Load(SnapshotMeta),
     /// Opens a snapshot for a backup.
@@ -61,13 +65,13 @@ pub(crate) enum Job<S: StateMachine> {
     /// Reads or stores a chunk of a snapshot for a transfer.
     Core(SnapshotCommand),
     /// Removes all other snapshots.
-    Forget(Retained),
+    Forget(RetainedSnapshots),
     /// Frees the memory of an old state.
     Discard(Box<S>),
 }
 
 /// The snapshots that a replica needs: `newest`, all later snapshots, and those in `needed`.
-pub(crate) struct Retained {
+pub(crate) struct RetainedSnapshots {
     pub(crate) newest: SnapshotMeta,
     pub(crate) needed: Vec<LogId>,
 }
@@ -111,7 +115,9 @@ impl SnapshotStore {
             Job::Build { membership, image, retained } => {
                 let last = image.applied();
                 let old = match retained {
-                    Some(Retained { newest, needed }) => self.superfluous(&newest, &needed)?,
+                    Some(RetainedSnapshots { newest, needed }) => {
+                        self.superfluous(&newest, &needed)?
+                    }
                     None => None,
                 };
                 let written = self.write_over(old, last, &membership, |sink| image.write_to(sink));
@@ -134,7 +140,7 @@ impl SnapshotStore {
                 Done::Opened(token)
             }
             Job::Core(command) => self.run_command(command)?,
-            Job::Forget(Retained { newest, needed }) => {
+            Job::Forget(RetainedSnapshots { newest, needed }) => {
                 self.keep_only(&newest, &needed)?;
                 Done::Nothing
             }
@@ -184,8 +190,8 @@ impl SnapshotStore {
                     // The chunks that arrived before are still there. The leader must send this
                     // chunk again.
                     Err(StorageError::Disk(error)) if error.is_full() => {
-                        let there = self.staged()?.filter(|(staged, _)| *staged == meta);
-                        let next_offset = there.map_or(0, |(_, end)| end);
+                        let partial = self.staged()?.filter(|(staged, _)| *staged == meta);
+                        let next_offset = partial.map_or(0, |(_, end)| end);
                         let answer =
                             Some(Input::SnapshotStaged { meta, next_offset, complete: false });
                         return Ok(Done::Full { error, answer });
@@ -258,7 +264,7 @@ impl<S: StateMachine> std::fmt::Debug for SnapshotJob<S> {
             Job::Load(meta) => f.debug_tuple("Load").field(&meta.last).finish(),
             Job::Open { meta, .. } => f.debug_tuple("Open").field(&meta.last).finish(),
             Job::Core(command) => command.fmt(f),
-            Job::Forget(Retained { newest, needed }) => {
+            Job::Forget(RetainedSnapshots { newest, needed }) => {
                 f.debug_tuple("Forget").field(&newest.last).field(needed).finish()
             }
             Job::Discard(_) => f.write_str("Discard"),

@@ -36,7 +36,7 @@ use self::backups::Backups;
 use self::catch_up::CatchUp;
 use self::founding::Founding;
 pub use self::founding::{Reachability, is_founding_question};
-use self::leading::Ahead;
+use self::leading::UnappliedLog;
 use self::memory::Memory;
 pub use self::memory::{MemoryUse, Relief};
 use self::pending_reads::{PendingReads, Reading};
@@ -106,7 +106,7 @@ pub struct Replica<S: StateMachine> {
     random: Random,
     log_time: LogTime,
     /// The leader's knowledge of log entries that are not applied yet.
-    ahead: Ahead,
+    unapplied: UnappliedLog,
     announcer: CommitAnnouncer,
     reads: PendingReads,
     /// The snapshot that is being loaded. Meanwhile, committed entries wait in `backlog`.
@@ -155,7 +155,7 @@ impl<S: StateMachine> Replica<S> {
             founds_with,
             random,
             log_time,
-            ahead: Ahead::default(),
+            unapplied: UnappliedLog::default(),
             announcer: CommitAnnouncer::default(),
             reads: PendingReads::default(),
             loading: None,
@@ -265,7 +265,7 @@ impl<S: StateMachine> Replica<S> {
                 self.note_new_snapshot();
                 self.thaw();
                 self.failed_snapshots = FailedSnapshots::default();
-                self.node.limit_kept_bytes(self.kept_bytes_max());
+                self.node.limit_kept_bytes(self.bytes_for_peers_max());
                 self.node.step(now, Input::SnapshotBuilt(meta));
                 self.renew_transfers(now);
             }
@@ -371,8 +371,9 @@ impl<S: StateMachine> Replica<S> {
         if self.divergence().is_some() {
             return Instant(u64::MAX);
         }
-        if self.has_more_results() || self.state.checks.is_due() && self.is_leader() {
-            return Instant::default();
+        let must_propose_check = self.state.checks.is_due() && self.is_leader();
+        if self.has_more_results() || must_propose_check {
+            return Instant::default(); // At once.
         }
         self.node.next_deadline().min(self.founding_deadline())
     }
@@ -464,7 +465,7 @@ impl<S: StateMachine> Replica<S> {
     fn note_applied(&mut self) {
         if self.loading.is_none() {
             let index = self.state.applied.index;
-            // This input is no external event, so it does not advance the node's time.
+            // This input is not an external event, so it does not advance the node's time.
             self.node.step(Instant::default(), Input::Applied { index });
         }
     }

@@ -10,7 +10,9 @@ use raft_core::{ClusterId, NodeId, SnapshotMeta};
 
 use crate::disk::Disk;
 use crate::error::StorageError;
-use crate::force_new_cluster::{ForceNewClusterError, ForcedNewCluster, NewCluster, found_cluster};
+use crate::force_new_cluster::{
+    ForceNewClusterError, ForcedNewCluster, NewCluster, create_cluster,
+};
 use crate::jobs::read_state;
 use crate::snapshot::open_copy;
 use crate::state::State;
@@ -23,7 +25,7 @@ pub struct BackupInspection {
     /// The last entry whose effect the backup contains, the members of the cluster after it, and
     /// the size of the state.
     pub meta: SnapshotMeta,
-    /// The random number of the cluster. 0 if the cluster had none.
+    /// The cluster's random id. 0 if the cluster had none.
     pub cluster_id: u64,
     /// The level of the formats that the cluster used.
     pub level: u32,
@@ -82,21 +84,21 @@ pub fn inspect_backup<S: StateMachine>(
 
 /// Creates the data directory `into` of a new cluster from a backup. `node` is its only member.
 /// `into` must be missing or empty. After an error or a crash, `into` is incomplete and must not be
-/// used: its node would belong to no cluster.
+/// used: its node would not be a member of any cluster.
 pub fn restore_backup<S: StateMachine>(
-    (looking, backup): (&dyn Disk, &Path),
+    (source_disk, backup): (&dyn Disk, &Path),
     (disk, into): (&Arc<dyn Disk>, &Path),
     (node, new): (NodeId, NewCluster),
 ) -> Result<ForcedNewCluster, BackupError> {
-    let (cluster, meta, state) = read::<S>(looking, backup)?;
+    let (cluster, meta, state) = read::<S>(source_disk, backup)?;
     if cluster == new.cluster {
         return Err(BackupError::SameCluster { path: backup.into(), name: new.name });
     }
-    Ok(found_cluster(state, disk, into, node, new, BTreeMap::new(), meta.last.term)?)
+    Ok(create_cluster(state, disk, into, node, new, BTreeMap::new(), meta.last.term)?)
 }
 
-/// Like [`restore_backup`], for a store that comes from no log. The cluster also has `learners`, with
-/// these contacts. Internal.
+/// Like [`restore_backup`], for a store that was filled directly and not by applying a log.
+/// `learners` maps the id of each further member to its contact. Internal.
 #[cfg(feature = "kv")]
 pub fn restore_store(
     store: raft_kv::Store,
@@ -110,7 +112,7 @@ pub fn restore_store(
     let applied = raft_core::LogId { term: raft_core::Term(1), index: raft_core::Index(1) };
     let rules = store.rules();
     let state = State { applied, rules, ..State::new(crate::KvStore::with_store(store)) };
-    found_cluster(state, disk, into, node, new, learners, applied.term)
+    create_cluster(state, disk, into, node, new, learners, applied.term)
 }
 
 fn read<S: StateMachine>(

@@ -24,12 +24,12 @@ use bytes::Bytes;
 use raft_core::LogId;
 
 use self::answers::Answers;
-use self::kept::Kept;
+use self::kept::AnswerTotals;
 pub use self::owner::Owner;
 use crate::bytes_io::{get_bytes, get_log_id, get_u64, put_bytes, put_log_id, put_u64};
 use crate::random::mix;
 use crate::request::{Refused, SessionHeader};
-use crate::state::LEVEL_OF_NAMES;
+use crate::state::{LEVEL_OF_IDS, LEVEL_OF_NAMES};
 
 /// Maximum number of sessions. If another session is opened, one of them ends, see
 /// [`Table::displaced_by`].
@@ -49,10 +49,10 @@ const DROPPED: u64 = u64::MAX;
 pub(crate) struct Sessions {
     table: Table,
     /// Totals of the answers in all sessions. They follow from the table.
-    kept: Kept,
+    totals: AnswerTotals,
     /// Whether each session has the higher limit for its results, which a node needs to write for
     /// many clients in one session. `true` from level 4 on.
-    is_roomy: bool,
+    has_raised_limit: bool,
 }
 
 /// The part of the sessions that snapshots contain.
@@ -116,26 +116,30 @@ impl Sessions {
             let now = table.clock_ms;
             let expired = |session: &Session| session.used_ms.saturating_add(session.ttl_ms) < now;
             for (_, session) in table.open.extract_if(.., |_, session| expired(session)) {
-                self.kept.end(&session);
+                self.totals.end(&session);
             }
         }
     }
 
-    /// The latest time in any entry, in milliseconds. 0 if no entry has contained a time, so that
-    /// no client has written anything.
+    /// The latest time in any entry, in milliseconds. 0 if no entry has contained a time.
     pub(crate) fn clock_ms(&self) -> u64 {
         self.table.clock_ms
     }
 
+    /// Whether any entry has contained a time. Only the entries of clients do.
+    pub(crate) fn has_seen_client_entry(&self) -> bool {
+        self.table.clock_ms != 0
+    }
+
     /// Limits the results from now on.
-    pub(crate) fn limit(&mut self) {
+    pub(crate) fn enable_result_limits(&mut self) {
         self.table.is_limited = true;
         self.drop_oldest_results();
     }
 
     /// Raises the limit for the results of each session from now on.
-    pub(crate) fn raise_limit(&mut self) {
-        self.is_roomy = true;
+    pub(crate) fn raise_result_limit(&mut self) {
+        self.has_raised_limit = true;
     }
 
     /// Opens a session of `owner` for the entry at `index`. Uses this id, or another id if this one is
@@ -145,7 +149,7 @@ impl Sessions {
         if table.open.len() >= SESSIONS_MAX
             && let Some(ended) = table.displaced_by(owner).and_then(|id| table.open.remove(&id))
         {
-            self.kept.end(&ended);
+            self.totals.end(&ended);
         }
         // In messages, 0 means no session.
         while id == 0 || table.open.contains_key(&id) {
@@ -187,13 +191,13 @@ impl Sessions {
         if session.first_outstanding < header.first_outstanding {
             session.first_outstanding = header.first_outstanding;
             while let Some(fate) = session.answers.pop_before(header.first_outstanding) {
-                session.long_bytes -= self.kept.forget(&fate);
+                session.long_bytes -= self.totals.forget(&fate);
             }
         }
         if let Some(verdict) = session.recall(header) {
             return verdict;
         }
-        let is_crowded = self.table.is_limited && self.kept.is_crowded(session.answers.len());
+        let is_crowded = self.table.is_limited && self.totals.is_crowded(session.answers.len());
         if session.answers.len() >= ANSWERS_MAX || is_crowded {
             return Verdict::Refused(Refused::Overloaded);
         }
@@ -210,10 +214,10 @@ impl Sessions {
     pub(crate) fn remember(&mut self, header: &SessionHeader, at: LogId, result: Bytes) {
         let Some(session) = self.table.open.get_mut(&header.id) else { return };
         let session = Arc::make_mut(session);
-        let fits =
-            !self.table.is_limited || kept::fits(session.long_bytes, result.len(), self.is_roomy);
+        let fits = !self.table.is_limited
+            || kept::fits(session.long_bytes, result.len(), self.has_raised_limit);
         let fate = Fate { at, result: fits.then_some(result) };
-        session.long_bytes += self.kept.add(header, &fate);
+        session.long_bytes += self.totals.add(header, &fate);
         session.answers.insert(header.sequence, fate);
         if self.table.is_limited {
             self.drop_oldest_results();
@@ -222,11 +226,11 @@ impl Sessions {
 
     /// Drops the oldest long results until the others are within the limit for all sessions.
     fn drop_oldest_results(&mut self) {
-        while let Some((session, sequence)) = self.kept.excess() {
+        while let Some((session, sequence)) = self.totals.excess() {
             let session = self.table.open.get_mut(&session).map(Arc::make_mut);
             let session = session.expect("what is kept belongs to an open session");
             let fate = session.answers.get_mut(sequence).expect("a session has what is kept of it");
-            session.long_bytes -= self.kept.drop_result(fate);
+            session.long_bytes -= self.totals.drop_result(fate);
         }
     }
 
@@ -263,13 +267,14 @@ impl Table {
         // may have the same time. The index distinguishes them.
         let mut owners = BTreeMap::new();
         for (&id, session) in &self.open {
-            let used = (session.used_at, session.used_ms, id);
+            let last_use = (session.used_at, session.used_ms, id);
             let new = usize::from(session.owner == *client);
-            let (count, idle) = owners.entry(&session.owner).or_insert((new, used));
+            let (count, oldest_use) = owners.entry(&session.owner).or_insert((new, last_use));
             *count += 1;
-            *idle = used.min(*idle);
+            *oldest_use = last_use.min(*oldest_use);
         }
-        let largest = owners.into_values().min_by_key(|&(count, idle)| (Reverse(count), idle));
+        let largest =
+            owners.into_values().min_by_key(|&(count, oldest_use)| (Reverse(count), oldest_use));
         largest.map(|(_, (_, _, id))| id)
     }
 
@@ -306,7 +311,7 @@ impl Table {
 impl Sessions {
     /// Reads the sessions that [`Table::write_to`] has written, in the format of this level.
     pub(crate) fn read_from(source: &mut dyn Read, level: u32) -> io::Result<Self> {
-        let is_limited = level > 1;
+        let is_limited = level >= LEVEL_OF_IDS;
         let has_owners = level >= LEVEL_OF_NAMES;
         let clock_ms = get_u64(source)?;
         let swept_ms = get_u64(source)?;
@@ -327,7 +332,7 @@ impl Sessions {
                 let at = get_log_id(source)?;
                 let fate = Fate { at, result: get_result(source, is_limited)? };
                 let header = SessionHeader { id, sequence, first_outstanding: 0 };
-                session.long_bytes += sessions.kept.add(&header, &fate);
+                session.long_bytes += sessions.totals.add(&header, &fate);
                 session.answers.insert(sequence, fate);
             }
             open.insert(id, Arc::new(session));

@@ -43,7 +43,7 @@ pub struct SnapshotStore {
     /// Verified snapshots that peers are reading.
     reading: Vec<(SnapshotMeta, Box<dyn DiskFile>)>,
     staging: Option<Staging>,
-    resumed: u64,
+    resumed_bytes: u64,
     /// Called after each step of a long operation.
     pace: Pace,
 }
@@ -110,7 +110,7 @@ impl SnapshotStore {
             cluster,
             reading: Vec::new(),
             staging: None,
-            resumed: 0,
+            resumed_bytes: 0,
             pace: Pace::default(),
         }
     }
@@ -353,7 +353,7 @@ impl SnapshotStore {
     /// Number of payload bytes that the leader did not have to send again, because an earlier
     /// process had received them.
     pub fn resumed_bytes(&self) -> u64 {
-        self.resumed
+        self.resumed_bytes
     }
 
     /// The newest snapshot with a valid header that `wanted` accepts. The payload is verified only
@@ -409,7 +409,7 @@ impl SnapshotStore {
 
     /// The partly received snapshot, and the number of valid payload bytes.
     pub(crate) fn staged(&self) -> Result<Option<(SnapshotMeta, u64)>, StorageError> {
-        Ok(staging::look(&*self.disk, &self.dir, self.cluster)?)
+        Ok(staging::inspect(&*self.disk, &self.dir, self.cluster)?)
     }
 
     /// Opens the whole file of a snapshot for a copy. Its reader verifies the payload.
@@ -436,7 +436,7 @@ impl SnapshotStore {
     fn begin_staging(&mut self, meta: &SnapshotMeta) -> Result<Staging, StorageError> {
         match Staging::resume(&*self.disk, &self.dir, self.cluster, meta)? {
             Some(staging) => {
-                self.resumed += staging.end();
+                self.resumed_bytes += staging.end();
                 Ok(staging)
             }
             None => Ok(Staging::create(&*self.disk, &self.dir, self.cluster, meta)?),

@@ -9,24 +9,24 @@
 use raft_core::Index;
 
 /// The number of entries from the snapshot at `last` to the next snapshot. `rank` is this member's
-/// position among the `members`. The distance is `policy` if the last snapshot was at a place of
+/// position among the `members`. The distance is `interval` if the last snapshot was at a place of
 /// this member. After the first start or after a snapshot from a leader it may be shorter, until
 /// the member has reached a place of its own.
-pub(crate) fn distance(policy: u64, last: Index, rank: u64, members: u64) -> u64 {
+pub(crate) fn distance(interval: u64, last: Index, rank: u64, members: u64) -> u64 {
     if members <= 1 {
-        return policy;
+        return interval;
     }
-    let own = u128::from(policy) * u128::from(rank % members) / u128::from(members);
-    // The places of this member are the indexes whose remainder modulo `policy` is `own`.
-    let own = u64::try_from(own).expect("less than the policy");
-    let Some(beyond) = last.0.checked_add(policy).and_then(|end| end.checked_sub(own)) else {
-        return policy;
+    let own = u128::from(interval) * u128::from(rank % members) / u128::from(members);
+    // The places of this member are the indexes whose remainder modulo `interval` is `own`.
+    let own = u64::try_from(own).expect("less than the interval");
+    let Some(beyond) = last.0.checked_add(interval).and_then(|end| end.checked_sub(own)) else {
+        return interval;
     };
-    let to_place = policy - beyond.checked_rem(policy).unwrap_or(0);
-    if to_place < policy / 4 {
+    let to_place = interval - beyond.checked_rem(interval).unwrap_or(0);
+    if to_place < interval / 4 {
         // The next place is so near that the snapshot would hardly shorten the log. So this
         // snapshot is taken half way to the place after it.
-        to_place.midpoint(policy)
+        to_place.midpoint(interval)
     } else {
         to_place
     }
@@ -48,13 +48,13 @@ mod tests {
     use super::*;
 
     /// The places of the snapshots of a member whose last snapshot was at `start`.
-    fn places(policy: u64, rank: u64, members: u64, start: u64) -> Vec<u64> {
-        let next = |last: &u64| Some(last + distance(policy, Index(*last), rank, members));
+    fn places(interval: u64, rank: u64, members: u64, start: u64) -> Vec<u64> {
+        let next = |last: &u64| Some(last + distance(interval, Index(*last), rank, members));
         std::iter::successors(Some(start), next).skip(1).take(50).collect()
     }
 
     /// Members whose last snapshots were at the same place are evenly distributed after one or two
-    /// snapshots. No distance is longer than `policy`.
+    /// snapshots. No distance is longer than `interval`.
     #[test]
     fn members_take_turns() {
         for members in 2..=7 {
@@ -76,14 +76,14 @@ mod tests {
     }
 
     /// The three members of a new cluster take even their first snapshots at different places. A
-    /// single member uses `policy` unchanged.
+    /// single member uses `interval` unchanged.
     #[test]
     fn a_new_cluster_begins_apart() {
         assert_eq!([0, 1, 2].map(|rank| places(900, rank, 3, 0)[0]), [900, 300, 600]);
         assert_eq!(places(900, 0, 1, 0)[..2], [900, 1800]);
     }
 
-    /// The functions also work with the smallest and the largest policy.
+    /// The functions also work with the smallest and the largest interval.
     #[test]
     fn distance_handles_extreme_policies() {
         assert_eq!(distance(1, Index(7), 2, 3), 1);

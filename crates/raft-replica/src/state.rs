@@ -11,7 +11,7 @@
 //! * The hash covers each applied entry and its result, so two replicas with different results almost certainly have
 //!   different hashes.
 //! * The level says which formats the cluster uses, and the version which rules the state machine follows. Both change
-//!   only by an entry, and never decrease. The cluster's id never changes.
+//!   only by an entry, and never decrease. The cluster's random id never changes.
 
 use std::io::{self, Read, Write};
 
@@ -31,11 +31,15 @@ use crate::{applying, machine_name};
 /// formats that every program of this level understands:
 ///
 /// * 1: programs up to version 0.1.0.
-/// * 2: since version 0.1.1: the cluster has an id, sessions have random ids, and results for retries are kept within
-///   limits.
+/// * 2: since version 0.1.1: the cluster and its sessions have random ids, and results for retries
+///   are kept within limits.
 /// * 3: since version 0.1.1: the rules of the state machine have a version, and its digest is compared.
 /// * 4: a session belongs to a client and keeps more results, and the data contains the name of its state machine.
 pub const LEVEL_MAX: u32 = 4;
+
+/// The first level at which the cluster and its sessions have random ids, and the results that
+/// sessions keep have limits.
+pub(crate) const LEVEL_OF_IDS: u32 = 2;
 
 /// The first level at which the rules of the state machine have a version. Below it, version 1 applies.
 pub(crate) const LEVEL_OF_RULES: u32 = 3;
@@ -47,8 +51,8 @@ pub(crate) const LEVEL_OF_NAMES: u32 = 4;
 /// hash.
 pub(crate) const HEAD: u64 = 32;
 
-/// Length of the same beginning with the cluster's id, which follows since format 2, and the version of
-/// the rules, which follows since format 3.
+/// Length of the same beginning with the cluster's random id, which follows since format 2, and the
+/// version of the rules, which follows since format 3.
 pub(crate) const LONG_HEAD: u64 = HEAD + 16;
 
 /// The state that the log determines.
@@ -61,13 +65,14 @@ pub(crate) struct State<S> {
     pub(crate) hash: u64,
     /// The level of the formats that the cluster uses.
     pub(crate) level: u32,
-    /// A random number that distinguishes clusters with the same name. 0 until the cluster has one.
+    /// The cluster's random id, which distinguishes clusters with the same name. 0 until the
+    /// cluster has one.
     pub(crate) cluster_id: u64,
     /// The version of the state machine's rules.
     pub(crate) rules: u32,
     pub(crate) sessions: Sessions,
     pub(crate) machine: S,
-    /// Compares the state with the leader's. The comparison is no part of the state.
+    /// Compares the state with the leader's. The comparison is not part of the state.
     pub(crate) checks: Checks,
 }
 
@@ -168,7 +173,7 @@ impl<S: StateMachine> State<S> {
     }
 
     /// Raises the level and the version of the state machine's rules. Never lowers them, and never
-    /// changes the cluster's id.
+    /// changes the cluster's random id.
     fn upgrade(&mut self, id: LogId, upgrade: &Upgrade) {
         let &Upgrade { level, cluster_id, rules, ref machine } = upgrade;
         if let Err(error) = machine_name::check::<S>(machine) {
@@ -191,15 +196,16 @@ impl<S: StateMachine> State<S> {
         }
     }
 
-    /// Sets the level. Sets the cluster's id too, if the cluster has none.
+    /// Sets the level. Sets the cluster's random id too, if the cluster has none.
     pub(crate) fn set_level(&mut self, level: u32, cluster_id: u64) {
         self.level = level;
         if level >= LEVEL_OF_NAMES {
-            self.sessions.raise_limit();
+            self.sessions.raise_result_limit();
         }
-        if level > 1 {
-            self.sessions.limit();
-            if self.cluster_id == 0 {
+        if level >= LEVEL_OF_IDS {
+            self.sessions.enable_result_limits();
+            let has_id = self.cluster_id != 0;
+            if !has_id {
                 self.cluster_id = cluster_id;
             }
         }
@@ -249,7 +255,7 @@ impl<S: StateMachine> State<S> {
         };
         let applied = get_log_id(source)?;
         let hash = get_u64(source)?;
-        let cluster_id = if format > 1 { get_u64(source)? } else { 0 };
+        let cluster_id = if format >= LEVEL_OF_IDS { get_u64(source)? } else { 0 };
         let rules = if format >= LEVEL_OF_RULES { get_u64(source)? } else { 1 };
         if format >= LEVEL_OF_NAMES {
             machine_name::check::<S>(&get_bytes(source)?)?;
@@ -286,12 +292,16 @@ pub(crate) fn hash_in(mut head: &[u8]) -> Option<u64> {
     (1..=u64::from(LEVEL_MAX)).contains(&format).then_some(hash)
 }
 
-/// Reads the cluster's id from the first [`LONG_HEAD`] bytes of a snapshot's payload. `None`
+/// Reads the cluster's random id from the first [`LONG_HEAD`] bytes of a snapshot's payload. `None`
 /// if the snapshot has none, or if this program does not know their format.
 pub(crate) fn cluster_id_in(head: &[u8]) -> Option<u64> {
     let format = get_u64(&mut &*head).ok()?;
     let mut rest = head.get(usize::try_from(HEAD).ok()?..)?;
-    if (2..=u64::from(LEVEL_MAX)).contains(&format) { get_u64(&mut rest).ok() } else { None }
+    if (u64::from(LEVEL_OF_IDS)..=u64::from(LEVEL_MAX)).contains(&format) {
+        get_u64(&mut rest).ok()
+    } else {
+        None
+    }
 }
 
 /// Reads the version of the rules from the first [`LONG_HEAD`] bytes of a snapshot's payload. `None` if
@@ -311,7 +321,7 @@ impl<I: Image> StateImage<I> {
         put_u64(sink, self.level.into())?;
         put_log_id(sink, self.applied)?;
         put_u64(sink, self.hash)?;
-        if self.level > 1 {
+        if self.level >= LEVEL_OF_IDS {
             put_u64(sink, self.cluster_id)?;
         }
         if self.level >= LEVEL_OF_RULES {
@@ -340,6 +350,7 @@ fn nothing_done(id: LogId) -> Outcome {
 /// and result. The hash finds accidental differences between replicas. It does not protect against
 /// forgery.
 fn roll(hash: u64, id: LogId, command: &[u8], outcome: &Outcome) -> u64 {
+    // An outcome without result bytes counts as a fixed number, which only tells the kinds apart.
     let result = match outcome {
         Outcome::Applied { result, duplicate, .. } => {
             crc32c::crc32c_append(u32::from(*duplicate), result)

@@ -16,7 +16,7 @@ pub struct TypedImage<T>(T);
 impl<T: Typed> Image for TypedImage<T> {
     fn write_to(&self, sink: &mut dyn Write) -> io::Result<()> {
         let mut sink = BufWriter::new(KeepsError { inner: sink, error: None });
-        // Inside flattened and tagged types, serde can read only the form for people.
+        // Inside flattened and tagged types, serde can read only its human-readable form.
         let mut encoder =
             rmp_serde::Serializer::new(&mut sink).with_struct_map().with_human_readable();
         let written = match self.0.serialize(&mut encoder) {
@@ -65,13 +65,13 @@ impl<R: Read> Read for KeepsError<R> {
     }
 }
 
-/// The path of the first part of `old` that `new` does not contain.
+/// The path of the first part of `old` that `new` does not contain. The empty path is `old` itself.
 fn find_loss(old: &Value, new: &Value) -> Option<String> {
     match (old, new) {
         (Value::Map(old), Value::Map(new)) => {
             old.iter().enumerate().find_map(|(at, (key, old))| {
                 // Most keys keep their place.
-                let found = new.get(at).into_iter().chain(new).find(|it| it.0 == *key);
+                let found = new.get(at).into_iter().chain(new).find(|(other, _)| other == key);
                 let rest = match found {
                     Some((_, new)) => find_loss(old, new)?,
                     None => String::new(),
@@ -157,10 +157,10 @@ impl<T: Typed> StateMachine for T {
     /// A node must skip unknown fields, because a newer program may send it a snapshot. So only a test can find a field
     /// that was renamed or removed.
     fn check_older_image(image: &[u8]) -> io::Result<()> {
-        let mut again = Vec::new();
-        TypedImage(Self::restore(&mut &image[..])?).write_to(&mut again)?;
+        let mut rewritten = Vec::new();
+        TypedImage(Self::restore(&mut &image[..])?).write_to(&mut rewritten)?;
         let old = rmpv::decode::read_value(&mut &image[..])?;
-        let new = rmpv::decode::read_value(&mut &again[..])?;
+        let new = rmpv::decode::read_value(&mut &rewritten[..])?;
         match find_loss(&old, &new) {
             Some(path) => Err(io::Error::other(format!("it loses or changes `state{path}`"))),
             None => Ok(()),

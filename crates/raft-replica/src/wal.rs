@@ -31,11 +31,11 @@ use raft_core::{Persist, SnapshotMeta};
 
 use crate::disk::{Disk, create_dir_all, is_temporary, list_ours, remove_if_there};
 use crate::error::{DiskError, During as _, StorageError};
-use active::{Active, begin_segment};
+use active::{ActiveSegment, begin_segment};
 use format::{FIRST_FRAME, FRAME_HEADER, LogOwner, SegmentHeader, padded};
 use log_metadata::LogMetadata;
 pub use spare::{PrepareJob, Prepared};
-use spare::{Retired, Spare, segment_len};
+use spare::{RetiredSegment, Spare, segment_len};
 
 /// Maximum length of the first segment, and of segments that are created while the writer waits.
 /// Filling such a segment takes about 4 ms. Other segments have full length and are prepared while
@@ -136,11 +136,11 @@ pub struct Wal {
     segment_bytes: u64,
     /// Summary of the log, including the last frame.
     log_metadata: LogMetadata,
-    active: Active,
+    active: ActiveSegment,
     /// The segments before the active segment, with the oldest first. Their numbers have no gaps.
     sealed: VecDeque<SegmentInfo>,
     /// Segments that are no longer needed, with the oldest first.
-    retired: Vec<Retired>,
+    retired: Vec<RetiredSegment>,
     /// The number of segments begun between the last two times that the log retired segments.
     rolls_between: u64,
     /// The value of [`WalStats::rolls`] when the log last retired segments.
@@ -153,9 +153,11 @@ pub struct Wal {
     full: bool,
     /// Whether the next [`Wal::prepare`] tries to create a spare although the disk was full.
     should_retry: bool,
-    spares_named: u64,
+    /// The number in the file name of the newest spare.
+    last_spare_number: u64,
     /// The last durable persist.
     seq: u64,
+    /// The error of a failed write or sync. Every later write returns it.
     poisoned: Option<DiskError>,
     /// The frame that is being built. The buffer is reused.
     frame: Vec<u8>,
@@ -231,7 +233,7 @@ impl Wal {
             preparing: false,
             full: false,
             should_retry: false,
-            spares_named: 0,
+            last_spare_number: 0,
             seq: 0,
             poisoned: None,
             frame: Vec::new(),
@@ -447,7 +449,7 @@ impl Wal {
             .sealed
             .pop_front_if(|segment_info| segment_info.last <= self.log_metadata.base.index)
         {
-            self.retired.push(Retired { path: old.path, len: old.len });
+            self.retired.push(RetiredSegment { path: old.path, len: old.len });
             if self.rolls_before != self.stats.rolls {
                 self.rolls_between = self.stats.rolls - self.rolls_before;
                 self.rolls_before = self.stats.rolls;
@@ -456,8 +458,8 @@ impl Wal {
     }
 
     fn name_spare(&mut self) -> PathBuf {
-        self.spares_named += 1;
-        spare_path(&self.dir, self.spares_named)
+        self.last_spare_number += 1;
+        spare_path(&self.dir, self.last_spare_number)
     }
 }
 
@@ -476,7 +478,7 @@ impl WalOptions {
 
 /// The name of a file that shows that the log in the data directory `root` has been used:
 /// [`Wal::create`] did not create it, or the log has written to it since.
-pub(crate) fn used(disk: &dyn Disk, root: &Path) -> Result<Option<String>, DiskError> {
+pub(crate) fn find_used_file(disk: &dyn Disk, root: &Path) -> Result<Option<String>, DiskError> {
     let dir = root.join("wal");
     let names = match list_ours(disk, &dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -484,9 +486,11 @@ pub(crate) fn used(disk: &dyn Disk, root: &Path) -> Result<Option<String>, DiskE
     };
     for name in names {
         let path = dir.join(&name);
-        let untouched = is_temporary(&name)
-            || path == segment_path(&dir, 1) && recover::is_untouched(disk, &path)?;
-        if !untouched {
+        if is_temporary(&name) {
+            continue;
+        }
+        let is_first_segment = path == segment_path(&dir, 1);
+        if !is_first_segment || !recover::is_untouched(disk, &path)? {
             return Ok(Some(name));
         }
     }

@@ -22,7 +22,7 @@
             let session = Arc::make_mut(session);
             (session.long_bytes, session.answers) = (0, Answers::default());
         }
-        self.kept = Kept::default();
+        self.totals = AnswerTotals::default();
     }
 
     /// Limits the results from now on.

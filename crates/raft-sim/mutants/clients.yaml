@@ -115,7 +115,7 @@
   places:
     - file: crates/raft-replica/src/sessions.rs
       find: |
-        session.long_bytes += sessions.kept.add(&header, &fate);
+        session.long_bytes += sessions.totals.add(&header, &fate);
         session.answers.insert(sequence, fate);
       replace: ''
 

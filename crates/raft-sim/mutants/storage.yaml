@@ -101,7 +101,7 @@
     - simulation
   places:
     - file: crates/raft-replica/src/snapshot/staging.rs
-      find: let fits = offset == known.end && data.len()
+      find: let fits = offset == progress.end && data.len()
       replace: let fits = data.len()
     - file: crates/raft-replica/src/snapshot/staging.rs
       find: |

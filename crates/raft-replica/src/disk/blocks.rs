@@ -85,10 +85,14 @@ impl BlockWriter {
             let (new, rest) = data.split_at(data.len().min(PIECE - kept));
             let used = kept + new.len();
             let room = usize::try_from(self.file_len.saturating_sub(start)).unwrap_or(usize::MAX);
-            let blocks = &mut piece[..used.next_multiple_of(BLOCK).min(room).max(used)];
+            // Pad to a whole block, but not beyond the end of the file.
+            let padded_len = used.next_multiple_of(BLOCK).min(room).max(used);
+            let blocks = &mut piece[..padded_len];
             blocks[kept..used].copy_from_slice(new);
             blocks[used..].fill(0);
-            self.is_direct = self.is_direct && write_direct(file, blocks, start)?;
+            if self.is_direct {
+                self.is_direct = write_direct(file, blocks, start)?;
+            }
             if !self.is_direct {
                 file.cached()?.write_all_at(blocks, start)?;
             }

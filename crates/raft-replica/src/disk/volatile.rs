@@ -82,9 +82,9 @@ pub struct Unsynced {
 
 /// A disk on top of another disk, with injected faults. Clones share the same disk.
 #[derive(Clone)]
-pub struct VolatileDisk(Arc<Shared>);
+pub struct VolatileDisk(Arc<DiskState>);
 
-struct Shared {
+struct DiskState {
     below: Arc<dyn Disk>,
     /// Paths outside this directory use the disk below directly.
     root: PathBuf,
@@ -103,7 +103,7 @@ struct Gauge {
 
 /// A file, independent of its name.
 struct Inode {
-    disk: Arc<Shared>,
+    disk: Arc<DiskState>,
     bytes: Mutex<Bytes>,
     location: Mutex<FileLocation>,
 }
@@ -111,11 +111,11 @@ struct Inode {
 /// The location of a file.
 struct FileLocation {
     /// Path of the file on the disk below.
-    home: PathBuf,
-    /// Whether `home` is a temporary name that this disk chose.
+    path_below: PathBuf,
+    /// Whether `path_below` is a temporary name that this disk chose.
     nameless: bool,
     /// Whether the process has deleted or replaced the file.
-    gone: bool,
+    is_deleted: bool,
 }
 
 struct OpenFile(Arc<Inode>);
@@ -127,7 +127,7 @@ const NO_SPACE: i32 = 28;
 impl VolatileDisk {
     /// Creates a disk on top of `below`, with faults for everything in `root`.
     pub fn new(below: Arc<dyn Disk>, root: &Path, injector: Arc<dyn FaultInjector>) -> Self {
-        Self(Arc::new(Shared {
+        Self(Arc::new(DiskState {
             below,
             root: root.to_owned(),
             injector,
@@ -146,7 +146,7 @@ impl VolatileDisk {
     }
 }
 
-impl Shared {
+impl DiskState {
     fn names(&self) -> MutexGuard<'_, Names> {
         guard(&self.names)
     }
@@ -170,13 +170,13 @@ impl Gauge {
 }
 
 impl Inode {
-    fn home(&self) -> PathBuf {
-        guard(&self.location).home.clone()
+    fn path_below(&self) -> PathBuf {
+        guard(&self.location).path_below.clone()
     }
 
-    fn moved(&self, home: PathBuf) {
+    fn moved(&self, path_below: PathBuf) {
         let mut location = guard(&self.location);
-        location.home = home;
+        location.path_below = path_below;
         location.nameless = false;
     }
 
@@ -200,10 +200,10 @@ impl Drop for Inode {
         let left = guard(&self.bytes).unsynced();
         self.disk.unsynced.bytes.fetch_sub(left, Ordering::Relaxed);
         let location = guard(&self.location);
-        if location.gone && location.nameless {
+        if location.is_deleted && location.nameless {
             // If this fails, the file stays until the next lock of the directory. `list` never
             // shows it.
-            drop(self.disk.below.remove(&location.home));
+            drop(self.disk.below.remove(&location.path_below));
         }
     }
 }
@@ -212,7 +212,7 @@ impl DiskFile for OpenFile {
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
         let count = guard(&self.0.bytes).read_at(offset, buffer)?;
         let read = buffer.get_mut(..count).unwrap_or_default();
-        self.0.disk.injector.read(&self.0.home(), offset, read);
+        self.0.disk.injector.read(&self.0.path_below(), offset, read);
         Ok(count)
     }
 
@@ -242,7 +242,7 @@ impl DiskFile for OpenFile {
                 synced?;
             }
         }
-        if guard(&self.0.location).gone {
+        if guard(&self.0.location).is_deleted {
             let text = "the file was deleted while it was in use";
             return Err(io::Error::new(io::ErrorKind::NotFound, text));
         }

@@ -15,7 +15,7 @@ use crate::state_machine::StateMachine;
 #[derive(Debug, Default)]
 pub(super) struct Backups {
     waiting: Vec<WaitingBackup>,
-    copied: Vec<(LogId, BackupRequest)>,
+    being_copied: Vec<(LogId, BackupRequest)>,
 }
 
 #[derive(Debug)]
@@ -29,8 +29,8 @@ struct WaitingBackup {
 impl Backups {
     /// The snapshots that are being copied.
     pub(super) fn snapshots(&mut self) -> impl Iterator<Item = LogId> + '_ {
-        self.copied.retain(|(_, request)| !request.is_over());
-        self.copied.iter().map(|(last, _)| *last)
+        self.being_copied.retain(|(_, request)| !request.is_over());
+        self.being_copied.iter().map(|(last, _)| *last)
     }
 
     /// Whether a backup needs a new snapshot.
@@ -67,7 +67,7 @@ impl<S: StateMachine> Replica<S> {
                 // Nobody reads this answer, but each request must have one.
                 self.answer(token, Outcome::Done);
             } else if let Some(meta) = newest.as_ref().filter(|meta| index <= meta.last.index) {
-                self.backups.copied.push((meta.last, request.clone()));
+                self.backups.being_copied.push((meta.last, request.clone()));
                 let job = Job::Open { meta: meta.clone(), token, request: request.clone() };
                 self.turn.snapshots.push(SnapshotJob(job));
             } else {

@@ -3,8 +3,8 @@
 //! A peer that receives a snapshot needs all later entries afterwards. If the leader had to remove
 //! them meanwhile, the peer would need the next snapshot, and so on for as long as the load lasts. So
 //! the leader takes no snapshot during a transfer, and lets its log use the free memory only as fast
-//! as the transfer proceeds. A peer that is too slow gets no such help, because it would delay all
-//! writes.
+//! as the transfer proceeds. A peer that is too slow does not get this help, because it would delay
+//! all writes.
 
 use std::time::Duration;
 
@@ -16,32 +16,33 @@ use crate::state_machine::StateMachine;
 /// The slowest transfer for which the leader waits, in bytes per millisecond: about 16 MiB/s.
 const RATE_MIN: u64 = 16 << 10;
 
-/// After the leader has given up on a slow transfer, it helps no peer for a while: for the time
-/// that it has waited, multiplied by this factor.
+/// After the leader has given up on a slow transfer, it stops waiting for transfers. This pause
+/// is as long as the time that it has waited, multiplied by this factor.
 const BACKOFF_FACTOR: u32 = 4;
 
 /// The leader's help for a peer that receives a snapshot.
 #[derive(Debug, Default)]
 pub(super) struct CatchUp {
-    awaited: Option<Awaited>,
+    awaited: Option<AwaitedTransfer>,
     backoff_until: Instant,
 }
 
 /// The transfer for which the leader waits.
 #[derive(Clone, Copy, Debug)]
-struct Awaited {
+struct AwaitedTransfer {
+    /// The last entry of the snapshot.
     last: LogId,
     since: Instant,
     /// The memory of the log at the beginning.
-    before: u64,
+    log_bytes_at_start: u64,
     /// The memory that the log may use now.
-    allowed: u64,
+    log_limit: u64,
 }
 
 impl CatchUp {
     /// The memory that the log may use now, if the leader waits for a transfer.
-    pub(super) fn allowed(&self) -> Option<u64> {
-        self.awaited.map(|awaited| awaited.allowed)
+    pub(super) fn log_limit(&self) -> Option<u64> {
+        self.awaited.map(|awaited| awaited.log_limit)
     }
 }
 
@@ -62,21 +63,26 @@ impl<S: StateMachine> Replica<S> {
             return;
         }
 
-        let new = Awaited { last: meta.last, since: now, before: used, allowed: used };
+        let new = AwaitedTransfer {
+            last: meta.last,
+            since: now,
+            log_bytes_at_start: used,
+            log_limit: used,
+        };
         let awaited = earlier.filter(|awaited| awaited.last == meta.last).unwrap_or(new);
         let waited = now.since(awaited.since);
-        let expected = millis(waited).saturating_mul(RATE_MIN);
-        if meta.size < expected {
+        let offset_at_min_rate = millis(waited).saturating_mul(RATE_MIN);
+        if meta.size < offset_at_min_rate {
             self.catch_up.backoff_until = now.after(waited.saturating_mul(BACKOFF_FACTOR));
             return;
         }
 
         // A transfer that is behind the minimum rate counts as if it had kept this rate.
-        let rest = limit.saturating_sub(awaited.before) / 4 * 3;
-        let missing = meta.size.saturating_sub(offset.max(expected));
-        let withheld = u128::from(rest) * u128::from(missing) / u128::from(meta.size.max(1));
-        let allowed = limit - u64::try_from(withheld).unwrap_or(rest);
-        self.catch_up.awaited = Some(Awaited { allowed, ..awaited });
+        let paced_bytes = limit.saturating_sub(awaited.log_bytes_at_start) / 4 * 3;
+        let missing = meta.size.saturating_sub(offset.max(offset_at_min_rate));
+        let withheld = u128::from(paced_bytes) * u128::from(missing) / u128::from(meta.size.max(1));
+        let log_limit = limit - u64::try_from(withheld).unwrap_or(paced_bytes);
+        self.catch_up.awaited = Some(AwaitedTransfer { log_limit, ..awaited });
     }
 
     /// Restarts outdated transfers with the snapshot that was just built. A transfer is outdated if

@@ -8,7 +8,7 @@
 //!
 //! The question is a pre-vote request that is meant for every disk, for a term that no cluster
 //! reaches. Every version of the core grants it only with an empty log, so older programs answer it
-//! correctly. The answer supports no campaign, and the core never gets it.
+//! correctly. The answer does not count as a pre-vote, because the core never gets it.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -55,7 +55,7 @@ pub(super) struct Founding {
     /// The time of the next questions.
     ask_at: Instant,
     /// The last message of each peer that would advance the first election.
-    held: BTreeMap<NodeId, Message>,
+    delayed_messages: BTreeMap<NodeId, Message>,
 }
 
 #[derive(Debug, Default)]
@@ -88,7 +88,7 @@ impl Founding {
     pub(super) fn of(node: &Node) -> Option<Self> {
         let others = node.membership().members().into_iter().filter(|&id| id != node.id());
         let founders: BTreeMap<_, _> = others.map(|id| (id, Founder::default())).collect();
-        let founding = Self { founders, ask_at: node.now(), held: BTreeMap::new() };
+        let founding = Self { founders, ask_at: node.now(), delayed_messages: BTreeMap::new() };
         (!founding.is_over(node)).then_some(founding)
     }
 
@@ -144,9 +144,9 @@ impl<S: StateMachine> Replica<S> {
     /// Tells the replica before a turn what the driver knows about its connections. Without this
     /// knowledge, the first election waits 5 s for every silent member. Internal.
     #[doc(hidden)]
-    pub fn note_reachability(&mut self, of: impl Fn(NodeId) -> Reachability) {
+    pub fn note_reachability(&mut self, reachability_of: impl Fn(NodeId) -> Reachability) {
         for (&id, founder) in self.founding.iter_mut().flat_map(|it| &mut it.founders) {
-            founder.reachability = of(id);
+            founder.reachability = reachability_of(id);
             if matches!(founder.reachability, Reachability::Connected | Reachability::Silent) {
                 founder.note_running();
             }
@@ -182,16 +182,16 @@ impl<S: StateMachine> Replica<S> {
             return None;
         }
 
-        let advances = match &message.body {
+        let advances_election = match &message.body {
             Body::PreVoteReply(reply) => reply.granted,
             Body::Vote(request) => request.last == LogId::ZERO,
             _ => false,
         };
-        if !advances || node.last() != LogId::ZERO || founding.may_elect(node) {
+        if !advances_election || node.last() != LogId::ZERO || founding.may_elect(node) {
             return Some(message);
         }
         if node.membership().contains(message.from) {
-            founding.held.insert(message.from, message);
+            founding.delayed_messages.insert(message.from, message);
         }
         None
     }
@@ -201,7 +201,7 @@ impl<S: StateMachine> Replica<S> {
         let Some(founding) = &mut self.founding else { return Vec::new() };
         if founding.may_elect(&self.node) {
             let now = self.node.now();
-            for message in std::mem::take(&mut founding.held).into_values() {
+            for message in std::mem::take(&mut founding.delayed_messages).into_values() {
                 self.node.step(now, Input::Message(message));
             }
         }

@@ -14,7 +14,7 @@ use crate::state_machine::StateMachine;
 
 /// What a leader knows about the entries after the last entry that it has applied.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Ahead {
+pub(super) struct UnappliedLog {
     /// The term in which this replica leads. 0 if it has not led yet.
     term: Term,
     /// The level after the last entry of the log, and the version of the state machine's rules.
@@ -26,26 +26,26 @@ pub(super) struct Ahead {
     clock_ms: u64,
 }
 
-impl Ahead {
+impl UnappliedLog {
     /// Reads the entries after `applied`.
     fn read(node: &Node, applied: Index) -> Self {
-        let mut ahead = Self { term: node.term(), ..Self::default() };
+        let mut unapplied = Self { term: node.term(), ..Self::default() };
         for index in applied.next().0..=node.last().index.0 {
             let Some(Payload::Data(data)) = node.entry(Index(index)).map(|entry| &entry.payload)
             else {
                 continue;
             };
-            ahead.has_begun = true;
+            unapplied.has_begun = true;
             if let Some(Envelope { clock_ms, content }) = Envelope::decode(data.clone()) {
-                ahead.clock_ms = ahead.clock_ms.max(clock_ms);
+                unapplied.clock_ms = unapplied.clock_ms.max(clock_ms);
                 if let Content::Upgrade(Upgrade { level, rules, .. }) = content {
-                    let known = |number| u32::try_from(number).unwrap_or(u32::MAX);
-                    ahead.level = ahead.level.max(known(level));
-                    ahead.rules = ahead.rules.max(known(rules.unwrap_or_default()));
+                    let to_u32 = |number| u32::try_from(number).unwrap_or(u32::MAX);
+                    unapplied.level = unapplied.level.max(to_u32(level));
+                    unapplied.rules = unapplied.rules.max(to_u32(rules.unwrap_or_default()));
                 }
             }
         }
-        ahead
+        unapplied
     }
 }
 
@@ -57,7 +57,7 @@ pub(super) fn has_data(node: &Node) -> bool {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// Whether this leader has a commit that no message has carried to some peer. Internal.
+    /// Whether this leader has yet to send its commit index to some peer. Internal.
     #[doc(hidden)]
     pub fn has_unannounced_commit(&self) -> bool {
         self.divergence().is_none() && self.announcer.is_due(&self.node)
@@ -85,9 +85,9 @@ impl<S: StateMachine> Replica<S> {
     /// the log. While the log contains neither a level nor a client's entry, it is at least the
     /// level at which this node founded the cluster.
     pub fn level(&self) -> u32 {
-        let leads = self.is_leader() && self.ahead.term == self.node.term();
+        let leads = self.is_leader() && self.unapplied.term == self.node.term();
         let level = if leads { self.level_of_log() } else { self.state.level };
-        let has_begun = self.state.sessions.clock_ms() != 0;
+        let has_begun = self.state.sessions.has_seen_client_entry();
         if has_begun { level } else { level.max(self.founded_at) }
     }
 
@@ -95,11 +95,11 @@ impl<S: StateMachine> Replica<S> {
     /// cluster, see [`StateMachine::version`]. Like [`Replica::level`], it can be the version that this
     /// leader has already appended to the log, or with which this node founds the cluster.
     pub fn rules(&self) -> u32 {
-        let leads = self.is_leader() && self.ahead.term == self.node.term();
+        let leads = self.is_leader() && self.unapplied.term == self.node.term();
         let rules = if leads { self.rules_of_log() } else { self.state.rules };
         // If the cluster has this node's level already, the node will not choose its rules.
         let level = if leads { self.level_of_log() } else { self.state.level };
-        let has_begun = self.state.sessions.clock_ms() != 0 || self.founded_at <= level;
+        let has_begun = self.state.sessions.has_seen_client_entry() || self.founded_at <= level;
         if has_begun { rules } else { rules.max(self.founds_with) }
     }
 
@@ -108,21 +108,26 @@ impl<S: StateMachine> Replica<S> {
     /// wait meanwhile. Internal.
     #[doc(hidden)]
     pub fn awaits_rules(&self) -> bool {
-        let used = self.state.rules;
-        if self.newest_rules() <= used {
+        let rules_in_use = self.state.rules;
+        if self.newest_rules() <= rules_in_use {
             return false;
         }
-        let leads = self.is_leader() && self.ahead.term == self.node.term();
-        used < self.rules() || !leads && used < Ahead::read(&self.node, self.applied()).rules
+        let leads = self.is_leader() && self.unapplied.term == self.node.term();
+        if rules_in_use < self.rules() {
+            return true;
+        }
+        // Only a leader's `rules` include the unapplied entries. Other nodes must read them.
+        !leads && rules_in_use < UnappliedLog::read(&self.node, self.applied()).rules
     }
 
-    /// A random number that distinguishes clusters with the same name. 0 until the cluster has one.
+    /// The cluster's random id, which distinguishes clusters with the same name. 0 until the
+    /// cluster has one.
     pub fn cluster_id(&self) -> u64 {
         self.state.cluster_id
     }
 
-    /// The random number of the cluster according to this node's log, even if the node does not know
-    /// yet whether the entry with the number is committed. 0 if the log contains none.
+    /// The cluster's random id according to this node's log, even if the node does not know
+    /// yet whether the entry with the id is committed. 0 if the log contains none.
     pub fn cluster_id_in_log(&self) -> u64 {
         let indexes = self.node.first_index().0..=self.node.last().index.0;
         let entries = indexes.filter_map(|index| self.node.entry(Index(index)));
@@ -162,12 +167,12 @@ impl<S: StateMachine> Replica<S> {
         if !self.is_leader() {
             return;
         }
-        if self.ahead.term != self.node.term() {
-            self.ahead = Ahead::read(&self.node, self.state.applied.index);
-            self.log_time.reach(now, self.ahead.clock_ms);
+        if self.unapplied.term != self.node.term() {
+            self.unapplied = UnappliedLog::read(&self.node, self.state.applied.index);
+            self.log_time.reach(now, self.unapplied.clock_ms);
             self.note_inherited_entries();
         }
-        let has_begun = self.ahead.has_begun || self.state.sessions.clock_ms() != 0;
+        let has_begun = self.unapplied.has_begun || self.state.sessions.has_seen_client_entry();
         if !has_begun && self.level_of_log() < self.founded_at {
             self.propose_level(now, OWN_TOKEN, self.founded_at);
         }
@@ -175,12 +180,12 @@ impl<S: StateMachine> Replica<S> {
 
     /// The level at which the next entry will be applied, if this replica leads.
     pub(super) fn level_of_log(&self) -> u32 {
-        self.state.level.max(self.ahead.level)
+        self.state.level.max(self.unapplied.level)
     }
 
     /// The version of the rules by which the next entry will be applied, if this replica leads.
     fn rules_of_log(&self) -> u32 {
-        self.state.rules.max(self.ahead.rules)
+        self.state.rules.max(self.unapplied.rules)
     }
 
     fn newest_rules(&self) -> u32 {
@@ -203,10 +208,10 @@ impl<S: StateMachine> Replica<S> {
         let before = self.node.last();
         self.node.step(now, Input::Propose(vec![Proposal { token, data }]));
         if self.node.last() != before {
-            self.ahead.level = level;
-            self.ahead.has_begun = true;
+            self.unapplied.level = level;
+            self.unapplied.has_begun = true;
             if rules.is_some() {
-                self.ahead.rules = self.newest_rules();
+                self.unapplied.rules = self.newest_rules();
             }
         }
     }
@@ -248,7 +253,7 @@ impl<S: StateMachine> Replica<S> {
             let data =
                 Envelope { clock_ms: 0, content: Content::Check(check) }.encode(&mut self.packer);
             let proposal = Proposal { token: OWN_TOKEN, data };
-            // This is no event from outside, so no time has passed.
+            // This input is not an external event, so it does not advance the node's time.
             self.node.step(Instant::default(), Input::Propose(vec![proposal]));
         }
     }

@@ -1,13 +1,18 @@
 //! The memory that a replica uses, and its limits.
 //!
-//! The quota limits the state: a leader appends no command that would exceed it. The rest of the
-//! budget is free, and the history may have a quarter of it. What remains is the spare memory. It holds the
-//! log, and the old data that a running snapshot still needs:
+//! The *budget* is all the memory that the replica may use. It has three parts:
+//!
+//! 1. The state. A leader refuses a command that would make the state larger than the *quota*.
+//! 2. The history. It may take a quarter of what the state leaves.
+//! 3. The rest, called the *log budget*. It holds the log, and the old data that a running snapshot
+//!    still needs.
+//!
+//! These rules keep the log within the log budget:
 //!
 //! * The replica takes a snapshot when the entries since the last snapshot fill a third of the
-//!   spare memory, or when the whole log fills two thirds.
+//!   log budget, or when the whole log fills two thirds.
 //! * After a snapshot, older entries that stay for peers fill at most a third.
-//! * When the spare memory is used up, the driver must add no entries, see [`Replica::room`].
+//! * When the log budget is used up, the driver must add no entries, see [`Replica::room`].
 //!
 //! All these numbers are estimates. If the driver measures more, it asks for [`Relief`].
 
@@ -57,7 +62,7 @@ pub enum Relief {
     /// The replica keeps no history for watchers, and as the leader it refuses commands that
     /// enlarge the state.
     RefuseGrowth,
-    /// The replica has no [`Replica::room`]. The driver must end this step by itself.
+    /// [`Replica::room`] is 0, even after a snapshot, until the driver sets a lower step.
     StopWrites,
     /// The replica takes a snapshot and loads it, once. The new state has no gaps between its
     /// allocations.
@@ -71,11 +76,11 @@ pub(super) struct Memory<S> {
     /// The limits of the history in memory and in snapshots.
     history: u64,
     history_saved: u64,
-    /// The first revision that the node's watchers have yet to read.
+    /// The first revision that the node's watchers have yet to read. `i64::MAX` without watchers.
     unread_from: i64,
-    frozen: Option<Frozen>,
-    /// The largest size of the state since the newest snapshot. A restart reaches it again, with the whole log
-    /// in memory.
+    frozen: Option<FrozenState>,
+    /// The largest size of the state since the newest snapshot. A restart applies the same entries
+    /// again, so the state will have this size again, while the whole log is in memory.
     state_peak: u64,
     relief: Relief,
     has_reloaded: bool,
@@ -86,12 +91,12 @@ pub(super) struct Memory<S> {
 /// The state of which a snapshot is being written. The snapshot keeps the data of this state in
 /// memory, even if later commands overwrite or delete that data.
 #[derive(Clone, Copy, Debug)]
-struct Frozen {
+struct FrozenState {
     applied: Index,
     bytes: u64,
     /// The largest size of the live state since the freeze.
     state_peak: u64,
-    /// The history in the image.
+    /// The size of the history that the snapshot includes.
     history: u64,
     /// The number of items that the commands since the freeze have written, beyond one for each
     /// command.
@@ -105,15 +110,15 @@ const ENTRY_OVERHEAD: u64 = 64;
 /// This part has the overhead of about this many items.
 const COPIED_ITEMS: u64 = 16;
 
-/// The spare memory is at least the budget divided by this number, however large the state is.
+/// The log budget is at least the budget divided by this number, however large the state is.
 /// Otherwise no client could delete anything.
-const SPARE_PART_MIN: u64 = 4;
+const MIN_LOG_BUDGET_DIVISOR: u64 = 4;
 
-/// From [`Relief::ShortenLog`] on, the spare memory is the budget divided by this number.
-const SHORT_SPARE_PART: u64 = 16;
+/// From [`Relief::ShortenLog`] on, the log budget is the budget divided by this number.
+const SHORTENED_LOG_BUDGET_DIVISOR: u64 = 16;
 
 /// The history may have the memory that the state leaves, divided by this number.
-const HISTORY_PART: u64 = 4;
+const HISTORY_DIVISOR: u64 = 4;
 
 /// The limit of the history in memory, unless the driver sets another limit.
 const HISTORY_DEFAULT: u64 = 64 << 20;
@@ -150,7 +155,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Keeps the history from this revision on for the node's watchers, as long as that leaves the
-    /// minimum of spare memory for the log. Internal.
+    /// minimum of the log budget. Internal.
     #[doc(hidden)]
     pub fn keep_history_from(&mut self, revision: i64) {
         if std::mem::replace(&mut self.memory.unread_from, revision) != revision {
@@ -162,7 +167,9 @@ impl<S: StateMachine> Replica<S> {
     #[doc(hidden)]
     pub fn set_relief(&mut self, relief: Relief) {
         self.memory.relief = relief;
-        self.memory.has_reloaded &= relief == Relief::Reload;
+        if relief != Relief::Reload {
+            self.memory.has_reloaded = false;
+        }
     }
 
     /// Lets the replica free its state before it loads a snapshot from the leader, so that it never
@@ -187,7 +194,9 @@ impl<S: StateMachine> Replica<S> {
             // data that only the snapshot still needs.
             let copied = COPIED_ITEMS * self.state.machine.item_overhead();
             let added = self.log_bytes_with(frozen.applied, copied) + frozen.further_items * copied;
-            (frozen.bytes + added).saturating_sub(state).min(frozen.bytes) + frozen.history
+            let replaced = (frozen.bytes + added).saturating_sub(state);
+            // The snapshot needs at most the whole frozen state, and always its history.
+            replaced.min(frozen.bytes) + frozen.history
         });
         let history = self.state.machine.history_bytes();
         let log = self.log_bytes_with(Index(0), ENTRY_OVERHEAD);
@@ -195,16 +204,17 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// The number of bytes by which the memory may grow through new entries. Without room, the driver
-    /// must delay writes, and appends from the leader. Room returns without any new entry.
-    /// Internal.
+    /// must delay writes, and appends from the leader. This cannot deadlock: the replica does not
+    /// need a new entry to regain room. Internal.
     #[doc(hidden)]
     pub fn room(&self) -> u64 {
         if Relief::StopWrites <= self.memory.relief {
             return 0;
         }
         let MemoryUse { log, snapshot, .. } = self.memory_use();
-        let allowed = self.catch_up.allowed().unwrap_or_else(|| self.spare_memory());
-        match allowed.saturating_sub(log + snapshot) {
+        // While the leader waits for a snapshot transfer, the log grows only in step with it.
+        let limit = self.catch_up.log_limit().unwrap_or_else(|| self.log_budget());
+        match limit.saturating_sub(log + snapshot) {
             // If no snapshot can shorten the log, it may be full of entries that only a further
             // entry can commit or replace. So one byte of room remains.
             0 if !self.will_shorten_log() => 1,
@@ -230,14 +240,15 @@ impl<S: StateMachine> Replica<S> {
         let Memory { budget, history, history_saved, unread_from, relief, .. } = self.memory;
         let state = self.state_bytes();
         let free = if relief == Relief::None { budget.saturating_sub(state) } else { 0 };
-        let history = history.min(free / HISTORY_PART);
-        let is_short = Relief::RefuseGrowth <= relief;
+        let history = history.min(free / HISTORY_DIVISOR);
+        let is_short_of_memory = Relief::RefuseGrowth <= relief;
+        let all_but_log_budget = budget - budget / MIN_LOG_BUDGET_DIVISOR;
         self.state.machine.limit_memory(MachineLimits {
             history,
             history_saved: history_saved.min(history),
             unread_from,
-            unread_bytes: if is_short { 0 } else { budget - budget / SPARE_PART_MIN },
-            is_short,
+            unread_bytes: if is_short_of_memory { 0 } else { all_but_log_budget },
+            is_short: is_short_of_memory,
         });
         self.memory.state_peak = self.memory.state_peak.max(state);
         if let Some(frozen) = &mut self.memory.frozen {
@@ -252,7 +263,7 @@ impl<S: StateMachine> Replica<S> {
         self.memory.state_peak = frozen.unwrap_or_else(|| self.state_bytes());
     }
 
-    /// Whether [`Relief::Reload`] waits for a snapshot of the present state.
+    /// Whether the driver has asked for [`Relief::Reload`], and the reload has not begun yet.
     pub(super) fn must_reload(&self) -> bool {
         self.memory.relief == Relief::Reload && !self.memory.has_reloaded
     }
@@ -282,24 +293,25 @@ impl<S: StateMachine> Replica<S> {
 
     /// The memory for the log, and for the old data that a snapshot needs. A state that is being loaded
     /// may have any size.
-    fn spare_memory(&self) -> u64 {
+    fn log_budget(&self) -> u64 {
         if Relief::ShortenLog <= self.memory.relief {
-            return self.memory.budget / SHORT_SPARE_PART;
+            return self.memory.budget / SHORTENED_LOG_BUDGET_DIVISOR;
         }
         let present = self.state_bytes() + self.state.machine.history_bytes();
         let reserved =
             if self.is_loading() { u64::MAX } else { present.max(self.memory.state_peak) };
-        self.memory.budget.saturating_sub(reserved).max(self.memory.budget / SPARE_PART_MIN)
+        self.memory.budget.saturating_sub(reserved).max(self.memory.budget / MIN_LOG_BUDGET_DIVISOR)
     }
 
     /// The memory that the log may use before a snapshot begins.
     pub(super) fn log_memory_max(&self) -> u64 {
-        self.spare_memory() / 3 * 2
+        self.log_budget() / 3 * 2
     }
 
-    /// The size of the entries that need a third of the spare memory.
-    pub(super) fn kept_bytes_max(&self) -> u64 {
-        self.entry_bytes_within(self.spare_memory() / 3, ENTRY_OVERHEAD)
+    /// The most bytes of entries that stay in the log for lagging peers after a snapshot. With
+    /// their overhead, they fill a third of the log budget.
+    pub(super) fn bytes_for_peers_max(&self) -> u64 {
+        self.entry_bytes_within(self.log_budget() / 3, ENTRY_OVERHEAD)
     }
 
     /// The size of the entries that fit into `limit`, if they are like those in the log, and each needs `overhead`
@@ -328,7 +340,7 @@ impl<S: StateMachine> Replica<S> {
         let applied = self.state.applied.index;
         let bytes = self.state_bytes();
         let history = self.state.machine.history_bytes().min(self.memory.history_saved);
-        let frozen = Frozen { applied, bytes, state_peak: bytes, history, further_items: 0 };
+        let frozen = FrozenState { applied, bytes, state_peak: bytes, history, further_items: 0 };
         self.memory.frozen = Some(frozen);
     }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_core::{Apply, Index, Instant, Membership, SnapshotMeta};
 
 use super::Replica;
-use crate::jobs::{Job, Retained, SnapshotJob};
+use crate::jobs::{Job, RetainedSnapshots, SnapshotJob};
 use crate::snapshot_schedule;
 use crate::state::StateImage;
 use crate::state_machine::StateMachine;
@@ -18,7 +18,7 @@ const DOUBLED_MAX: u32 = 6;
 /// The longest pause while a backup or writes wait for the snapshot.
 const AWAITED_PAUSE: Duration = Duration::from_secs(2);
 
-/// A restart should replay the log in no more time than it needs to load the snapshot. In
+/// After a restart, replaying the log should not take longer than loading the snapshot. In
 /// measurements, each byte of the log or the snapshot took about a nanosecond. Each loaded item and
 /// each replayed entry took the following times in addition.
 const ITEM_LOAD_NS: u64 = 500;
@@ -86,13 +86,13 @@ impl<S: StateMachine> Replica<S> {
     /// The snapshots that must stay beside `newest`, whose marker is durable: those that are being
     /// sent or copied, or wait to be loaded. Otherwise a peer that needs more time than there is between
     /// two snapshots would never receive a whole snapshot.
-    pub(super) fn retained(&mut self, newest: SnapshotMeta) -> Retained {
+    pub(super) fn retained(&mut self, newest: SnapshotMeta) -> RetainedSnapshots {
         let to_load = self.backlog.iter().filter_map(|apply| match apply {
             Apply::Install(meta) => Some(meta.last),
             Apply::Entries(_) => None,
         });
         let read = self.node.snapshots_being_sent().chain(self.backups.snapshots());
-        Retained { newest, needed: read.chain(to_load).collect() }
+        RetainedSnapshots { newest, needed: read.chain(to_load).collect() }
     }
 
     /// Removes all snapshots that are not needed, because the disk had no space for a new one. The
@@ -121,9 +121,11 @@ impl<S: StateMachine> Replica<S> {
     /// last snapshot, so that snapshots cost half as much as the log itself, unless the time of a restart
     /// or the budget requires more frequent snapshots.
     fn log_bytes_between_snapshots(&self, last_size: u64) -> u64 {
-        let loading = last_size + ITEM_LOAD_NS * self.state.machine.items_in_memory();
-        let replayed = self.entry_bytes_within(loading.max(REPLAY_NS_MIN), ENTRY_REPLAY_NS);
-        self.policy.snapshot_bytes.max(replayed.min(2 * last_size)).min(self.kept_bytes_max())
+        // Each byte counts as a nanosecond.
+        let load_ns = last_size + ITEM_LOAD_NS * self.state.machine.items_in_memory();
+        let replayable_bytes = self.entry_bytes_within(load_ns.max(REPLAY_NS_MIN), ENTRY_REPLAY_NS);
+        let wanted_bytes = replayable_bytes.min(2 * last_size).max(self.policy.snapshot_bytes);
+        wanted_bytes.min(self.bytes_for_peers_max())
     }
 
     /// The last entry and the size of the newest snapshot.
@@ -135,7 +137,8 @@ impl<S: StateMachine> Replica<S> {
     /// must first apply a configuration.
     fn has_new_state(&self) -> bool {
         let applied = self.state.applied.index;
-        self.newest_snapshot().0 < applied && !self.node.membership_at(applied).is_empty()
+        let (snapshot_index, _size) = self.newest_snapshot();
+        snapshot_index < applied && !self.node.membership_at(applied).is_empty()
     }
 
     /// Whether a snapshot can shorten the log without further entries.
@@ -153,7 +156,7 @@ impl<S: StateMachine> Replica<S> {
         // log since its snapshot, so a new snapshot would not make the log shorter yet.
         let factor = if self.node.sends_snapshot() { 2 } else { 1 };
         let new_entries = self.state.applied.index.0.saturating_sub(last.0);
-        let waits_for_transfer = self.catch_up.allowed().is_some();
+        let waits_for_transfer = self.catch_up.log_limit().is_some();
         !waits_for_transfer
             && (distance.saturating_mul(factor) <= new_entries
                 || bytes.saturating_mul(factor) <= self.node.log_bytes_after(last)

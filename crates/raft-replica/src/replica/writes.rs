@@ -13,7 +13,7 @@ use super::memory::command_of;
 use crate::envelope::{Content, Envelope};
 use crate::request::{Refused, Request, RequestKind};
 use crate::sessions::Owner;
-use crate::state::LEVEL_OF_NAMES;
+use crate::state::{LEVEL_OF_IDS, LEVEL_OF_NAMES};
 use crate::state_machine::{Invalid, StateMachine};
 
 /// The most unapplied entries that the leader compares with the state to find their growth. With
@@ -62,7 +62,7 @@ impl<S: StateMachine> Replica<S> {
         self.refuse_new_writes(now, clock_ms, refused);
     }
 
-    /// The reason why this leader can append no request at all.
+    /// The reason why this leader must refuse every request.
     fn reason_to_refuse_all(&self) -> Option<Refused> {
         if self.refuses_for_space() {
             Some(Refused::DiskFull)
@@ -126,7 +126,7 @@ impl<S: StateMachine> Replica<S> {
         let client = if level >= LEVEL_OF_NAMES { client } else { Owner::ANONYMOUS };
         let content = match kind {
             RequestKind::OpenSession => {
-                let id = (level >= 2).then(|| self.random.next());
+                let id = (level >= LEVEL_OF_IDS).then(|| self.random.next());
                 Content::OpenSession { ttl_ms: self.policy.session_ttl_ms, id, client }
             }
             RequestKind::Command { session, command } => {

@@ -24,7 +24,7 @@ const SESSION_BYTES_MAX: usize = SCALE << 10;
 
 /// The same from level 4 on. A node writes for many clients in one session, and each of their
 /// transactions can return a large value.
-const ROOMY_SESSION_BYTES_MAX: usize = 8 * SESSION_BYTES_MAX;
+const RAISED_SESSION_BYTES_MAX: usize = 8 * SESSION_BYTES_MAX;
 
 /// The most bytes of long results that all sessions keep together.
 const BYTES_MAX: usize = 16 * SESSION_BYTES_MAX;
@@ -32,11 +32,11 @@ const BYTES_MAX: usize = 16 * SESSION_BYTES_MAX;
 /// If all sessions together keep `ANSWERS_MANY` answers, each session may have only `ANSWERS_FEW`
 /// unconfirmed answers.
 const ANSWERS_MANY: usize = SCALE << 9;
-const ANSWERS_FEW: usize = 32;
+pub(super) const ANSWERS_FEW: usize = 32;
 
 /// Totals of the answers in all sessions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Kept {
+pub(super) struct AnswerTotals {
     answers: usize,
     long_bytes: usize,
     /// The session and sequence number of each write with a long result, by the index at which the
@@ -45,12 +45,12 @@ pub(super) struct Kept {
 }
 
 /// Whether a session with this many bytes of long results has room for a result of this length.
-pub(super) fn fits(long_bytes: usize, len: usize, is_roomy: bool) -> bool {
-    let max = if is_roomy { ROOMY_SESSION_BYTES_MAX } else { SESSION_BYTES_MAX };
+pub(super) fn fits(long_bytes: usize, len: usize, has_raised_limit: bool) -> bool {
+    let max = if has_raised_limit { RAISED_SESSION_BYTES_MAX } else { SESSION_BYTES_MAX };
     len < LONG || long_bytes == 0 || long_bytes.saturating_add(len) <= max
 }
 
-impl Kept {
+impl AnswerTotals {
     /// Counts an answer. Returns by how many bytes the long results of its session grow.
     pub(super) fn add(&mut self, header: &SessionHeader, fate: &Fate) -> usize {
         let bytes = long_bytes(fate);

@@ -1,5 +1,13 @@
+//! Tests of the sessions. Here, the limits in bytes are 1024 times lower than in production.
+
 use super::*;
 use raft_core::{Index, Term};
+
+/// The session that [`opened`] opens, and the index of the entry that opens it.
+const SESSION_ID: u64 = 7;
+const OPENED_AT: u64 = 1;
+
+const TTL_MS: u64 = 5_000;
 
 static ANONYMOUS: Owner = Owner::ANONYMOUS;
 static ANYONE: &Owner = &ANONYMOUS;
@@ -13,13 +21,13 @@ fn at(index: u64) -> LogId {
 }
 
 fn header(sequence: u64, first_outstanding: u64) -> SessionHeader {
-    SessionHeader { id: 7, sequence, first_outstanding }
+    SessionHeader { id: SESSION_ID, sequence, first_outstanding }
 }
 
 fn opened() -> Sessions {
     let mut sessions = Sessions::default();
     sessions.advance(1_000);
-    sessions.open(ANYONE, 7, 1, 5_000);
+    sessions.open(ANYONE, SESSION_ID, OPENED_AT, TTL_MS);
     sessions
 }
 
@@ -73,7 +81,7 @@ fn the_table_survives_a_snapshot() {
         let is_limited = level > 1;
         let mut sessions = opened();
         if is_limited {
-            sessions.limit();
+            sessions.enable_result_limits();
         }
         let owner = client(if level >= LEVEL_OF_NAMES { "web" } else { "" });
         sessions.look_up(&owner, &header(1, 1), 8);
@@ -81,7 +89,7 @@ fn the_table_survives_a_snapshot() {
         sessions.remember(&header(2, 1), at(9), Bytes::new());
         sessions.remember(&header(3, 1), at(10), long(900));
         sessions.remember(&header(4, 1), at(11), long(900));
-        let dropped = sessions.table.open[&7].answers.get(4).unwrap().result.is_none();
+        let dropped = sessions.table.open[&SESSION_ID].answers.get(4).unwrap().result.is_none();
         assert_eq!(dropped, is_limited);
         let mut out = Vec::new();
         sessions.table().write_to(&mut out, level).unwrap();
@@ -101,9 +109,9 @@ fn long(bytes: usize) -> Bytes {
 #[test]
 fn results_have_a_limit_in_bytes_for_all_sessions_together() {
     let mut sessions = Sessions::default();
-    sessions.limit();
+    sessions.enable_result_limits();
     for id in 1..=200 {
-        sessions.open(ANYONE, id, id, 5_000);
+        sessions.open(ANYONE, id, id, TTL_MS);
         let header = SessionHeader { id, sequence: 1, first_outstanding: 1 };
         assert_eq!(sessions.look_up(ANYONE, &header, id), Verdict::New);
         sessions.remember(&header, at(id), long(1 << 10));
@@ -117,6 +125,7 @@ fn results_have_a_limit_in_bytes_for_all_sessions_together() {
         }
     };
     let kept: Vec<u64> = (1..=200).filter(|&id| kept(&mut sessions, id)).collect();
+    // All sessions together keep 16 KiB: the newest 16 results.
     assert!(kept.iter().copied().eq(185..=200), "{kept:?}");
     let mut out = Vec::new();
     sessions.table().write_to(&mut out, 2).unwrap();
@@ -127,7 +136,7 @@ fn results_have_a_limit_in_bytes_for_all_sessions_together() {
 #[test]
 fn results_have_a_limit_in_bytes_for_a_session() {
     let mut sessions = opened();
-    sessions.limit();
+    sessions.enable_result_limits();
     sessions.remember(&header(1, 1), at(8), long(4 << 10));
     sessions.remember(&header(2, 1), at(9), long(100));
     assert_eq!(sessions.look_up(ANYONE, &header(1, 1), 10), Verdict::Repeat(at(8), long(4 << 10)));
@@ -141,12 +150,13 @@ fn results_have_a_limit_in_bytes_for_a_session() {
     assert_eq!(sessions.look_up(ANYONE, &header(3, 3), 13), Verdict::Repeat(at(12), long(100)));
 }
 
-/// A node repeats the writes of several clients after a failover, and each has a result of 1.5 MiB.
+/// A node repeats the writes of several clients after a failover. Each result has 1.5 KiB, which
+/// stands for 1.5 MiB in production, so five fit into the session's 8 KiB.
 #[test]
 fn session_keeps_several_large_results_from_level_4_on() {
     let mut sessions = opened();
-    sessions.limit();
-    sessions.raise_limit();
+    sessions.enable_result_limits();
+    sessions.raise_result_limit();
     for sequence in 1..=6 {
         sessions.remember(&header(sequence, 1), at(10 + sequence), long(1536));
     }
@@ -165,7 +175,7 @@ fn the_limits_begin_with_level_2() {
         sessions.remember(&header(sequence, 1), at(10 + sequence), long(1 << 10));
     }
     assert!(matches!(sessions.look_up(ANYONE, &header(1, 1), 40), Verdict::Repeat(..)));
-    sessions.limit();
+    sessions.enable_result_limits();
     assert_eq!(
         sessions.look_up(ANYONE, &header(4, 1), 41),
         Verdict::Refused(Refused::SessionStale)
@@ -178,14 +188,14 @@ fn the_limits_begin_with_level_2() {
 #[test]
 fn the_session_that_was_idle_longest_makes_room() {
     let mut sessions = Sessions::default();
-    sessions.limit();
+    sessions.enable_result_limits();
     let max = u64::try_from(SESSIONS_MAX).unwrap();
     for id in 1..=max {
-        sessions.open(ANYONE, id, id, 5_000);
+        sessions.open(ANYONE, id, id, TTL_MS);
     }
     let used = SessionHeader { id: 1, sequence: 1, first_outstanding: 1 };
     assert_eq!(sessions.look_up(ANYONE, &used, max + 1), Verdict::New);
-    sessions.open(ANYONE, max + 1, max + 2, 5_000);
+    sessions.open(ANYONE, max + 1, max + 2, TTL_MS);
     assert_eq!(sessions.look_up(ANYONE, &used, max + 3), Verdict::New);
     let idle = SessionHeader { id: 2, ..used };
     assert_eq!(sessions.look_up(ANYONE, &idle, max + 4), Verdict::Refused(Refused::SessionUnknown));
@@ -197,8 +207,8 @@ fn a_session_is_unknown_to_other_clients() {
     let admin = client("admin");
     let web = client("web");
     let mut sessions = Sessions::default();
-    sessions.limit();
-    sessions.open(&admin, 7, 1, 5_000);
+    sessions.enable_result_limits();
+    sessions.open(&admin, SESSION_ID, OPENED_AT, TTL_MS);
     sessions.remember(&header(1, 1), at(2), long(3));
     sessions.advance(4_000);
     let before = sessions.clone();
@@ -230,18 +240,19 @@ fn the_client_with_the_most_sessions_makes_room() {
     let web = client("web");
     let new = client("new");
     let mut sessions = Sessions::default();
-    sessions.limit();
+    sessions.enable_result_limits();
     let mut ids = 1..;
     for (owner, count) in
         [(ANYONE, 1), (&admin, 2), (&web, SESSIONS_MAX + 5), (&admin, 3), (&new, 1)]
     {
         for id in ids.by_ref().take(count) {
-            sessions.open(owner, id, id, 5_000);
+            sessions.open(owner, id, id, TTL_MS);
         }
     }
     let count =
         |owner: &Owner| sessions.table.open.values().filter(|it| it.owner == *owner).count();
     assert_eq!([ANYONE, &admin, &new, &web].map(count), [1, 5, 1, SESSIONS_MAX - 7]);
+    // The clients opened 12 sessions too many, so web has lost its sessions 4 to 15.
     assert!(sessions.table.open.keys().take(4).eq(&[1, 2, 3, 16]), "the oldest of web have ended");
 }
 
@@ -250,9 +261,9 @@ fn among_equals_a_client_displaces_its_own_session() {
     let admin = client("admin");
     let web = client("web");
     let mut sessions = Sessions::default();
-    sessions.limit();
+    sessions.enable_result_limits();
     for (id, owner) in (1..).zip([&admin, &admin, &web, &web]) {
-        sessions.open(owner, id, id, 5_000);
+        sessions.open(owner, id, id, TTL_MS);
     }
     assert_eq!([&admin, &web].map(|it| sessions.table.displaced_by(it)), [Some(1), Some(3)]);
 }
@@ -260,18 +271,18 @@ fn among_equals_a_client_displaces_its_own_session() {
 #[test]
 fn an_id_that_is_taken_is_not_given_twice() {
     let mut sessions = opened();
-    let other = sessions.open(ANYONE, 7, 2, 5_000);
-    assert!(other != 7 && other != 0 && sessions.len() == 2);
-    assert_ne!(sessions.open(ANYONE, 0, 3, 5_000), 0);
+    let other = sessions.open(ANYONE, SESSION_ID, 2, TTL_MS);
+    assert!(other != SESSION_ID && other != 0 && sessions.len() == 2);
+    assert_ne!(sessions.open(ANYONE, 0, 3, TTL_MS), 0);
 }
 
 /// Short answers of clients that confirm nothing do not fill the memory either.
 #[test]
 fn answers_have_a_limit_for_all_sessions_together() {
     let mut sessions = Sessions::default();
-    sessions.limit();
+    sessions.enable_result_limits();
     for id in 1..=100 {
-        sessions.open(ANYONE, id, id, 5_000);
+        sessions.open(ANYONE, id, id, TTL_MS);
     }
     let writes = (1..=100).flat_map(|sequence| (1..=100).map(move |id| (id, sequence)));
     let mut taken = 0;
@@ -286,7 +297,7 @@ fn answers_have_a_limit_for_all_sessions_together() {
         }
         taken += 1;
     }
-    assert_eq!(taken, 100 * 32);
+    assert_eq!(taken, 100 * kept::ANSWERS_FEW);
     let confirmed = SessionHeader { id: 1, sequence: 200, first_outstanding: 200 };
     assert_eq!(sessions.look_up(ANYONE, &confirmed, 20_000), Verdict::New);
 }
@@ -296,11 +307,13 @@ mod random {
 
     use super::*;
 
+    const RESULT_LENGTHS: [usize; 6] = [0, 9, 64, 400, 900, 5 << 10];
+
     #[derive(Clone, Debug)]
     enum Step {
         Advance(u64),
         Open(u64),
-        /// Session, sequence, first outstanding, bytes of the result.
+        /// Session, sequence, first outstanding, and a position in `RESULT_LENGTHS`.
         Write(u64, u64, u64, usize),
         Limit,
         /// The replica restarts from a snapshot.
@@ -311,7 +324,7 @@ mod random {
         prop_oneof![
             1 => (0_u64..3_000).prop_map(Step::Advance),
             2 => (1_u64..9).prop_map(Step::Open),
-            9 => (1_u64..9, 1_u64..12, 0_u64..12, 0_usize..6)
+            9 => (1_u64..9, 1_u64..12, 0_u64..12, 0..RESULT_LENGTHS.len())
                 .prop_map(|(id, sequence, first, size)| Step::Write(id, sequence, first, size)),
             1 => Just(Step::Limit),
             1 => Just(Step::Restart),
@@ -342,14 +355,14 @@ mod random {
                         let verdict = one.look_up(who, &header, index);
                         prop_assert_eq!(&verdict, &two.look_up(who, &header, index));
                         if verdict == Verdict::New {
-                            let result = long([0, 9, 64, 400, 900, 5 << 10][size]);
+                            let result = long(RESULT_LENGTHS[size]);
                             one.remember(&header, at(index), result.clone());
                             two.remember(&header, at(index), result);
                         }
                     }
                     Step::Limit => {
-                        one.limit();
-                        two.limit();
+                        one.enable_result_limits();
+                        two.enable_result_limits();
                     }
                     Step::Restart => {
                         let mut out = Vec::new();

@@ -1,6 +1,7 @@
 //! The header and the name of a snapshot file.
 
 use std::io;
+use std::ops::Range;
 
 use bytes::Bytes;
 use raft_core::{ClusterId, Index, LogId, SnapshotMeta, Term, codec};
@@ -11,8 +12,12 @@ use crate::error::Unreadable;
 const MAGIC: [u8; 8] = *b"RAFTSNP\n";
 const VERSION: u32 = 2;
 
-/// Size of the magic, the version, the length and the cluster id.
+/// Size of the magic, the version, the length and the hash of the cluster's name.
 const FIXED: usize = 24;
+
+/// The positions of the last two of these fields.
+const LEN_FIELD: Range<usize> = 12..16;
+const CLUSTER_FIELD: Range<usize> = 16..FIXED;
 
 /// Encodes the header of a snapshot. Its length depends only on the membership.
 pub(super) fn encode(cluster: ClusterId, meta: &SnapshotMeta) -> Vec<u8> {
@@ -23,7 +28,7 @@ pub(super) fn encode(cluster: ClusterId, meta: &SnapshotMeta) -> Vec<u8> {
     bytes.extend_from_slice(&cluster.0.to_le_bytes());
     codec::put_snapshot_meta(&mut bytes, meta);
     let len = u32::try_from(bytes.len().saturating_add(4)).expect("a cluster has few members");
-    bytes[12..16].copy_from_slice(&len.to_le_bytes());
+    bytes[LEN_FIELD].copy_from_slice(&len.to_le_bytes());
     let check = crc32c::crc32c(&bytes);
     bytes.extend_from_slice(&check.to_le_bytes());
     bytes
@@ -46,7 +51,7 @@ pub(super) fn read(
         return Ok(Err(Unreadable::Wrong("it does not begin like a snapshot")));
     }
 
-    let len = u32::from_le_bytes([bytes[12], bytes[13], bytes[14], bytes[15]]);
+    let len = u32::from_le_bytes(bytes[LEN_FIELD].try_into().expect("the field has four bytes"));
     let len = usize::try_from(len).map_or(LEN_MAX, |len| len.clamp(FIXED, LEN_MAX));
     bytes.resize(len, 0);
     let count = file.read_at(0, &mut bytes)?;
@@ -63,7 +68,7 @@ fn decode(mut bytes: Vec<u8>) -> Result<(ClusterId, SnapshotMeta), Unreadable> {
     if bytes.len() < FIXED {
         return Err(Unreadable::Wrong("it is cut short"));
     }
-    let cluster: [u8; 8] = bytes[16..FIXED].try_into().expect("eight bytes are eight bytes");
+    let cluster: [u8; 8] = bytes[CLUSTER_FIELD].try_into().expect("eight bytes are eight bytes");
     let mut rest = Bytes::from(bytes).slice(FIXED..);
     let meta = codec::take_snapshot_meta(&mut rest)
         .ok_or(Unreadable::Wrong("its header makes no sense"))?;

@@ -38,11 +38,11 @@ pub(super) struct Staging {
     pieces: Box<dyn DiskFile>,
     /// Offset of the payload in the file.
     start: u64,
-    known: Known,
+    progress: Progress,
 }
 
 /// The state of the transfer, according to the records.
-struct Known {
+struct Progress {
     /// Number of received payload bytes.
     end: u64,
     /// Number of durable payload bytes.
@@ -70,8 +70,8 @@ impl Staging {
         let pieces = disk.create_new(&pieces_path).during("create", &pieces_path)?;
         sync_parent(disk, &path)?;
         let start = head.len() as u64;
-        let known = Known::nothing(&head);
-        Ok(Self { meta: meta.clone(), path, file, pieces, start, known })
+        let progress = Progress::at_start(&head);
+        Ok(Self { meta: meta.clone(), path, file, pieces, start, progress })
     }
 
     /// Resumes the transfer of an earlier process, if it was exactly this snapshot.
@@ -89,39 +89,39 @@ impl Staging {
         }
         let head = header::encode(cluster, meta);
         let start = head.len() as u64;
-        let known = Known::read(&*file, &*pieces, &head, meta.size).during("read", &path)?;
+        let progress = Progress::read(&*file, &*pieces, &head, meta.size).during("read", &path)?;
         // Writes all data again that may not be durable. An earlier sync may have failed, and the
         // next sync would then report success for bytes that exist only in memory.
         file.write_at(0, &head).during("write", &path)?;
-        stream::write_again(&mut *file, start + known.durable, start + known.end)
+        stream::write_again(&mut *file, start + progress.durable, start + progress.end)
             .during("write", &path)?;
-        let len = known.count * RECORD as u64;
+        let len = progress.count * RECORD as u64;
         pieces.set_len(len).during("cut", &dir.join(PIECES))?;
-        Ok(Some(Self { meta: meta.clone(), path, file, pieces, start, known }))
+        Ok(Some(Self { meta: meta.clone(), path, file, pieces, start, progress }))
     }
 
     /// Number of received payload bytes.
     pub(super) fn end(&self) -> u64 {
-        self.known.end
+        self.progress.end
     }
 
     /// Appends a chunk if it begins at the current end, has this checksum, and fits into the
     /// payload.
     pub(super) fn add(&mut self, offset: u64, data: &[u8], checksum: u32) -> Result<(), DiskError> {
-        let known = &mut self.known;
-        let fits = offset == known.end && data.len() as u64 <= self.meta.size - known.end;
+        let progress = &mut self.progress;
+        let fits = offset == progress.end && data.len() as u64 <= self.meta.size - progress.end;
         if data.is_empty() || !fits || crc32c::crc32c(data) != checksum {
             return Ok(());
         }
         let path = &self.path;
-        self.file.write_at(self.start + known.end, data).during("write", path)?;
-        let at = known.count * RECORD as u64;
-        let record = known.push(data.len() as u64, checksum);
+        self.file.write_at(self.start + progress.end, data).during("write", path)?;
+        let at = progress.count * RECORD as u64;
+        let record = progress.push(data.len() as u64, checksum);
         self.pieces.write_at(at, &record).during("write", path)?;
-        if known.end - known.durable >= SYNC_EVERY {
+        if progress.end - progress.durable >= SYNC_EVERY {
             self.file.sync_data().during("sync", path)?;
             self.pieces.sync_data().during("sync", path)?;
-            known.durable = known.end;
+            progress.durable = progress.end;
         }
         Ok(())
     }
@@ -155,11 +155,11 @@ pub(super) fn find(
     let path = dir.join(INCOMING);
     let Some(file) = open(disk, &path)? else { return Ok(None) };
     let found = header::read(&*file).during("read", &path)?;
-    Ok(found.ok().filter(|(of, _)| *of == cluster).map(|(_, meta)| meta))
+    Ok(found.ok().filter(|(owner, _)| *owner == cluster).map(|(_, meta)| meta))
 }
 
 /// The metadata of the partly received snapshot, and the number of valid payload bytes.
-pub(super) fn look(
+pub(super) fn inspect(
     disk: &dyn Disk,
     dir: &Path,
     cluster: ClusterId,
@@ -170,8 +170,8 @@ pub(super) fn look(
     let pieces = open(disk, &dir.join(PIECES))?;
     let Some((file, pieces)) = file.zip(pieces) else { return Ok(Some((meta, 0))) };
     let head = header::encode(cluster, &meta);
-    let known = Known::read(&*file, &*pieces, &head, meta.size).during("read", &path)?;
-    Ok(Some((meta, known.end)))
+    let progress = Progress::read(&*file, &*pieces, &head, meta.size).during("read", &path)?;
+    Ok(Some((meta, progress.end)))
 }
 
 /// Removes the files of the partly received snapshot.
@@ -187,8 +187,8 @@ fn open(disk: &dyn Disk, path: &Path) -> Result<Option<Box<dyn DiskFile>>, DiskE
     }
 }
 
-impl Known {
-    fn nothing(head: &[u8]) -> Self {
+impl Progress {
+    fn at_start(head: &[u8]) -> Self {
         let chain = head.last_chunk().expect("a header ends with its checksum");
         Self { end: 0, durable: 0, count: 0, chain: u32::from_le_bytes(*chain) }
     }
@@ -200,27 +200,29 @@ impl Known {
         head: &[u8],
         size: u64,
     ) -> io::Result<Self> {
-        let mut known = Self::nothing(head);
+        let mut progress = Self::at_start(head);
         let start = head.len() as u64;
         let mut record = [0; RECORD];
         loop {
-            if pieces.read_at(known.count * RECORD as u64, &mut record)? < RECORD {
-                return Ok(known);
+            if pieces.read_at(progress.count * RECORD as u64, &mut record)? < RECORD {
+                return Ok(progress);
             }
             let end = number(&record[..8]);
-            let piece = number(&record[8..12]);
+            let chunk_checksum = number(&record[8..12]);
             let durable = number(&record[12..20]);
             let chain = number(&record[20..]);
-            let sound = u64::from(crc32c::crc32c_append(known.chain, &record[..20])) == chain
-                && known.end < end
+            let expected_chain = crc32c::crc32c_append(progress.chain, &record[..20]);
+            let is_intact = u64::from(expected_chain) == chain
+                && progress.end < end
                 && end <= size
-                && durable <= known.end
-                && u64::from(stream::checksum(file, start + known.end, start + end)?) == piece;
-            if !sound {
-                return Ok(known);
+                && durable <= progress.end
+                && u64::from(stream::checksum(file, start + progress.end, start + end)?)
+                    == chunk_checksum;
+            if !is_intact {
+                return Ok(progress);
             }
             let chain = u32::try_from(chain).expect("it equals a checksum");
-            known = Self { end, durable, count: known.count + 1, chain };
+            progress = Self { end, durable, count: progress.count + 1, chain };
         }
     }
 

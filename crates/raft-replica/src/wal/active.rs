@@ -11,7 +11,7 @@ use crate::disk::{Disk, DiskFile, sync_parent};
 use crate::error::{DiskError, During as _};
 
 /// The segment to which the log writes.
-pub(super) struct Active {
+pub(super) struct ActiveSegment {
     pub(super) segment_info: SegmentInfo,
     pub(super) file: Box<dyn DiskFile>,
     pub(super) seed: u32,
@@ -22,7 +22,7 @@ pub(super) struct Active {
     pub(super) check: u32,
 }
 
-impl Active {
+impl ActiveSegment {
     /// Completes the frame and counts it as written.
     pub(super) fn seal(&mut self, frame: &mut Vec<u8>, records: u32) {
         self.check = FrameHeader::seal(frame, self.seed, self.next_frame, self.check, records);
@@ -41,10 +41,10 @@ pub(super) fn begin_segment(
     header: &SegmentHeader,
     frame: &mut Vec<u8>,
     records: u32,
-) -> Result<Active, DiskError> {
+) -> Result<ActiveSegment, DiskError> {
     let path = segment_path(dir, header.number);
     let segment_info = SegmentInfo { number: header.number, path, len: spare.len, last: Index(0) };
-    let mut active = Active {
+    let mut active = ActiveSegment {
         segment_info,
         file: spare.file,
         seed: header.seed(),

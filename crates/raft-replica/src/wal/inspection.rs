@@ -68,7 +68,7 @@ pub(crate) fn inspect(
 ) -> (LogInspection, Option<StorageError>) {
     let mut inspection = LogInspection::default();
     let dir = root.join("wal");
-    let problem = look(disk, &dir, &options.owner(), &mut inspection).err();
+    let problem = read_into(disk, &dir, &options.owner(), &mut inspection).err();
     if problem.is_some() {
         inspection.broken = true;
         let is_read = |path: &PathBuf| inspection.segments.iter().any(|read| read.path == *path);
@@ -88,7 +88,7 @@ pub(crate) fn owner(disk: &dyn Disk, root: &Path) -> Option<WalOptions> {
     Some(WalOptions { cluster, node, incarnation, segment_bytes: 0 })
 }
 
-fn look(
+fn read_into(
     disk: &dyn Disk,
     dir: &Path,
     owner: &LogOwner,

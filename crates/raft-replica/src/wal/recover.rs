@@ -18,14 +18,16 @@ use super::format::{FrameHeader, LogOwner, SECTOR, SegmentHeader};
 use super::log_metadata::LogMetadata;
 use super::record::Record;
 use super::segment::Segment;
-use super::{Active, QUICK_SEGMENT_BYTES, Recovered, RecoveryReport, SegmentInfo, segment_path};
+use super::{
+    ActiveSegment, QUICK_SEGMENT_BYTES, Recovered, RecoveryReport, SegmentInfo, segment_path,
+};
 use crate::disk::{self, Disk, DiskFile};
 use crate::error::{DiskError, During as _, StorageError};
 
 /// The results of recovery.
 pub(super) struct RecoveredLog {
     pub(super) log_metadata: LogMetadata,
-    pub(super) active: Active,
+    pub(super) active: ActiveSegment,
     pub(super) sealed: VecDeque<SegmentInfo>,
     pub(super) recovered: Recovered,
     pub(super) report: RecoveryReport,
@@ -51,7 +53,7 @@ pub(super) fn recover(
         base: log_metadata.base,
         entries,
     };
-    let active = Active {
+    let active = ActiveSegment {
         segment_info,
         file: last.file,
         seed: last.header.seed(),

@@ -10,13 +10,13 @@ use std::sync::Arc;
 use raft_core::Persist;
 
 use super::format::{FIRST_FRAME, padded};
-use super::spare::{PrepareJob, Prepared, Retired, Spare};
+use super::spare::{PrepareJob, Prepared, RetiredSegment, Spare};
 use super::{QUICK_SEGMENT_BYTES, SegmentInfo, Wal, record};
 use crate::error::DiskError;
 
 /// If there is no space for another segment, this fraction (1/4) of the current segment is reserved
 /// for votes and other hard state.
-const RESERVE: u64 = 4;
+const RESERVE_DIVISOR: u64 = 4;
 
 impl Wal {
     /// Ensures that there is space for these jobs before [`Wal::run`] writes them. If the error [is
@@ -68,7 +68,7 @@ impl Wal {
     /// rest should then be kept for votes and other hard state.
     pub fn is_short_of_space(&self) -> bool {
         let SegmentInfo { len, .. } = self.active.segment_info;
-        self.full && self.spare.is_none() && self.room() <= len / RESERVE
+        self.full && self.spare.is_none() && self.room() <= len / RESERVE_DIVISOR
     }
 
     /// Whether the disk had no space for another segment. The log does not try again before
@@ -89,7 +89,8 @@ impl Wal {
             (Some(old), Some(new)) if new.len < old.len => Some(new),
             (_, Some(new)) => self.spare.replace(new),
         };
-        self.retired.extend(one_too_many.map(|Spare { path, len, .. }| Retired { path, len }));
+        self.retired
+            .extend(one_too_many.map(|Spare { path, len, .. }| RetiredSegment { path, len }));
     }
 
     /// Prepares a spare that takes little time, because the writer has to wait for it. `given` is the

@@ -25,7 +25,7 @@ pub(super) struct Spare {
 }
 
 /// A segment that the log no longer needs.
-pub(super) struct Retired {
+pub(super) struct RetiredSegment {
     pub(super) path: PathBuf,
     pub(super) len: u64,
 }
@@ -35,7 +35,7 @@ pub(super) struct Retired {
 pub struct PrepareJob {
     pub(super) disk: Arc<dyn Disk>,
     /// The segments to remove, with the oldest first.
-    pub(super) retired: Vec<Retired>,
+    pub(super) retired: Vec<RetiredSegment>,
     /// The path of the new spare, if the log needs a spare.
     pub(super) spare: Option<PathBuf>,
     /// Minimum length of the spare.
@@ -122,8 +122,8 @@ impl Wal {
                 Some(number)
                     if self.retired.is_empty() && self.can_reuse(&path).unwrap_or(false) =>
                 {
-                    self.spares_named = number.into();
-                    self.retired.push(Retired { path, len: self.segment_bytes });
+                    self.last_spare_number = number.into();
+                    self.retired.push(RetiredSegment { path, len: self.segment_bytes });
                 }
                 _ => self.disk.remove(&path).during("remove", &path)?,
             }
@@ -190,7 +190,7 @@ fn reserve(disk: &dyn Disk, path: &Path, len: u64) -> Result<Option<Spare>, Disk
 /// Makes an old segment a spare. The file keeps its old bytes. Their frames are invalid in the new
 /// segment, because the seed of their checksums contains the old number.
 /// Returns `None`, and changes nothing, if the file has a hard link.
-fn recycle(disk: &dyn Disk, old: &Retired, path: &Path) -> Result<Option<Spare>, DiskError> {
+fn recycle(disk: &dyn Disk, old: &RetiredSegment, path: &Path) -> Result<Option<Spare>, DiskError> {
     let file = disk.open(&old.path).during("open", &old.path)?;
     if file.has_other_names().during("read", &old.path)? {
         return Ok(None);

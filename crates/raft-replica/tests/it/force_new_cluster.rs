@@ -122,7 +122,7 @@ fn invalid_forced_recovery_is_refused() {
 }
 
 /// The process is killed, or the power fails, at any call. Then the new directory is complete, or
-/// it is refused, or a node in it belongs to no cluster. The old directory does not change.
+/// it is refused, or its node is not a member of any cluster. The old directory does not change.
 #[test]
 fn an_interruption_leaves_no_half_cluster() {
     let (disk, mut node) = survivor();

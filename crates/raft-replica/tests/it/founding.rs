@@ -10,8 +10,11 @@ use crate::replicas::{Cluster, Process};
 impl Cluster {
     /// Tells all running nodes the result of their attempts to connect to n3.
     fn report_n3(&mut self, reachability: Reachability) {
-        let of = |id| if id == NodeId(3) { reachability } else { Reachability::Connected };
-        self.processes.values_mut().for_each(|process| process.replica.note_reachability(of));
+        let reachability_of =
+            |id| if id == NodeId(3) { reachability } else { Reachability::Connected };
+        self.processes
+            .values_mut()
+            .for_each(|process| process.replica.note_reachability(reachability_of));
     }
 
     fn pass_with_n3(&mut self, reachability: Reachability, tenths: u32) {

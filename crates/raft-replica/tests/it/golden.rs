@@ -171,12 +171,12 @@ fn directories_of_all_versions_open() {
         let lines = node.replica.machine().0.clone();
         assert_eq!((lines.len(), &lines[33]), (34, &Bytes::from_static(b"once")));
         assert!(lines[2] == b"old line 2"[..] && lines[32].starts_with(b"line 29 xxx"));
-        let again = node.request(once(known.session, 1, "once"));
-        assert!(matches!(again, Outcome::Applied { duplicate: true, .. }), "{name}: {again:?}");
+        let retry = node.request(once(known.session, 1, "once"));
+        assert!(matches!(retry, Outcome::Applied { duplicate: true, .. }), "{name}: {retry:?}");
         node.client = Owner::named("other".into());
         let of_other = node.request(once(known.session, 1, "once"));
         let unknown = Outcome::Refused(Refused::SessionUnknown);
-        assert_eq!(of_other, if known.level < 4 { again } else { unknown }, "{name}");
+        assert_eq!(of_other, if known.level < 4 { retry } else { unknown }, "{name}");
         node.write("more");
         assert_eq!(node.replica.level(), known.level, "{name} is not upgraded by itself");
         drop(node);
@@ -238,8 +238,8 @@ fn every_version_can_be_upgraded() {
         let mut node = open();
         assert_eq!((node.replica.level(), node.replica.cluster_id()), (LEVEL_MAX, id), "{name}");
         for (session, line) in [(known.session, "once"), (session, "new")] {
-            let again = node.request(once(session, 1, line));
-            assert!(matches!(again, Outcome::Applied { duplicate: true, .. }), "{name}: {again:?}");
+            let retry = node.request(once(session, 1, line));
+            assert!(matches!(retry, Outcome::Applied { duplicate: true, .. }), "{name}: {retry:?}");
         }
         assert_eq!(node.replica.machine().0.len(), 34 + 31, "{name}");
     }

@@ -421,8 +421,10 @@ fn the_log_survives_power_losses() {
                 let job = random_job(&sure, seq, &mut rng);
                 possible = sure.clone();
                 apply(&mut possible, &job);
-                let prepared =
-                    wal.prepare().map_or(Ok(()), |job| job.run().map(|it| wal.prepared(it)));
+                let prepared = match wal.prepare() {
+                    Some(job) => job.run().map(|it| wal.prepared(it)),
+                    None => Ok(()),
+                };
                 if prepared.is_err() || wal.run(vec![job]).is_err() {
                     cut_short += 1;
                     break;

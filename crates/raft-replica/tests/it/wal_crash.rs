@@ -9,13 +9,13 @@ use crate::support::{Rng, apply, create, open, options, random_job, root};
 
 /// The two logs that are correct after a crash.
 #[derive(Clone, Debug, Default)]
-struct Expected {
+struct ExpectedLog {
     acknowledged: Recovered,
     /// The acknowledged log with the batch that was being written.
     under_way: Recovered,
 }
 
-impl Expected {
+impl ExpectedLog {
     fn only(log: Recovered) -> Self {
         Self { acknowledged: log.clone(), under_way: log }
     }
@@ -39,8 +39,8 @@ fn summary(log: &Recovered) -> String {
 
 /// Runs random batches and preparations until all steps are done or the disk fails. Also returns
 /// whether the disk failed.
-fn drive(wal: &mut Wal, log: Recovered, rng: &mut Rng, steps: u64) -> (Expected, bool) {
-    let mut expected = Expected::only(log);
+fn drive(wal: &mut Wal, log: Recovered, rng: &mut Rng, steps: u64) -> (ExpectedLog, bool) {
+    let mut expected = ExpectedLog::only(log);
     let mut seq = 0;
     let mut preparing = None;
     for _ in 0..steps {
@@ -58,7 +58,7 @@ fn drive(wal: &mut Wal, log: Recovered, rng: &mut Rng, steps: u64) -> (Expected,
                 return (expected, true);
             }
         }
-        expected = Expected::only(expected.under_way);
+        expected = ExpectedLog::only(expected.under_way);
         if preparing.is_none() && rng.below(3) == 0 {
             preparing = wal.prepare();
         }
@@ -110,7 +110,7 @@ fn a_log_survives_many_crashes() {
         let mut rng = Rng::new(1000 + seed);
         let disk = MemDisk::new();
         drop(create(&disk));
-        let mut expected = Expected::default();
+        let mut expected = ExpectedLog::default();
         for generation in 0..12 {
             let context = format!("seed {seed}, generation {generation}");
             disk.fail(Fault::DeadFrom(1 + rng.below(150)));
@@ -124,7 +124,7 @@ fn a_log_survives_many_crashes() {
             expected.check(&found, &context);
             // A recovered entry must be durable, even if the power fails again right after the
             // recovery.
-            expected = Expected::only(found);
+            expected = ExpectedLog::only(found);
             disk.crash(Crash::Nothing, &mut rng);
         }
     }

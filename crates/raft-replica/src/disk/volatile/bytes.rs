@@ -22,7 +22,7 @@ pub(super) struct Bytes {
     /// The current length of the file.
     len: u64,
     /// Length of the valid content on the disk below. Everything after it was truncated.
-    valid: u64,
+    valid_len: u64,
     /// Whether the next sync must write the length.
     len_changed: bool,
 }
@@ -35,7 +35,7 @@ impl Bytes {
             unsynced: Sectors::new(),
             forgotten: Sectors::new(),
             len,
-            valid: len,
+            valid_len: len,
             len_changed: false,
         })
     }
@@ -67,8 +67,9 @@ impl Bytes {
         let count = rest.min(buffer.len());
         let buffer = buffer.get_mut(..count).unwrap_or_default();
         buffer.fill(0);
-        let there = usize::try_from(self.valid.saturating_sub(offset)).unwrap_or(usize::MAX);
-        self.below.read_at(offset, buffer.get_mut(..there.min(count)).unwrap_or_default())?;
+        let bytes_below =
+            usize::try_from(self.valid_len.saturating_sub(offset)).unwrap_or(usize::MAX);
+        self.below.read_at(offset, buffer.get_mut(..bytes_below.min(count)).unwrap_or_default())?;
         for sectors in [&self.forgotten, &self.unsynced] {
             let last = offset.saturating_add(count as u64).div_ceil(SECTOR);
             for (number, sector) in sectors.range(offset / SECTOR..last) {
@@ -110,13 +111,15 @@ impl Bytes {
                 sector.get_mut(kept..).unwrap_or_default().fill(0);
                 self.unsynced.insert(number, sector);
             }
-            let behind = len.div_ceil(SECTOR);
-            drop(self.unsynced.split_off(&behind));
-            drop(self.forgotten.split_off(&behind));
-            self.valid = self.valid.min(len);
+            let first_dropped = len.div_ceil(SECTOR);
+            drop(self.unsynced.split_off(&first_dropped));
+            drop(self.forgotten.split_off(&first_dropped));
+            self.valid_len = self.valid_len.min(len);
         }
-        self.len_changed |= self.len != len;
-        self.len = len;
+        if self.len != len {
+            self.len = len;
+            self.len_changed = true;
+        }
         Ok(())
     }
 
@@ -139,7 +142,7 @@ impl Bytes {
             if self.below.len()? < self.len {
                 self.below.set_len(self.len)?;
             }
-            self.valid = self.len;
+            self.valid_len = self.len;
             self.len_changed = false;
         }
         self.below.sync_data()
@@ -159,14 +162,25 @@ impl Bytes {
         len: u64,
         injector: &dyn FaultInjector,
     ) -> io::Result<()> {
+        // The patterns. The third one writes all sectors.
+        const ANY_SECTORS: u64 = 0;
+        const BEGINNING: u64 = 1;
+
         let sectors = offset / SECTOR..offset.saturating_add(len).div_ceil(SECTOR);
         let count = sectors.end.saturating_sub(sectors.start).max(1);
         let pattern = injector.draw(3);
-        let whole = pattern != 0 && injector.writes_back();
-        let end = if pattern == 1 { sectors.start + injector.draw(count + 1) } else { sectors.end };
+        let writes_prefix = pattern != ANY_SECTORS && injector.writes_back();
+        let end = if pattern == BEGINNING {
+            sectors.start + injector.draw(count + 1)
+        } else {
+            sectors.end
+        };
         for number in sectors {
-            let is_written =
-                if pattern == 0 { injector.writes_back() } else { whole && number < end };
+            let is_written = if pattern == ANY_SECTORS {
+                injector.writes_back()
+            } else {
+                writes_prefix && number < end
+            };
             if is_written && let Some(sector) = self.unsynced.remove(&number) {
                 self.put(number * SECTOR, &*sector)?;
             }
@@ -182,14 +196,14 @@ impl Bytes {
         };
         self.cut()?;
         self.below.write_at(position, data)?;
-        self.valid = self.valid.max(position + data.len() as u64);
+        self.valid_len = self.valid_len.max(position + data.len() as u64);
         Ok(())
     }
 
     /// Truncates the file on the disk below to its valid content.
     fn cut(&mut self) -> io::Result<()> {
-        if self.valid < self.below.len()? {
-            self.below.set_len(self.valid)?;
+        if self.valid_len < self.below.len()? {
+            self.below.set_len(self.valid_len)?;
         }
         Ok(())
     }

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 
 use super::super::Disk;
 use super::bytes::Bytes;
-use super::{FileLocation, Inode, Shared, guard};
+use super::{DiskState, FileLocation, Inode, guard};
 
 #[derive(Default)]
 pub(super) struct Names {
@@ -24,7 +24,7 @@ struct Directory {
     unsynced: Vec<Change>,
     /// Whether a sync has failed. The names of its changes then stay visible for ever, although
     /// they are not durable.
-    torn: bool,
+    has_failed_sync: bool,
 }
 
 enum Change {
@@ -58,13 +58,13 @@ impl Names {
     /// Drops entries that are the same on the disk below.
     fn prune(&mut self) {
         for (path, directory) in &mut self.dirs {
-            if directory.torn || !directory.unsynced.is_empty() {
+            if directory.has_failed_sync || !directory.unsynced.is_empty() {
                 continue;
             }
             directory.live.retain(|name, inode| {
                 inode.as_ref().is_some_and(|inode| {
                     let used = Arc::strong_count(inode) > 1;
-                    used || !guard(&inode.bytes).is_clean() || inode.home() != path.join(name)
+                    used || !guard(&inode.bytes).is_clean() || inode.path_below() != path.join(name)
                 })
             });
         }
@@ -75,7 +75,7 @@ impl Names {
 
 impl Directory {
     /// Records an unsynced change. A random earlier or current change may become durable at once.
-    fn change(&mut self, shared: &Shared, dir: &Path, change: Change) -> io::Result<()> {
+    fn change(&mut self, shared: &DiskState, dir: &Path, change: Change) -> io::Result<()> {
         self.unsynced.push(change);
         let before = self.unsynced.len();
         if shared.injector.writes_back() {
@@ -89,7 +89,7 @@ impl Directory {
     }
 
     /// Makes a random change durable, together with all earlier changes of the same names.
-    fn write_back(&mut self, shared: &Shared, dir: &Path) -> io::Result<()> {
+    fn write_back(&mut self, shared: &DiskState, dir: &Path) -> io::Result<()> {
         let count = self.unsynced.len();
         let chosen = usize::try_from(shared.injector.draw(count as u64)).unwrap_or(0);
         let mut touched = Vec::new();
@@ -125,9 +125,9 @@ impl Change {
     fn execute(self, below: &dyn Disk, dir: &Path) -> io::Result<()> {
         match self {
             Self::Link(name, inode) | Self::Rename(_, name, inode) => {
-                let home = dir.join(name);
-                below.rename(&inode.home(), &home)?;
-                inode.moved(home);
+                let path_below = dir.join(name);
+                below.rename(&inode.path_below(), &path_below)?;
+                inode.moved(path_below);
                 Ok(())
             }
             Self::Unlink(name) => match below.remove(&dir.join(name)) {
@@ -140,12 +140,12 @@ impl Change {
 }
 
 /// Finds the file with this name.
-pub(super) fn find(shared: &Arc<Shared>, path: &Path) -> io::Result<Arc<Inode>> {
+pub(super) fn find(shared: &Arc<DiskState>, path: &Path) -> io::Result<Arc<Inode>> {
     let mut names = shared.names();
     find_in(&mut names, shared, path)
 }
 
-fn find_in(names: &mut Names, shared: &Arc<Shared>, path: &Path) -> io::Result<Arc<Inode>> {
+fn find_in(names: &mut Names, shared: &Arc<DiskState>, path: &Path) -> io::Result<Arc<Inode>> {
     let (dir, name) = split(path)?;
     match names.live(dir, &name) {
         Some(Some(inode)) => return Ok(Arc::clone(inode)),
@@ -153,23 +153,29 @@ fn find_in(names: &mut Names, shared: &Arc<Shared>, path: &Path) -> io::Result<A
         None => (),
     }
     let bytes = Bytes::new(shared.below.open(path)?)?;
-    let inode =
-        inode(shared, bytes, FileLocation { home: path.to_owned(), nameless: false, gone: false });
+    let inode = inode(
+        shared,
+        bytes,
+        FileLocation { path_below: path.to_owned(), nameless: false, is_deleted: false },
+    );
     names.prune();
     let directory = names.dirs.entry(dir.to_owned()).or_default();
     directory.live.insert(name, Some(Arc::clone(&inode)));
     Ok(inode)
 }
 
-pub(super) fn create(shared: &Arc<Shared>, path: &Path) -> io::Result<Arc<Inode>> {
+pub(super) fn create(shared: &Arc<DiskState>, path: &Path) -> io::Result<Arc<Inode>> {
     let (dir, name) = split(path)?;
     let mut names = shared.names();
     if names.list(&*shared.below, dir)?.contains(&name) {
         return Err(io::ErrorKind::AlreadyExists.into());
     }
-    let (home, file) = nameless(&*shared.below, dir)?;
-    let inode =
-        inode(shared, Bytes::new(file)?, FileLocation { home, nameless: true, gone: false });
+    let (path_below, file) = nameless(&*shared.below, dir)?;
+    let inode = inode(
+        shared,
+        Bytes::new(file)?,
+        FileLocation { path_below, nameless: true, is_deleted: false },
+    );
     names.prune();
     let directory = names.dirs.entry(dir.to_owned()).or_default();
     directory.live.insert(name.clone(), Some(Arc::clone(&inode)));
@@ -179,7 +185,7 @@ pub(super) fn create(shared: &Arc<Shared>, path: &Path) -> io::Result<Arc<Inode>
     Ok(inode)
 }
 
-pub(super) fn rename(shared: &Arc<Shared>, from: &Path, to: &Path) -> io::Result<()> {
+pub(super) fn rename(shared: &Arc<DiskState>, from: &Path, to: &Path) -> io::Result<()> {
     let (dir, from_name) = split(from)?;
     let (to_dir, to_name) = split(to)?;
     assert_eq!(dir, to_dir, "renamed from one directory into another");
@@ -188,7 +194,7 @@ pub(super) fn rename(shared: &Arc<Shared>, from: &Path, to: &Path) -> io::Result
     let directory = names.dirs.entry(dir.to_owned()).or_default();
     directory.live.insert(from_name.clone(), None);
     if let Some(Some(replaced)) = directory.live.insert(to_name.clone(), Some(Arc::clone(&inode))) {
-        guard(&replaced.location).gone = true;
+        guard(&replaced.location).is_deleted = true;
     }
     directory.change(shared, dir, Change::Rename(from_name, to_name, inode))?;
     drop(names);
@@ -196,11 +202,11 @@ pub(super) fn rename(shared: &Arc<Shared>, from: &Path, to: &Path) -> io::Result
     Ok(())
 }
 
-pub(super) fn remove(shared: &Arc<Shared>, path: &Path) -> io::Result<()> {
+pub(super) fn remove(shared: &Arc<DiskState>, path: &Path) -> io::Result<()> {
     let (dir, name) = split(path)?;
     let mut names = shared.names();
     let inode = find_in(&mut names, shared, path)?;
-    guard(&inode.location).gone = true;
+    guard(&inode.location).is_deleted = true;
     let directory = names.dirs.entry(dir.to_owned()).or_default();
     directory.live.insert(name.clone(), None);
     directory.change(shared, dir, Change::Unlink(name))?;
@@ -211,7 +217,7 @@ pub(super) fn remove(shared: &Arc<Shared>, path: &Path) -> io::Result<()> {
 }
 
 /// Makes the names in a directory durable.
-pub(super) fn sync(shared: &Shared, dir: &Path) -> io::Result<()> {
+pub(super) fn sync(shared: &DiskState, dir: &Path) -> io::Result<()> {
     let mut names = shared.names();
     if let Some(directory) = names.dirs.get_mut(dir) {
         for change in std::mem::take(&mut directory.unsynced) {
@@ -226,10 +232,10 @@ pub(super) fn sync(shared: &Shared, dir: &Path) -> io::Result<()> {
 }
 
 /// Drops the unsynced changes after a failed sync. They stay visible, but never become durable.
-pub(super) fn forget(shared: &Shared, dir: &Path) {
+pub(super) fn forget(shared: &DiskState, dir: &Path) {
     let mut names = shared.names();
     if let Some(directory) = names.dirs.get_mut(dir) {
-        directory.torn = true;
+        directory.has_failed_sync = true;
         let count = directory.unsynced.drain(..).count();
         shared.unsynced.names.fetch_sub(count as u64, Ordering::Relaxed);
     }
@@ -250,7 +256,7 @@ pub(super) fn sweep(below: &dyn Disk, dir: &Path) {
     }
 }
 
-fn inode(shared: &Arc<Shared>, bytes: Bytes, location: FileLocation) -> Arc<Inode> {
+fn inode(shared: &Arc<DiskState>, bytes: Bytes, location: FileLocation) -> Arc<Inode> {
     Arc::new(Inode {
         disk: Arc::clone(shared),
         bytes: Mutex::new(bytes),
