@@ -20,7 +20,9 @@ pub(crate) fn repair(block: &[u8]) -> Option<Vec<u8>> {
     let mut copied = 0;
     while let Some(&first) = block.get(reader.at) {
         let field = reader.at;
-        if first & 0x80 != 0 {
+        // The first bits give the kind of the field, and the other bits begin a number (§6).
+        let is_indexed = first & 0x80 != 0;
+        if is_indexed {
             if reader.number(7)? == AUTHORITY {
                 repaired.extend_from_slice(&block[copied..field]);
                 // A literal field without indexing, with the name of the static entry.
@@ -30,24 +32,28 @@ pub(crate) fn repair(block: &[u8]) -> Option<Vec<u8>> {
             }
             continue;
         }
-        if first & 0xe0 == 0x20 {
-            reader.number(5)?; // A new size of the dynamic table.
+        let is_table_size_update = first & 0xe0 == 0x20;
+        if is_table_size_update {
+            reader.number(5)?;
             continue;
         }
-        let name = reader.number(if first & 0x40 == 0 { 4 } else { 6 })?;
-        let is_authority = match name {
+        let is_added_to_table = first & 0x40 != 0;
+        let name_index = reader.number(if is_added_to_table { 6 } else { 4 })?;
+        let is_authority = match name_index {
+            // Without an index, the name follows as a string.
             0 => reader.text()?.is(b":authority"),
-            name => name == AUTHORITY,
+            index => index == AUTHORITY,
         };
         let value_at = reader.at;
         let value = reader.text()?;
-        if is_authority && let Some(valid) = valid(&value.decode()?) {
+        if is_authority && let Some(valid) = replacement_for(&value.decode()?) {
             repaired.extend_from_slice(&block[copied..value_at]);
             put_text(&valid, &mut repaired);
             copied = reader.at;
         }
     }
-    if copied == 0 {
+    let is_unchanged = copied == 0;
+    if is_unchanged {
         return None;
     }
     repaired.extend_from_slice(&block[copied..]);
@@ -57,7 +63,7 @@ pub(crate) fn repair(block: &[u8]) -> Option<Vec<u8>> {
 /// Returns the replacement for an invalid authority: a host name of the same length. An empty
 /// authority is replaced by one character. This makes the table one byte larger, so h2 may evict an
 /// entry one call too early, which it then reports as an error.
-fn valid(authority: &[u8]) -> Option<Vec<u8>> {
+fn replacement_for(authority: &[u8]) -> Option<Vec<u8>> {
     if Authority::try_from(authority).is_ok() {
         return None;
     }
@@ -172,7 +178,10 @@ fn decompress(bytes: &[u8]) -> Option<Vec<u8>> {
         code = code << 1 | u32::from(bit);
         first <<= 1;
         length += 1;
-        is_padding &= bit == 1;
+        // Padding consists only of ones.
+        if bit == 0 {
+            is_padding = false;
+        }
         let count = *CODES.get(length)?;
         if code < first + count {
             let symbol = usize::try_from(shorter + code - first).ok()?;

@@ -112,7 +112,8 @@ impl<T: AsyncWrite + Unpin> WriteBatch<T> {
     /// Counts a write as progress only if the socket was full before. The socket's buffer accepts
     /// data even on a dead connection, but only the other end can make room in a full buffer.
     fn note_write(&mut self, is_full: bool) {
-        if std::mem::replace(&mut self.is_full, is_full) && !is_full {
+        let was_full = std::mem::replace(&mut self.is_full, is_full);
+        if was_full && !is_full {
             self.progress.note();
         }
     }

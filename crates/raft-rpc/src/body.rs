@@ -106,7 +106,7 @@ pub(crate) async fn pump<B>(
                 return;
             }
             Some(Ok(Ok(data))) => {
-                let Some(data) = reserved(data, response_budget) else {
+                let Some(data) = with_reservation(data, response_budget) else {
                     let full = "the client has not read its earlier responses";
                     let trailers = frame::end(Err(Status::resource_exhausted(full)));
                     drop(stream.send_trailers(trailers));
@@ -130,7 +130,7 @@ pub(crate) async fn pump<B>(
 }
 
 /// Reserves memory for a chunk if it needs any. Returns `None` if there is not enough.
-fn reserved(data: Bytes, response_budget: Option<&ResponseBudget>) -> Option<Bytes> {
+fn with_reservation(data: Bytes, response_budget: Option<&ResponseBudget>) -> Option<Bytes> {
     match response_budget {
         Some(budget) if Reservation::is_needed(data.len()) => {
             budget.try_take(data.len()).map(|reservation| reservation.hold(data))

@@ -46,11 +46,13 @@ impl Share {
         if bytes == self.held {
             return Ok(());
         }
-        let change = |held: usize| held.checked_sub(self.held)?.checked_add(bytes);
-        let allowed =
-            |held: usize| change(held).filter(|new| bytes < self.held || *new <= pool.max.get());
+        let shrinks = bytes < self.held;
+        let update = |total: usize| {
+            let new_total = total.checked_sub(self.held)?.checked_add(bytes)?;
+            (shrinks || new_total <= pool.max.get()).then_some(new_total)
+        };
         pool.held
-            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, allowed)
+            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, update)
             .map_err(|_full| Status::resource_exhausted("too many large messages at a time"))?;
         self.held = bytes;
         Ok(())

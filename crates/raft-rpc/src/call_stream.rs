@@ -204,11 +204,14 @@ impl<M> Future for StreamedCall<M> {
 
 impl<M> Drop for StreamedCall<M> {
     fn drop(&mut self) {
-        let is_open =
+        let is_unanswered =
             matches!(self.notice.try_recv(), Ok(Notice::Late(_)) | Err(TryRecvError::Empty));
         let mut state = self.queue.lock();
         state.callers -= 1;
-        state.is_closed |= is_open;
+        // Later calls must not wait behind a cancelled call, so they get a new stream.
+        if is_unanswered {
+            state.is_closed = true;
+        }
         if state.is_over() {
             state.wake();
         }

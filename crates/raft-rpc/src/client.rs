@@ -34,11 +34,11 @@ pub struct Channel {
     requests: SendRequest<Bytes>,
     scheme: Scheme,
     authority: Authority,
-    shared: Arc<Shared>,
+    shared: Arc<ChannelState>,
 }
 
 #[derive(Debug)]
-struct Shared {
+struct ChannelState {
     /// Whether the connection was closed because the server did not answer a ping.
     silent: Arc<AtomicBool>,
     /// The task of the connection, and the tasks that send bodies and streams.
@@ -154,7 +154,8 @@ impl Channel {
             .map(|pings| Pinger::new(pings, options.keepalive, socket.progress()));
         let mut tasks = JoinSet::new();
         tasks.spawn(drive(connection, socket, pinger, Arc::clone(&silent)));
-        let shared = Arc::new(Shared { silent, tasks: Mutex::new(tasks), token: OnceLock::new() });
+        let shared =
+            Arc::new(ChannelState { silent, tasks: Mutex::new(tasks), token: OnceLock::new() });
         Ok(Self { requests, scheme, authority, shared })
     }
 

@@ -11,6 +11,10 @@ use crate::budget::Share;
 /// The size of the flag and the length before a message.
 pub(crate) const PREFIX: usize = 5;
 
+/// The values of the flag.
+const UNCOMPRESSED: u8 = 0;
+const COMPRESSED: u8 = 1;
+
 const GRPC_STATUS: HeaderName = HeaderName::from_static("grpc-status");
 const OK: HeaderValue = HeaderValue::from_static("0");
 
@@ -27,7 +31,7 @@ pub fn put(message: &impl Message, out: &mut BytesMut) {
 pub fn put_with(length: usize, out: &mut BytesMut, encode: impl FnOnce(&mut BytesMut)) {
     let end = out.len() + PREFIX + length;
     out.reserve(PREFIX + length);
-    out.put_u8(0);
+    out.put_u8(UNCOMPRESSED);
     out.put_u32(u32::try_from(length).expect("a message has less than 4 GiB"));
     encode(out);
     assert_eq!(out.len(), end, "a message has the announced length");
@@ -66,6 +70,7 @@ impl Assembly {
             Some(length) if length < head.len() => {
                 Err(Status::unimplemented("more than one message for a unary call"))
             }
+            // Only an incomplete message counts against the budget.
             Some(length) if length == head.len() => self.share.hold(0),
             Some(_) | None => self.share.hold(head.len()),
         }
@@ -80,7 +85,7 @@ impl Assembly {
         if body.len() < PREFIX {
             return Err(cut_short());
         }
-        let is_compressed = body.get_u8() == 1;
+        let is_compressed = body.get_u8() == COMPRESSED;
         let length = body.get_u32() as usize;
         if body.len() != length {
             return Err(cut_short());
@@ -137,7 +142,7 @@ impl StreamDecoder {
             self.one = std::mem::take(&mut self.several).freeze();
         }
         let mut message = self.one.split_to(length);
-        let is_compressed = message[0] == 1;
+        let is_compressed = message[0] == COMPRESSED;
         message.advance(PREFIX);
         match self.decompress {
             Some(decompress) if is_compressed => decompress(&message, max).map(Some),
@@ -151,7 +156,7 @@ impl StreamDecoder {
     }
 }
 
-/// Copies the first chunk of a message into a buffer. If a good part of the message has arrived, the
+/// Copies the first chunk of a message into a buffer. If a quarter of the message has arrived, the
 /// buffer has room for all of it, so that the following chunks cause no further copies. A sender
 /// cannot reserve much memory for data that it does not send.
 fn message_buffer(first: &[u8], more: usize) -> BytesMut {
@@ -168,9 +173,11 @@ fn message_buffer(first: &[u8], more: usize) -> BytesMut {
 fn framed_len(head: &[u8], max: usize, may_be_compressed: bool) -> Result<Option<usize>, Status> {
     let Some(prefix) = head.get(..PREFIX) else { return Ok(None) };
     match prefix[0] {
-        0 => (),
-        1 if may_be_compressed => (),
-        1 => return Err(Status::internal("a compressed message in a call without grpc-encoding")),
+        UNCOMPRESSED => (),
+        COMPRESSED if may_be_compressed => (),
+        COMPRESSED => {
+            return Err(Status::internal("a compressed message in a call without grpc-encoding"));
+        }
         flag => return Err(Status::internal(format!("a message with the unknown flag {flag}"))),
     }
     let length = (&prefix[1..]).get_u32() as usize;
@@ -188,7 +195,7 @@ pub(crate) fn too_large(found: &str, max: usize) -> Status {
 }
 
 /// Replaces tonic's code for a message that is too large by the code in gRPC's documentation.
-pub(crate) fn standard(status: Status) -> Status {
+pub(crate) fn with_standard_code(status: Status) -> Status {
     match status.code() {
         Code::OutOfRange => Status::resource_exhausted(status.message()),
         _ => status,

@@ -34,7 +34,7 @@ pub struct BidiStream {
     /// converts its errors.
     channel: Option<Channel>,
     /// Whether the other end expects tonic's code for a message that is too large.
-    has_own_codes: bool,
+    expects_tonic_code: bool,
     /// Only at the server: the check for each received message.
     check: Option<MessageCheck>,
     /// Only at the server: the memory for the responses of the connection.
@@ -109,7 +109,7 @@ impl BidiStream {
         let stream = Self::new(Inward::Body(body), outward, bytes_max, None);
         Self {
             decoder,
-            has_own_codes: caller.is_ours,
+            expects_tonic_code: caller.is_ours,
             check: caller.check,
             response_budget: Some(response_budget),
             ..stream
@@ -130,7 +130,7 @@ impl BidiStream {
             buffer: BytesMut::new(),
             sending: Bytes::new(),
             channel,
-            has_own_codes: true,
+            expects_tonic_code: true,
             check: None,
             response_budget: None,
         }
@@ -167,8 +167,10 @@ impl BidiStream {
                     Some(Err(error)) => return self.break_off(error),
                     None if !self.decoder.is_empty() => return self.fail(frame::cut_short()),
                     None => {
+                        // Only a response ends with trailers.
+                        let is_client = self.channel.is_some();
                         self.inward = match std::mem::replace(&mut self.inward, Inward::Over) {
-                            Inward::Body(body) if self.channel.is_some() => Inward::Trailers(body),
+                            Inward::Body(body) if is_client => Inward::Trailers(body),
                             _ => Inward::Over,
                         };
                     }
@@ -195,7 +197,11 @@ impl BidiStream {
     fn fail<T>(&mut self, status: Status) -> Poll<Option<Result<T, Status>>> {
         self.inward = Inward::Over;
         self.decoder = StreamDecoder::default();
-        Poll::Ready(Some(Err(if self.has_own_codes { status } else { frame::standard(status) })))
+        Poll::Ready(Some(Err(if self.expects_tonic_code {
+            status
+        } else {
+            frame::with_standard_code(status)
+        })))
     }
 
     fn break_off<T>(&mut self, error: h2::Error) -> Poll<Option<Result<T, Status>>> {

@@ -42,8 +42,11 @@ use crate::read_ahead::ReadAhead;
 const HTTP2: &[u8] = b"h2";
 const HTTP1: &[u8] = b"http/1.1";
 
-/// The limit of rustls for a message in a handshake. Each certificate needs five more bytes there.
+/// The limit of rustls for a message in a handshake.
 const CHAIN_BYTES_MAX: usize = 0xffff;
+
+/// The bytes that each certificate needs in this message, besides its own.
+const CERTIFICATE_OVERHEAD: usize = 5;
 
 /// The certificates with which a process identifies itself and checks the other end.
 #[derive(Clone)]
@@ -90,8 +93,8 @@ impl Credentials {
         Self::with_protocols(chain, key, Some(roots), &Protocols::newest())
     }
 
-    /// Like [`Credentials::from_pem`]. Without `roots`, a server asks its clients for no certificate,
-    /// and a client trusts no server. Internal.
+    /// Like [`Credentials::from_pem`]. Without `roots`, a server does not ask its clients for
+    /// certificates, and a client refuses every server. Internal.
     #[doc(hidden)]
     pub fn with_protocols(
         chain: &[u8],
@@ -352,13 +355,15 @@ impl Parts {
             }
             None => {
                 // No key matches an unreadable certificate, so report that error first.
-                dns_names(&chain.certificates[0]).map_err(Certificate)?;
+                let own_certificate = &chain.certificates[0];
+                dns_names(own_certificate).map_err(Certificate)?;
                 return Err(Mismatch);
             }
         }
         // Check the size here. In a handshake, the other end would close the connection before this
         // process could read the reason.
-        if chain.certificates.iter().map(|it| it.len() + 5).sum::<usize>() > CHAIN_BYTES_MAX {
+        let sizes = chain.certificates.iter().map(|it| it.len() + CERTIFICATE_OVERHEAD);
+        if sizes.sum::<usize>() > CHAIN_BYTES_MAX {
             let why = "a handshake cannot carry more than 64 KiB of certificates: keep only the needed ones";
             return Err(Certificate(why.to_owned()));
         }

@@ -28,11 +28,11 @@ use tonic::service::Routes;
 use super::completion_queue::CompletionQueue;
 use super::fallback;
 use super::fallback::{out_of_time, refuse};
-use super::frame_filter::{Cancelled, FrameFilter};
+use super::frame_filter::{CancelledStreams, FrameFilter};
 use super::http_handler::HttpService;
 use super::ping_answer::PingAnswerDelay;
-use super::read_limit::{Metered, ReadLimit, step_back};
-use super::unary_handler::Answered;
+use super::read_limit::{MeteredSocket, ReadLimit, yield_task};
+use super::unary_handler::ReadyAnswer;
 use super::wakeups::{FutureSet, PartWaker};
 use super::{Handler, Options, http1};
 use crate::batching::BatchingSocket;
@@ -45,10 +45,10 @@ use crate::response_budget::{Reservation, ResponseBudget};
 
 /// A connection, from its handshake to its end.
 pub(super) struct Connection<T, D: Handler> {
-    http: h2::server::Connection<Metered<BatchingSocket<ReadAhead<T>>>, Bytes>,
+    http: h2::server::Connection<MeteredSocket<BatchingSocket<ReadAhead<T>>>, Bytes>,
     http_waker: PartWaker,
     read_limit: ReadLimit,
-    cancelled: Cancelled,
+    cancelled: CancelledStreams,
     budget: Budget,
     response_budget: ResponseBudget,
     handler: D,
@@ -63,12 +63,12 @@ pub(super) struct Connection<T, D: Handler> {
     slow: FutureSet<Option<Step<D>>>,
     slow_waker: PartWaker,
     /// The calls of [`super::UnaryHandler`]s.
-    answering: FutureSet<Option<Answered>>,
+    answering: FutureSet<Option<ReadyAnswer>>,
     /// Their answers that have not been sent yet.
-    answered: VecDeque<Answered>,
+    answered: VecDeque<ReadyAnswer>,
     pinger: Option<Pinger>,
     /// When the server announced the end of the connection to the client.
-    leaving: Option<Instant>,
+    leaving_since: Option<Instant>,
     /// The buffer in which answers are encoded.
     out: BytesMut,
     /// The results whose calls have not been answered yet.
@@ -80,7 +80,7 @@ struct Call<D: Handler> {
     /// reported.
     respond: Option<SendResponse<Bytes>>,
     method: D::Method,
-    /// See [`Arrived::handler`].
+    /// See [`ArrivedCall::handler`].
     handler: Option<D>,
     /// Dropped together with the call.
     held: Option<D::Held>,
@@ -93,16 +93,16 @@ struct Call<D: Handler> {
 
 /// Work that can take several turns. It returns a [`Step`] if the connection must continue the
 /// call.
-type Slow<D> = Pin<Box<dyn Future<Output = Option<Step<D>>> + Send>>;
+type SlowWork<D> = Pin<Box<dyn Future<Output = Option<Step<D>>> + Send>>;
 
 /// The point that a call has reached.
 enum Step<D: Handler> {
     Admitted(D, Box<Request<RecvStream>>, SendResponse<Bytes>, Option<Instant>),
-    Arrived(Arrived<D>),
+    Arrived(ArrivedCall<D>),
 }
 
 /// A call whose message has arrived or failed.
-struct Arrived<D: Handler> {
+struct ArrivedCall<D: Handler> {
     method: D::Method,
     /// The call's own handler, if it has one.
     handler: Option<D>,
@@ -122,7 +122,7 @@ const ANSWERED_MAX: usize = 48;
 
 /// An answer up to this size is sent at once. A larger answer is sent as fast as the client accepts
 /// it.
-const AT_ONCE: usize = 16 << 10;
+const SENT_AT_ONCE_BYTES_MAX: usize = 16 << 10;
 
 /// The size of the memory blocks in which answers are encoded.
 const OUT_BYTES: usize = 8 << 10;
@@ -170,11 +170,12 @@ where
         };
 
         let read_limit = ReadLimit::default();
-        let cancelled = Cancelled::default();
+        let cancelled = CancelledStreams::default();
         read_limit.begin();
         let batching = BatchingSocket::new(socket);
         let socket = FrameFilter::new(batching.clone(), cancelled.clone());
-        let handshake = h2_builder(&options).handshake(Metered::new(socket, read_limit.clone()));
+        let handshake =
+            h2_builder(&options).handshake(MeteredSocket::new(socket, read_limit.clone()));
         // An error is ignored: the client does not use HTTP/2, or has disconnected.
         let Ok(mut http) = handshake.await else {
             queue.close();
@@ -202,7 +203,7 @@ where
             answering: FutureSet::new(),
             answered: VecDeque::new(),
             pinger,
-            leaving: None,
+            leaving_since: None,
             out: BytesMut::new(),
             results: Vec::new(),
         };
@@ -221,8 +222,8 @@ where
         self.queue.register(context.waker());
         self.http_waker.mute(context.waker());
         self.slow_waker.mute(context.waker());
-        if self.leaving.is_none() && self.queue.is_leaving() {
-            self.leaving = Some(Instant::now());
+        if self.leaving_since.is_none() && self.queue.is_leaving() {
+            self.leaving_since = Some(Instant::now());
             self.http.graceful_shutdown();
         }
 
@@ -250,7 +251,7 @@ where
         self.poll_answering(context);
         let has_more_calls = accepted == ACCEPTED_MAX || self.read_limit.is_used_up();
         if has_more_calls || !self.answered.is_empty() || !self.results.is_empty() {
-            step_back(context);
+            yield_task(context);
         }
 
         self.note_cancelled();
@@ -261,7 +262,7 @@ where
                     // The call may have added work to a set that this turn has already polled.
                     context.waker().wake_by_ref();
                 }
-                Some(Step::Arrived(arrived)) => self.arrived(arrived),
+                Some(Step::Arrived(arrived)) => self.pass_to_handler(arrived),
                 None => (),
             }
         }
@@ -325,7 +326,7 @@ where
             {
                 (Some(reservation), _) => reservation.hold(message),
                 (None, Some(request)) => {
-                    let read = Arrived {
+                    let read = ArrivedCall {
                         method,
                         handler,
                         message: Ok(request),
@@ -381,8 +382,8 @@ where
     }
 
     /// Passes a call whose message has arrived to its handler.
-    fn arrived(&mut self, arrived: Arrived<D>) {
-        let Arrived { method, handler, message, respond, deadline, reservation } = arrived;
+    fn pass_to_handler(&mut self, arrived: ArrivedCall<D>) {
+        let ArrivedCall { method, handler, message, respond, deadline, reservation } = arrived;
         let message = match message {
             Ok(_) if deadline.is_some_and(|deadline| deadline <= Instant::now()) => {
                 refuse(respond, out_of_time());
@@ -474,7 +475,7 @@ pub(super) async fn until_evicted(
 /// Executes a read again when there is enough memory for a response of this size, if the client
 /// still waits then.
 async fn read_again<D: Handler>(
-    mut read: Arrived<D>,
+    mut read: ArrivedCall<D>,
     response_budget: ResponseBudget,
     length: usize,
 ) -> Option<Step<D>> {
@@ -482,7 +483,7 @@ async fn read_again<D: Handler>(
         biased;
         _reset = poll_fn(|context| read.respond.poll_reset(context)) => None,
         reservation = response_budget.take(length) => {
-            Some(Step::Arrived(Arrived { reservation: Some(reservation), ..read }))
+            Some(Step::Arrived(ArrivedCall { reservation: Some(reservation), ..read }))
         }
         () = fallback::expired(read.deadline) => {
             refuse(read.respond, out_of_time());
@@ -492,18 +493,21 @@ async fn read_again<D: Handler>(
 }
 
 /// A large answer that has not been sent.
-pub(super) struct Rest {
+pub(super) struct LargeAnswer {
     pub(super) stream: h2::SendStream<Bytes>,
     pub(super) message: Bytes,
 }
 
 /// Sends the headers and a small message. Returns a larger message, which must be sent as fast as
 /// the client accepts it.
-pub(super) fn respond_with(mut respond: SendResponse<Bytes>, message: Bytes) -> Option<Rest> {
+pub(super) fn respond_with(
+    mut respond: SendResponse<Bytes>,
+    message: Bytes,
+) -> Option<LargeAnswer> {
     // Errors are ignored: the client has cancelled the call.
     let mut stream = respond.send_response(head(), false).ok()?;
-    if message.len() > AT_ONCE {
-        return Some(Rest { stream, message });
+    if message.len() > SENT_AT_ONCE_BYTES_MAX {
+        return Some(LargeAnswer { stream, message });
     }
     stream.send_data(message, false).ok()?;
     stream.send_trailers(frame::end(Ok(()))).ok()?;
@@ -517,7 +521,7 @@ fn head() -> Response<()> {
     head
 }
 
-fn rest_of_answer<D: Handler>(Rest { mut stream, message }: Rest) -> Slow<D> {
+fn rest_of_answer<D: Handler>(LargeAnswer { mut stream, message }: LargeAnswer) -> SlowWork<D> {
     Box::pin(async move {
         send(message, &mut stream).await.ok()?;
         stream.send_trailers(frame::end(Ok(()))).ok()?;

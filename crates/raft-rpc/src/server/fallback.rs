@@ -21,7 +21,7 @@ use crate::response_budget::{Reservation, ResponseBudget};
 
 /// Returns the response to a request that is not a gRPC call, as defined by gRPC's protocol.
 /// Without this check, a web page could write to the store.
-pub(super) fn no_call(request: &Request<RecvStream>) -> Option<Response<()>> {
+pub(super) fn refusal_if_not_grpc(request: &Request<RecvStream>) -> Option<Response<()>> {
     let mut response = Response::new(());
     if request.method() != Method::POST {
         *response.status_mut() = StatusCode::METHOD_NOT_ALLOWED;
@@ -95,13 +95,17 @@ pub(super) async fn serve(
 /// Corrects the status of a message that is too large. tonic sends `OUT_OF_RANGE`, but gRPC's
 /// documentation requires `RESOURCE_EXHAUSTED`, and clients expect that code.
 fn correct_code(headers: &mut HeaderMap) {
-    let is = |name, test: fn(&[u8]) -> bool| {
+    const OUT_OF_RANGE: &[u8] = b"11";
+    const RESOURCE_EXHAUSTED: &str = "8";
+    let header_matches = |name, test: fn(&[u8]) -> bool| {
         headers.get(name).is_some_and(|value| test(value.as_bytes()))
     };
-    if is("grpc-status", |code| code == b"11")
-        && is("grpc-message", |text| text.ends_with(b"%20bytes") && text.starts_with(TOO_LARGE))
+    if header_matches("grpc-status", |code| code == OUT_OF_RANGE)
+        && header_matches("grpc-message", |text| {
+            text.ends_with(b"%20bytes") && text.starts_with(TOO_LARGE)
+        })
     {
-        headers.insert("grpc-status", HeaderValue::from_static("8"));
+        headers.insert("grpc-status", HeaderValue::from_static(RESOURCE_EXHAUSTED));
     }
 }
 

@@ -20,18 +20,18 @@ use crate::authority::repair;
 pub(super) struct FrameFilter<T> {
     socket: T,
     /// Number of bytes that pass unchanged before the next frame begins.
-    through: usize,
+    bytes_to_pass: usize,
     /// An incomplete frame, or a call with incomplete headers.
     held: BytesMut,
     /// Processed data that h2 has not read yet.
     ready: BytesMut,
-    cancelled: Cancelled,
+    cancelled: CancelledStreams,
     frame_count: usize,
 }
 
 /// The streams that the client has reset since the last call of `take`.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Cancelled(Arc<Mutex<Vec<u32>>>);
+pub(super) struct CancelledStreams(Arc<Mutex<Vec<u32>>>);
 
 /// The length of the preface that a client sends before its first frame.
 const PREFACE: usize = 24;
@@ -42,6 +42,12 @@ const FRAME_HEAD: usize = 9;
 /// The maximum size of the headers that are checked. Longer headers pass unchanged, and h2 refuses
 /// them.
 const HEAD_MAX: usize = 16 << 10;
+
+/// The length of the priority in a HEADERS frame.
+const PRIORITY_BYTES: usize = 5;
+
+/// The highest bit of the field with a stream's id is reserved.
+const STREAM_ID_MASK: u32 = u32::MAX >> 1;
 
 const HEADERS: u8 = 1;
 const RST_STREAM: u8 = 3;
@@ -72,10 +78,10 @@ enum Head<'a> {
 }
 
 impl<T> FrameFilter<T> {
-    pub(super) fn new(socket: T, cancelled: Cancelled) -> Self {
+    pub(super) fn new(socket: T, cancelled: CancelledStreams) -> Self {
         Self {
             socket,
-            through: PREFACE,
+            bytes_to_pass: PREFACE,
             held: BytesMut::new(),
             ready: BytesMut::new(),
             cancelled,
@@ -98,9 +104,9 @@ impl<T> FrameFilter<T> {
     fn pass(&mut self, bytes: &[u8]) -> usize {
         let mut at = 0;
         loop {
-            let step = self.through.min(bytes.len() - at);
+            let step = self.bytes_to_pass.min(bytes.len() - at);
             at += step;
-            self.through -= step;
+            self.bytes_to_pass -= step;
             let Some(frame) = FrameHead::read(&bytes[at..]) else { return at };
             self.frame_count += 1;
             if frame.kind == HEADERS {
@@ -108,10 +114,10 @@ impl<T> FrameFilter<T> {
                 if repair(&block).is_some() {
                     return at;
                 }
-                self.through = length;
+                self.bytes_to_pass = length;
             } else {
                 self.cancelled.note(frame);
-                self.through = FRAME_HEAD + frame.length;
+                self.bytes_to_pass = FRAME_HEAD + frame.length;
             }
         }
     }
@@ -137,7 +143,7 @@ impl<T> FrameFilter<T> {
             }
             let arrived = length.min(self.held.len());
             self.ready.extend_from_slice(&self.held.split_to(arrived));
-            self.through = length - arrived;
+            self.bytes_to_pass = length - arrived;
         }
     }
 }
@@ -195,14 +201,14 @@ fn unpadded(payload: &[u8], flags: u8) -> Option<&[u8]> {
         None if flags & PADDED != 0 => return None,
         _ => (0, payload),
     };
-    let payload = if flags & PRIORITY == 0 { payload } else { payload.get(5..)? };
+    let payload = if flags & PRIORITY == 0 { payload } else { payload.get(PRIORITY_BYTES..)? };
     payload.get(..payload.len().checked_sub(padding)?)
 }
 
-impl Cancelled {
+impl CancelledStreams {
     fn note(&self, frame: FrameHead) {
         if frame.kind == RST_STREAM {
-            let stream = u32::from_be_bytes(frame.stream) & (u32::MAX >> 1);
+            let stream = u32::from_be_bytes(frame.stream) & STREAM_ID_MASK;
             self.0.lock().unwrap_or_else(PoisonError::into_inner).push(stream);
         }
     }
@@ -271,7 +277,7 @@ mod tests {
     /// in chunks of this size.
     async fn read(sent: &[u8], piece: usize, buffer: usize) -> (Vec<u8>, Vec<u32>) {
         let (mut client, server) = tokio::io::duplex(piece);
-        let cancelled = Cancelled::default();
+        let cancelled = CancelledStreams::default();
         let mut filter = FrameFilter::new(server, cancelled.clone());
         let writing = async move {
             client.write_all(sent).await.unwrap();

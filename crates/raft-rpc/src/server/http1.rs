@@ -20,7 +20,7 @@ use tonic::body::Body;
 use super::completion_queue::CompletionQueue;
 use super::connection::HEADERS_MAX;
 use super::http_handler::HttpService;
-use super::unary_handler::reading_max;
+use super::unary_handler::read_time_max;
 use crate::batching::BatchingSocket;
 use crate::read_ahead::ReadAhead;
 
@@ -72,7 +72,7 @@ where
     builder.timer(TokioTimer::new()).header_read_timeout(IDLE_MAX);
     // Without vectored writes, hyper would copy a response and free its reservation before it is sent.
     builder.max_buf_size(HEADERS_MAX as usize).writev(true);
-    let socket = TimedSocket::new(BatchingSocket::new(socket), reading_max);
+    let socket = TimedSocket::new(BatchingSocket::new(socket), read_time_max);
     let mut connection = pin!(builder.serve_connection(TokioIo::new(socket), service));
     let mut is_leaving = false;
     let serving = poll_fn(|context| {
@@ -91,7 +91,7 @@ where
 /// these calls check the deadlines.
 struct TimedSocket<T> {
     socket: T,
-    /// The time that a client has for so many bytes.
+    /// The time that a client has to read so many bytes. For 0 bytes, it is the minimum time.
     time_for: fn(usize) -> Duration,
     /// The bytes for which the socket had no room, and when the client must have read them.
     backlog: Option<(usize, Instant)>,

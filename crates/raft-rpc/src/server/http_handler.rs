@@ -19,7 +19,7 @@ use tonic::Status;
 use tonic::body::Body;
 use tonic::service::Routes;
 
-use super::unary_handler::reading_max;
+use super::unary_handler::read_time_max;
 use crate::ResponseBudget;
 use crate::body::{Incoming, send};
 use crate::budget::{Budget, Share};
@@ -175,7 +175,7 @@ async fn send_body(mut body: Body, stream: &mut SendStream<Bytes>) -> Option<()>
         };
         let Some(frame) = frame else { return stream.send_data(Bytes::new(), true).ok() };
         let data = frame.ok()?.into_data().ok()?;
-        timeout(reading_max(data.len()), send(data, stream)).await.ok()?.ok()?;
+        timeout(read_time_max(data.len()), send(data, stream)).await.ok()?.ok()?;
     }
 }
 

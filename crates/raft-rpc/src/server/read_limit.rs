@@ -15,7 +15,7 @@ use super::frame_filter::FrameFilter;
 
 /// A socket with a limit for the bytes that one turn reads.
 #[derive(Debug)]
-pub(super) struct Metered<T> {
+pub(super) struct MeteredSocket<T> {
     socket: FrameFilter<T>,
     read_limit: ReadLimit,
 }
@@ -31,7 +31,7 @@ const READ_MAX: usize = 128 << 10;
 /// frames that cause work ends after a few milliseconds.
 const FRAME_COST: usize = 40;
 
-impl<T> Metered<T> {
+impl<T> MeteredSocket<T> {
     pub(super) fn new(socket: FrameFilter<T>, read_limit: ReadLimit) -> Self {
         Self { socket, read_limit }
     }
@@ -51,12 +51,12 @@ impl ReadLimit {
 }
 
 /// Lets this task continue after the other tasks, and after the runtime has checked the sockets.
-pub(super) fn step_back(context: &mut Context<'_>) {
+pub(super) fn yield_task(context: &mut Context<'_>) {
     let pending = pin!(tokio::task::yield_now()).poll(context);
     debug_assert!(pending.is_pending(), "it yields once");
 }
 
-impl<T: AsyncRead + Unpin> AsyncRead for Metered<T> {
+impl<T: AsyncRead + Unpin> AsyncRead for MeteredSocket<T> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -74,7 +74,7 @@ impl<T: AsyncRead + Unpin> AsyncRead for Metered<T> {
     }
 }
 
-impl<T: AsyncWrite + Unpin> AsyncWrite for Metered<T> {
+impl<T: AsyncWrite + Unpin> AsyncWrite for MeteredSocket<T> {
     fn poll_write(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,

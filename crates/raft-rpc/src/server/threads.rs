@@ -47,7 +47,7 @@ struct WakeBatch {
 }
 
 /// Passes the waker of a task to a function, instead of waking the task.
-struct Redirected<F> {
+struct RedirectingWaker<F> {
     task: Waker,
     redirect: Arc<F>,
 }
@@ -157,7 +157,7 @@ async fn redirected<F: Future>(
         let task = context.waker();
         wakers.take_if(|(known, _)| !known.will_wake(task));
         let (_, waker) = wakers.get_or_insert_with(|| {
-            let waker = Redirected { task: task.clone(), redirect: Arc::clone(&redirect) };
+            let waker = RedirectingWaker { task: task.clone(), redirect: Arc::clone(&redirect) };
             (task.clone(), Arc::new(waker).into())
         });
         future.as_mut().poll(&mut Context::from_waker(waker))
@@ -165,7 +165,7 @@ async fn redirected<F: Future>(
     .await
 }
 
-impl<F: Fn(&Waker)> Wake for Redirected<F> {
+impl<F: Fn(&Waker)> Wake for RedirectingWaker<F> {
     fn wake(self: Arc<Self>) {
         self.wake_by_ref();
     }

@@ -43,7 +43,7 @@ impl Unary {
         Poll::Ready(match ready!(self.poll_unchecked(context)) {
             Ok(message) => MessageCheck::apply(self.check.as_ref(), message),
             Err(status) if self.is_ours => Err(status),
-            Err(status) => Err(frame::standard(status)),
+            Err(status) => Err(frame::with_standard_code(status)),
         })
     }
 

@@ -11,14 +11,14 @@ use h2::Reason;
 use h2::server::SendResponse;
 use tonic::Status;
 
-use super::connection::{Rest, respond_with};
+use super::connection::{LargeAnswer, respond_with};
 use super::fallback::{expired, out_of_time, refuse};
 use super::unary::Unary;
 use crate::body::send;
 use crate::{ResponseBudget, frame};
 
 /// A call in progress. The result is `None` if the caller has cancelled the call.
-pub(super) type Answering = BoxFuture<'static, Option<Answered>>;
+pub(super) type Answering = BoxFuture<'static, Option<ReadyAnswer>>;
 
 /// The code for one unary call. It is internal to the project.
 #[doc(hidden)]
@@ -36,7 +36,7 @@ pub(super) struct UnaryCall {
 }
 
 /// A call whose answer is ready to be sent.
-pub(super) struct Answered {
+pub(super) struct ReadyAnswer {
     respond: SendResponse<Bytes>,
     answer: Result<Bytes, Status>,
     deadline: Option<Instant>,
@@ -44,7 +44,7 @@ pub(super) struct Answered {
 
 /// The time that a client has to read an answer: a minute, and a second for each MiB. Until then,
 /// the answer holds memory that other clients may need.
-pub(super) fn reading_max(bytes: usize) -> Duration {
+pub(super) fn read_time_max(bytes: usize) -> Duration {
     Duration::from_mins(1) + Duration::from_secs(bytes as u64 >> 20)
 }
 
@@ -65,7 +65,7 @@ impl UnaryHandler {
 }
 
 impl UnaryCall {
-    async fn serve<F>(self, answer: impl FnOnce(Bytes, ResponseBudget) -> F) -> Option<Answered>
+    async fn serve<F>(self, answer: impl FnOnce(Bytes, ResponseBudget) -> F) -> Option<ReadyAnswer>
     where
         F: Future<Output = Result<Bytes, Status>>,
     {
@@ -83,11 +83,11 @@ impl UnaryCall {
             answer = answering => answer,
             _reset = poll_fn(|context| respond.poll_reset(context)) => return None,
         };
-        Some(Answered { respond, answer, deadline })
+        Some(ReadyAnswer { respond, answer, deadline })
     }
 }
 
-impl Answered {
+impl ReadyAnswer {
     /// Sends the answer. For a large answer, returns the future that sends it as fast as the client accepts it.
     pub(super) fn send(self) -> Option<impl Future<Output = ()>> {
         match self.answer {
@@ -106,8 +106,8 @@ impl fmt::Debug for UnaryHandler {
     }
 }
 
-async fn send_rest(Rest { mut stream, message }: Rest, deadline: Option<Instant>) {
-    let latest = Instant::now() + reading_max(message.len());
+async fn send_rest(LargeAnswer { mut stream, message }: LargeAnswer, deadline: Option<Instant>) {
+    let latest = Instant::now() + read_time_max(message.len());
     tokio::select! {
         biased;
         sent = send(message, &mut stream) => if sent.is_ok() {

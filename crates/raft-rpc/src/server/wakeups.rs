@@ -16,19 +16,19 @@ use futures_util::task::AtomicWaker;
 /// The waker for one part of a task. It ignores wake-ups while the task is about to poll this part anyway.
 #[derive(Debug)]
 pub(super) struct PartWaker {
-    shared: Arc<Shared>,
+    shared: Arc<WakerState>,
     waker: Waker,
 }
 
 #[derive(Debug, Default)]
-struct Shared {
+struct WakerState {
     is_muted: AtomicBool,
     task: AtomicWaker,
 }
 
 impl PartWaker {
     pub(super) fn new() -> Self {
-        let shared = Arc::new(Shared::default());
+        let shared = Arc::new(WakerState::default());
         Self { waker: Waker::from(Arc::clone(&shared)), shared }
     }
 
@@ -45,7 +45,7 @@ impl PartWaker {
     }
 }
 
-impl Wake for Shared {
+impl Wake for WakerState {
     fn wake(self: Arc<Self>) {
         self.wake_by_ref();
     }
@@ -78,7 +78,7 @@ impl<T: Send + 'static> FutureSet<T> {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.0.len() == 1
+        self.0.len() == 1 // Only the dummy future.
     }
 
     /// Returns the result of a future that has ended.

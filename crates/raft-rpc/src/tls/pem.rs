@@ -111,7 +111,9 @@ fn is_part_of_block(line: &str) -> bool {
     let is_base64 = |byte: u8| byte.is_ascii_alphanumeric() || b"+/".contains(&byte);
     let is_fingerprint = line.bytes().all(|byte| byte.is_ascii_hexdigit());
     let is_data = line.len() >= 64 && line.bytes().all(is_base64) && !is_fingerprint;
-    is_data || (!line.starts_with('#') && (line.contains("--BEGIN") || line.contains("--END")))
+    let is_comment = line.starts_with('#');
+    let is_frame = !is_comment && (line.contains("--BEGIN") || line.contains("--END"));
+    is_data || is_frame
 }
 
 /// Prepares a private key for signatures.

@@ -15,34 +15,40 @@ use crate::read_ahead::ReadAhead;
 pub struct TlsStream<T>(pub(super) tokio_rustls::TlsStream<ReadAhead<T>>);
 
 impl<T> TlsStream<T> {
+    fn tls_state(&self) -> &rustls::CommonState {
+        let (_socket, state) = self.0.get_ref();
+        state
+    }
+
     /// The DNS names in the certificate of the other end.
     pub fn remote_names(&self) -> Vec<String> {
-        let certificates = self.0.get_ref().1.peer_certificates().unwrap_or_default();
+        let certificates = self.tls_state().peer_certificates().unwrap_or_default();
         certificates.first().and_then(|leaf| dns_names(leaf).ok()).unwrap_or_default()
     }
 
     /// The certificate of the other end in DER format, if it has sent one. Internal.
     #[doc(hidden)]
     pub fn remote_certificate(&self) -> Option<&[u8]> {
-        self.0.get_ref().1.peer_certificates()?.first().map(AsRef::as_ref)
+        self.tls_state().peer_certificates()?.first().map(AsRef::as_ref)
     }
 
     /// The protocol that both ends have chosen, such as `h2`. `None` if the client has announced none.
     /// Internal.
     #[doc(hidden)]
     pub fn alpn(&self) -> Option<&[u8]> {
-        self.0.get_ref().1.alpn_protocol()
+        self.tls_state().alpn_protocol()
     }
 
     /// The Unix time at which the certificate of the other end expires. Internal.
     #[doc(hidden)]
     pub fn remote_expires_at(&self) -> Option<i64> {
-        expiry_of(self.0.get_ref().1.peer_certificates()?.first()?)
+        expiry_of(self.tls_state().peer_certificates()?.first()?)
     }
 
     /// The stream below TLS.
     pub fn get_ref(&self) -> &T {
-        &self.0.get_ref().0.stream
+        let (socket, _state) = self.0.get_ref();
+        &socket.stream
     }
 
     /// The stream below TLS.

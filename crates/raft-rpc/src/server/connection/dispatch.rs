@@ -11,10 +11,10 @@ use h2::server::SendResponse;
 use http::{HeaderMap, Request};
 use tokio::io::{AsyncRead, AsyncWrite};
 
-use super::{Arrived, Connection, LEAVING_MAX, Step, head};
+use super::{ArrivedCall, Connection, LEAVING_MAX, Step, head};
 use crate::body::Incoming;
 use crate::server::encoding::Encoding;
-use crate::server::fallback::{self, no_call, refuse, unknown_encoding};
+use crate::server::fallback::{self, refusal_if_not_grpc, refuse, unknown_encoding};
 use crate::server::unary::{Unary, is_ours};
 use crate::server::unary_handler::UnaryCall;
 use crate::server::{Admission, Handler, MessageCheck};
@@ -33,12 +33,12 @@ where
         request: Request<RecvStream>,
         mut respond: SendResponse<Bytes>,
     ) {
-        if self.leaving.is_some_and(|since| since.elapsed() >= LEAVING_MAX) {
+        if self.leaving_since.is_some_and(|since| since.elapsed() >= LEAVING_MAX) {
             // This code tells the client that it can repeat the call on a new connection.
             respond.send_reset(h2::Reason::REFUSED_STREAM);
             return;
         }
-        if let Some(answer) = no_call(&request) {
+        if let Some(answer) = refusal_if_not_grpc(&request) {
             if let Some(service) = &self.http_service {
                 let serving = service.serve_stream(request, respond);
                 self.slow.push(Box::pin(serving.map(|()| None)));
@@ -132,7 +132,7 @@ where
 
         let (head, body) = request.into_parts();
         let mut unary = self.unary(&head.headers, body, check);
-        let arrived = move |message| Arrived {
+        let arrived = move |message| ArrivedCall {
             method,
             handler: own,
             message,
@@ -141,7 +141,7 @@ where
             reservation: None,
         };
         match unary.poll_message(context) {
-            Poll::Ready(message) => self.arrived(arrived(message)),
+            Poll::Ready(message) => self.pass_to_handler(arrived(message)),
             Poll::Pending => self.slow.push(Box::pin(async move {
                 Some(Step::Arrived(arrived(poll_fn(|context| unary.poll_message(context)).await)))
             })),
