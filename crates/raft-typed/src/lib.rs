@@ -82,7 +82,7 @@ pub trait Typed: Clone + Default + Serialize + DeserializeOwned + Send + 'static
     /// [`Typed::apply`], or let timeouts end here. The rules of `apply` hold for this method too.
     ///
     /// This is the time of the log, so it is the same on every node, and never goes back. It begins with the wall clock
-    /// of the first leader, and stops while no node runs. So it measures durations, and is no calendar.
+    /// of the first leader, and stops while no node runs. So use it for durations, and not for dates.
     fn set_time(&mut self, now: SystemTime, version: u32) {
         let _ = (now, version);
     }

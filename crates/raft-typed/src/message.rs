@@ -34,6 +34,7 @@ pub fn decode_request<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
     let refusal = match (unknown, request) {
         (None, Ok(request)) => return Ok(request),
         (Some(field), _) => format!("unknown field `{field}`"),
+        // A syntax error at the very beginning suggests a bare word.
         (None, Err(error)) if error.is_syntax() && error.column() <= 2 => {
             r#"the request is not JSON, in which a word needs quotes: '"Word"'"#.to_owned()
         }
