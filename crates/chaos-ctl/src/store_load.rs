@@ -2,11 +2,11 @@
 //!
 //! It runs beside the two bench processes, on its own keys, and writes `store.jsonl`. Its last record
 //! is a stable period in which all leases ended. A history without this record is unfinished. If the
-//! scenario expects an answer to every request, the [`patient`] clients run on the same thread.
+//! scenario expects an answer to every request, the [`DeadlineClients`] run on the same thread.
 
 mod calls;
 mod clients;
-pub(crate) mod patient;
+pub(crate) mod deadline_clients;
 mod wire;
 
 use std::path::{Path, PathBuf};
@@ -22,7 +22,7 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use self::calls::{Caller, LoadPhase, LoadState};
-use self::patient::{PatientClients, RequestLog};
+use self::deadline_clients::{DeadlineClients, RequestLog};
 
 /// The name of the history in the directory of a run.
 pub(crate) const FILE_NAME: &str = "store.jsonl";
@@ -56,7 +56,7 @@ pub(crate) enum StoreHistory {
 #[derive(Debug)]
 pub(crate) struct StoreLoad {
     state: Arc<LoadState>,
-    patient: Option<Arc<PatientClients>>,
+    deadline_clients: Option<Arc<DeadlineClients>>,
     /// At most one task. It returns whether the cluster offers the API.
     task: JoinSet<bool>,
     is_offered: bool,
@@ -65,7 +65,7 @@ pub(crate) struct StoreLoad {
 
 impl StoreLoad {
     /// Starts the load, which waits for [`StoreLoad::begin`]. `dir` is the directory of the run.
-    /// With `answers_within`, the load includes the [`patient`] clients.
+    /// With `answers_within`, the load includes the [`DeadlineClients`].
     pub(crate) fn start(
         promises: crate::system::adapter::StorePromises,
         config: &ClusterSpec,
@@ -81,15 +81,16 @@ impl StoreLoad {
             let what = format!("could not start the load for etcd's API: {error}");
             Failure::new(ProgramExit::Internal, what)
         })?;
-        let patient = answers_within.map(|deadline| Arc::new(PatientClients::new(deadline)));
+        let deadline_clients =
+            answers_within.map(|deadline| Arc::new(DeadlineClients::new(deadline)));
         let shared_state = Arc::clone(&state);
-        let shared_patient = patient.clone();
+        let shared_deadline_clients = deadline_clients.clone();
         let mut task = JoinSet::new();
         // On its own thread, the load does not delay the faults and the proxies.
         task.spawn_blocking(move || {
-            runtime.block_on(run_until_aborted(&shared_state, shared_patient.as_deref()))
+            runtime.block_on(run_until_aborted(&shared_state, shared_deadline_clients.as_deref()))
         });
-        Ok(Self { state, patient, task, is_offered: true, path: dir.join(FILE_NAME) })
+        Ok(Self { state, deadline_clients, task, is_offered: true, path: dir.join(FILE_NAME) })
     }
 
     /// Directs later calls to these nodes.
@@ -122,12 +123,12 @@ impl StoreLoad {
         }
     }
 
-    /// The requests of the [`patient`] clients. `None` without them, or if the cluster lacks the API.
+    /// The requests of the [`DeadlineClients`]. `None` without them, or if the cluster lacks the API.
     pub(crate) fn requests(&self) -> Option<RequestLog> {
         if !self.is_offered {
             return None;
         }
-        self.patient.as_ref().map(|patient| patient.log())
+        self.deadline_clients.as_ref().map(|clients| clients.log())
     }
 
     /// Writes the history. The load must have ended.
@@ -149,8 +150,9 @@ impl Drop for StoreLoad {
 }
 
 /// Returns whether the cluster may offer the API.
-async fn run_until_aborted(state: &LoadState, patient: Option<&PatientClients>) -> bool {
-    let all_clients = join(run(state), OptionFuture::from(patient.map(|it| it.run(state))));
+async fn run_until_aborted(state: &LoadState, deadline_clients: Option<&DeadlineClients>) -> bool {
+    let all_clients =
+        join(run(state), OptionFuture::from(deadline_clients.map(|it| it.run(state))));
     let time_is_over = async {
         state.reached(LoadPhase::Finishing).await;
         sleep(ENDING_MAX).await;

@@ -15,7 +15,7 @@ use crate::exit::{Failure, ProgramExit};
 use crate::faults::record::FaultRecord;
 use crate::plan::Scenario;
 use crate::store_load::StoreHistory;
-use crate::store_load::patient::RequestLog;
+use crate::store_load::deadline_clients::RequestLog;
 use crate::supervisor::HashComparison;
 use crate::system::raft::contents::Contents;
 use crate::system::{Operation, System};

@@ -5,7 +5,7 @@ use chaos_files::outage::Window;
 
 use super::findings::Evidence;
 use crate::events::{HumanMicros, counted, grouped};
-use crate::store_load::patient::RequestLog;
+use crate::store_load::deadline_clients::RequestLog;
 
 /// `None` if the scenario does not expect answers.
 pub(super) fn every_request_served(evidence: &Evidence<'_>) -> Option<Check> {
@@ -70,7 +70,7 @@ fn judge(log: &RequestLog, tested: &[Window], begun_us: u64) -> (CheckResult, St
 mod tests {
     use super::*;
     use crate::NodeId;
-    use crate::store_load::patient::{FailedRequest, RequestKind};
+    use crate::store_load::deadline_clients::{FailedRequest, RequestKind};
 
     const FAULT: Window = Window { from_us: 2_000_000, to_us: 8_000_000 };
     const BEFORE: Window = Window { from_us: 1_000_000, to_us: 1_001_000 };

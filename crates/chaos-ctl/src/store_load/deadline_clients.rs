@@ -86,12 +86,12 @@ pub(crate) struct RequestLog {
 
 /// The clients of all members.
 #[derive(Debug)]
-pub(super) struct PatientClients {
+pub(super) struct DeadlineClients {
     deadline: Duration,
     log: Mutex<RequestLog>,
 }
 
-impl PatientClients {
+impl DeadlineClients {
     pub(super) fn new(deadline: Duration) -> Self {
         Self { deadline, log: Mutex::default() }
     }
