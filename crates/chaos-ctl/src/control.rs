@@ -136,9 +136,8 @@ impl fmt::Display for ControlCommand {
         match self {
             Self::Kill { target, signal, restart_after } => {
                 write!(f, "kill {target}")?;
-                let signal =
-                    (*signal != KillSignal::Kill).then(|| signal.signal().as_str()[3..].into());
-                option(f, "signal", signal)?;
+                let name = signal.signal().as_str().trim_start_matches("SIG");
+                option(f, "signal", (*signal != KillSignal::Kill).then(|| name.to_owned()))?;
                 option(f, "restart-after", time(restart_after))
             }
             Self::Stop { target } => write!(f, "stop {target}"),

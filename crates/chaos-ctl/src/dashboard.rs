@@ -127,8 +127,8 @@ impl Dashboard {
         &self.feed
     }
 
-    /// Prints the address of the page. The address contains a secret token, so it is written to no
-    /// file.
+    /// Prints the address of the page. The address contains a secret token, so it is never written
+    /// to a file.
     pub(crate) fn announce(&self, stdout_is_for_people: bool) {
         let line = format!("dashboard  {}", self.url);
         if stdout_is_for_people {

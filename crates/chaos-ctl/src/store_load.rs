@@ -39,6 +39,10 @@ pub(crate) const OPERATIONS_MIN: u64 = 20;
 const ENDING_MAX: Duration = Duration::from_mins(1);
 /// The interval of the last reads and writes.
 const POLL: Duration = Duration::from_millis(100);
+/// In etcd's API, the lease of a key that has none.
+const NO_LEASE: i64 = 0;
+/// In etcd's API, the revision with which a request asks for the current state.
+const CURRENT_REVISION: i64 = 0;
 
 /// What became of the history of a run.
 #[derive(Clone, Debug, Default)]
@@ -200,7 +204,7 @@ async fn run(state: &LoadState) -> bool {
     drop(writing);
     // A watcher shows that it has missed nothing by receiving a later write.
     loop {
-        let put = main.put(state.key("data/last"), 0);
+        let put = main.put(state.key("data/last"), NO_LEASE);
         if let Some(result) = main.txn(Txn::of(vec![put])).await {
             state.end_watches_after(result.revision);
         }
@@ -215,7 +219,10 @@ async fn run(state: &LoadState) -> bool {
 /// Reads all keys until none has a lease, or a lease is overdue. Returns the period at the end in
 /// which all reads succeeded in one term.
 async fn await_expiries(main: &mut Caller<'_>) -> (u64, u64) {
-    let all = Txn::of(vec![Step::Range { keys: Keys::Prefix(main.state.key("")), revision: 0 }]);
+    let all = Txn::of(vec![Step::Range {
+        keys: Keys::Prefix(main.state.key("")),
+        revision: CURRENT_REVISION,
+    }]);
     // The term, and since when all reads have succeeded in it.
     let mut stable = None;
     loop {
@@ -227,7 +234,7 @@ async fn await_expiries(main: &mut Caller<'_>) -> (u64, u64) {
             let (_, since_ns) = *stable.get_or_insert((main.term, now_ns));
             let overdue_ms = 2 * main.state.longest_ttl_ms() + TOLERANCE.expiry_delay_ms;
             let is_overdue = called_ns.saturating_sub(since_ns) / 1_000_000 > overdue_ms;
-            if is_overdue || result.found.iter().flatten().all(|kv| kv.lease == 0) {
+            if is_overdue || result.found.iter().flatten().all(|kv| kv.lease == NO_LEASE) {
                 return (since_ns, now_ns);
             }
         }

@@ -59,7 +59,7 @@ pub(crate) struct Supervisor {
     leader: Option<(NodeId, u64)>,
     election: Option<Election>,
     /// Since when the polls have found no leader.
-    leaderless: Option<Instant>,
+    leaderless_since: Option<Instant>,
     /// Decides when random faults begin, if there are any.
     pub(crate) fault_timer: FaultTimer,
     hashes: StateHashes,
@@ -69,7 +69,7 @@ pub(crate) struct Supervisor {
     states: Option<states::States>,
     /// Receives the events and the states, for example to show them.
     sink: Option<Arc<dyn EventSink>>,
-    polled: Instant,
+    polled_at: Instant,
     /// Whether a node has crashed so often that the supervisor no longer starts it.
     gave_up: bool,
     /// Whether a second signal has arrived. Then the supervisor does not wait any longer.
@@ -86,11 +86,11 @@ struct Node {
     /// The times of the crashes in the last minute.
     crashes: VecDeque<Instant>,
     /// Since when the node has been suspended with SIGSTOP.
-    paused: Option<Instant>,
+    paused_since: Option<Instant>,
     /// The injected fault that may make the node exit, if there is one.
     expected_exit: Option<ExpectedExit>,
     /// Since when faults of links keep the node from a majority.
-    cut_off: Option<Instant>,
+    cut_off_since: Option<Instant>,
     steps: states::RecordedSteps,
 }
 
@@ -101,9 +101,9 @@ impl Node {
             phase,
             applied: 0,
             crashes: VecDeque::new(),
-            paused: None,
+            paused_since: None,
             expected_exit: None,
-            cut_off: None,
+            cut_off_since: None,
             steps: states::RecordedSteps::default(),
         }
     }
@@ -203,14 +203,14 @@ impl Supervisor {
             signals,
             leader: None,
             election: None,
-            leaderless: None,
+            leaderless_since: None,
             fault_timer: FaultTimer::default(),
             hashes: StateHashes::default(),
             catch_up: CatchUp::default(),
             compared: shutdown::ComparisonResult::default(),
             states: None,
             sink: None,
-            polled: Instant::now(),
+            polled_at: Instant::now(),
             gave_up: false,
             skip_grace: false,
         })
@@ -223,7 +223,8 @@ impl Supervisor {
 
     /// Counts a random fault that took place, and announces if it was the last one.
     pub(crate) fn count_random_fault(&mut self) -> Result<(), Failure> {
-        if self.fault_timer.count() {
+        self.fault_timer.note_fault();
+        if self.fault_timer.is_over() {
             self.cluster.end_random_faults()?;
             self.journal.record(&Event::note("that was the last fault; the cluster keeps running"));
         }
@@ -328,7 +329,7 @@ impl Supervisor {
             (None, false) if self.is_observed() => Duration::from_millis(100),
             (None, false) => Duration::from_secs(1),
         };
-        self.polled + pause
+        self.polled_at + pause
     }
 
     fn next_wake(&self) -> Instant {
@@ -345,7 +346,9 @@ impl Supervisor {
         let mut members =
             self.nodes.iter().filter(|(_, node)| node.membership == MemberStatus::Member);
         let up = members.all(|(id, node)| {
-            matches!(node.phase, Phase::Up) && node.paused.is_none() && self.keeps_up(*id, now)
+            matches!(node.phase, Phase::Up)
+                && node.paused_since.is_none()
+                && self.keeps_up(*id, now)
         });
         let rivals = self.poller.observer.has_rival_leaders(now);
         let has_leader = self.election.is_none() && self.leader.is_some() && !rivals;

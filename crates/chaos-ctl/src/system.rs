@@ -63,7 +63,7 @@ impl SystemFile {
         match self.client {
             ClientKind::Builtin(Builtin::Raft) => &raft::Raft,
             ClientKind::Builtin(Builtin::Etcd) => &etcd::Etcd,
-            ClientKind::Script(_) | ClientKind::Templates(_) => &scripted::Scripted,
+            ClientKind::Script(_) | ClientKind::Templates(_) => &scripted::ScriptedSystem,
         }
     }
 

@@ -45,7 +45,7 @@ impl ActiveFaults {
     }
 
     /// The state of a node that does not answer. `None` if the cluster has no supervisor.
-    pub(super) fn standing(&self, id: NodeId) -> Option<String> {
+    pub(super) fn state_word(&self, id: NodeId) -> Option<String> {
         self.supervisor?;
         let word = match self.processes.get(&id.0) {
             Some((_, true)) => "stands still",
@@ -146,7 +146,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let known = ActiveFaults::of(&RunDir::at(dir.path()));
         assert_eq!(
-            (known.supervisor, known.standing(NodeId(1)), known.pid(NodeId(1))),
+            (known.supervisor, known.state_word(NodeId(1)), known.pid(NodeId(1))),
             (None, None, None)
         );
     }

@@ -23,16 +23,17 @@ struct FaultEntry {
     kind: Kind,
     what: &'static str,
     needs: Requirement,
-    order: &'static str,
+    /// The command that injects the fault manually. Empty if only a scenario can inject it.
+    command: &'static str,
 }
 
 const fn known(
     kind: Kind,
     what: &'static str,
     needs: Requirement,
-    order: &'static str,
+    command: &'static str,
 ) -> FaultEntry {
-    FaultEntry { kind, what, needs, order }
+    FaultEntry { kind, what, needs, command }
 }
 
 /// Each fault has its name in scenarios, a description, its requirement, and the command that
@@ -102,7 +103,7 @@ fn shown(rows: &[FaultRow], width: TextWidth) -> String {
 const MECHANISM: usize = 4;
 
 fn row(fault: FaultEntry) -> FaultRow {
-    let FaultEntry { kind, what, needs, order } = fault;
+    let FaultEntry { kind, what, needs, command } = fault;
     let (possible, how) = match needs {
         Requirement::None => (true, "signals, requests and files"),
         Requirement::Net => (true, "proxies on all links (`run`, or `up --lab`)"),
@@ -113,7 +114,7 @@ fn row(fault: FaultEntry) -> FaultRow {
             (false, "libfaketime is not installed (Debian: apt-get install libfaketime)")
         }
     };
-    FaultRow { fault: kind, what, possible, how: how.to_owned(), order }
+    FaultRow { fault: kind, what, possible, how: how.to_owned(), order: command }
 }
 
 #[cfg(test)]

@@ -449,12 +449,12 @@ impl ReplayArgs {
         let Some(seed) = scenario.seed else {
             return Err(Failure::usage(format!("{} contains no seed", file.display())));
         };
-        let again = || {
+        let default_dir = || {
             let mut name = self.run.file_name().unwrap_or_default().to_owned();
             name.push("-again");
             self.run.with_file_name(name)
         };
-        let dir = self.dir.clone().unwrap_or_else(again);
+        let dir = self.dir.clone().unwrap_or_else(default_dir);
         let results = Results::of_run(&self.run).unwrap_or_default();
         let name = results.system_file.clone().unwrap_or_else(|| results.system.name().to_owned());
         let set: Vec<(String, String)> = results.settings.clone().into_iter().collect();

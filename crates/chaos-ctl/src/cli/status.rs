@@ -158,7 +158,7 @@ fn report(
         let role = match &node.status {
             Ok(status) if status.removed => "removed".to_owned(),
             Ok(status) => recorded_role(status).to_string(),
-            Err(fault) => known.standing(id).unwrap_or_else(|| match fault.kind {
+            Err(fault) => known.state_word(id).unwrap_or_else(|| match fault.kind {
                 FaultKind::ConnectRefused | FaultKind::Unreachable => "not reachable".to_owned(),
                 _ => fault.to_string(),
             }),

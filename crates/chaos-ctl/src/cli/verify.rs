@@ -221,12 +221,12 @@ fn check(results: &Results, run: &Path) -> RecheckedRun {
         let why = "the run did not check its history";
         parts.push(CheckedPart::new(ProgramExit::Inconclusive, "the history is intact", why));
     }
-    let (mut again, store) = match recheck_store(results, run) {
+    let (mut repeated_checks, store) = match recheck_store(results, run) {
         Some(verdict) => (verdict.checks, verdict.result),
         None => (Vec::new(), None),
     };
-    again.extend(recheck(run, results, &judged.checks));
-    parts.extend(other_checks(results, &again));
+    repeated_checks.extend(recheck(run, results, &judged.checks));
+    parts.extend(other_checks(results, &repeated_checks));
     RecheckedRun { parts, judged, store }
 }
 
@@ -277,11 +277,11 @@ fn opening(results: &Results, width: TextWidth) -> String {
     format!("{}\n", width.fold(&text, 2))
 }
 
-/// The results of all checks except linearizability. `again` has those that were repeated.
-fn other_checks(results: &Results, again: &[Check]) -> Vec<CheckedPart> {
+/// The results of all checks except linearizability.
+fn other_checks(results: &Results, repeated_checks: &[Check]) -> Vec<CheckedPart> {
     let others = results.checks.iter().filter(|check| check.id != CheckId::Linearizable);
     let parts = others.map(|then| {
-        let now = again.iter().find(|now| now.id == then.id);
+        let now = repeated_checks.iter().find(|now| now.id == then.id);
         match now {
             // If the run itself did not pass this check, the recorded result stays, even if the
             // files show less now.
@@ -289,7 +289,8 @@ fn other_checks(results: &Results, again: &[Check]) -> Vec<CheckedPart> {
             _ => CheckedPart::recorded(then, results.exit),
         }
     });
-    let missing = again.iter().filter(|now| results.checks.iter().all(|then| then.id != now.id));
+    let missing =
+        repeated_checks.iter().filter(|now| results.checks.iter().all(|then| then.id != now.id));
     let missing = missing.map(|it| {
         CheckedPart::of_check(ProgramExit::Inconclusive, it.id, "the run did not check this")
     });

@@ -9,8 +9,8 @@ use serde::Serialize;
 use super::request::Action;
 use crate::events::{Event, HumanMicros, counted, leads};
 
-/// A node that does not answer a single request may only be slow. It counts as up, and a leader as
-/// the leader, for this time in microseconds.
+/// A node that misses one request may only be slow. For this many microseconds, a silent node still
+/// counts as up, and a silent leader still counts as the leader.
 const SILENCE_MAX_US: u64 = 1_000_000;
 
 /// How the page presents a text.
@@ -49,7 +49,7 @@ pub(super) struct ClusterPicture {
     nodes: BTreeMap<u64, NodeReport>,
     /// The leader with its term, if there is one.
     leader: Option<(u64, u64)>,
-    /// When there was last a leader.
+    /// When there was last a leader, or else when the first states arrived. 0 before that.
     led_us: u64,
     now_us: u64,
     /// The descriptions of the faults that last, except kills and pauses.
@@ -385,7 +385,8 @@ mod tests {
             let text = format!("{text}; n1 cut off from all others");
             assert_eq!(picture.headline(), Headline { tone, text });
             let first = picture.rows().remove(0);
-            assert_eq!((first.text, first.acts[2]), (format!("cut off ({row})"), Action::Heal));
+            let link_action = first.acts[2];
+            assert_eq!((first.text, link_action), (format!("cut off ({row})"), Action::Heal));
         }
     }
 }

@@ -78,8 +78,10 @@ impl Cause {
             (Self::Nodes { paused, .. }, Event::Resume { node, .. }) => {
                 paused.remove(node);
             }
-            (Self::Other { number, is_over, .. }, Event::Over { number: ended, .. }) => {
-                *is_over |= number == ended;
+            (Self::Other { number, is_over, .. }, Event::Over { number: ended, .. })
+                if number == ended =>
+            {
+                *is_over = true;
             }
             _ => (),
         }

@@ -51,7 +51,8 @@ impl LoadTotal {
         sum.max_us = sum.max_us.max(progress.max_us);
         let length_us = sum.mono_us.saturating_sub(self.end_us);
         let is_whole = self.benches.values().all(|is_added| *is_added);
-        if length_us == 0 || !is_whole && length_us < WAIT_MAX_US {
+        let awaits_bench = !is_whole && length_us < WAIT_MAX_US;
+        if length_us == 0 || awaits_bench {
             return None;
         }
         self.benches.values_mut().for_each(|is_added| *is_added = false);
@@ -95,7 +96,7 @@ mod tests {
         total.remove(2);
         assert_eq!(total.add(1, &progress(1500, 30, None)).unwrap().ok, 31);
         total.remove(1);
-        let again = total.add(3, &progress(9000, 5, None)).unwrap();
-        assert_eq!(again.length_us, 100_000, "the pause without a load is no interval");
+        let after_pause = total.add(3, &progress(9000, 5, None)).unwrap();
+        assert_eq!(after_pause.length_us, 100_000, "the pause without a load is no interval");
     }
 }

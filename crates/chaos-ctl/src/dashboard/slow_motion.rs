@@ -227,7 +227,9 @@ impl SlowMotion {
             if let Some(index) = write.index {
                 taken = (write.term, index);
             }
-            write.was_cut_off |= own.is_cut_off && write.fate == EntryFate::Open;
+            if own.is_cut_off && write.fate == EntryFate::Open {
+                write.was_cut_off = true;
+            }
             write.compare(&self.nodes);
             let text = write.sentence(own, self.nodes.len());
             if text != write.text {
@@ -239,7 +241,7 @@ impl SlowMotion {
 
     fn headline(&self) -> String {
         let all = self.nodes.len();
-        let able = self.nodes.values().filter(|it| !is_apart(&it.state)).count();
+        let able = self.nodes.values().filter(|it| !is_missing(&it.state)).count();
         let needed = all / 2 + 1;
         if able < needed.min(all) {
             format!(
@@ -256,18 +258,18 @@ impl SlowMotion {
     pub(super) fn json(&self) -> Value {
         let nodes = self.nodes.values().map(|TracedNode { state, trace }| {
             let entries = trace.entries.iter().map(|entry| {
-                let is_its =
+                let owns_entry =
                     |it: &&PageWrite| (it.index, it.term) == (Some(entry.index), entry.term);
                 let other = if entry.is_command { "write" } else { "" };
                 let name =
-                    self.writes.iter().find(is_its).map_or(other.to_owned(), PageWrite::name);
+                    self.writes.iter().find(owns_entry).map_or(other.to_owned(), PageWrite::name);
                 json!({"index": entry.index, "term": entry.term, "name": name})
             });
             json!({
                 "node": state.node,
                 "term": state.term,
                 "mode": mode(state),
-                "is_apart": is_apart(state),
+                "is_apart": is_missing(state),
                 "timeout_us": self.timeouts.get(&state.node).filter(|_| state.state == NodeState::Up),
                 "commit": trace.commit_index,
                 "entries": entries.collect::<Vec<_>>(),
@@ -276,12 +278,9 @@ impl SlowMotion {
         let writes = self.writes.iter().rev().map(|it| {
             let is_acknowledged = matches!(it.answer, Some(WriteAnswer::Acknowledged { .. }));
             let is_committed = it.fate == EntryFate::Committed;
-            let stages = [
-                it.index.is_some(),
-                self.nodes.len() < 2 * it.copies,
-                is_committed,
-                is_acknowledged,
-            ];
+            let is_appended = it.index.is_some();
+            let is_on_majority = self.nodes.len() < 2 * it.copies;
+            let stages = [is_appended, is_on_majority, is_committed, is_acknowledged];
             json!({"name": it.name(), "stages": stages, "is_lost": it.fate >= EntryFate::Superseded, "text": it.text})
         });
         json!({
@@ -296,7 +295,7 @@ impl SlowMotion {
     }
 }
 
-fn is_apart(state: &StateLine) -> bool {
+fn is_missing(state: &StateLine) -> bool {
     state.is_cut_off || matches!(state.state, NodeState::Down | NodeState::Paused)
 }
 
@@ -329,7 +328,9 @@ impl PageWrite {
                 (_, false) => EntryFate::Open,
             };
             self.fate = self.fate.max(fate);
-            is_overwritten |= *id == self.node && entry.term != self.term;
+            if *id == self.node && entry.term != self.term {
+                is_overwritten = true;
+            }
         }
         // Before another entry is committed at its index, a later leader may still restore the entry.
         if is_overwritten && self.fate == EntryFate::Superseded {

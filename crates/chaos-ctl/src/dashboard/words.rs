@@ -25,6 +25,7 @@ pub(super) fn event(event: &Event) -> Option<String> {
         Event::Begin { cluster, nodes, .. } => {
             format!("cluster {cluster} with {} starts", counted(*nodes, "node"))
         }
+        // Node 0 means that the system does not report its leader.
         Event::Ready { took_us, node: 0, .. } => {
             format!("the cluster is ready after {}", HumanMicros(*took_us))
         }

@@ -43,6 +43,14 @@ impl Format {
     pub(crate) fn is_text(self) -> bool {
         matches!(self, Self::Text | Self::Brief)
     }
+
+    fn shows_as_text(self, event: &Event) -> bool {
+        match self {
+            Self::Text => true,
+            Self::Brief => is_news(event),
+            Self::Json | Self::Silent => false,
+        }
+    }
 }
 
 /// The latest steps and entries of the nodes that have answered.
@@ -207,7 +215,7 @@ impl Journal {
         let mut line = serde_json::to_string(&record).expect("plain data becomes JSON");
         if self.format == Format::Json {
             self.output.line(&line);
-        } else if self.format == Format::Text || self.format == Format::Brief && is_news(event) {
+        } else if self.format.shows_as_text(event) {
             let mut shown = event.clone();
             if let Event::Fault { number, .. } | Event::Over { number, .. } = &mut shown {
                 *number = (self.ordinal)(*number);

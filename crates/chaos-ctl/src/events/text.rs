@@ -103,23 +103,23 @@ fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> 
         }
         Event::Crash { node, pid, cause, uptime_us, restart_us, .. } => {
             let what = format!("n{node}, pid {pid}, exited by itself: {cause}");
-            let again = match restart_us {
+            let restart_text = match restart_us {
                 Some(wait) => format!("starts again in {}", HumanMicros(*wait)),
                 None => "not started again".to_owned(),
             };
-            ("CRASH", Red, what, format!("after {}, {again}", HumanMicros(*uptime_us)))
+            ("CRASH", Red, what, format!("after {}, {restart_text}", HumanMicros(*uptime_us)))
         }
         Event::Diverged { node, other, index, .. } => {
             ("DIVERGED", Red, super::summary::divergence(*node, *other, *index), none())
         }
         Event::Note { text, .. } => ("NOTE", White, text.clone(), none()),
-        other => return describe_order(other),
+        other => return describe_other(other),
     })
 }
 
 /// Describes faults, commands, refused commands, and nodes that ignore SIGTERM. The terminal shows
 /// the remaining events in another form, or not at all.
-fn describe_order(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> {
+fn describe_other(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> {
     match event {
         Event::Fault { number, fault, what, .. } => {
             let what = format!("{} {number}: {what}", fault.title());

@@ -34,7 +34,7 @@ pub(super) struct ActiveFault {
     /// The fault lasts beyond its planned end until it has had this effect.
     pub(super) effect: Option<AwaitedEffect>,
     /// Members that cannot take part while the fault is active.
-    pub(super) misses: BTreeSet<NodeId>,
+    pub(super) missing_members: BTreeSet<NodeId>,
     pub(super) undo: Undo,
     /// Whether the fault belongs to a scenario, which waits for its end and keeps its record.
     pub(super) of_scenario: bool,
@@ -68,9 +68,18 @@ impl ActiveFault {
             Undo::Transfer(_) => TRANSFER_MAX,
             _ => lasts(&draw.fault),
         };
-        let misses = if draw.fault.takes_down() { record.nodes.clone() } else { BTreeSet::new() };
+        let missing_members =
+            if draw.fault.takes_down() { record.nodes.clone() } else { BTreeSet::new() };
         let ends = Instant::now().checked_add(lasts);
-        Self { record, ends, until: draw.until, effect: None, misses, undo, of_scenario: false }
+        Self {
+            record,
+            ends,
+            until: draw.until,
+            effect: None,
+            missing_members,
+            undo,
+            of_scenario: false,
+        }
     }
 
     /// A fault that a user injected. Without a time, it lasts until a command ends it.
@@ -81,7 +90,7 @@ impl ActiveFault {
             ends,
             until: None,
             effect: None,
-            misses: BTreeSet::new(),
+            missing_members: BTreeSet::new(),
             undo,
             of_scenario: false,
         }
@@ -108,15 +117,19 @@ impl ActiveFault {
             | Undo::Links(_)
             | Undo::BlockedLogs
             | Undo::Transfer(_)
-            | Undo::Membership(..) => other.takes_down() && !self.misses.is_disjoint(victims),
+            | Undo::Membership(..) => {
+                other.takes_down() && !self.missing_members.is_disjoint(victims)
+            }
         };
         // Several nodes may be isolated at once. The guards limit the number of missing nodes.
         if same_kind && matches!(other, Fault::Partition(it) if it.shape == [Shape::Isolate]) {
             return false;
         }
-        is_partition(self.record.kind) && is_partition(other.kind())
-            || is_cluster_request && matches!(other, Fault::Membership(_) | Fault::Transfer(_))
-            || same_kind && same_nodes
+        let are_both_partitions = is_partition(self.record.kind) && is_partition(other.kind());
+        let are_both_requests =
+            is_cluster_request && matches!(other, Fault::Membership(_) | Fault::Transfer(_));
+        let is_same_fault = same_kind && same_nodes;
+        are_both_partitions || are_both_requests || is_same_fault
     }
 }
 
@@ -134,7 +147,8 @@ impl FaultInjector {
                 active.of_scenario = true;
                 active.effect = self.effect_of(draw, &active.record.nodes);
                 if let Fault::Partition(partition) = &draw.fault {
-                    active.misses = self.cut_off(partition, &active.record.nodes, draw.random_bits);
+                    active.missing_members =
+                        self.cut_off(partition, &active.record.nodes, draw.random_bits);
                 }
                 self.list.add_active(active);
                 Ok(())
@@ -319,8 +333,8 @@ impl FaultInjector {
     /// for the user.
     pub(super) async fn end(&mut self, active: ActiveFault) -> Result<Vec<String>, Failure> {
         let ActiveFault { mut record, undo, of_scenario, .. } = active;
-        let undone = self.undo(undo, &mut record).await;
-        if undone.is_ok() {
+        let undo_result = self.undo(undo, &mut record).await;
+        if undo_result.is_ok() {
             record.until_us.get_or_insert(monotonic_us());
             record.conclude("its counters stayed at 0");
             self.report_end(&record);
@@ -329,7 +343,7 @@ impl FaultInjector {
                 self.supervisor.forget_progress(id);
             }
         }
-        let lines = undone.map(|lines| {
+        let lines = undo_result.map(|lines| {
             if lines.is_empty() {
                 let took = HumanMicros(record.until_us.unwrap_or(0).saturating_sub(record.at_us));
                 vec![format!("{} ended after {took}: {}", record.name(), record.shown())]

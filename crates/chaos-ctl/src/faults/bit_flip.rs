@@ -21,7 +21,7 @@ use crate::supervisor::{ExitCause, ExpectedExit, Shutdown, Supervisor};
 use crate::system::node_of;
 
 /// How long a node may take to detect the damage, or to become healthy without detecting it.
-const FOUND_MAX: Duration = Duration::from_secs(20);
+const DETECTION_MAX: Duration = Duration::from_secs(20);
 
 impl FaultInjector {
     /// Kills a node, flips a bit in its log, and starts it again. The node must detect the damage
@@ -57,12 +57,13 @@ impl FaultInjector {
             }
         }
         let report = self.supervisor.cluster().process(id).exit_report();
-        let found = move |exit: &Exit| report.confirms(exit, ExitKind::DAMAGED);
-        self.supervisor.expect_exit(id, ExpectedExit::new(Duration::MAX, found));
+        let reports_damage = move |exit: &Exit| report.confirms(exit, ExitKind::DAMAGED);
+        let endless_downtime = Duration::MAX;
+        self.supervisor.expect_exit(id, ExpectedExit::new(endless_downtime, reports_damage));
         self.supervisor.start_now(id).await?;
         let exited = |it: &Supervisor| !it.cluster().process(id).is_running();
         let either = |it: &Supervisor| exited(it) || it.is_healthy();
-        self.supervisor.wait_until(FOUND_MAX, either).await?;
+        self.supervisor.wait_until(DETECTION_MAX, either).await?;
         self.supervisor.withdraw_expected_exit(id);
         if self.supervisor.take_signal() {
             return Err(Failure::new(ProgramExit::Interrupted, "interrupted"));

@@ -235,13 +235,13 @@ impl FaultInjector {
     pub(super) fn report_ended(&mut self, ended: &[EndedNode], shutdown: Shutdown) -> Vec<String> {
         let mut lines = Vec::new();
         for node in ended {
-            let EndedNode { id, pid, role, took, cause, exit, is_signal } = node;
+            let EndedNode { id, pid, role, took, cause, status_text, has_exit_code } = node;
             if *cause != ExitCause::Crash {
                 let event = Event::Ended {
                     node: id.0,
                     pid: *pid,
-                    cause: exit.clone(),
-                    is_signal: *is_signal,
+                    cause: status_text.clone(),
+                    is_signal: !has_exit_code,
                 };
                 self.supervisor.journal().record(&event);
             }
@@ -250,7 +250,7 @@ impl FaultInjector {
             let signal = shutdown.signal;
             let took = HumanMicros(micros(*took));
             lines.push(format!(
-                "{id} {role}, pid {pid}, {signal}{late}; ended after {took}: {exit}"
+                "{id} {role}, pid {pid}, {signal}{late}; ended after {took}: {status_text}"
             ));
             self.manual.stopped.insert(*id);
         }

@@ -61,11 +61,12 @@ impl CommitObserver {
             if index > before {
                 *highest = (index, mono_us);
             }
-            if before > 0 && index > before {
+            let has_seen_commit = before > 0;
+            if has_seen_commit && index > before {
                 counter.fetch_add(1, Ordering::Relaxed);
                 progress.gap_us = mono_us - since_us;
                 progress.gap_end_us = mono_us;
-            } else if before > 0 {
+            } else if has_seen_commit {
                 progress.waiting_us = mono_us - since_us;
             }
             if let Some(source) = weak.upgrade() {
@@ -200,8 +201,9 @@ impl FaultInjector {
         self.measure(before, verb, format!("random fault {kind}"));
     }
 
-    /// Begins to measure the cost of a fault. `what` describes it if no node went down. `None` if no
-    /// load was measured.
+    /// Begins to measure the cost of a fault. `verb` says what happened to the nodes that went
+    /// down. If `verb` is empty or no node went down, `what` describes the fault instead. `None` if
+    /// no load was measured.
     fn measure(
         &mut self,
         before: StateBefore,
@@ -236,7 +238,8 @@ impl FaultInjector {
         for mut fault in std::mem::take(&mut self.manual.measured) {
             let effect = self.supervisor.journal().costs.effect(fault.injection);
             let is_due = fault.is_due(effect, can_elect, has_leader);
-            if is_due || is_last_chance && !fault.is_announced {
+            let would_stay_unreported = is_last_chance && !fault.is_announced;
+            if is_due || would_stay_unreported {
                 let text = format!("{}; {}", fault.what, self.describe(effect).await);
                 self.supervisor
                     .journal()
@@ -246,7 +249,8 @@ impl FaultInjector {
                     self.answer(command, Answer::Done { lines }).await;
                 }
                 fault.is_announced = true;
-                if effect.is_final() || can_elect && has_leader {
+                let can_commit = can_elect && has_leader;
+                if effect.is_final() || can_commit {
                     continue;
                 }
             }

@@ -89,7 +89,10 @@ impl FaultInjector {
             }
         }
         let is_reached = WRITES_MIN <= effect.writes_since;
-        if now < ends || !is_reached && now < ends + EXTENSION_MAX {
+        if now < ends {
+            return true;
+        }
+        if !is_reached && now < ends + EXTENSION_MAX {
             return true;
         }
         if !is_reached {

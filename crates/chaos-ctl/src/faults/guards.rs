@@ -9,6 +9,7 @@ use crate::plan::{Choice, Draw, Fault, MaxDown, Target, down_max};
 impl FaultInjector {
     /// The nodes that a fault hits now. Empty if no node is possible.
     pub(crate) fn victims(&self, draw: &Draw, leader: Option<NodeId>) -> BTreeSet<NodeId> {
+        // A drawn fault has only one target left, so `pick` ignores its random number.
         let Some(target) = draw.fault.target().map(|selector| selector.pick(0)) else {
             return BTreeSet::new();
         };
@@ -37,7 +38,7 @@ impl FaultInjector {
 
     /// Members that are down, suspended or cut off.
     fn missing(&self) -> BTreeSet<NodeId> {
-        let cut_off = self.list.active().iter().flat_map(|active| &active.misses);
+        let cut_off = self.list.active().iter().flat_map(|active| &active.missing_members);
         self.supervisor.absent().into_iter().chain(cut_off.copied()).collect()
     }
 

@@ -77,7 +77,8 @@ impl FaultInjector {
         count_kills(record, &ended)?;
         // A node that hardly syncs gets no torn files, because they would keep the node from
         // showing its lost writes.
-        let is_torn = may_tear && (self.is_in_sequence || self.has_dropped_data && is_sync_hanging);
+        let interrupts_later_sync = self.has_dropped_data && is_sync_hanging;
+        let is_torn = may_tear && (self.is_in_sequence || interrupts_later_sync);
         self.drop_unsynced(record, is_torn.then_some(draw.random_bits))?;
         Ok(Undo::Kill)
     }
@@ -147,7 +148,7 @@ impl FaultInjector {
                 election: LeaderLoss::HandOver,
             };
             let ended = self.supervisor.end_nodes(&[id].into(), shutdown, view).await?;
-            let Some(ended) = ended.first().filter(|it| it.cause == ExitCause::Signal) else {
+            let Some(ended) = ended.first().filter(|it| it.cause == ExitCause::Requested) else {
                 let what = format!("{id} did not exit cleanly after SIGTERM");
                 return Err(Failure::new(ProgramExit::Crashed, what));
             };

@@ -15,19 +15,20 @@ use crate::exit::{Failure, ProgramExit};
 pub(super) struct RemovedNode {
     node: NodeId,
     since: Instant,
-    informed: Option<Informed>,
+    /// `None` until the node knows of its removal.
+    quiet_period: Option<QuietPeriod>,
 }
 
 /// Since when a node has known of its removal, and has started no election.
 #[derive(Clone, Copy, Debug)]
-struct Informed {
+struct QuietPeriod {
     since: Instant,
     /// How many elections the node had started by then.
     elections: u64,
 }
 
-impl Informed {
-    fn by(status: &StatusResponse) -> Self {
+impl QuietPeriod {
+    fn begin(status: &StatusResponse) -> Self {
         Self { since: Instant::now(), elections: elections_started(status) }
     }
 
@@ -44,12 +45,12 @@ const INFORMED_MAX: Duration = Duration::from_secs(15);
 /// After this time, the configuration in the node's own log is checked, too.
 const CHECK_LOG_AFTER: Duration = Duration::from_secs(3);
 /// How long the node is watched after it has learnt of its removal: several election timeouts.
-const WATCHED: Duration = Duration::from_secs(2);
+const QUIET_MIN: Duration = Duration::from_secs(2);
 
 impl FaultInjector {
     pub(super) fn watch_removed(&mut self, nodes: &[NodeId]) {
         let since = Instant::now();
-        let new = nodes.iter().map(|&node| RemovedNode { node, since, informed: None });
+        let new = nodes.iter().map(|&node| RemovedNode { node, since, quiet_period: None });
         self.removed.extend(new);
     }
 
@@ -70,7 +71,7 @@ impl FaultInjector {
             let removed = self.removed[place].clone();
             let id = removed.node;
             if !self.supervisor.cluster().process(id).is_running()
-                && !self.supervisor.is_awaited(id)
+                && !self.supervisor.will_restart(id)
             {
                 // The node was down for good, so it cannot learn of its removal.
                 self.supervisor.retire(id).await?;
@@ -78,12 +79,12 @@ impl FaultInjector {
                 continue;
             }
             let status = view.of(removed.node).and_then(|status| status.details.as_ref());
-            match (removed.informed, status) {
+            match (removed.quiet_period, status) {
                 (None, Some(status)) if self.knows(&removed, status).await => {
                     let after_us = micros(removed.since.elapsed());
                     let node = removed.node.0;
                     self.supervisor.journal().record(&Event::Told { node, after_us });
-                    self.removed[place].informed = Some(Informed::by(status));
+                    self.removed[place].quiet_period = Some(QuietPeriod::begin(status));
                 }
                 (None, _) if removed.since.elapsed() > INFORMED_MAX => {
                     let what = format!(
@@ -92,21 +93,21 @@ impl FaultInjector {
                     );
                     return Err(Failure::new(ProgramExit::NotRecovered, what));
                 }
-                (Some(informed), Some(status)) if informed.is_refuted_by(status) => {
+                (Some(quiet_period), Some(status)) if quiet_period.is_refuted_by(status) => {
                     if removed.since.elapsed() > INFORMED_MAX {
                         let what = format!(
                             "{id} still starts elections {INFORMED_MAX:?} after its removal"
                         );
                         return Err(Failure::new(ProgramExit::NotRecovered, what));
                     }
-                    self.removed[place].informed = Some(Informed::by(status));
+                    self.removed[place].quiet_period = Some(QuietPeriod::begin(status));
                 }
-                (Some(informed), Some(_)) if informed.since.elapsed() > WATCHED => {
+                (Some(quiet_period), Some(_)) if quiet_period.since.elapsed() > QUIET_MIN => {
                     self.supervisor.retire(removed.node).await?;
                     self.removed.remove(place);
                     continue;
                 }
-                (Some(informed), None) if informed.since.elapsed() > INFORMED_MAX => {
+                (Some(quiet_period), None) if quiet_period.since.elapsed() > INFORMED_MAX => {
                     let what = format!("{} does not answer after it was removed", removed.node);
                     return Err(Failure::new(ProgramExit::Inconclusive, what));
                 }
@@ -145,9 +146,9 @@ mod tests {
     #[test]
     fn an_election_or_a_restart_begins_the_watch_again() {
         let status = |campaigns_timeout| StatusResponse { campaigns_timeout, ..Default::default() };
-        let informed = Informed::by(&status(3));
+        let quiet_period = QuietPeriod::begin(&status(3));
         assert_eq!(
-            [3, 4, 0].map(|count| informed.is_refuted_by(&status(count))),
+            [3, 4, 0].map(|count| quiet_period.is_refuted_by(&status(count))),
             [false, true, true]
         );
     }

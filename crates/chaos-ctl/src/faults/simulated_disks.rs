@@ -117,7 +117,8 @@ impl SimulatedDisks {
         // A disk restarts its random numbers with each file. With the same seed, it would treat the first
         // write after each change alike, for example always write it back.
         control.seed = control.seed.map(|seed| seed.wrapping_add(1 << 32));
-        let generation = *control.generation.insert(control.generation.unwrap_or(0) + 1);
+        let generation = control.generation.unwrap_or(0) + 1;
+        control.generation = Some(generation);
         let text = serde_json::to_string(control).expect("plain data becomes JSON");
         // Replace the file atomically, so that the node never reads a part of it.
         let file = place.join(CONTROL_FILE);

@@ -162,14 +162,13 @@ impl RandomFaults {
         Self { seed, interval, first: None, faults, most: None, stream, drawn: 0, done: 0 }
     }
 
-    /// Counts a fault that took place. A fault that was drawn may never take place. Returns whether
-    /// it was the last one.
-    pub(crate) fn count(&mut self) -> bool {
+    /// Counts a fault that took place. A fault that was drawn may never take place.
+    pub(crate) fn note_fault(&mut self) {
         self.done += 1;
-        self.is_over()
     }
 
-    fn is_over(&self) -> bool {
+    /// Whether the maximum number of faults has taken place.
+    pub(crate) fn is_over(&self) -> bool {
         self.most.is_some_and(|most| most <= self.done)
     }
 
@@ -328,7 +327,8 @@ schedule:
         let mut faults = RandomFaults { most: Some(2), ..up(7, "kill") };
         for last in [false, true] {
             assert!(faults.draw().is_some());
-            assert_eq!(faults.count(), last);
+            faults.note_fault();
+            assert_eq!(faults.is_over(), last);
         }
         assert!(faults.draw().is_none());
     }

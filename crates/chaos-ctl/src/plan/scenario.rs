@@ -315,8 +315,10 @@ impl Scenario {
     pub(crate) fn requires(&self, part: Requirement) -> bool {
         let counts_syncs =
             self.steps().flat_map(Step::sequence).any(|it| it.after == Some(Trigger::Sync));
-        counts_syncs && part == Requirement::Disk
-            || self.faults().any(|fault| fault.needs() == part)
+        if counts_syncs && part == Requirement::Disk {
+            return true;
+        }
+        self.faults().any(|fault| fault.needs() == part)
     }
 }
 

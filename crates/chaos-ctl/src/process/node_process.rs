@@ -109,7 +109,7 @@ impl Exit {
             Some(signal) => {
                 let died_of_signal = self.status.signal() == Some(signal as i32);
                 let may_die_of_signal = self.ends_by_signal || self.uptime < LISTENS_AFTER;
-                self.status.success() || died_of_signal && may_die_of_signal
+                if died_of_signal { may_die_of_signal } else { self.status.success() }
             }
             None => false,
         }

@@ -127,7 +127,9 @@ pub fn inode_of(own_end: std::net::SocketAddr) -> Option<String> {
         let table = fs::read_to_string("/proc/net/tcp").ok()?;
         let inode = table.lines().find_map(|line| {
             let mut fields = line.split_whitespace().skip(1);
-            (fields.next()? == shown).then(|| fields.nth(7)).flatten()
+            let local_address = fields.next()?;
+            let inode = fields.nth(7)?;
+            (local_address == shown).then_some(inode)
         });
         inode.filter(|inode| *inode != "0").map(str::to_owned)
     })
@@ -192,8 +194,10 @@ fn holds(pid: i32, socket: &str) -> bool {
 fn listening_inode(line: &str, port: u16) -> Option<&str> {
     let fields: Vec<&str> = line.split_whitespace().collect();
     let (_, local_port) = fields.get(1)?.rsplit_once(':')?;
-    let listens = *fields.get(3)? == "0A" && u16::from_str_radix(local_port, 16) == Ok(port);
-    listens.then(|| fields.get(9).copied()).flatten()
+    let state = *fields.get(3)?;
+    let inode = *fields.get(9)?;
+    let listens = state == "0A" && u16::from_str_radix(local_port, 16) == Ok(port);
+    listens.then_some(inode)
 }
 
 #[cfg(test)]

@@ -64,8 +64,8 @@ pub(crate) fn check_dir(dir: &Path, mark: &str, hint: &str) -> Result<(), Failur
     let unused = is_unused(dir)
         .map_err(|error| Failure::usage(format!("could not read {name}: {error}")))?;
     if !unused {
-        let what = mark.rsplit('`').nth(1).unwrap_or_default();
-        let error = format!("{name} is not empty, and was not created by `{what}`");
+        let command = mark.rsplit('`').nth(1).unwrap_or_default();
+        let error = format!("{name} is not empty, and was not created by `{command}`");
         return Err(Failure::usage(error).hint(hint));
     }
     Ok(())

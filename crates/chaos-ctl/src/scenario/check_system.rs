@@ -107,7 +107,7 @@ impl Run {
             return Err(faults.supervisor.stopped_early("interrupted"));
         }
         // The nodes must prove that they still serve.
-        faults.supervisor.poller().observer.notify(Change::FaultEnded);
+        faults.supervisor.poller().observer.notify(Change::HealthInDoubt);
         if let Some(problem) = await_health(faults).await? {
             clients.kill().await;
             let what = format!("under the load, and without any fault, {problem}");

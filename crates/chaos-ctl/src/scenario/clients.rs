@@ -146,7 +146,7 @@ impl ClientSetup {
 }
 
 impl Clients {
-    fn each(&mut self) -> impl Iterator<Item = &mut RunningBench> {
+    fn all_benches(&mut self) -> impl Iterator<Item = &mut RunningBench> {
         self.registers.iter_mut().chain([&mut self.lists])
     }
 
@@ -162,7 +162,7 @@ impl Clients {
 
     /// Whether a bench still starts its clients, and has sent no load yet.
     pub(crate) fn are_starting(&mut self) -> bool {
-        self.each().any(|RunningBench { bench, files }| {
+        self.all_benches().any(|RunningBench { bench, files }| {
             !bench.has_ended() && !LiveGaps::open(&files.with_extension("log")).read()
         })
     }
@@ -189,7 +189,7 @@ impl Clients {
 
     /// The error if a bench has exited. No bench exits by itself.
     pub(crate) fn failure(&mut self) -> Option<Failure> {
-        for RunningBench { bench, files } in self.each() {
+        for RunningBench { bench, files } in self.all_benches() {
             if bench.has_ended() {
                 return bench.failure(files);
             }
@@ -199,13 +199,13 @@ impl Clients {
 
     /// Asks all clients to start no more operations, and to report.
     pub(crate) fn finish(&mut self) {
-        self.each().for_each(|it| it.bench.finish());
+        self.all_benches().for_each(|it| it.bench.finish());
         self.store.iter().for_each(StoreLoad::finish);
     }
 
     /// Waits until all clients have ended.
     pub(crate) async fn ended(&mut self) {
-        for RunningBench { bench, .. } in self.each() {
+        for RunningBench { bench, .. } in self.all_benches() {
             if !bench.has_ended() {
                 bench.ended().await;
             }
@@ -217,7 +217,7 @@ impl Clients {
 
     /// Kills all clients. The processes write no report.
     pub(crate) async fn kill(&mut self) {
-        for RunningBench { bench, .. } in self.each() {
+        for RunningBench { bench, .. } in self.all_benches() {
             bench.kill().await;
         }
         if let Some(store) = &mut self.store {

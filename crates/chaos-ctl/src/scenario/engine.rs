@@ -42,7 +42,7 @@ pub(crate) struct Engine {
     /// The time from the end of the warm-up until the cluster had recovered from the last fault.
     pub(crate) lasted: Duration,
     /// The number of faults so far.
-    begun: u32,
+    fault_count: u32,
     elections: ElectionCounts,
     scenario: Scenario,
     plan: Plan,
@@ -51,20 +51,21 @@ pub(crate) struct Engine {
     next: Option<(Instant, Draw)>,
     /// The rest of the sequence that has begun. Other faults wait for it.
     sequence: Option<Sequence>,
-    /// Whether a sequence has reached its last step, or else why the latest one has not.
+    /// `Ok` once any sequence has reached its last step. Until then, the reason why the latest
+    /// sequence was given up. `None` if no sequence has ended.
     completion: Option<Result<(), String>>,
     /// The executed faults with their targets, and their times since the warm-up.
     pub(crate) executed: Vec<Step>,
     /// The end of the warm-up.
-    zero: Instant,
+    warm_up_end: Instant,
     /// Since when the cluster has been unhealthy without an active fault.
-    waiting: Option<Instant>,
+    unhealthy_since: Option<Instant>,
 }
 
 /// If the cluster does not recover within this time after a fault, the run fails.
 const RECOVERY_MAX: Duration = Duration::from_mins(1);
 /// The time between two attempts to begin a fault that waits for a healthy cluster.
-const AGAIN: Duration = Duration::from_millis(100);
+const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// A fault that the guards do not allow for this long is skipped.
 const TIME_LIMIT: Duration = Duration::from_secs(30);
 /// The interval at which the active faults are checked.
@@ -90,7 +91,7 @@ impl Engine {
             narrator: Narrator::new(&list_log),
             begun_us: monotonic_us(),
             lasted: Duration::ZERO,
-            begun: 0,
+            fault_count: 0,
             elections: ElectionCounts::default(),
             scenario,
             plan,
@@ -99,8 +100,8 @@ impl Engine {
             sequence: None,
             completion: None,
             executed: Vec::new(),
-            zero: Instant::now(),
-            waiting: None,
+            warm_up_end: Instant::now(),
+            unhealthy_since: None,
         }
     }
 
@@ -118,7 +119,7 @@ impl Engine {
             let since = Duration::from_micros(monotonic_us().saturating_sub(self.begun_us));
             self.faults.supervisor.journal().restart_clock(since);
         }
-        self.zero = Instant::now();
+        self.warm_up_end = Instant::now();
         loop {
             self.faults.check_removed_nodes().await?;
             self.clients.set_members(&self.faults.supervisor.members());
@@ -126,7 +127,7 @@ impl Engine {
             self.report_faults();
             if self.faults.supervisor.journal().summary().diverged > 0 {
                 // Further faults would only hide the cause.
-                self.lasted = self.zero.elapsed();
+                self.lasted = self.warm_up_end.elapsed();
                 return Ok(());
             }
             self.begin_what_is_due().await?;
@@ -199,7 +200,10 @@ impl Engine {
         match ending {
             EndReason::Stopped(_) => Err(self.faults.supervisor.stopped_early("interrupted")),
             EndReason::GaveUp => Err(Failure::new(ProgramExit::Crashed, "a node exits repeatedly")),
-            EndReason::Done => self.clients.failure().map_or(Ok(()), Err),
+            EndReason::Done => match self.clients.failure() {
+                Some(failure) => Err(failure),
+                None => Ok(()),
+            },
         }
     }
 
@@ -209,7 +213,7 @@ impl Engine {
             Ok(true) => {
                 self.note_what_followed().await;
                 note_recovery(self.faults.records());
-                self.lasted = self.zero.elapsed();
+                self.lasted = self.warm_up_end.elapsed();
                 self.pass(Duration::from_millis(500)).await?;
                 self.report_faults();
                 Ok(())
@@ -236,11 +240,11 @@ impl Engine {
         };
         let known = leader(self);
         let recovered = self.has_recovered();
-        let news = |record: &mut FaultRecord| {
-            recovered && record.recovery == RecoveryTime::NotYet
-                || known.is_some_and(|leader| record.expects(leader))
+        let needs_update = |record: &mut FaultRecord| {
+            let has_just_recovered = recovered && record.recovery == RecoveryTime::NotYet;
+            has_just_recovered || known.is_some_and(|leader| record.expects(leader))
         };
-        if self.faults.records().any(news) {
+        if self.faults.records().any(needs_update) {
             // The supervisor may have asked the nodes a second ago, and the leader may have changed.
             let view = self.faults.supervisor.observe().await;
             let how = ElectionCounts::of(&view).since(&self.elections);
@@ -251,7 +255,7 @@ impl Engine {
             }
         }
         if self.has_recovered() {
-            self.waiting = None;
+            self.unhealthy_since = None;
             note_recovery(self.faults.records());
         }
     }
@@ -262,14 +266,14 @@ impl Engine {
     }
 
     fn is_done(&self) -> bool {
-        let over = self.scenario.duration.is_none_or(|lasts| lasts.0 <= self.zero.elapsed());
-        let random = match (&self.scenario.random, self.scenario.duration) {
+        let over = self.scenario.duration.is_none_or(|lasts| lasts.0 <= self.warm_up_end.elapsed());
+        let is_random_part_done = match (&self.scenario.random, self.scenario.duration) {
             (None, _) => over,
             (Some(_), Some(_)) => over || self.is_spent(),
             (Some(_), None) => self.is_spent(),
         };
         let idle = self.faults.is_idle() && !self.faults.has_removed_nodes();
-        random && self.scheduled.is_empty() && self.sequence.is_none() && idle
+        is_random_part_done && self.scheduled.is_empty() && self.sequence.is_none() && idle
     }
 
     fn is_spent(&self) -> bool {
@@ -278,7 +282,7 @@ impl Engine {
 
     fn next_wake(&self) -> Instant {
         let due = self.next.as_ref().map(|(due, _)| *due);
-        let scheduled = self.scheduled.front().map(|draw| self.zero + draw.delay);
+        let scheduled = self.scheduled.front().map(|draw| self.warm_up_end + draw.delay);
         let now = Instant::now();
         let due = due.into_iter().chain(scheduled).filter(|due| now < *due).min();
         let turn = now + if self.sequence.is_some() { SEQUENCE_TURN } else { TURN };
@@ -291,7 +295,7 @@ impl Engine {
         while self.sequence.is_none()
             && let Some(draw) = self.scheduled.front().cloned()
         {
-            let due = self.zero + draw.delay;
+            let due = self.warm_up_end + draw.delay;
             if now < due || !self.attempt(&draw, due).await? {
                 break;
             }
@@ -306,7 +310,8 @@ impl Engine {
     /// Draws the next random fault when the scenario allows one, and begins it after its delay.
     async fn begin_random_if_due(&mut self, now: Instant) -> Result<(), Failure> {
         let overlap = !self.scenario.guards.healthy_first;
-        let over = self.scenario.duration.is_some_and(|lasts| lasts.0 <= self.zero.elapsed());
+        let over =
+            self.scenario.duration.is_some_and(|lasts| lasts.0 <= self.warm_up_end.elapsed());
         let idle = self.faults.is_idle() && !self.faults.has_removed_nodes();
         let healthy = idle && self.faults.supervisor.is_healthy();
         if self.next.is_none()
@@ -317,7 +322,7 @@ impl Engine {
             self.next = Some((Instant::now() + draw.delay, draw));
         }
         if !overlap && !healthy && idle {
-            let since = *self.waiting.get_or_insert(now);
+            let since = *self.unhealthy_since.get_or_insert(now);
             if since.elapsed() > self.recovery_max() {
                 return Err(self.not_recovered());
             }
@@ -328,7 +333,7 @@ impl Engine {
             return Ok(());
         }
         if !overlap && !healthy {
-            self.next = Some((now + AGAIN, draw));
+            self.next = Some((now + RETRY_DELAY, draw));
         } else if !self.attempt(&draw, due).await? {
             // The fault keeps its due time, because `TIME_LIMIT` counts from there.
             self.next = Some((due, draw));
@@ -348,8 +353,9 @@ impl Engine {
                     }
                 }
                 NextStep::Skipped(draw, why) => {
-                    let record = FaultRecord::new(Some(self.begun), draw.fault.kind(), [].into());
-                    self.begun += 1;
+                    let record =
+                        FaultRecord::new(Some(self.fault_count), draw.fault.kind(), [].into());
+                    self.fault_count += 1;
                     self.skip(record, why);
                 }
             }
@@ -381,7 +387,7 @@ impl Engine {
             Some(first) if self.sequence.is_some() => {
                 first.then.push(Step { wait: Some(DurationRange::exactly(draw.delay)), ..step });
             }
-            _ => self.executed.push(Step { at: Some(self.zero.elapsed()), ..step }),
+            _ => self.executed.push(Step { at: Some(self.warm_up_end.elapsed()), ..step }),
         }
     }
 
@@ -412,14 +418,14 @@ impl Engine {
         let takes_leader = leader.is_some_and(|(leader, _)| nodes.contains(&leader))
             && draw.fault.takes_down()
             && draw.fault.kind() != FaultKind::Partition;
-        let mut record = FaultRecord::new(Some(self.begun), draw.fault.kind(), nodes.clone());
+        let mut record = FaultRecord::new(Some(self.fault_count), draw.fault.kind(), nodes.clone());
         record.leader_hit = takes_leader;
         record.before = leader;
         record.has_terms = self.faults.supervisor.has_terms();
         if wants_snapshot && draw.until.is_none() {
             record.doubt = Some("the nodes do not report whether one needs a snapshot".to_owned());
         }
-        self.begun += 1;
+        self.fault_count += 1;
         if !allowed {
             record.is_blocked = true;
             self.skip(record, "the guards did not allow it".to_owned());

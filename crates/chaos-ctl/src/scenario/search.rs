@@ -106,13 +106,16 @@ impl RunningSearch {
         }
     }
 
-    /// Whether the search must end. A wrong client or a failure of the laboratory would fail every
-    /// further run, too.
+    /// Whether the search must end.
     fn is_over(&self) -> bool {
         let has_no_time = self.table.runs() > 0 && self.search.lasts <= self.begun.elapsed();
-        let must_stop =
-            self.findings.has_error() || self.findings.count() > 0 && !self.search.keeps_going;
-        has_no_time || must_stop || self.output.is_closed()
+        has_no_time || self.stops_at_finding() || self.output.is_closed()
+    }
+
+    /// Whether a finding ends the search. A wrong client or a failure of the laboratory always
+    /// does, because it would fail every further run, too.
+    fn stops_at_finding(&self) -> bool {
+        if self.search.keeps_going { self.findings.has_error() } else { self.findings.count() > 0 }
     }
 
     /// The next scenario, with its seed. `None` if no scenario can run.
@@ -207,8 +210,10 @@ impl RunningSearch {
     fn note(&mut self, EndedRun { results, dir, .. }: &EndedRun, is_strict: bool) {
         self.say(&table::progress(results, is_strict, self.begun.elapsed(), self.width));
         self.table.add(results);
-        // These verdicts are worse than a run that proves nothing.
-        if ProgramExit::Interrupted < results.exit && self.findings.add(results, dir) {
+        // Verdicts are ordered by severity. Those above `Interrupted` are worse than a run that
+        // proves nothing.
+        let has_failed = ProgramExit::Interrupted < results.exit;
+        if has_failed && self.findings.add(results, dir) {
             let end = if self.is_over() { "" } else { "\n" };
             self.say(&(finding_text(results, dir, self.width) + end));
         }
@@ -234,9 +239,7 @@ impl RunningSearch {
             result["why"] = why.into();
             result["findings"] = serde_json::json!(self.findings);
             self.output.line(&result.to_string());
-        } else if self.findings.count() == 0
-            || self.search.keeps_going && !self.findings.has_error()
-        {
+        } else if !self.stops_at_finding() {
             self.output.line(&self.table.text(self.width));
             if self.findings.count() > 0 {
                 self.output.line(&self.findings.text(self.width));

@@ -53,7 +53,7 @@ impl Sequence {
 
     /// Looks for the event of the next step.
     pub(super) async fn look(&mut self, faults: &mut FaultInjector) -> NextStep {
-        let draw = self.steps[0].clone();
+        let draw = self.steps.front().expect("a sequence has a next step").clone();
         if self.event.is_none()
             && let Some(trigger) = draw.after
         {

@@ -33,6 +33,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Code, Status};
 
+use super::CURRENT_REVISION;
 use super::wire::{self, LockService};
 use crate::system::adapter::StorePromises;
 use crate::system::channel;
@@ -316,7 +317,10 @@ impl<'a> Caller<'a> {
     /// The current revision, and whether the server's progress is reliable. `None` if the cluster
     /// does not offer the API.
     pub(super) async fn probe(&mut self) -> Option<(i64, bool)> {
-        let read = Txn::of(vec![Step::Range { keys: Keys::One(self.state.key("")), revision: 0 }]);
+        let read = Txn::of(vec![Step::Range {
+            keys: Keys::One(self.state.key("")),
+            revision: CURRENT_REVISION,
+        }]);
         loop {
             let (_, channel) = self.member();
             let ask = async {
@@ -351,7 +355,7 @@ impl<'a> Caller<'a> {
 
     /// A linearizable read.
     pub(super) async fn read(&mut self, keys: Keys) -> Option<TxnResult> {
-        self.txn(Txn::of(vec![Step::Range { keys, revision: 0 }])).await
+        self.txn(Txn::of(vec![Step::Range { keys, revision: CURRENT_REVISION }])).await
     }
 
     /// A serializable read. Returns whether it was answered.
@@ -513,6 +517,7 @@ impl<'a> Caller<'a> {
             let call = this.record(node, this.state.now_ns(), action(Reply::Unknown));
             let answer = timeout(lasts, wire::acquire(channel, service, name, lease)).await;
             let is_held = matches!(answer, Ok(Ok(())));
+            // The fencing token is 0 until `lock` has read it.
             this.state
                 .complete(call, action(if is_held { Reply::Done(0) } else { Reply::Unknown }));
             if is_held { Ok(call) } else { Err(()) }
@@ -547,7 +552,9 @@ impl<'a> Caller<'a> {
         mut on_notice: impl FnMut(&Notice) -> bool,
     ) -> Result<(), Status> {
         // etcd notes this option only after it has started the watch, so the first events can lack their previous version.
-        watch.prev_kv &= self.state.promises == StorePromises::Strict;
+        if self.state.promises == StorePromises::Documented {
+            watch.prev_kv = false;
+        }
         let (key, range_end) = messages::range(&watch.keys);
         let create = RequestUnion::CreateRequest(etcd::WatchCreateRequest {
             key,
@@ -578,10 +585,10 @@ impl<'a> Caller<'a> {
         let mut responses = opened.inspect_err(on_error)?.into_inner();
         // etcd can send a progress notification before it confirms the watch. Such a notification
         // does not apply to the watch.
-        let mut counts = state.promises == StorePromises::Strict;
+        let mut accepts_responses = state.promises == StorePromises::Strict;
         while let Some(response) = responses.message().await.inspect_err(on_error)? {
-            counts |= response.created;
-            if !counts {
+            accepts_responses |= response.created;
+            if !accepts_responses {
                 continue;
             }
             let Some(notice) = wire::notice(&response) else { continue };

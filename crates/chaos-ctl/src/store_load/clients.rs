@@ -6,8 +6,8 @@ use std::time::Duration;
 use lin_check::store::{Keys, Notice, Step, Txn, Watch, lock_key};
 use tokio::time::{Instant, timeout};
 
-use super::OPERATIONS_MIN;
 use super::calls::{Caller, LoadPhase};
+use super::{CURRENT_REVISION, NO_LEASE, OPERATIONS_MIN};
 
 /// The number of keys that the transactions share.
 const KEYS: u64 = 4;
@@ -29,20 +29,20 @@ pub(super) async fn transact(mut caller: Caller<'_>, mut revision: i64) {
         let first = caller.pick(0..KEYS);
         let second = (first + caller.pick(1..KEYS)) % KEYS;
         let [first, second] = [first, second].map(|number| state.key(&format!("data/{number}")));
-        let put = caller.put(first.clone(), 0);
-        let other = caller.put(second.clone(), 0);
+        let put = caller.put(first.clone(), NO_LEASE);
+        let other = caller.put(second.clone(), NO_LEASE);
         let txn = match caller.pick(0..12) {
             0..3 => Txn::of(vec![put, other]),
             3..6 => Txn {
                 compare: vec![(guard_key.clone(), guard_revision)],
-                success: vec![put, other, read(0)],
-                failure: vec![read(0), caller.put(first, 0)],
+                success: vec![put, other, read(CURRENT_REVISION)],
+                failure: vec![read(CURRENT_REVISION), caller.put(first, NO_LEASE)],
             },
             6 => Txn::of(vec![put, Step::Delete(Keys::One(second))]),
             7 => Txn::of(vec![put]),
             8 => Txn::of(vec![Step::Delete(all())]),
-            9 => Txn::of(vec![read(revision), read(0)]),
-            _ => Txn::of(vec![read(0)]),
+            9 => Txn::of(vec![read(revision), read(CURRENT_REVISION)]),
+            _ => Txn::of(vec![read(CURRENT_REVISION)]),
         };
         if let Some(result) = caller.txn(txn).await {
             let seen = result.found.iter().flatten().rfind(|kv| kv.key == guard_key);
@@ -119,7 +119,7 @@ async fn watch_until_it_ends(caller: &mut Caller<'_>, asks_for_progress: bool) {
         responses: Vec::new(),
     };
     // This watch has no deadline, so it waits through an outage, as the watches of etcd's clients do.
-    if caller.watch(from(0), false, |_| false).await.is_err() {
+    if caller.watch(from(CURRENT_REVISION), false, |_| false).await.is_err() {
         return;
     }
     let snapshots = caller.snapshots_received().await;
@@ -186,7 +186,8 @@ pub(super) async fn hold_leases(mut caller: Caller<'_>) {
             ["a", "b"].map(|it| caller.put(state.key(&format!("lease/{lease:x}{it}")), lease));
         let has_keys = caller.txn(Txn::of(puts.into())).await.is_some();
         let mut is_renewed = false;
-        for _ in 0..caller.pick(1..if has_abandoned { 7 } else { 3 }) {
+        let renewals = caller.pick(if has_abandoned { 1..7 } else { 1..3 });
+        for _ in 0..renewals {
             if has_abandoned && state.is_finishing() {
                 break;
             }

@@ -6,7 +6,7 @@ use crate::events::micros;
 use crate::plan::{Draw, RandomFaults};
 
 /// The delay before a retry, if the cluster cannot take a fault now.
-const AGAIN: Duration = Duration::from_millis(200);
+const RETRY_DELAY: Duration = Duration::from_millis(200);
 
 /// The random faults, and the time of the next one. A fault is drawn only while the cluster is
 /// healthy, and its delay begins at that moment.
@@ -56,7 +56,7 @@ impl FaultTimer {
 
     /// Tries a fault again later, because the cluster has changed.
     pub(crate) fn postpone(&mut self, draw: Draw) {
-        self.next = Some((Instant::now() + AGAIN, draw));
+        self.next = Some((Instant::now() + RETRY_DELAY, draw));
     }
 
     /// Forgets the next fault. Another one is drawn when the cluster is healthy.
@@ -64,8 +64,15 @@ impl FaultTimer {
         self.next = None;
     }
 
-    /// Counts a fault that took place. Returns whether it was the last one.
-    pub(crate) fn count(&mut self) -> bool {
-        self.faults.as_mut().is_some_and(RandomFaults::count)
+    /// Counts a fault that took place.
+    pub(crate) fn note_fault(&mut self) {
+        if let Some(faults) = &mut self.faults {
+            faults.note_fault();
+        }
+    }
+
+    /// Whether the maximum number of faults has taken place.
+    pub(crate) fn is_over(&self) -> bool {
+        self.faults.as_ref().is_some_and(RandomFaults::is_over)
     }
 }

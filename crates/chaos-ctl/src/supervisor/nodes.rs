@@ -37,11 +37,11 @@ impl Shutdown {
     }
 }
 
-/// Why a node exited that was to be ended.
+/// Why a node exited after the supervisor had sent it a signal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ExitCause {
-    /// The signal.
-    Signal,
+    /// The node exited because of that signal.
+    Requested,
     /// The node did not react in time, and was killed.
     Timeout,
     /// The node exited by itself at the same moment, or not cleanly.
@@ -58,9 +58,9 @@ pub(crate) struct EndedNode {
     pub(crate) took: Duration,
     pub(crate) cause: ExitCause,
     /// The exit code or the signal, in words.
-    pub(crate) exit: String,
-    /// Whether a signal ended the node.
-    pub(crate) is_signal: bool,
+    pub(crate) status_text: String,
+    /// Whether the process returned an exit code. Otherwise it died of a signal.
+    pub(crate) has_exit_code: bool,
 }
 
 impl Supervisor {
@@ -108,14 +108,14 @@ impl Supervisor {
         for (id, pid) in running {
             let (exit, cause) = self.await_exit(id, signal, since).await?;
             let took = since.elapsed();
-            let words = exit.cause();
-            let is_signal = exit.status.code().is_none();
+            let status_text = exit.cause();
+            let has_exit_code = exit.status.code().is_some();
             if cause == ExitCause::Crash {
                 self.on_exit(exit);
             }
             let restart = restart_after.and_then(|after| since.checked_add(after));
             self.set_phase(id, Phase::Down { since, restart });
-            self.node(id).paused = None;
+            self.node(id).paused_since = None;
             self.expect_election(id, since, election);
             ended.push(EndedNode {
                 id,
@@ -123,8 +123,8 @@ impl Supervisor {
                 role: view.role_of(id),
                 took,
                 cause,
-                exit: words,
-                is_signal,
+                status_text,
+                has_exit_code,
             });
         }
         Ok(ended)
@@ -148,7 +148,7 @@ impl Supervisor {
         let exit = exit?;
         // Other signals, such as SIGSEGV, may end a node in any way.
         let is_clean = !matches!(signal, Signal::SIGTERM | Signal::SIGKILL) || exit.is_expected();
-        let cause = if is_clean { ExitCause::Signal } else { ExitCause::Crash };
+        let cause = if is_clean { ExitCause::Requested } else { ExitCause::Crash };
         Ok((exit, cause))
     }
 
@@ -159,7 +159,7 @@ impl Supervisor {
             return false;
         }
         let since = Instant::now();
-        self.node(id).paused = Some(since);
+        self.node(id).paused_since = Some(since);
         self.cluster.signal(id, Signal::SIGSTOP);
         self.journal.record(&Event::Pause { node: id.0, role, pid });
         self.expect_election(id, since, LeaderLoss::Pause);
@@ -168,7 +168,7 @@ impl Supervisor {
 
     /// Resumes a suspended node with SIGCONT. Returns how long it was suspended.
     pub(crate) fn resume(&mut self, id: NodeId) -> Option<Duration> {
-        let paused = self.node(id).paused.take()?.elapsed();
+        let paused = self.node(id).paused_since.take()?.elapsed();
         if self.is_running(id) {
             self.cluster.signal(id, Signal::SIGCONT);
             self.journal.record(&Event::Resume { node: id.0, paused_us: micros(paused) });
@@ -203,10 +203,13 @@ impl Supervisor {
         }
     }
 
-    /// Lets the cluster run on without the nodes that have crashed too often. Returns whether any is left.
+    /// Lets the cluster run on without the nodes that have crashed too often. Returns false if no
+    /// node is left that runs or will be started again.
     pub(crate) fn go_on_without_crashed_nodes(&mut self) -> bool {
-        self.gave_up = !self.nodes.keys().any(|id| self.is_running(*id) || self.is_awaited(*id));
-        !self.gave_up
+        let has_nodes_left =
+            self.nodes.keys().any(|id| self.is_running(*id) || self.will_restart(*id));
+        self.gave_up = !has_nodes_left;
+        has_nodes_left
     }
 
     /// Keeps a node that is down from being started again.
@@ -229,11 +232,11 @@ impl Supervisor {
     }
 
     pub(crate) fn is_paused(&self, id: NodeId) -> bool {
-        self.nodes[&id].paused.is_some()
+        self.nodes[&id].paused_since.is_some()
     }
 
     /// Whether a node is down and will be started again.
-    pub(crate) fn is_awaited(&self, id: NodeId) -> bool {
+    pub(crate) fn will_restart(&self, id: NodeId) -> bool {
         self.nodes
             .get(&id)
             .is_some_and(|node| matches!(node.phase, Phase::Down { restart: Some(_), .. }))
@@ -243,7 +246,7 @@ impl Supervisor {
     pub(crate) fn absent(&self) -> BTreeSet<NodeId> {
         let absent = self.nodes.iter().filter(|(_, node)| {
             node.membership == MemberStatus::Member
-                && (matches!(node.phase, Phase::Down { .. }) || node.paused.is_some())
+                && (matches!(node.phase, Phase::Down { .. }) || node.paused_since.is_some())
         });
         absent.map(|(id, _)| *id).collect()
     }
@@ -256,7 +259,7 @@ impl Supervisor {
     /// Requires that a node prove again that it keeps up.
     pub(crate) fn forget_progress(&mut self, id: NodeId) {
         self.catch_up.forget(id);
-        self.poller.observer.notify(Change::FaultEnded);
+        self.poller.observer.notify(Change::HealthInDoubt);
     }
 
     /// Whether the kernel reports the process of a node as stopped.
@@ -265,13 +268,18 @@ impl Supervisor {
         state == Some('T')
     }
 
-    /// Records which nodes reach no majority. `is_cut` tells whether a node's messages to another are lost.
+    /// Records which nodes cannot reach a majority. `is_cut` tells whether a node's messages to
+    /// another node are lost.
     pub(crate) fn note_cuts(&mut self, is_cut: impl Fn(u64, u64) -> bool) {
         let members = self.members();
         for (id, node) in &mut self.nodes {
             let reached = members.iter().filter(|to| !is_cut(id.0, to.0) && !is_cut(to.0, id.0));
             let is_cut_off = 2 * reached.count() <= members.len();
-            node.cut_off = is_cut_off.then(|| node.cut_off.unwrap_or_else(Instant::now));
+            if !is_cut_off {
+                node.cut_off_since = None;
+            } else if node.cut_off_since.is_none() {
+                node.cut_off_since = Some(Instant::now());
+            }
         }
         if let Some(sink) = &self.sink {
             let links = members.iter().flat_map(|from| members.iter().map(|to| (from.0, to.0)));
@@ -287,11 +295,13 @@ impl Supervisor {
     /// Records that the announced fault has ended. Returns whether the node has exited since the
     /// announcement.
     pub(crate) fn end_expected_exit(&mut self, id: NodeId) -> bool {
-        match &mut self.node(id).expected_exit {
-            Some(exit) => exit.end(Instant::now()),
-            None => return true,
+        let expected_exit = &mut self.node(id).expected_exit;
+        // `on_exit` removes the announcement when the node exits.
+        let has_exited = expected_exit.is_none();
+        if let Some(exit) = expected_exit {
+            exit.end(Instant::now());
         }
-        false
+        has_exited
     }
 
     /// Withdraws the announcement: from now on, every exit of this node is a crash.
@@ -303,7 +313,7 @@ impl Supervisor {
     pub(super) fn on_exit(&mut self, exit: Exit) {
         let now = Instant::now();
         let node = self.node(exit.id);
-        node.paused = None;
+        node.paused_since = None;
         let expected = node.expected_exit.take();
         if let Some(downtime) = expected.and_then(|expected| expected.downtime_after(&exit, now)) {
             node.phase = Phase::Down { since: now, restart: now.checked_add(downtime) };
@@ -334,7 +344,7 @@ impl Supervisor {
     }
 
     pub(super) fn expect_election(&mut self, gone: NodeId, since: Instant, cause: LeaderLoss) {
-        self.poller.observer.notify(Change::Gone(gone, Instant::now()));
+        self.poller.observer.notify(Change::AnswersOutdated(gone, Instant::now()));
         if let Some((_, term)) = self.leader.filter(|(leader, _)| *leader == gone) {
             self.election = Some(Election { since, term, cause });
         }
@@ -362,7 +372,7 @@ impl Supervisor {
                 down_us: micros(since.elapsed()),
             });
             let since = Instant::now();
-            self.poller.observer.notify(Change::Gone(id, since));
+            self.poller.observer.notify(Change::AnswersOutdated(id, since));
             self.set_phase(
                 id,
                 Phase::Joining { since, goal: None, missed_from, complained: false },

@@ -26,7 +26,7 @@ impl Supervisor {
                 && self.cluster.process(id).is_running()
         };
         let view = self.poller.poll_nodes(running, time_limit).await;
-        self.polled = view.at;
+        self.polled_at = view.at;
         for (id, status) in view.answers() {
             let node = self.nodes.get_mut(&id).expect("only our nodes are asked");
             node.applied = status.applied_index;
@@ -75,10 +75,10 @@ impl Supervisor {
     /// Notices a new leader. Followers may still name a leader that was killed. So only a node that
     /// calls itself leader counts.
     fn note_leader(&mut self, view: &View) {
-        let leaderless = self.leaderless.take();
+        let leaderless = self.leaderless_since.take();
         let Some((leader, claim)) = view.leader() else {
             if self.leader.is_some() {
-                self.leaderless = Some(leaderless.unwrap_or(view.at));
+                self.leaderless_since = Some(leaderless.unwrap_or(view.at));
             }
             return;
         };
@@ -90,11 +90,10 @@ impl Supervisor {
         if self.election.as_ref().is_some_and(back) {
             self.election = None;
         }
-        let known = self.leader.map_or(0, |(_, term)| term);
+        let known_term = self.leader.map_or(0, |(_, term)| term);
         let observer = &self.poller.observer;
-        if self.leader == Some(seen) && self.election.is_none()
-            || !observer.can_be_current(claim.term, known)
-        {
+        let is_unchanged = self.leader == Some(seen) && self.election.is_none();
+        if is_unchanged || !observer.can_be_current(claim.term, known_term) {
             return;
         }
 
@@ -102,7 +101,7 @@ impl Supervisor {
         let election = self
             .election
             .take_if(|election| observer.can_be_current(claim.term, election.term + 1));
-        let cut_off = self.leader.and_then(|(former, _)| self.nodes.get(&former)?.cut_off);
+        let cut_off = self.leader.and_then(|(former, _)| self.nodes.get(&former)?.cut_off_since);
         let (cause, since) = match (election, cut_off) {
             (Some(election), _) => (Some(election.cause), Some(election.since)),
             (None, Some(since)) => (Some(LeaderLoss::Partition), Some(since)),
@@ -129,7 +128,7 @@ impl Supervisor {
         let commit = view.leader().map(|(_, claim)| claim.commit_index);
         for id in self.known() {
             let node = self.nodes.get_mut(&id).expect("ids come from the configuration");
-            let expected = node.membership == MemberStatus::Member;
+            let is_member = node.membership == MemberStatus::Member;
             let Phase::Joining { since, goal, missed_from, complained } = &mut node.phase else {
                 continue;
             };
@@ -146,7 +145,7 @@ impl Supervisor {
                 }
                 let next_us = self.fault_timer.left_us();
                 self.journal.record(&Event::Healthy { node: id.0, entries, took_us, next_us });
-            } else if expected && !*complained && since.elapsed() > RETURN_MAX {
+            } else if is_member && !*complained && since.elapsed() > RETURN_MAX {
                 *complained = true;
                 let text = format!("{id} has not caught up after {RETURN_MAX:?}");
                 self.journal.record(&Event::note(text));

@@ -120,7 +120,7 @@ impl Supervisor {
         let all = self.nodes.keys().copied().collect();
         self.end_downtime(&all);
         self.catch_up.restart();
-        self.poller.observer.notify(Change::FaultEnded);
+        self.poller.observer.notify(Change::HealthInDoubt);
     }
 
     /// Reports the nodes that keep the cluster from being healthy.

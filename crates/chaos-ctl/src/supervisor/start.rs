@@ -199,7 +199,8 @@ impl Supervisor {
     fn check_identities(&self, view: &View) -> Result<(), Failure> {
         for (id, status) in view.details() {
             let ours = self.cluster.pid(id).and_then(|pid| u64::try_from(pid).ok());
-            let right_pid = status.pid == 0 || Some(status.pid) == ours;
+            let reports_pid = status.pid != 0;
+            let right_pid = !reports_pid || Some(status.pid) == ours;
             if status.node_id != id.0 || !right_pid {
                 let node = status.node_id;
                 let pid = status.pid;

@@ -188,7 +188,7 @@ fn refusal_of(message: &TraceMessage) -> Option<VoteRefusal> {
 
 fn state_of(id: NodeId, node: &Node, view: &View, mono_us: u64) -> StateLine {
     let answer = view.of(id);
-    let state = match (&node.phase, node.paused, answer) {
+    let state = match (&node.phase, node.paused_since, answer) {
         (Phase::Down { .. }, _, _) => NodeState::Down,
         (_, Some(_), _) => NodeState::Paused,
         (_, None, Some(_)) => NodeState::Up,
@@ -206,6 +206,6 @@ fn state_of(id: NodeId, node: &Node, view: &View, mono_us: u64) -> StateLine {
         applied: answer.map_or(0, |status| status.applied_index),
         last: answer.map_or(0, |status| status.last_index),
         snapshot_bytes: details.map_or(0, |status| status.snapshot_bytes_received),
-        is_cut_off: node.cut_off.is_some(),
+        is_cut_off: node.cut_off_since.is_some(),
     }
 }

@@ -331,9 +331,9 @@ pub(crate) trait Observer: Debug + Send + Sync {
 pub(crate) enum Change {
     NodesStarted,
     /// The earlier answers of this node no longer count, because it has exited, started or been suspended.
-    Gone(NodeId, Instant),
-    /// All nodes must prove again that they serve.
-    FaultEnded,
+    AnswersOutdated(NodeId, Instant),
+    /// All nodes must prove again that they serve, for example after a fault.
+    HealthInDoubt,
     /// Whether a fault waits for the next election, and must follow it closely.
     AwaitsElection(bool),
     /// From now on, the load stops its writes from time to time.

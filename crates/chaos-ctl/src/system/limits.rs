@@ -71,7 +71,7 @@ impl System {
     }
 
     /// Describes the parts of a scenario that cannot be checked.
-    pub(crate) fn unseen(&self, scenario: &Scenario) -> Vec<String> {
+    pub(crate) fn unchecked_parts(&self, scenario: &Scenario) -> Vec<String> {
         let mut targets = scenario.faults().filter_map(Fault::target);
         let has_roles =
             targets.any(|it| it.may_be(&Target::Leader) || it.may_be(&Target::Follower));

@@ -34,9 +34,9 @@ const SNAPSHOT_ENTRIES: [u64; 3] = [20, 50, 200];
 /// The maximum number of shared keys. With more, a read would seldom meet a recent write.
 const KEYS_MAX: u64 = 8;
 
-pub(super) struct Scripted;
+pub(super) struct ScriptedSystem;
 
-impl Adapter for Scripted {
+impl Adapter for ScriptedSystem {
     fn cannot(&self, fault: &Fault) -> Option<&'static str> {
         if matches!(fault, Fault::FileDescriptors(_)) {
             return Some("chaos-ctl does not know which process of a node to limit");
@@ -173,15 +173,18 @@ impl Observer for Probes {
     }
 
     fn check_clients(&self) -> Result<(), Failure> {
-        self.take_error().map_or(Ok(()), Err)
+        match self.take_error() {
+            Some(failure) => Err(failure),
+            None => Ok(()),
+        }
     }
 
     fn notify(&self, change: Change) {
         match change {
             Change::NodesStarted => self.enter(ProbePhase::StatusAndWrites),
-            Change::Gone(id, since) => self.state().forget(id, since),
+            Change::AnswersOutdated(id, since) => self.state().forget(id, since),
             // A probe shows nothing but its own write, and the fault may have cut off other nodes.
-            Change::FaultEnded => self.state().forget_writes(Instant::now()),
+            Change::HealthInDoubt => self.state().forget_writes(Instant::now()),
             Change::AwaitsElection(is_awaited) => self.hurry(is_awaited),
             Change::LoadRests => self.enter(ProbePhase::WithRests),
             Change::LoadEnded => self.enter(ProbePhase::StatusOnly),

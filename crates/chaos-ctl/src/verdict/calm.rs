@@ -13,7 +13,9 @@ pub(crate) fn add_calm(results: &mut Results, calm: Result<Results, Failure>) {
         Err(failure) => (failure.code, failure.error.clone()),
     };
     // If both runs are inconclusive, the calm run's reason replaces a mere doubt about the speed.
-    if results.exit < code || results.exit == code && results.is_speed_open {
+    let has_better_reason = results.exit == code && results.is_speed_open;
+    let is_more_serious = results.exit < code;
+    if is_more_serious || has_better_reason {
         results.set_verdict(code, format!("calm run: {evidence}"));
         results.is_speed_open = false;
     }

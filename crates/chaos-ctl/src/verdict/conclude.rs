@@ -186,8 +186,9 @@ impl Findings {
     }
 
     fn is_only_slow(&self, checks: &[Check]) -> bool {
-        let is_kept = checks.iter().all(|check| check.verdict != CheckResult::NotPromised);
-        is_kept
+        let has_unpromised_failure =
+            checks.iter().any(|check| check.verdict == CheckResult::NotPromised);
+        !has_unpromised_failure
             && self.halts.is_empty()
             && self.cluster == ProgramExit::Done
             && lacks_only_speed(checks)

@@ -35,7 +35,10 @@ pub(super) fn of(findings: &Findings) -> Coverage {
         }
     }
     let lines = reasons.into_iter().map(|(what, why)| format!("{what}: {why}"));
-    Coverage { kinds, not_exercised: lines.chain(run.system.unseen(&run.scenario)).collect() }
+    Coverage {
+        kinds,
+        not_exercised: lines.chain(run.system.unchecked_parts(&run.scenario)).collect(),
+    }
 }
 
 fn count(records: &[FaultRecord]) -> BTreeMap<FaultKind, OutcomeCounts> {
@@ -122,6 +125,8 @@ fn judge(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, String)
     let dropped: u64 = records.iter().filter_map(|record| record.evidence.get(BYTES_DROPPED)).sum();
     let lost_power = kinds.get(&FaultKind::PowerLoss).is_some_and(|counts| counts.installed > 0);
 
+    let has_evidence = |counter: &str| records.iter().any(|it| it.evidence.contains_key(counter));
+    let is_proven_by_timing = dropped == 0 && has_evidence(TIMED);
     let doubt = if let Some((kind, why)) = unproven.next() {
         format!("too many faults of kind {kind} prove nothing: {why}")
     } else if kinds.values().all(|counts| counts.installed == 0) {
@@ -132,11 +137,9 @@ fn judge(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, String)
         format!("no fault of kind {} was injected: {}", record.kind, record.reason)
     } else if let Some(kind) = needed.iter().find(|kind| !kinds.contains_key(kind)) {
         format!("the scenario needs a fault of kind {kind}, but the run was too short for one")
-    } else if !lost_power
-        || dropped == 0 && records.iter().any(|it| it.evidence.contains_key(TIMED))
-    {
+    } else if !lost_power || is_proven_by_timing {
         return (CheckResult::Pass, words);
-    } else if dropped == 0 && records.iter().any(|it| it.evidence.contains_key(ALL_DURABLE)) {
+    } else if dropped == 0 && has_evidence(ALL_DURABLE) {
         return (CheckResult::Pass, format!("{words}; all new data was durable already"));
     } else if dropped == 0 {
         "no disk dropped unsynced data".to_owned()

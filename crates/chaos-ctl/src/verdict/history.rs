@@ -400,8 +400,11 @@ mod tests {
         let hint = "the client said \"timed out\"; after a timeout, answer `unknown`";
         assert_eq!((wrong.code, wrong.hint.as_deref()), (ProgramExit::Usage, Some(hint)));
         assert!(!dir.path().join("certificate.json").exists());
-        let again = recheck_run_history(dir.path(), &judged.shown().unwrap());
-        assert_eq!((again.history, &again.words), (ProgramExit::Inconclusive, &wrong.error));
+        let rechecked = recheck_run_history(dir.path(), &judged.shown().unwrap());
+        assert_eq!(
+            (rechecked.history, &rechecked.words),
+            (ProgramExit::Inconclusive, &wrong.error)
+        );
 
         let alone = recheck_history(&dir.path().join("history.jsonl"), None);
         assert_eq!((alone.history, alone.doubt.unwrap().error), (ProgramExit::Unsafe, wrong.error));

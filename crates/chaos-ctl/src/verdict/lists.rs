@@ -113,7 +113,9 @@ impl ListVerdict {
             ..history_result(&history, &found, doubt.as_deref())
         };
         let checks = checks(&result, &found, doubt.as_deref());
-        let is_counted = checks[1].verdict != CheckResult::Unknown;
+        let is_counted = checks
+            .iter()
+            .any(|it| it.id == CheckId::NoWriteLost && it.verdict != CheckResult::Unknown);
         let writes_lost = is_counted.then_some(found.lost.values.len() as u64);
         let puts = history.as_puts();
         let count = |outcome| puts.operations().iter().filter(|it| it.outcome == outcome).count();
@@ -304,9 +306,15 @@ mod tests {
                 expected == [Pass; 4],
                 "{what}"
             );
-            let again = history::recheck_run_history(dir.path(), &verdict.judged.shown().unwrap());
-            assert_eq!((again.history, again.damage), (verdict.checks[0].exit(), None), "{what}");
-            assert_eq!(results(&again.checks), expected[1..], "{what}");
+            let rechecked =
+                history::recheck_run_history(dir.path(), &verdict.judged.shown().unwrap());
+            let linearizable = &verdict.checks[0];
+            assert_eq!(
+                (rechecked.history, rechecked.damage),
+                (linearizable.exit(), None),
+                "{what}"
+            );
+            assert_eq!(results(&rechecked.checks), expected[1..], "{what}");
         }
     }
 
@@ -314,7 +322,8 @@ mod tests {
     fn lost_values_are_named_and_counted() {
         let verdict = judge(run(120, &[listed(|it| drop(it.drain(10..17)))]).path(), None);
         let expected = "7 of 120 acknowledged writes lost: v10, v11, v12, v13, v14 and 2 more";
-        assert_eq!((verdict.checks[1].evidence.as_str(), verdict.writes_lost), (expected, Some(7)));
+        let no_write_lost = &verdict.checks[1];
+        assert_eq!((no_write_lost.evidence.as_str(), verdict.writes_lost), (expected, Some(7)));
     }
 
     #[test]
@@ -344,8 +353,11 @@ mod tests {
         let text = fs::read_to_string(&path).unwrap();
         for rest in [text.splitn(3, '\n').last().unwrap(), &text[..text.len() - 9]] {
             fs::write(&path, rest).unwrap();
-            let again = recheck_run(dir.path(), &recorded);
-            assert_eq!((again.history, again.damage.is_some()), (ProgramExit::Inconclusive, true));
+            let rechecked = recheck_run(dir.path(), &recorded);
+            assert_eq!(
+                (rechecked.history, rechecked.damage.is_some()),
+                (ProgramExit::Inconclusive, true)
+            );
         }
     }
 }

@@ -29,15 +29,16 @@ pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
     let clock = |at_us: u64| at_us.saturating_sub(registers.started_mono_us) * 1000;
     let (first_ns, last_ns) = match (evidence.faults.first(), evidence.faults.last()) {
         (Some(first), Some(last)) => (clock(first.at_mono_us), clock(last.at_mono_us)),
-        // A calm run needs the same load at any time.
+        // In a calm run, each operation counts as both before the first and after the last fault.
         _ if evidence.is_calm() => (u64::MAX, 0),
         _ => return open("there was no fault".to_owned()),
     };
-    let answered = Answered::of(history.operations(), first_ns, last_ns);
+    let answered = AnswerCounts::of(history.operations(), first_ns, last_ns);
     let asked = findings.run.scenario.load.mix.iter().filter(|(_, share)| **share > 0);
     let asked = asked.filter(|_| !system.offers(crate::system::Operation::Append));
-    let mut never = asked.filter(|(kind, _)| registers.answered(kind) == 0);
-    let (verdict, evidence) = match answered.verdict(never.next().map(|(kind, _)| kind.as_str())) {
+    let mut unanswered = asked.filter(|(kind, _)| registers.answered(kind) == 0);
+    let unanswered_kind = unanswered.next().map(|(kind, _)| kind.as_str());
+    let (verdict, evidence) = match answered.verdict(unanswered_kind) {
         (CheckResult::Pass, _) if evidence.is_calm() => {
             (CheckResult::NotExercised, NO_FAULTS.to_owned())
         }
@@ -48,12 +49,12 @@ pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
 
 /// The numbers of answered operations.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Answered {
+struct AnswerCounts {
     before: u64,
     writes_since: u64,
 }
 
-impl Answered {
+impl AnswerCounts {
     /// Counts the operations before the first fault, and the writes after the last one. The times
     /// are on the clients' clock.
     fn of(operations: &[Operation], first_ns: u64, last_ns: u64) -> Self {
@@ -68,10 +69,10 @@ impl Answered {
         answered
     }
 
-    /// `never` is a kind of operation that the scenario contains, but that was never answered.
-    fn verdict(self, never: Option<&str>) -> (CheckResult, String) {
+    /// `unanswered_kind` is a kind of operation in the scenario that was never answered.
+    fn verdict(self, unanswered_kind: Option<&str>) -> (CheckResult, String) {
         let before = counted(self.before, "operation");
-        if let Some(kind) = never {
+        if let Some(kind) = unanswered_kind {
             return (CheckResult::Unknown, format!("{before}, but no answered {kind}"));
         }
         if self.writes_since == 0 {
@@ -131,7 +132,7 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Opti
     let reads = registers.read_gaps.iter().map(|it| registers.window(it.at, it.length));
     let reads = longest_since(from_us, reads);
     let stalled = stalls(registers).max(stalls(lists));
-    let seen = Seen { median, longest, reads, stalled };
+    let seen = MeasuredGaps { median, longest, reads, stalled };
     let (verdict, evidence) = seen.verdict(&expect, findings.run.debug_build);
     Some(Check::new(id, verdict, how, evidence))
 }
@@ -143,7 +144,7 @@ fn longest_since(from_us: u64, intervals: impl Iterator<Item = Window>) -> u64 {
 
 /// Measured times, in microseconds.
 #[derive(Clone, Copy, Debug, Default)]
-struct Seen {
+struct MeasuredGaps {
     /// The median over all faults. `None` in a calm run.
     median: Option<u64>,
     longest: u64,
@@ -154,7 +155,7 @@ struct Seen {
     stalled: u64,
 }
 
-impl Seen {
+impl MeasuredGaps {
     fn verdict(self, expect: &Expect, debug_build: bool) -> (CheckResult, String) {
         let Self { median, longest, reads, stalled } = self;
         let first = median.map(|it| format!("median {}, ", HumanMicros(it))).unwrap_or_default();
@@ -214,7 +215,7 @@ mod tests {
         let read = history.invoke(Process(1), "x", Input::Get, 9_000);
         history.ok(read, Output::Value(Some("a".to_owned())), 9_001);
         let verdict =
-            |first, last, never| Answered::of(history.operations(), first, last).verdict(never);
+            |first, last, never| AnswerCounts::of(history.operations(), first, last).verdict(never);
         assert_eq!(verdict(1_100, 1_150, None), (CheckResult::Pass, "110 operations".to_owned()));
         let (held, words) = verdict(1_100, 1_500, None);
         assert_eq!(held, CheckResult::Unknown, "{words}");
@@ -233,29 +234,33 @@ mod tests {
             ..Expect::default()
         };
         let both = expect("100ms", "1s");
-        let seen =
-            Seen { median: Some(90_000), longest: 900_000, reads: 200_000, stalled: 900_000 };
-        let verdict = |seen: Seen| seen.verdict(&both, false).0;
+        let seen = MeasuredGaps {
+            median: Some(90_000),
+            longest: 900_000,
+            reads: 200_000,
+            stalled: 900_000,
+        };
+        let verdict = |seen: MeasuredGaps| seen.verdict(&both, false).0;
         assert_eq!(verdict(seen), CheckResult::Pass);
-        assert_eq!(verdict(Seen { stalled: 3_000_000, ..seen }), CheckResult::Unknown);
+        assert_eq!(verdict(MeasuredGaps { stalled: 3_000_000, ..seen }), CheckResult::Unknown);
         assert_eq!(
-            verdict(Seen { median: Some(110_000), stalled: 3_000_000, ..seen }),
+            verdict(MeasuredGaps { median: Some(110_000), stalled: 3_000_000, ..seen }),
             CheckResult::Fail
         );
-        assert_eq!(verdict(Seen { longest: 1_100_000, ..seen }), CheckResult::Fail);
-        assert_eq!(verdict(Seen { reads: 1_100_000, ..seen }), CheckResult::Fail);
+        assert_eq!(verdict(MeasuredGaps { longest: 1_100_000, ..seen }), CheckResult::Fail);
+        assert_eq!(verdict(MeasuredGaps { reads: 1_100_000, ..seen }), CheckResult::Fail);
         assert_eq!(seen.verdict(&expect("80ms", ""), false).0, CheckResult::Fail);
-        let calm = Seen { median: None, ..seen };
+        let calm = MeasuredGaps { median: None, ..seen };
         assert_eq!(verdict(calm), CheckResult::Pass);
-        assert_eq!(verdict(Seen { longest: 1_100_000, ..calm }), CheckResult::Fail);
-        let words = |seen: Seen| seen.verdict(&both, false).1;
-        let text = words(Seen { median: Some(246_000), ..seen });
+        assert_eq!(verdict(MeasuredGaps { longest: 1_100_000, ..calm }), CheckResult::Fail);
+        let words = |seen: MeasuredGaps| seen.verdict(&both, false).1;
+        let text = words(MeasuredGaps { median: Some(246_000), ..seen });
         assert!(text.starts_with("the median is 246 ms instead of at most 100 ms ("), "{text}");
-        let text = words(Seen { longest: 1_100_000, reads: 1_200_000, ..seen });
+        let text = words(MeasuredGaps { longest: 1_100_000, reads: 1_200_000, ..seen });
         let expected =
             "the longest is 1.10 s instead of at most 1.00 s, the longest for reads is 1.20 s";
         assert!(text.starts_with(expected), "{text}");
-        let slow = Seen { median: Some(9_000_000), ..seen };
+        let slow = MeasuredGaps { median: Some(9_000_000), ..seen };
         assert_eq!(slow.verdict(&both, true).0, CheckResult::NotExercised, "a debug build");
     }
 }

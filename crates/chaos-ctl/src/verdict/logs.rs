@@ -20,7 +20,8 @@ use crate::system::node_of;
 /// The result of reading the logs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Logs {
-    /// The nodes whose logs were read, with the first and the last index of each log.
+    /// The nodes whose logs were read, with the first and the last index of each log. Both are 0
+    /// for a log without entries.
     pub(crate) nodes: BTreeMap<NodeId, (u64, u64)>,
     /// The number of entries that are in at least two logs and equal in all of them.
     pub(crate) agree: u64,

@@ -26,7 +26,7 @@ const LINES_MAX: usize = 40;
 /// The maximum number of torn files that a fault lists. results.json has all of them.
 const TORN_MAX: usize = 3;
 
-/// The maximum number of undone names that are listed. results.json has all of them.
+/// The maximum number of files that [`undone_names`] lists. results.json has all of them.
 const NAMES_MAX: usize = 6;
 
 /// The column of the values behind their names.

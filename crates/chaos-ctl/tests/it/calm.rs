@@ -102,9 +102,9 @@ fn the_same_load_runs_with_faults_and_without() {
     expect(10, start(&test_dir, &["verify", "run"]));
 
     let printed = expect(0, start(&test_dir, &["replay", "run", "--bin", "./my-server", "--json"]));
-    let again: Value = serde_json::from_str(&printed).unwrap();
-    assert_eq!(again, results(&test_dir, "run-again"));
-    assert_eq!(again["calm"]["verdict"], "PASS");
+    let replay_results: Value = serde_json::from_str(&printed).unwrap();
+    assert_eq!(replay_results, results(&test_dir, "run-again"));
+    assert_eq!(replay_results["calm"]["verdict"], "PASS");
 }
 
 #[test]

@@ -35,9 +35,9 @@ fn json(test_dir: &TestDir, args: &[&str]) -> (Option<i32>, Value) {
 }
 
 /// A suspended process. It is resumed on drop.
-struct Stopped(Pid);
+struct SuspendedProcess(Pid);
 
-impl Stopped {
+impl SuspendedProcess {
     fn node(test_dir: &TestDir, id: u64) -> Self {
         let (_, status) = json(test_dir, &["status", "-o", "json"]);
         let nodes = status["nodes"].as_array().unwrap();
@@ -48,7 +48,7 @@ impl Stopped {
     }
 }
 
-impl Drop for Stopped {
+impl Drop for SuspendedProcess {
     fn drop(&mut self) {
         nix::sys::signal::kill(self.0, Signal::SIGCONT).unwrap();
     }
@@ -65,7 +65,7 @@ fn a_server_that_is_stopped_holds_up_no_command() {
     for leads in [false, true] {
         let leader_id = leader().as_u64().unwrap();
         let id = if leads { leader_id } else { leader_id % 3 + 1 };
-        let stopped = Stopped::node(&test_dir, id);
+        let stopped = SuspendedProcess::node(&test_dir, id);
         for command in [
             &["put", "k", "v"][..],
             &["get", "k"],

@@ -143,7 +143,7 @@ fn a_file_from_configs_is_announced() {
     let dir = dir.path();
     fs::create_dir(dir.join("configs")).unwrap();
     fs::write(dir.join("configs/one.yaml"), "nodes: [{id: 1}]").unwrap();
-    // Each command ends after it has read the file, and connects to no node.
+    // Each command ends after it has read the file, and does not connect to a node.
     for line in
         ["raft-server --id 9 -f", "raft-client completions bash -f", "chaos-ctl logs --config"]
     {

@@ -86,12 +86,12 @@ fn leaders_are_killed_and_the_run_can_be_repeated_and_verified() {
     let permit = Permit::acquire();
     let output = finish(command.spawn().unwrap());
     drop(permit);
-    let again: Value = serde_json::from_slice(&output.stdout).unwrap();
-    expect_pass(&output, &again);
+    let replay_results: Value = serde_json::from_slice(&output.stdout).unwrap();
+    expect_pass(&output, &replay_results);
     let victims = |results: &Value| -> Vec<Value> {
         faults(results).iter().map(|fault| fault["nodes"].clone()).collect()
     };
-    assert_eq!(victims(&again), victims(&results));
+    assert_eq!(victims(&replay_results), victims(&results));
     expect_changes_detected(&test_dir, &results);
 }
 

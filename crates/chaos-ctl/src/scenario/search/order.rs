@@ -127,7 +127,8 @@ fn short_form(
         scenario.faults().filter_map(Fault::target).any(|it| it.may_be(&Target::Follower));
     let needs_peers =
         scenario.requires(Requirement::Net) || has_sequence(&scenario) || hits_follower;
-    if scenario.nodes < 3 && needs_peers || scenario.check_changed().is_err() {
+    let lacks_peers = scenario.nodes < 3 && needs_peers;
+    if lacks_peers || scenario.check_changed().is_err() {
         return Err("the system has fewer than three nodes");
     }
 

@@ -93,7 +93,8 @@ impl Table {
         row.faults += results.faults.iter().filter(|fault| fault.took_effect()).count();
         row.operations +=
             results.registers.iter().chain(&results.lists).map(|it| it.ok).sum::<u64>();
-        if ProgramExit::Interrupted < results.exit {
+        let has_failed = ProgramExit::Interrupted < results.exit;
+        if has_failed {
             for check in results.checks.iter().filter(|check| check.verdict == CheckResult::Fail) {
                 self.failed.insert(check.id.title());
                 self.unproven.retain(|promise| promise.check() != check.id);

@@ -40,7 +40,7 @@ struct NodeAnswers {
     /// Answers to earlier writes do not count.
     writes_since: Instant,
     status: Option<(Instant, Status)>,
-    /// The number of the node's claim to lead, or 0.
+    /// The number of the node's claim to lead. 0 if the node does not claim to lead.
     claim: u64,
     acknowledged: Option<Instant>,
     /// The first and the last of the writes that the node has refused in a row.
@@ -97,8 +97,9 @@ impl ProbeState {
         // cut off. If the old leader later is the only claimant, its claim gets a new number.
         let others_claim = self.claimants(asked).any(|other| other != id);
         let claim = self.nodes[&id].claim;
-        let latest = self.claims;
-        let is_new = status.leader && (claim == 0 || claim < latest && !others_claim);
+        let has_claimed = claim != 0;
+        let has_outlasted_rivals = claim < self.claims && !others_claim;
+        let is_new = status.leader && (!has_claimed || has_outlasted_rivals);
         let claim = if is_new {
             self.claims += 1;
             self.claims
@@ -161,10 +162,13 @@ impl ProbeState {
     /// accepts writes, it is enough that the node answers, and that another node accepts writes.
     pub(super) fn serves(&self, id: NodeId, now: Instant) -> bool {
         let node = &self.nodes[&id];
+        if node.accepts_writes(now) {
+            return true;
+        }
         let refuses = node.refused.is_some_and(|(_, last)| now.duration_since(last) < FRESH);
         let answers = refuses && (!self.has_status || node.status(now).is_some());
         let other_writes = || self.nodes.values().any(|other| other.accepts_writes(now));
-        node.accepts_writes(now) || self.only_leader_writes && answers && other_writes()
+        self.only_leader_writes && answers && other_writes()
     }
 
     /// Whether a new cluster is ready. This also finds out whether only the leader accepts writes.

@@ -59,7 +59,11 @@ pub(super) enum ProbePhase {
 
 impl ProbePhase {
     fn writes_now(self) -> bool {
-        self == Self::StatusAndWrites || self == Self::WithRests && !is_rest(monotonic_us())
+        match self {
+            Self::StatusAndWrites => true,
+            Self::WithRests => !is_rest(monotonic_us()),
+            Self::Waiting | Self::StatusOnly | Self::Ended => false,
+        }
     }
 }
 

@@ -53,8 +53,8 @@ fn power_loss_with_syncs_passes_and_can_be_checked_and_repeated() {
     lab.expect_of(0, "python3", &[script, "run/certificate.json", "run/history.jsonl"]);
     lab.expect(0, &["verify", "run"]);
     lab.expect(0, &["replay", "run/calm", "--dir", "again"]);
-    let again = lab.results("again");
-    assert_eq!([&again["system"], &again["settings"]["SYNC"]], ["star", "yes"]);
+    let replay_results = lab.results("again");
+    assert_eq!([&replay_results["system"], &replay_results["settings"]["SYNC"]], ["star", "yes"]);
 }
 
 #[test]
@@ -134,10 +134,16 @@ fn search_stops_at_a_violation_and_its_command_repeats_the_run() {
     let lab = Lab::new(&[("ports:", "nodes: 1\nports:")]);
     let printed =
         lab.expect(5, &["search", "--system", "star.yaml", "--set", "SYNC=no", "--seed", "7"]);
-    let again = "run .raft/run-search-star/scenario.yaml --system star.yaml --set SYNC=no ";
+    let repeat_command =
+        "run .raft/run-search-star/scenario.yaml --system star.yaml --set SYNC=no ";
     assert_output(
         &printed,
-        &["UNSAFE power-loss-all", "first lost write was acknowledged", "report.html", again],
+        &[
+            "UNSAFE power-loss-all",
+            "first lost write was acknowledged",
+            "report.html",
+            repeat_command,
+        ],
         &["PASS"],
     );
     let scenario = lab.read(".raft/run-search-star/scenario.yaml");
