@@ -81,9 +81,9 @@ events! {
         Ready {
             /// The time since the first start.
             took_us: u64,
-            /// The leader.
+            /// The leader, or 0 if the system does not report its leader.
             node: u64,
-            /// The term of the leader.
+            /// The term of the leader, or 0 if the system does not report terms.
             term: u64,
         },
         /// The user gave a command in another terminal.
@@ -169,7 +169,7 @@ events! {
             pid: i32,
             /// The exit code or the signal.
             cause: String,
-            /// Whether a signal ended the node. The file does not have this field.
+            /// Whether the process died of a signal, without an exit code. Not in the file.
             #[serde(skip)]
             is_signal: bool,
         },
@@ -200,7 +200,7 @@ events! {
         Leader {
             /// The id of the leader.
             node: u64,
-            /// The term of the leader.
+            /// The term of the leader, or 0 if the system does not report terms.
             term: u64,
             /// The time from the loss of the previous leader until this leader was first seen. `None`
             /// if no loss was seen.

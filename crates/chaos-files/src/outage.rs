@@ -73,7 +73,7 @@ pub struct FaultSpan {
     pub until_us: Option<u64>,
     /// Whether the fault took down the leader.
     pub hit_leader: bool,
-    /// Whether the fault took effect. Otherwise it takes no outage away from another fault.
+    /// Whether the fault took effect. Only then can it take an outage away from another fault.
     pub took_effect: bool,
 }
 

@@ -337,15 +337,18 @@ impl Results {
         if self.version.is_none() {
             sentences::convert(self);
         }
-        self.exit = match (self.verdict, self.code) {
-            (VerdictWord::Pass, _) => ProgramExit::Done,
-            (VerdictWord::Fail, Some(6)) if self.not_recovered == Some(true) => {
+        let has_code_of = |exit: ProgramExit| self.code == Some(exit.exit_code());
+        self.exit = match self.verdict {
+            VerdictWord::Pass => ProgramExit::Done,
+            VerdictWord::Fail
+                if has_code_of(ProgramExit::NotRecovered) && self.not_recovered == Some(true) =>
+            {
                 ProgramExit::NotRecovered
             }
-            (VerdictWord::Fail, Some(6)) => ProgramExit::TooSlow,
-            (VerdictWord::Fail, Some(9)) => ProgramExit::Crashed,
-            (VerdictWord::Fail, _) => ProgramExit::Unsafe,
-            (_, Some(2)) => ProgramExit::Usage,
+            VerdictWord::Fail if has_code_of(ProgramExit::TooSlow) => ProgramExit::TooSlow,
+            VerdictWord::Fail if has_code_of(ProgramExit::Crashed) => ProgramExit::Crashed,
+            VerdictWord::Fail => ProgramExit::Unsafe,
+            _ if has_code_of(ProgramExit::Usage) => ProgramExit::Usage,
             _ => ProgramExit::Inconclusive,
         };
         if let Some(calm) = &mut self.calm {

@@ -77,7 +77,8 @@ impl StateLine {
 
     /// Whether a node that answered lacks its role, or a leader its term.
     pub fn is_incomplete(&self) -> bool {
-        self.state == NodeState::Up && self.role == Role::Unknown
-            || self.role == Role::Leader && self.term == 0
+        let lacks_role = self.state == NodeState::Up && self.role == Role::Unknown;
+        let lacks_term = self.role == Role::Leader && self.term == 0;
+        lacks_role || lacks_term
     }
 }

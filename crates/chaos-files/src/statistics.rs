@@ -109,7 +109,8 @@ impl Estimate {
     pub fn median(sorted: &[u64]) -> Option<Self> {
         let count = sorted.len();
         let value = as_float(*sorted.get(sorted.len() / 2)?);
-        // The normal approximation of the binomial distribution, rounded down.
+        // The normal approximation of the binomial distribution, rounded down. 95 % lie within 1.96
+        // standard deviations of `sqrt(size) / 2` each, which gives the factor 0.98.
         let size = as_float(count as u64);
         let rank =
             usize::try_from(rounded((size / 2.0 + 0.5 - 0.98 * size.sqrt()).floor())).ok()?;

@@ -127,8 +127,8 @@ impl GapSummary {
     /// Internal. Whether the gap ended with another leader or term.
     #[doc(hidden)]
     pub fn is_failover(&self) -> bool {
-        self.term_after != 0
-            && (self.leader_after, self.term_after) != (self.leader_before, self.term_before)
+        let has_ended = self.term_after != 0;
+        has_ended && (self.leader_after, self.term_after) != (self.leader_before, self.term_before)
     }
 }
 
