@@ -22,12 +22,13 @@ pub struct Client {
     command: String,
     log: Option<PathBuf>,
     timeout: Duration,
+    /// `None` while no process runs. The next call then starts one.
     process: Option<Process>,
     /// The call that the process has not answered yet, with its deadline.
     pending: Option<(Call, Instant)>,
     calls: u64,
     /// Number of exits since the last answer.
-    exits: u32,
+    exits_in_a_row: u32,
     all_exits: u64,
     has_answered: bool,
 }
@@ -42,7 +43,7 @@ impl Client {
             process: None,
             pending: None,
             calls: 0,
-            exits: 0,
+            exits_in_a_row: 0,
             all_exits: 0,
             has_answered: false,
         }
@@ -104,7 +105,7 @@ impl Client {
         let (call, _) = self.pending.take().expect("a call was sent");
         let ended = match line.map(|line| call.parse(&line)) {
             Ok(Ok(answer)) => {
-                self.exits = 0;
+                self.exits_in_a_row = 0;
                 self.has_answered = true;
                 return Ok(answer);
             }
@@ -129,9 +130,9 @@ impl Client {
     }
 
     fn on_exit(&mut self, cause: &str) -> Result<Answer, ClientError> {
-        self.exits = self.exits.saturating_add(1);
+        self.exits_in_a_row = self.exits_in_a_row.saturating_add(1);
         self.all_exits += 1;
-        if self.exits < EXITS_MAX {
+        if self.exits_in_a_row < EXITS_MAX {
             return Ok(Answer::Unknown(format!("the client exited: {cause}")));
         }
         let log = self.log.as_ref().map(|log| format!("; its log is {}", log.display()));
@@ -155,8 +156,8 @@ mod tests {
     /// A client that runs `script` for each request. `ok VALUE` answers a get.
     fn client(script: &str, log: Option<&Path>) -> Client {
         let ok = r#"ok() { echo "{\"id\":$id,\"result\":\"ok\",\"value\":\"$1\"}"; }"#;
-        let each = "while read -r line; do id=${line#*:}; id=${id%%,*}";
-        Client::new(&format!("{ok}; {each}; {script}; done"), log)
+        let loop_start = "while read -r line; do id=${line#*:}; id=${id%%,*}";
+        Client::new(&format!("{ok}; {loop_start}; {script}; done"), log)
     }
 
     async fn get(client: &mut Client) -> Result<Answer, ClientError> {

@@ -27,6 +27,8 @@ const EXIT_WAIT: Duration = Duration::from_secs(1);
 /// client. The script notices that death as the end of its standard input. Its pause lets a
 /// launcher end its descendants first.
 const WATCHDOG: &str = "read -r line; sleep 0.2; kill -s KILL 0";
+/// With this group number, a child leads a new process group whose number is its pid.
+const NEW_GROUP: i32 = 0;
 
 /// A running client. Dropping it kills its process group.
 #[derive(Debug)]
@@ -61,7 +63,7 @@ impl Process {
             shell.args(["-c", script]).process_group(group).kill_on_drop(true);
             shell.stdin(Stdio::piped()).stdout(output()).stderr(output()).spawn()
         };
-        let mut child = shell(command, 0, Stdio::piped)?;
+        let mut child = shell(command, NEW_GROUP, Stdio::piped)?;
         let group = child.id().expect("nobody has waited for the child").cast_signed();
         let watchdog = shell(WATCHDOG, group, Stdio::null)?;
         let mut stderr = JoinSet::new();
