@@ -11,9 +11,9 @@ use tokio::sync::watch;
 use tokio::time::{sleep, sleep_until};
 
 use crate::counters::Tally;
-use crate::flow::{Broken, Flow, Next};
+use crate::flow::{BreakCause, Flow, Next};
 use crate::shape::{Cut, Direction};
-use crate::shared::{Order, Shared};
+use crate::shared::{LinkContext, Order};
 use crate::target::dial;
 use crate::throttle::interval;
 
@@ -25,10 +25,10 @@ pub(crate) async fn carry(
     mut client: TcpStream,
     seed: u64,
     mut orders: Orders,
-    shared: Arc<Shared>,
+    shared: Arc<LinkContext>,
 ) {
     Tally::one(&shared.tally.connections);
-    let _open = Open::new(&shared.tally);
+    let _open = OpenConnection::new(&shared.tally);
     let mut rng = ChaCha8Rng::seed_from_u64(seed);
     let order = *orders.borrow_and_update();
     let mut flow = |direction| {
@@ -63,16 +63,16 @@ pub(crate) async fn carry(
 }
 
 /// Counts a connection as open until it is dropped.
-struct Open<'a>(&'a Tally);
+struct OpenConnection<'a>(&'a Tally);
 
-impl<'a> Open<'a> {
+impl<'a> OpenConnection<'a> {
     fn new(tally: &'a Tally) -> Self {
         Tally::one(&tally.connections_now);
         Self(tally)
     }
 }
 
-impl Drop for Open<'_> {
+impl Drop for OpenConnection<'_> {
     fn drop(&mut self) {
         Tally::subtract(&self.0.connections_now, 1);
     }
@@ -83,15 +83,15 @@ async fn reach(
     client: &mut TcpStream,
     towards: &mut Flow,
     orders: &mut Orders,
-    shared: &Shared,
-) -> Result<TcpStream, Broken> {
+    shared: &LinkContext,
+) -> Result<TcpStream, BreakCause> {
     let (reader, _writer) = client.split();
     let mut hung = false;
     loop {
         let order = *orders.borrow_and_update();
         towards.apply(order);
         match order.shape.cut {
-            Cut::Refuse => return Err(Broken::Cut),
+            Cut::Refuse => return Err(BreakCause::Cut),
             Cut::Hang => {
                 if !hung {
                     hung = true;
@@ -112,7 +112,7 @@ async fn reach(
                     }
                     Err(error) => shared.report("could not dial the target", &error),
                 }
-                return Err(Broken::Target);
+                return Err(BreakCause::Target);
             }
         }
     }
@@ -125,20 +125,20 @@ async fn hang(
     reader: &ReadHalf<'_>,
     towards: &mut Flow,
     orders: &mut Orders,
-) -> Result<(), Broken> {
+) -> Result<(), BreakCause> {
     loop {
         tokio::select! {
             biased;
             changed = orders.changed() => return changed.map_err(closed),
             ready = reader.ready(interest(towards)) => {
                 if ready.map_or(true, Ready::is_error) {
-                    return Err(Broken::Client);
+                    return Err(BreakCause::Client);
                 }
                 if towards.has_room() {
                     towards.receive(reader, None)?;
                 }
                 if towards.has_ended() {
-                    return Err(Broken::Client);
+                    return Err(BreakCause::Client);
                 }
             }
         }
@@ -157,13 +157,13 @@ async fn pump(
     reader: ReadHalf<'_>,
     mut writer: WriteHalf<'_>,
     mut orders: Orders,
-    settle: Option<&Shared>,
-) -> Result<(), Broken> {
+    settle: Option<&LinkContext>,
+) -> Result<(), BreakCause> {
     loop {
         if orders.has_changed().map_err(closed)? {
             let order = *orders.borrow_and_update();
             if order.shape.cut == Cut::Refuse {
-                return Err(Broken::Cut);
+                return Err(BreakCause::Cut);
             }
             flow.apply(order);
         }
@@ -181,7 +181,7 @@ async fn pump(
                 if flow.has_room() {
                     flow.receive(&reader, Some(&writer))?;
                 } else if ready.map_or(true, Ready::is_error) {
-                    flow.ended(true);
+                    flow.note_end(true);
                 }
             }
             _ = writer.writable(), if next == Next::Room => (),
@@ -194,7 +194,7 @@ async fn pump(
     if writer.shutdown().await.is_err() {
         return Err(flow.by_receiver());
     }
-    flow.closed();
+    flow.count_close();
     Ok(())
 }
 
@@ -206,7 +206,7 @@ async fn until(next: Next) {
 }
 
 /// Waits for the next random reset.
-async fn random_reset(mut rng: ChaCha8Rng, mut orders: Orders) -> Broken {
+async fn random_reset(mut rng: ChaCha8Rng, mut orders: Orders) -> BreakCause {
     loop {
         let per_second = orders.borrow_and_update().shape.resets_per_second;
         let next_reset = async {
@@ -217,26 +217,31 @@ async fn random_reset(mut rng: ChaCha8Rng, mut orders: Orders) -> Broken {
         };
         tokio::select! {
             biased;
-            changed = orders.changed() => if changed.is_err() { return Broken::Cut },
-            () = next_reset => return Broken::Chance,
+            changed = orders.changed() => if changed.is_err() { return BreakCause::Cut },
+            () = next_reset => return BreakCause::Chance,
         }
     }
 }
 
-fn closed(_: watch::error::RecvError) -> Broken {
-    Broken::Cut
+fn closed(_: watch::error::RecvError) -> BreakCause {
+    BreakCause::Cut
 }
 
 /// Resets both sides, so that neither takes the end for a regular close.
-async fn end(client: &TcpStream, target: Option<&TcpStream>, broken: Broken, shared: &Shared) {
-    if broken == Broken::Target {
+async fn end(
+    client: &TcpStream,
+    target: Option<&TcpStream>,
+    broken: BreakCause,
+    shared: &LinkContext,
+) {
+    if broken == BreakCause::Target {
         shared.settle().await;
     }
     Tally::one(match broken {
-        Broken::Client | Broken::Target => &shared.tally.resets_mirrored,
-        Broken::Cut => &shared.tally.resets_by_cut,
-        Broken::Chance => &shared.tally.resets_by_chance,
-        Broken::Loss => &shared.tally.resets_by_loss,
+        BreakCause::Client | BreakCause::Target => &shared.tally.resets_mirrored,
+        BreakCause::Cut => &shared.tally.resets_by_cut,
+        BreakCause::Chance => &shared.tally.resets_by_chance,
+        BreakCause::Loss => &shared.tally.resets_by_loss,
     });
     for stream in [Some(client), target].into_iter().flatten() {
         // This call fails if the connection is already gone, and then nothing needs to be reset.

@@ -18,7 +18,7 @@ use tokio::time::Instant;
 use crate::counters::Tally;
 use crate::hold::HoldTimer;
 use crate::shape::{Direction, Shape};
-use crate::shared::{Order, Shared};
+use crate::shared::{LinkContext, Order};
 use crate::throttle::Wait;
 
 /// Size of the buffer for one direction of a connection, in bytes.
@@ -39,7 +39,7 @@ const LOSSES_MAX: u32 = 6;
 
 /// Why a connection ended before both directions were closed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Broken {
+pub(crate) enum BreakCause {
     /// The client reset the connection.
     Client,
     /// The target reset the connection or died.
@@ -95,7 +95,7 @@ pub(crate) struct Flow {
     direction: Direction,
     order: Order,
     rng: ChaCha8Rng,
-    shared: Arc<Shared>,
+    shared: Arc<LinkContext>,
     bytes: VecDeque<u8>,
     chunks: VecDeque<Chunk>,
     end: Option<End>,
@@ -108,7 +108,7 @@ impl Flow {
         direction: Direction,
         order: Order,
         rng: ChaCha8Rng,
-        shared: Arc<Shared>,
+        shared: Arc<LinkContext>,
     ) -> Self {
         Self {
             direction,
@@ -134,18 +134,18 @@ impl Flow {
     }
 
     /// Counts a close that was passed on to the receiver.
-    pub(crate) fn closed(&self) {
+    pub(crate) fn count_close(&self) {
         Tally::one(&self.shared.tally.closes_mirrored);
     }
 
     /// The reason for the end if the receiver of the bytes broke the connection.
-    pub(crate) fn by_receiver(&self) -> Broken {
-        if self.direction == Direction::Towards { Broken::Target } else { Broken::Client }
+    pub(crate) fn by_receiver(&self) -> BreakCause {
+        if self.direction == Direction::Towards { BreakCause::Target } else { BreakCause::Client }
     }
 
     /// The reason for the end if the sender of the bytes broke the connection.
-    fn by_sender(&self) -> Broken {
-        if self.direction == Direction::Towards { Broken::Client } else { Broken::Target }
+    fn by_sender(&self) -> BreakCause {
+        if self.direction == Direction::Towards { BreakCause::Client } else { BreakCause::Target }
     }
 
     /// Applies a new shape. Buffered chunks get the delay that they would have had under this
@@ -181,17 +181,17 @@ impl Flow {
         &mut self,
         reader: &ReadHalf<'_>,
         writer: Option<&WriteHalf<'_>>,
-    ) -> Result<(), Broken> {
+    ) -> Result<(), BreakCause> {
         let room = CHUNK_MAX.min(HELD_MAX - self.bytes.len());
         let count = match reader.try_read(&mut self.scratch[..room]) {
             Ok(0) => {
-                self.ended(false);
+                self.note_end(false);
                 return Ok(());
             }
             Ok(count) => count,
             Err(error) if is_retry(&error) => return Ok(()),
             Err(_) => {
-                self.ended(true);
+                self.note_end(true);
                 return Ok(());
             }
         };
@@ -223,7 +223,7 @@ impl Flow {
     }
 
     /// Records the end of the sender's stream.
-    pub(crate) fn ended(&mut self, reset: bool) {
+    pub(crate) fn note_end(&mut self, reset: bool) {
         let arrived = Instant::now();
         let due = (arrived + self.draw_delay()).max(self.due_last().unwrap_or(arrived));
         self.end.get_or_insert(End { reset, arrived, due });
@@ -231,7 +231,7 @@ impl Flow {
 
     /// Writes everything that is due to the receiver, and returns the event to wait for before the
     /// rest.
-    pub(crate) fn deliver(&mut self, writer: &WriteHalf<'_>) -> Result<Next, Broken> {
+    pub(crate) fn deliver(&mut self, writer: &WriteHalf<'_>) -> Result<Next, BreakCause> {
         loop {
             if self.order.shape.hangs(self.direction) {
                 return Ok(Next::Heal);
@@ -248,7 +248,7 @@ impl Flow {
                 return Ok(Next::Time(chunk.due));
             }
             if chunk.doomed {
-                return Err(Broken::Loss);
+                return Err(BreakCause::Loss);
             }
             match self.deliver_some(now, writer)? {
                 Some(Next::Room) if self.end.is_some_and(|end| end.reset) => {
@@ -262,7 +262,11 @@ impl Flow {
     }
 
     /// Writes a part of the first chunk, or returns the reason why nothing could be written.
-    fn deliver_some(&mut self, now: Instant, to: &WriteHalf<'_>) -> Result<Option<Next>, Broken> {
+    fn deliver_some(
+        &mut self,
+        now: Instant,
+        to: &WriteHalf<'_>,
+    ) -> Result<Option<Next>, BreakCause> {
         let chunk = self.chunks.front_mut().expect("the caller saw it");
         let (front, _) = self.bytes.as_slices();
         let want = chunk.left.min(front.len());
@@ -307,7 +311,7 @@ impl Flow {
 
     /// Decides how to go on after all bytes have been written: the end of the stream comes next, if
     /// it is due.
-    fn finish(&self, now: Instant) -> Result<Next, Broken> {
+    fn finish(&self, now: Instant) -> Result<Next, BreakCause> {
         match self.end {
             None => Ok(Next::Bytes),
             Some(end) if now < end.due => Ok(Next::Time(end.due)),

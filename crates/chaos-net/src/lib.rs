@@ -13,7 +13,7 @@
 //!
 //! * If the target refuses connections, the link closes its port and refuses them, too. It opens
 //!   the port about 10 ms after the target does. While the port is closed, the link keeps it
-//!   reserved, so that the kernel gives it to no other process.
+//!   reserved, so that the kernel does not give it to another process.
 //! * If the target closes or half-closes a connection, the link does the same on the other side. It
 //!   treats a close by the client in the same way.
 //! * If the target resets a connection, the link resets the client. When the target breaks a

@@ -15,7 +15,7 @@ use tokio::time::{sleep, timeout};
 use crate::connection::carry;
 use crate::counters::Tally;
 use crate::shape::Cut;
-use crate::shared::{Order, PortState, Shared};
+use crate::shared::{LinkContext, Order, PortState};
 use crate::target::{DIAL_EVERY, Mirroring, assume_target, watch_target};
 
 /// Maximum number of open connections of a link. Further connections wait in the kernel.
@@ -24,8 +24,8 @@ pub const CONNECTIONS_MAX: usize = 1024;
 /// Connections that the kernel accepts before the link does.
 const BACKLOG: u32 = 1024;
 
-/// A reserved port. Its socket stays bound, so that the kernel gives the port to no other process
-/// while it is closed. A bound socket that does not listen refuses connections, but allows another
+/// A reserved port. Its socket stays bound, so that the kernel does not give the closed port to
+/// another process. A bound socket that does not listen refuses connections, but allows another
 /// socket to listen.
 #[derive(Debug)]
 pub(crate) struct Port {
@@ -92,7 +92,7 @@ impl Entrance {
 }
 
 /// The parameters of a link's task.
-pub(crate) struct Serve {
+pub(crate) struct LinkTask {
     pub(crate) entrance: Entrance,
     pub(crate) mirroring: Mirroring,
     pub(crate) seed: u64,
@@ -100,12 +100,12 @@ pub(crate) struct Serve {
     pub(crate) orders: watch::Receiver<Order>,
     pub(crate) state: watch::Sender<PortState>,
     pub(crate) questions: mpsc::Receiver<oneshot::Sender<bool>>,
-    pub(crate) shared: Arc<Shared>,
+    pub(crate) shared: Arc<LinkContext>,
 }
 
 /// Runs a link until `orders` is closed.
-pub(crate) async fn serve(link: Serve) {
-    let Serve { entrance, mirroring, seed, orders, state, questions, shared } = link;
+pub(crate) async fn serve(link: LinkTask) {
+    let LinkTask { entrance, mirroring, seed, orders, state, questions, shared } = link;
     let (sender, accepts) = watch::channel(None);
     let rng = ChaCha8Rng::seed_from_u64(seed);
     let connections = JoinSet::new();
@@ -130,7 +130,7 @@ struct Gate {
     orders: watch::Receiver<Order>,
     state: watch::Sender<PortState>,
     accepts: watch::Receiver<Option<bool>>,
-    shared: Arc<Shared>,
+    shared: Arc<LinkContext>,
     connections: JoinSet<()>,
 }
 
@@ -138,24 +138,30 @@ impl Gate {
     async fn run(&mut self) {
         loop {
             let order = *self.orders.borrow_and_update();
-            let target = *self.accepts.borrow_and_update();
+            let target_accepts = *self.accepts.borrow_and_update();
             let cut = order.shape.cut;
             let wanted = match cut {
-                Cut::None => target == Some(true),
+                Cut::None => target_accepts == Some(true),
                 Cut::Hang => true,
                 Cut::Refuse => false,
             };
             self.open_or_close(wanted, cut).await;
             let open = self.entrance.is_open();
-            let ordered = cut != Cut::None;
+            let is_forced = cut != Cut::None;
             let failed = wanted && !open;
             self.state.send_modify(|state| {
-                *state = PortState { generation: state.generation, open, ordered, target, failed };
+                *state = PortState {
+                    generation: state.generation,
+                    open,
+                    is_forced,
+                    target_accepts,
+                    failed,
+                };
             });
             if cut == Cut::Refuse {
                 // The connections received the same order and end by themselves.
                 while let Some(ended) = self.connections.join_next().await {
-                    joined(ended);
+                    resume_panic(ended);
                 }
             }
             self.state.send_modify(|state| state.generation = order.generation);
@@ -171,10 +177,10 @@ impl Gate {
         }
         self.state.send_modify(|state| {
             state.open = false;
-            state.ordered = true;
+            state.is_forced = true;
         });
         while let Some(ended) = self.connections.join_next().await {
-            joined(ended);
+            resume_panic(ended);
         }
     }
 
@@ -188,14 +194,14 @@ impl Gate {
                 changed = self.orders.changed() => return changed,
                 // The sender lives as long as this task, so this channel never closes.
                 changed = self.accepts.changed() => return changed,
-                Some(ended) = self.connections.join_next() => joined(ended),
-                accepted = self.entrance.accept(), if room => self.accepted(accepted).await,
+                Some(ended) = self.connections.join_next() => resume_panic(ended),
+                accepted = self.entrance.accept(), if room => self.on_accept(accepted).await,
                 () = sleep(DIAL_EVERY), if failed => return Ok(()),
             }
         }
     }
 
-    async fn accepted(&mut self, accepted: io::Result<TcpStream>) {
+    async fn on_accept(&mut self, accepted: io::Result<TcpStream>) {
         match accepted {
             Ok(stream) => {
                 // This call fails if the connection is already gone, which the link will notice
@@ -255,7 +261,7 @@ impl Gate {
 }
 
 /// A connection's task is never aborted while its link lives, so an error here is a panic.
-fn joined(ended: Result<(), JoinError>) {
+fn resume_panic(ended: Result<(), JoinError>) {
     if let Err(error) = ended {
         std::panic::resume_unwind(error.into_panic());
     }

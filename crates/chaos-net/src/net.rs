@@ -14,9 +14,9 @@ use tokio::time::timeout;
 
 use crate::counters::Counters;
 use crate::hold::Hold;
-use crate::link::{Entrance, Port, Serve, serve};
+use crate::link::{Entrance, LinkTask, Port, serve};
 use crate::shape::Shape;
-use crate::shared::{Order, PortState, Shared};
+use crate::shared::{LinkContext, Order, PortState};
 use crate::shared_port::{SharedPort, Who, serve_shared};
 use crate::target::Mirroring;
 
@@ -115,7 +115,7 @@ struct Handle {
     /// Dropping this sender ends the link.
     orders: watch::Sender<Order>,
     state: watch::Receiver<PortState>,
-    shared: Arc<Shared>,
+    shared: Arc<LinkContext>,
 }
 
 /// Timeout for a link to apply a shape. A link normally does so at once, but the machine may be
@@ -191,7 +191,7 @@ impl Net {
         let (close, open) = watch::channel(());
         let (ask, questions) = mpsc::channel(1);
         let (_state, opened) = watch::channel(PortState::default());
-        let shared = Arc::new(Shared::new(target, self.seed, ask, opened));
+        let shared = Arc::new(LinkContext::new(target, self.seed, ask, opened));
         self.shared_ports.lock().push(close);
         let port = SharedPort { port, who, links, open, questions, shared };
         self.tasks.lock().spawn(serve_shared(port));
@@ -208,8 +208,8 @@ impl Net {
         let (ask, questions) = mpsc::channel(64);
         let (order, orders) = watch::channel(Order { generation: 1, ..Order::default() });
         let (state, mut opened) = watch::channel(PortState::default());
-        let seed = mixed(self.seed, link);
-        let shared = Arc::new(Shared::new(target, seed, ask, opened.clone()));
+        let seed = link_seed(self.seed, link);
+        let shared = Arc::new(LinkContext::new(target, seed, ask, opened.clone()));
         let handle =
             Handle { address, orders: order, state: opened.clone(), shared: Arc::clone(&shared) };
         {
@@ -225,10 +225,11 @@ impl Net {
             }
             links.insert(link, handle);
             let mirroring = self.mirroring;
-            let task = Serve { entrance, mirroring, seed, orders, state, questions, shared };
+            let task = LinkTask { entrance, mirroring, seed, orders, state, questions, shared };
             self.tasks.lock().spawn(serve(task));
         }
-        let ready = opened.wait_for(|state| state.target.is_some() && state.generation == 1);
+        let ready =
+            opened.wait_for(|state| state.target_accepts.is_some() && state.generation == 1);
         match timeout(APPLY_TIMEOUT, ready).await {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(_)) | Err(_) => Err(NetError::Stuck(link)),
@@ -317,7 +318,7 @@ impl Net {
                 target: handle.shared.target,
                 shape: handle.orders.borrow().shape,
                 open: state.open,
-                target_accepts: state.target == Some(true),
+                target_accepts: state.target_accepts == Some(true),
                 trouble: handle.shared.trouble(),
                 counters: handle.shared.tally.counters(),
             }
@@ -331,7 +332,7 @@ impl Net {
         let counters = end(handle).await;
         let mut tasks = self.tasks.lock();
         while let Some(ended) = tasks.try_join_next() {
-            joined(ended);
+            resume_panic(ended);
         }
         Ok(counters)
     }
@@ -343,7 +344,7 @@ impl Net {
         drop(links);
         let mut tasks = std::mem::take(&mut *self.tasks.lock());
         while let Some(ended) = tasks.join_next().await {
-            joined(ended);
+            resume_panic(ended);
         }
     }
 }
@@ -357,14 +358,14 @@ async fn end(handle: Handle) -> Counters {
 }
 
 /// Only dropping the net aborts a link's task, so an error here is a panic.
-fn joined(ended: Result<(), tokio::task::JoinError>) {
+fn resume_panic(ended: Result<(), tokio::task::JoinError>) {
     if let Err(error) = ended {
         std::panic::resume_unwind(error.into_panic());
     }
 }
 
 /// Derives a separate seed for each link (with the finalizer of `SplitMix64`).
-fn mixed(seed: u64, link: Link) -> u64 {
+fn link_seed(seed: u64, link: Link) -> u64 {
     let mut mixed = seed;
     for part in [link.from, link.to] {
         mixed = mixed.wrapping_add(part).wrapping_add(0x9e37_79b9_7f4a_7c15);

@@ -28,17 +28,17 @@ pub(crate) struct PortState {
     /// Whether the port accepts connections.
     pub(crate) open: bool,
     /// Whether the port is open or closed because of the shape, independently of the target.
-    pub(crate) ordered: bool,
+    pub(crate) is_forced: bool,
     /// Whether the target accepted connections when it was last dialled, or `None` if it was never
     /// dialled.
-    pub(crate) target: Option<bool>,
+    pub(crate) target_accepts: Option<bool>,
     /// Whether the port should be open, but could not be opened.
     pub(crate) failed: bool,
 }
 
 /// The state that the tasks of a link share.
 #[derive(Debug)]
-pub(crate) struct Shared {
+pub(crate) struct LinkContext {
     pub(crate) target: SocketAddr,
     pub(crate) tally: Tally,
     towards: Mutex<Throttle>,
@@ -50,7 +50,7 @@ pub(crate) struct Shared {
     state: watch::Receiver<PortState>,
 }
 
-impl Shared {
+impl LinkContext {
     pub(crate) fn new(
         target: SocketAddr,
         seed: u64,
@@ -100,7 +100,7 @@ impl Shared {
             }
             let mut state = self.state.clone();
             // An error means that the link is being removed.
-            drop(state.wait_for(|state| !state.open || state.ordered).await);
+            drop(state.wait_for(|state| !state.open || state.is_forced).await);
         };
         // If the target's queue of connections is full, no answer comes. The timeout keeps the
         // connection from waiting for ever.

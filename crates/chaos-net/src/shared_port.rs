@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use crate::link::{Port, shut};
-use crate::shared::Shared;
+use crate::shared::LinkContext;
 use crate::target::{DIAL_EVERY, watch_target};
 
 /// Returns the node that opened the connection from this address, if it is known. The function may
@@ -33,7 +33,7 @@ pub(crate) struct SharedPort {
     /// Closed when the port must end.
     pub(crate) open: watch::Receiver<()>,
     pub(crate) questions: mpsc::Receiver<oneshot::Sender<bool>>,
-    pub(crate) shared: Arc<Shared>,
+    pub(crate) shared: Arc<LinkContext>,
 }
 
 /// Passes connections to their links until `open` is closed. The port is open whenever the port of
@@ -59,7 +59,7 @@ struct ConnectionRouter {
 }
 
 impl ConnectionRouter {
-    async fn run(&mut self, shared: &Shared) {
+    async fn run(&mut self, shared: &LinkContext) {
         let mut listener: Option<Listener> = None;
         loop {
             let wanted = *self.accepts.borrow_and_update() == Some(true);

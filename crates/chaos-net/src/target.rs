@@ -15,7 +15,7 @@ use tokio::net::TcpStream;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, sleep_until, timeout};
 
-use crate::shared::Shared;
+use crate::shared::LinkContext;
 
 /// Interval between two attempts to dial a target that refuses connections or closes them at once.
 pub(crate) const DIAL_EVERY: Duration = Duration::from_millis(10);
@@ -45,7 +45,7 @@ pub(crate) async fn dial(address: SocketAddr) -> io::Result<TcpStream> {
 
 /// Reports to `accepts` whether the target accepts connections. Never returns.
 pub(crate) async fn watch_target(
-    shared: &Shared,
+    shared: &LinkContext,
     mut questions: mpsc::Receiver<oneshot::Sender<bool>>,
     accepts: watch::Sender<Option<bool>>,
 ) -> Infallible {

@@ -64,19 +64,19 @@ async fn half_a_link_hangs() {
 async fn new_connections_hang() {
     let lab = Lab::new().await;
     lab.shape(Shape::hang()).await;
-    let mut patient = within(TcpStream::connect(lab.proxy)).await.unwrap();
-    patient.write_all(b"hello, are you there?").await.unwrap();
+    let mut waiting_client = within(TcpStream::connect(lab.proxy)).await.unwrap();
+    waiting_client.write_all(b"hello, are you there?").await.unwrap();
     let mut hasty = within(TcpStream::connect(lab.proxy)).await.unwrap();
     hasty.write_all(b"hello and goodbye").await.unwrap();
     eventually("both held", || lab.counters().bytes_held_now == 21 + 17).await;
     assert_eq!(lab.counters().connections_hung, 2);
-    hears_nothing(&mut patient).await;
+    hears_nothing(&mut waiting_client).await;
     drop(hasty);
     eventually("one is gone", || lab.counters().bytes_discarded == 17).await;
     lab.shape(Shape::clear()).await;
     let mut target = lab.accept().await;
     hears(&mut target, b", are you there?").await;
-    says(&mut target, &mut patient, b"yes").await;
+    says(&mut target, &mut waiting_client, b"yes").await;
     assert_eq!(lab.counters().connections_now, 1);
 }
 
