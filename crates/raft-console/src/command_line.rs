@@ -71,8 +71,11 @@ fn without_password(mut error: clap::Error, words: &[OsString]) -> clap::Error {
             None => parts.push(word),
         }
     }
-    let user = parts.windows(3).find(|it| it[0] == "--user" && !it[1].contains(':'));
-    let Some(word) = user.map(|it| it[2]).filter(|word| !word.starts_with("--")) else {
+    let word_after_user = parts.windows(3).find_map(|window| match *window {
+        ["--user", name, next] if !name.contains(':') => Some(next),
+        _ => None,
+    });
+    let Some(word) = word_after_user.filter(|word| !word.starts_with("--")) else {
         return error;
     };
     for kind in [ContextKind::InvalidArg, ContextKind::InvalidSubcommand] {

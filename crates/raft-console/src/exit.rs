@@ -10,7 +10,7 @@ use std::fmt::Display;
 use std::process::ExitCode;
 
 /// The verdict on a run. The variants are in ascending order of severity, and of two verdicts the
-/// greater counts.
+/// more severe one applies.
 ///
 /// Programs that check nothing use the same exit codes. They end with [`Done`](Self::Done) if they
 /// did their work.
@@ -91,10 +91,11 @@ impl ProgramExit {
     }
 
     /// Returns the most severe verdict with its value, or `None` if all verdicts are
-    /// [`Done`](Self::Done). Of equal verdicts the first counts.
+    /// [`Done`](Self::Done). Of equal verdicts, it returns the first.
     pub fn gravest<T>(verdicts: impl IntoIterator<Item = (Self, T)>) -> Option<(Self, T)> {
         let grave = verdicts.into_iter().filter(|(verdict, _)| *verdict != Self::Done);
-        grave.reduce(|first, next| if first.0 < next.0 { next } else { first })
+        // `max_by_key` would return the last of equal verdicts.
+        grave.min_by_key(|(verdict, _)| std::cmp::Reverse(*verdict))
     }
 }
 

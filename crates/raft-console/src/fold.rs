@@ -2,6 +2,8 @@
 
 use textwrap::{Options, WordSeparator, WordSplitter};
 
+const NO_BREAK_SPACE: char = '\u{a0}';
+
 /// Breaks a line between words, so that it fits into this number of columns. Numbers such as `1 204`, and
 /// a number and its unit, stay on one line. The following lines begin with `indent` spaces. A word that
 /// does not fit, such as a path, stays whole.
@@ -12,20 +14,20 @@ pub fn fold(line: &str, columns: usize, indent: usize) -> String {
         .break_words(false)
         .word_separator(WordSeparator::AsciiSpace)
         .word_splitter(WordSplitter::NoHyphenation);
-    textwrap::fill(&keep_numbers(line), options).replace('\u{a0}', " ")
+    textwrap::fill(&keep_numbers(line), options).replace(NO_BREAK_SPACE, " ")
 }
 
-/// Replaces the blanks inside numbers, and between a number and the word after it, by blanks at which
-/// no line is folded.
+/// Replaces the blanks inside numbers, and between a number and the word after it, by no-break
+/// spaces.
 fn keep_numbers(line: &str) -> String {
     let is_number = |word: &str| {
         word.ends_with(|last: char| last.is_ascii_digit())
-            && word.chars().all(|it| it.is_ascii_digit() || it == '.' || it == '\u{a0}')
+            && word.chars().all(|it| it.is_ascii_digit() || it == '.' || it == NO_BREAK_SPACE)
     };
     let mut kept = String::with_capacity(line.len());
     for character in line.chars() {
         let word = kept.rsplit(' ').next().unwrap_or_default();
-        kept.push(if character == ' ' && is_number(word) { '\u{a0}' } else { character });
+        kept.push(if character == ' ' && is_number(word) { NO_BREAK_SPACE } else { character });
     }
     kept
 }

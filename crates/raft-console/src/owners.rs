@@ -26,6 +26,7 @@ pub fn name_owner(path: &Path, error: io::Error) -> io::Error {
 fn user_name(uid: u32) -> Option<String> {
     let users = fs::read_to_string("/etc/passwd").ok()?;
     users.lines().find_map(|line| {
+        // A line begins with `name:password:uid`.
         let mut fields = line.split(':');
         let name = fields.next()?;
         (fields.nth(1)?.parse() == Ok(uid)).then(|| name.to_owned())

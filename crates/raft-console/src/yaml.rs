@@ -24,7 +24,7 @@ use common_mistakes::Mistake;
 pub use error::ConfigError;
 use error::Position;
 use nesting::NESTING_MAX;
-use text::Unreadable;
+use text::EncodingError;
 use visitors::{Complaint, PositionFinder, Reviewer};
 
 /// The maximum size of a file. No file that a person wrote comes close, and a device such as
@@ -79,7 +79,7 @@ impl Source {
 
     /// Uses the content of a file that was read in another way. Errors contain this path.
     pub fn of_bytes(path: &Path, bytes: &[u8]) -> Result<Self, ConfigError> {
-        let text = text::decode(bytes).map_err(|Unreadable { before, what, hint }| {
+        let text = text::decode(bytes).map_err(|EncodingError { before, what, hint }| {
             let shown = before.rsplit('\n').next().unwrap_or_default();
             let place = Position {
                 line: before.matches('\n').count() + 1,
@@ -128,8 +128,11 @@ impl Source {
     pub fn error_at(&self, at: &[Part<'_>], what: impl Into<String>) -> ConfigError {
         let place = (0..=at.len()).rev().find_map(|len| self.find(&at[..len]));
         let mut what = what.into();
-        let begins = place.as_ref().and_then(|place| place.text.chars().nth(place.column - 1));
-        if let Some(quote) = begins.filter(|symbol| common_mistakes::QUOTES.contains(symbol)) {
+        let first_character =
+            place.as_ref().and_then(|place| place.text.chars().nth(place.column - 1));
+        if let Some(quote) =
+            first_character.filter(|symbol| common_mistakes::QUOTES.contains(symbol))
+        {
             what = format!("{what}; `{quote}` is no quotation mark in YAML, but `\"` is");
         }
         ConfigError::new(&self.path, place, &what)
@@ -185,11 +188,11 @@ impl Source {
             return self.mistake(&lines, mistake);
         }
         let what = messages::without_place(error);
-        let begun = messages::start_of_unfinished(&what).and_then(|(line, column)| {
+        let unfinished_start = messages::start_of_unfinished(&what).and_then(|(line, column)| {
             let text = (*lines.get(line.checked_sub(1)?)?).to_owned();
             Some(Position { line, column, text })
         });
-        let place = begun.or(place);
+        let place = unfinished_start.or(place);
         match messages::syntax(&what, place.as_ref()) {
             Some((what, hint)) => ConfigError::new(&self.path, place, &what).with_hint(hint),
             None => ConfigError::new(&self.path, place, &what),

@@ -32,7 +32,7 @@ const DASHES: [char; 5] = ['–', '—', '−', '•', '·'];
 /// line or before it.
 pub(super) fn before(lines: &[&str], line: usize) -> Option<Mistake> {
     let lines = lines.iter().enumerate().take(line).rev();
-    let lines = lines.map(|(index, text)| (index + 1, bare(text)));
+    let lines = lines.map(|(index, text)| (index + 1, syntax_only(text)));
     let mut lines = lines.filter(|(_, text)| !text.trim().is_empty()).take(LINES_MAX);
     lines.find_map(|(line, text)| {
         tab(line, &text).or_else(|| comment(line, &text)).or_else(|| misread(line, &text))
@@ -48,7 +48,7 @@ fn comment(line: usize, text: &str) -> Option<Mistake> {
 
 /// Finds the mistake because of which a value in this line does not have the expected type.
 pub(super) fn within(lines: &[&str], line: usize) -> Option<Mistake> {
-    let text = bare(lines.get(line.checked_sub(1)?)?);
+    let text = syntax_only(lines.get(line.checked_sub(1)?)?);
     misread(line, &text).or_else(|| wrong_first_character(line, &text))
 }
 
@@ -74,12 +74,12 @@ fn wrong_first_character(line: usize, text: &str) -> Option<Mistake> {
 
 /// Returns the line without its comment, and with an `x` for each character in quotes, so that only
 /// YAML's own syntax remains.
-fn bare(line: &str) -> String {
+fn syntax_only(line: &str) -> String {
     let mut bare = String::with_capacity(line.len());
     let mut quote = None;
     let mut symbols = line.chars().peekable();
     while let Some(symbol) = symbols.next() {
-        let begins =
+        let is_word_start =
             bare.chars().next_back().is_none_or(|it| it.is_whitespace() || "[{,".contains(it));
         match quote {
             Some('"') if symbol == '\\' => {
@@ -96,9 +96,9 @@ fn bare(line: &str) -> String {
                 bare.push(symbol);
             }
             Some(_) => bare.push('x'),
-            None if symbol == '#' && begins => break,
+            None if symbol == '#' && is_word_start => break,
             None => {
-                if begins && ['"', '\''].contains(&symbol) {
+                if is_word_start && ['"', '\''].contains(&symbol) {
                     quote = Some(symbol);
                 }
                 bare.push(symbol);
@@ -127,7 +127,7 @@ fn misread(line: usize, text: &str) -> Option<Mistake> {
     }
     let mut place = 0;
     for word in text.split_inclusive(char::is_whitespace) {
-        let (skipped, value) = balanced(word.trim_end());
+        let (skipped, value) = strip_brackets(word.trim_end());
         if let Some(what) = misread_value(&text[..place + skipped], value) {
             // Between double quotes, a backslash begins an escape sequence.
             let quote = if value.contains('\\') { '\'' } else { '"' };
@@ -145,11 +145,12 @@ fn misread_value(before: &str, value: &str) -> Option<&'static str> {
     let count = |signs: [char; 2]| before.matches(signs).count();
     let is_in_brackets = count(CLOSE) < count(OPEN);
     let before = before.trim_end();
-    let begins = before.is_empty() || before.ends_with([':', '-', ',', '[', '{']);
-    if begins && is_ipv6(value) {
+    let is_value_start = before.is_empty() || before.ends_with([':', '-', ',', '[', '{']);
+    if is_value_start && is_ipv6(value) {
         return Some("an IPv6 address without quotes: YAML reads `[` as a list");
     }
-    let is_brace_special = is_in_brackets || begins && value.starts_with('{');
+    let opens_mapping = is_value_start && value.starts_with('{');
+    let is_brace_special = is_in_brackets || opens_mapping;
     let has_placeholder = value.contains("{id}") || value.contains("{name}");
     (is_brace_special && has_placeholder)
         .then_some("a placeholder without quotes: YAML reads `{` as a mapping")
@@ -160,7 +161,7 @@ const CLOSE: [char; 2] = [']', '}'];
 
 /// Removes the commas and brackets of the surrounding list or mapping from a word. Also returns how
 /// many bytes were removed at its beginning.
-fn balanced(word: &str) -> (usize, &str) {
+fn strip_brackets(word: &str) -> (usize, &str) {
     let mut value = word.trim_end_matches(',');
     loop {
         let [opened, closed] = [OPEN, CLOSE].map(|signs| value.matches(signs).count());
@@ -178,8 +179,8 @@ fn balanced(word: &str) -> (usize, &str) {
 
 /// Whether this is an IPv6 address in brackets, such as `[::1]:7001` or `[::1]`.
 fn is_ipv6(value: &str) -> bool {
-    let inside = value.strip_prefix('[').and_then(|rest| Some(rest.split_once(']')?.0));
-    inside.is_some_and(|inside| inside.parse::<Ipv6Addr>().is_ok())
+    let parts = value.strip_prefix('[').and_then(|rest| rest.split_once(']'));
+    parts.is_some_and(|(host, _port)| host.parse::<Ipv6Addr>().is_ok())
 }
 
 /// Returns the first character that looks like a space where YAML needs a real space: next to one
@@ -228,7 +229,7 @@ mod tests {
             ("a: \"\\\"[é\", b", "a: \"xxxx\", b"),
             ("a: 'it''s', b: don't #", "a: 'xxxxx', b: don't "),
         ] {
-            assert_eq!(bare(line), left, "{line}");
+            assert_eq!(syntax_only(line), left, "{line}");
         }
     }
 

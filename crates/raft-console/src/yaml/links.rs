@@ -1,4 +1,4 @@
-//! Describes symbolic links that lead to no file. `ls` shows such a link, so an error that only says
+//! Describes broken symbolic links. `ls` shows such a link, so an error that only says
 //! that there is no such file would confuse its reader.
 
 use std::path::Path;
@@ -6,7 +6,7 @@ use std::path::Path;
 /// The maximum number of links that the operating system follows.
 const FOLLOWED_MAX: usize = 40;
 
-/// Says where a symbolic link leads, if it leads to no file. Returns `None` for anything else.
+/// Says where a broken symbolic link leads. Returns `None` for anything else.
 pub(super) fn describe_broken(path: &Path) -> Option<String> {
     let target_of = |link: &Path| {
         let target = std::fs::read_link(link).ok()?;

@@ -2,7 +2,7 @@
 
 /// An error in the encoding of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Unreadable {
+pub(super) struct EncodingError {
     /// The text before the first invalid byte.
     pub(super) before: String,
     pub(super) what: String,
@@ -12,7 +12,7 @@ pub(super) struct Unreadable {
 /// Decodes a file in UTF-8 or UTF-16, with or without a byte-order mark. Removes the mark and
 /// converts all line endings to `\n`. The first bytes determine the encoding, because a YAML file
 /// begins with an ASCII character (YAML 1.2 §5.2).
-pub(super) fn decode(bytes: &[u8]) -> Result<String, Unreadable> {
+pub(super) fn decode(bytes: &[u8]) -> Result<String, EncodingError> {
     let text = match bytes {
         [0xef, 0xbb, 0xbf, rest @ ..] => utf8(rest)?,
         [0, 0, 0, 0, ..] => return Err(unreadable("begins with null bytes: it holds no text")),
@@ -31,7 +31,7 @@ pub(super) fn decode(bytes: &[u8]) -> Result<String, Unreadable> {
     match text.find(is_strange) {
         Some(place) => {
             let code = text[place..].chars().next().map_or(0, u32::from);
-            Err(Unreadable {
+            Err(EncodingError {
                 before: text[..place].to_owned(),
                 what: format!("an invisible control character ({code:#04x})"),
                 hint: "remove it".to_owned(),
@@ -41,12 +41,12 @@ pub(super) fn decode(bytes: &[u8]) -> Result<String, Unreadable> {
     }
 }
 
-fn unreadable(what: &str) -> Unreadable {
+fn unreadable(what: &str) -> EncodingError {
     let hint = "save the file in UTF-8".to_owned();
-    Unreadable { before: String::new(), what: what.to_owned(), hint }
+    EncodingError { before: String::new(), what: what.to_owned(), hint }
 }
 
-fn utf8(bytes: &[u8]) -> Result<String, Unreadable> {
+fn utf8(bytes: &[u8]) -> Result<String, EncodingError> {
     let Err(error) = str::from_utf8(bytes) else {
         return Ok(String::from_utf8_lossy(bytes).into_owned());
     };
@@ -60,10 +60,10 @@ fn utf8(bytes: &[u8]) -> Result<String, Unreadable> {
         hint.push(char::from(byte));
         hint.push('`');
     }
-    Err(Unreadable { before, what: format!("the byte {byte:#04x} is no UTF-8 text"), hint })
+    Err(EncodingError { before, what: format!("the byte {byte:#04x} is no UTF-8 text"), hint })
 }
 
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, Unreadable> {
+fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, EncodingError> {
     let (pairs, rest) = bytes.as_chunks::<2>();
     let mut text = String::with_capacity(bytes.len() / 2);
     for character in char::decode_utf16(pairs.iter().map(|pair| unit(*pair))) {
@@ -71,13 +71,13 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, Unreadable> {
             Ok(character) => text.push(character),
             Err(error) => {
                 let what = format!("{:#06x} is no UTF-16 text", error.unpaired_surrogate());
-                return Err(Unreadable { before: text, ..unreadable(&what) });
+                return Err(EncodingError { before: text, ..unreadable(&what) });
             }
         }
     }
     if !rest.is_empty() {
         let what = "the file ends in the middle of a UTF-16 character";
-        return Err(Unreadable { before: text, ..unreadable(what) });
+        return Err(EncodingError { before: text, ..unreadable(what) });
     }
     Ok(text)
 }
@@ -113,7 +113,7 @@ mod tests {
     #[test]
     fn invalid_encoding_is_reported_with_its_position() {
         let reported = |bytes: &[u8]| {
-            let Unreadable { before, what, hint } = decode(bytes).unwrap_err();
+            let EncodingError { before, what, hint } = decode(bytes).unwrap_err();
             format!("{before}|{what}|{hint}")
         };
         let latin = "a: |the byte 0xe9 is no UTF-8 text|save the file in UTF-8; it may be in \
