@@ -137,7 +137,7 @@ impl<'a> LeaderRequest<'a> {
         }
     }
 
-    /// Whether no other node than the leader serves or forwards the request.
+    /// Whether the request must go directly to the leader: a relay neither serves nor forwards it.
     pub(crate) fn needs_leader_itself(&self) -> bool {
         !matches!(
             self,
@@ -209,15 +209,16 @@ impl<'a> LeaderRequest<'a> {
         let connection = link.connection(self.bytes(link)).await.map_err(before_request)?;
         // Compare the leader with the node of this connection, because each connection to a load
         // balancer can lead to another node.
-        let relayed = target.filter(|target| target.leader != connection.identity.node);
-        let forward_deadline = relayed.map(|target| target.relay_deadline);
+        let relay_target = target.filter(|target| target.leader != connection.identity.node);
+        let is_relayed = relay_target.is_some();
+        let forward_deadline = relay_target.map(|target| target.relay_deadline);
 
         let answer = match self {
             // Rare calls are boxed, or the future of every write would be several times larger.
             Self::OpenSession => Box::pin(open_session(connection.api(), forward_deadline)).await,
             Self::Propose { command, ticket } => {
                 let request = propose_request(command, ticket);
-                if forward_deadline.is_some() {
+                if is_relayed {
                     Box::pin(propose_forwarded(connection.api(), request, forward_deadline)).await
                 } else if link.shares_stream(command.len()) {
                     let answer = connection.streams.writes.call(request).await;
@@ -250,7 +251,7 @@ impl<'a> LeaderRequest<'a> {
             let fault = if self.is_write() { of_status(&status) } else { link.fault(&status) };
             Err(failed_on(link, &connection, fault))
         });
-        if relayed.is_some()
+        if is_relayed
             && let Err(error) = &mut answer
             && error.refusal == Refusal::NotLeader
         {
@@ -276,7 +277,7 @@ fn request<T>(message: T, forward_deadline: Option<Instant>) -> Request<T> {
 }
 
 /// Converts a fault that occurred before the client could send the request. The request had no
-/// effect, so the result is never a fault after which it may have happened.
+/// effect, so [`FaultKind::may_have_happened`] is false for the result.
 fn before_request(mut error: NodeFault) -> NodeFault {
     match error.kind {
         kind @ FaultKind::TimedOut => {
@@ -489,10 +490,10 @@ pub(crate) async fn ask_untraced<T>(
         Ok::<_, NodeFault>((answer?, connection))
     };
     let (answer, connection) = link.answer_within(within, asking).await?;
-    if connection.identity.cluster_id != 0 {
+    if connection.identity.has_cluster_id() {
         return Ok((answer, connection.identity));
     }
-    // Since the connection was opened, the cluster may have got an id or other members.
+    // Since the connection was opened, the cluster may have got its random id or other members.
     let identity = link.answer_within(within, link.identity_since(began, &connection)).await?;
     Ok((answer, identity))
 }

@@ -10,7 +10,7 @@ pub(crate) struct Backoff {
     next: Duration,
     max: Duration,
     /// The number of short pauses so far.
-    short: u32,
+    short_pauses: u32,
 }
 
 /// After the leader's process has exited, the election takes a few milliseconds. Pauses that double
@@ -22,15 +22,15 @@ const SHORT_DIVISOR: u32 = 5;
 
 impl Backoff {
     pub(crate) fn new(options: &Options) -> Self {
-        Self { next: options.backoff_min, max: options.backoff_max, short: 0 }
+        Self { next: options.backoff_min, max: options.backoff_max, short_pauses: 0 }
     }
 
     /// The next pause of a client that has lost its leader.
     pub(crate) fn pause_for_election(&mut self) -> Duration {
-        if self.short >= SHORT_PAUSES {
+        if self.short_pauses >= SHORT_PAUSES {
             return self.pause();
         }
-        self.short += 1;
+        self.short_pauses += 1;
         with_jitter(self.next.min(self.max) / SHORT_DIVISOR)
     }
 

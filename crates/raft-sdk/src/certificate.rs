@@ -33,7 +33,7 @@ struct CertificateContent {
     pem: Vec<u8>,
     former: FormerAuthorities,
     /// `pem` together with the former authorities. `credentials` is built from these bytes.
-    trusted: Vec<u8>,
+    trusted_pem: Vec<u8>,
     credentials: Credentials,
 }
 
@@ -116,7 +116,7 @@ impl ClientCertificate {
         let content = CertificateContent {
             pem: pem.to_vec(),
             former: FormerAuthorities::default(),
-            trusted: pem.to_vec(),
+            trusted_pem: pem.to_vec(),
             credentials,
         };
         let current = Arc::new(Mutex::new(content));
@@ -136,24 +136,25 @@ impl ClientCertificate {
         let now = Instant::now();
         let Some(path) = &self.path else { return current.credentials.clone() };
         let parse = if self.node_name.is_some() { Self::from_pem } else { Self::for_hosts };
-        let valid = |pem: &[u8]| parse(pem).ok().filter(|new| new.node_name == self.node_name);
+        let parse_valid =
+            |pem: &[u8]| parse(pem).ok().filter(|new| new.node_name == self.node_name);
 
         if let Some(pem) = content(path).ok().filter(|pem| *pem != current.pem)
-            && let Some(new) = valid(&pem)
+            && let Some(new) = parse_valid(&pem)
         {
             // The overlap begins when the file changes, which the client may notice days later.
             let age = path.metadata().ok().and_then(|it| it.modified().ok()?.elapsed().ok());
             current.former.keep(&current.pem, now, OVERLAP.saturating_sub(age.unwrap_or(OVERLAP)));
-            current.trusted = pem.clone();
+            current.trusted_pem = pem.clone();
             current.credentials = new.credentials();
             current.pem = pem;
         }
 
-        let trusted = current.former.added_to(&current.pem, now);
-        if trusted != current.trusted
-            && let Some(new) = valid(&trusted)
+        let trusted_pem = current.former.added_to(&current.pem, now);
+        if trusted_pem != current.trusted_pem
+            && let Some(new) = parse_valid(&trusted_pem)
         {
-            current.trusted = trusted;
+            current.trusted_pem = trusted_pem;
             current.credentials = new.credentials();
         }
         current.credentials.clone()

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 #[derive(Debug, Default)]
 pub(crate) struct ConnectionChoice {
     /// The number of large requests so far.
-    large: AtomicUsize,
+    large_requests: AtomicUsize,
     /// The size of the last result of a read.
     read_bytes: AtomicUsize,
 }
@@ -18,14 +18,17 @@ pub(crate) struct ConnectionChoice {
 /// The maximum size of a small request and of its result, in bytes.
 const SMALL_MAX: usize = 16 << 10;
 
+/// The position of the connection that all small requests share.
+pub(crate) const SMALL_REQUESTS_SLOT: usize = 0;
+
 impl ConnectionChoice {
     /// Selects one of `count` connections for a request of this size.
     pub(crate) fn choose(&self, bytes: usize, count: usize) -> usize {
         let others = count.saturating_sub(1);
         if bytes <= SMALL_MAX || others == 0 {
-            return 0;
+            return SMALL_REQUESTS_SLOT;
         }
-        1 + self.large.fetch_add(1, Ordering::Relaxed) % others
+        1 + self.large_requests.fetch_add(1, Ordering::Relaxed) % others
     }
 
     /// The expected size of the next read's result: that of the last one.

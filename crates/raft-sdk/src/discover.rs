@@ -354,13 +354,13 @@ impl Directory {
         Ok(configuration)
     }
 
-    /// The endpoints that lead to no member, if a leader has named the members.
-    pub(crate) fn strangers(&self) -> Vec<String> {
+    /// The endpoints that do not lead to any member. Empty until a leader has named the members.
+    pub(crate) fn non_member_endpoints(&self) -> Vec<String> {
         let stand_ins = self.stand_ins();
         let stands_in = |addr: &str| stand_ins.iter().any(|(link, _)| **link.addr() == *addr);
         let members = &self.known.borrow().members;
-        let strange = |addr: &&String| !members.may_include(addr) && !stands_in(addr);
-        self.options.endpoints.iter().filter(strange).cloned().collect()
+        let is_non_member = |addr: &&String| !members.may_include(addr) && !stands_in(addr);
+        self.options.endpoints.iter().filter(is_non_member).cloned().collect()
     }
 
     /// Stores the members' addresses. If a leader names them and its configuration is not joint,

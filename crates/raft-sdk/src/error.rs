@@ -163,7 +163,7 @@ impl fmt::Display for Unknown {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let why = if self.session_lost { "the session was lost" } else { "no answer in time" };
         let Self { after, reasons, .. } = self;
-        // An answer has arrived, but the client cannot decode it.
+        // A time of zero means that an answer has arrived, but the client cannot decode it.
         if after.is_zero() {
             return write!(f, "the write may or may not be done: {}", reasons.details());
         }

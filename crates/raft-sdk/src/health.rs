@@ -249,7 +249,8 @@ fn lost_majority(nodes: &[(&StatusResponse, Option<&NodeIdentity>)]) -> Option<P
     let last_index = old.iter().map(|(report, _)| report.last_index).max()?;
     let mut old: Vec<u64> = old.iter().map(|(report, _)| report.node_id).collect();
     old.sort_unstable();
-    (members <= 2 * new.len()).then_some(Problem::NewDirectories { new, old, last_index })
+    let is_majority_lost = members <= 2 * new.len();
+    is_majority_lost.then_some(Problem::NewDirectories { new, old, last_index })
 }
 
 /// Whether newer reports could show more: a node is behind the leader or waits for its disk, or the
@@ -337,7 +338,8 @@ fn problem_of_follower(
     let makes_no_progress = node.applied_index == node_before.applied_index
         && node.applied_index < leader_before.applied_index
         && leader_before.applied_index < leader.applied_index;
-    let is_stuck = (has_committed_nothing && leader_before.commit_index > 0) || makes_no_progress;
+    let misses_first_commit = has_committed_nothing && leader_before.commit_index > 0;
+    let is_stuck = misses_first_commit || makes_no_progress;
     if !is_stuck {
         return None;
     }

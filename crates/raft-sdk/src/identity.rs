@@ -25,8 +25,8 @@ use crate::{Fault, FaultKind};
 pub struct NodeIdentity {
     /// The cluster's name.
     pub cluster: String,
-    /// A random number that the cluster got when it was founded or upgraded. 0 if the cluster has
-    /// none.
+    /// The cluster's random id, which the cluster got when it was founded or upgraded. 0 if the
+    /// cluster has none.
     pub cluster_id: u64,
     /// The node's id.
     pub node: u64,
@@ -80,20 +80,24 @@ impl NodeIdentity {
         if self.cluster != other.cluster && !self.cluster.is_empty() && !other.cluster.is_empty() {
             return false;
         }
-        if self.cluster_id != 0 && other.cluster_id != 0 {
+        if self.has_cluster_id() && other.has_cluster_id() {
             return self.cluster_id == other.cluster_id;
         }
-        let same_id = self.node == other.node;
-        let same_directory = self.incarnation == other.incarnation;
-        if same_id && self.incarnation != 0 && other.incarnation != 0 {
-            return same_directory;
+        let both_report_incarnation = self.incarnation != 0 && other.incarnation != 0;
+        if self.node == other.node && both_report_incarnation {
+            return self.incarnation == other.incarnation;
         }
         self.has_member(other) && other.has_member(self)
     }
 
+    /// Whether the node has reported the cluster's random id.
+    pub(crate) fn has_cluster_id(&self) -> bool {
+        self.cluster_id != 0
+    }
+
     /// Whether the node belongs to a cluster.
     pub(crate) fn is_member_somewhere(&self) -> bool {
-        self.cluster_id != 0 || !self.members.is_empty()
+        self.has_cluster_id() || !self.members.is_empty()
     }
 
     /// The node's client address, according to the node itself.
@@ -229,7 +233,7 @@ mod tests {
                 "each node founded its own",
                 vec![node(1, 7, &[1]), node(2, 8, &[2]), node(3, 9, &[3])],
                 vec![vec![0], vec![1], vec![2]],
-                ClusterChoice::Open,
+                ClusterChoice::Ambiguous,
             ),
             (
                 "two directories were new, and the third has the old cluster",
@@ -247,7 +251,7 @@ mod tests {
                 "n1 was left alone on purpose, and n2 founded its own",
                 vec![node(1, 7, &[1]), node(2, 8, &[2])],
                 vec![vec![0], vec![1]],
-                ClusterChoice::Open,
+                ClusterChoice::Ambiguous,
             ),
             (
                 "n2 has the cluster's id already, n1 not yet; n4 waits to be added",

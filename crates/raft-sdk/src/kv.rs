@@ -251,7 +251,7 @@ impl Kv {
     pub fn lock(&self, name: impl AsRef<[u8]>, ttl: Duration) -> Call<'static, Lock> {
         let client = self.0.clone();
         let name = copy(name);
-        waiting(async move { client.lock(name, ttl).await })
+        with_lock_timeout(async move { client.lock(name, ttl).await })
     }
 
     /// Waits until this client wins an election. An election is a [lock](Kv::lock) whose holder publishes a value,
@@ -265,7 +265,7 @@ impl Kv {
         let client = self.0.clone();
         let name = copy(name);
         let value = copy(value);
-        waiting(async move { client.campaign(name, value, ttl).await })
+        with_lock_timeout(async move { client.campaign(name, value, ttl).await })
     }
 
     /// The key and the value of the client that has won an election, if there is a candidate.
@@ -297,7 +297,7 @@ fn after_conflicts(mut error: ClientError, began: Instant, conflicts: u64) -> Cl
 
 /// Applies the caller's time limit to the wait for a lock. The timeout may drop `lock` at any
 /// point, because the client then leaves the queue of the lock.
-fn waiting(
+fn with_lock_timeout(
     lock: impl Future<Output = Result<Lock, StoreError>> + Send + 'static,
 ) -> Call<'static, Lock> {
     Call::with_limit(|limit, _| async move {

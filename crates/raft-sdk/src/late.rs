@@ -42,7 +42,10 @@ impl<'a, T> OverdueAttempts<'a, T> {
             let mut place = 0;
             while let Some((_, answer)) = self.0.get_mut(place) {
                 match answer.as_mut().poll(context) {
-                    Poll::Ready(Ok(reply)) => return Poll::Ready((self.0.remove(place).0, reply)),
+                    Poll::Ready(Ok(reply)) => {
+                        let (target, _) = self.0.remove(place);
+                        return Poll::Ready((target, reply));
+                    }
                     Poll::Ready(Err(_)) => drop(self.0.remove(place)),
                     Poll::Pending => place += 1,
                 }

@@ -23,7 +23,7 @@ use tonic::codegen::http::uri::PathAndQuery;
 use self::current::CurrentConnection;
 use self::dialer::Dialer;
 use crate::cause::NodeFault;
-use crate::choice::ConnectionChoice;
+use crate::choice::{ConnectionChoice, SMALL_REQUESTS_SLOT};
 use crate::connect::{Api, MESSAGE_BYTES_MAX};
 use crate::identity::{ClusterBinding, NodeIdentity};
 use crate::late::Question;
@@ -85,11 +85,11 @@ struct Connecting {
     /// too.
     failure: Option<(Instant, NodeFault)>,
     /// Opens the connection. It continues when its caller stops waiting, and the next caller gets its result.
-    task: JoinSet<Dialled>,
+    task: JoinSet<ConnectOutcome>,
 }
 
 /// The end of an attempt to connect, and its result.
-type Dialled = (Instant, Result<(Channel, NodeIdentity), NodeFault>);
+type ConnectOutcome = (Instant, Result<(Channel, NodeIdentity), NodeFault>);
 
 /// A connection that worked a moment ago.
 #[derive(Clone, Debug)]
@@ -99,6 +99,8 @@ pub(crate) struct Connection {
     pub(crate) streams: Arc<Streams>,
     /// The identity of the node.
     pub(crate) identity: Arc<NodeIdentity>,
+    /// The random id of the client's cluster when the client checked that the node belongs to that
+    /// cluster. `None` before the first check.
     trusted_for: Option<u64>,
     slot: usize,
     number: u64,
@@ -185,12 +187,17 @@ impl Link {
     /// Whether a request to this address has failed, and no node has ever answered there.
     pub(crate) fn is_out_of_reach(&self) -> bool {
         let until = *self.avoided_until.lock().unwrap_or_else(PoisonError::into_inner);
-        until.is_some() && !self.was_reached()
+        let has_ever_failed = until.is_some();
+        has_ever_failed && !self.was_reached()
     }
 
     /// The own address of the last node that answered here, if it is another address.
     pub(crate) fn stands_in_for(&self) -> Option<String> {
-        self.lock(0).identity().own_address().filter(|own| *own != &*self.addr).map(str::to_owned)
+        self.lock(SMALL_REQUESTS_SLOT)
+            .identity()
+            .own_address()
+            .filter(|own| *own != &*self.addr)
+            .map(str::to_owned)
     }
 
     /// Discards the connections of at least this age that lead to a node with another address. A load
@@ -223,7 +230,7 @@ impl Link {
         let slot = self.choice.choose(bytes, self.slots.len());
         let mut connection = self.connection_at(slot).await?;
         if connection.trusted_for != Some(self.binding.chosen.cluster_id()) {
-            connection = Box::pin(self.trusted(connection)).await?;
+            connection = Box::pin(self.check_cluster(connection)).await?;
         }
         self.binding.store.check(&connection.identity)?;
         if let Some(authenticator) = self.binding.authenticator.get().filter(|it| it.logins() == 0)
@@ -311,11 +318,11 @@ impl Link {
         }
     }
 
-    fn begin_to_connect(&self, task: &mut JoinSet<Dialled>) {
+    fn begin_to_connect(&self, task: &mut JoinSet<ConnectOutcome>) {
         let dialer = Arc::clone(&self.dialer);
         task.spawn(async move {
-            let made = dialer.connect().await;
-            (Instant::now(), made)
+            let result = dialer.connect().await;
+            (Instant::now(), result)
         });
     }
 
@@ -379,12 +386,12 @@ impl Link {
         Ok(identity)
     }
 
-    /// Returns the connection if the node belongs to the client's cluster. If the node had no
-    /// cluster id, the client asks again, because it may have got the id meanwhile.
-    async fn trusted(&self, connection: Connection) -> Result<Connection, NodeFault> {
+    /// Returns the connection if the node belongs to the client's cluster. If the node lacked the
+    /// cluster's random id, the client asks again, because the node may have got the id meanwhile.
+    async fn check_cluster(&self, connection: Connection) -> Result<Connection, NodeFault> {
         let cluster_id = self.binding.chosen.cluster_id();
         let mut identity = Arc::clone(&connection.identity);
-        if identity.cluster_id == 0 && self.binding.check(&identity).is_err() {
+        if !identity.has_cluster_id() && self.binding.check(&identity).is_err() {
             identity = self.identify_again(&connection).await?;
         }
         self.binding.check(&identity)?;
@@ -420,7 +427,7 @@ impl Link {
         if bytes > SHARED_BYTES_MAX || self.dialer.tracer.is_some() {
             return None;
         }
-        let connection = self.current(0)?;
+        let connection = self.current(SMALL_REQUESTS_SLOT)?;
         let is_ready = connection.trusted_for == Some(self.binding.chosen.cluster_id())
             && connection.identity.node == node
             && self.binding.store.check(&connection.identity).is_ok();

@@ -189,10 +189,11 @@ mod samples {
     }
 
     pub(super) fn members(voters: &[u64], learners: &[u64], outgoing: &[u64]) -> Vec<Member> {
-        let of = |ids: &[u64], role| ids.iter().map(|&id| member(id, role)).collect::<Vec<_>>();
-        let mut all = of(voters, MemberRole::Voter);
-        all.extend(of(learners, MemberRole::Learner));
-        all.extend(of(outgoing, MemberRole::Outgoing));
+        let with_role =
+            |ids: &[u64], role| ids.iter().map(|&id| member(id, role)).collect::<Vec<_>>();
+        let mut all = with_role(voters, MemberRole::Voter);
+        all.extend(with_role(learners, MemberRole::Learner));
+        all.extend(with_role(outgoing, MemberRole::Outgoing));
         all.sort_by_key(|member| member.id);
         all
     }

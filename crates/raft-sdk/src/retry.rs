@@ -11,6 +11,9 @@ use crate::counters::Tally;
 use crate::link::Link;
 use crate::{ClientError, Failed, FailedKind, FaultKind, Options, Reasons, Step, Tracer, Unknown};
 
+/// The time limit for an attempt doubles at most this many times.
+const DOUBLINGS_MAX: u32 = 8;
+
 /// The state of an operation across its attempts.
 pub(crate) struct RetryState {
     pub(crate) started: Instant,
@@ -68,7 +71,7 @@ impl RetryState {
 
     /// The deadline of an attempt that began at this time.
     pub(crate) fn attempt_deadline_from(&self, began: Instant) -> Instant {
-        let factor = 2_u32.saturating_pow(self.timeouts.min(8));
+        let factor = 2_u32.saturating_pow(self.timeouts.min(DOUBLINGS_MAX));
         self.deadline.min(began + self.attempt_timeout.saturating_mul(factor))
     }
 

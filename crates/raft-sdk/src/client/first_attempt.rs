@@ -77,7 +77,7 @@ impl Client {
 
     /// Sends a linearizable read in the stream of the connection, and returns the result if the
     /// read succeeds soon. The client repeats a failed read as a unary call, which can wait for the
-    /// node's memory and can renew a token.
+    /// node's memory and can renew a token. The error has the attempt if it is still in flight.
     pub(super) async fn query_fast(
         &self,
         query: &Bytes,

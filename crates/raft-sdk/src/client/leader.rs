@@ -205,11 +205,15 @@ impl Client {
     ) -> Result<bool, RequestError> {
         let kind = error.fault.kind;
         self.shared.tally.fault(kind);
-        tries.may_have_happened |= request.is_write() && kind.may_have_happened();
+        if request.is_write() && kind.may_have_happened() {
+            tries.may_have_happened = true;
+        }
         // A relay gives up shortly before the end of the attempt.
         let is_relayed = leader.is_behind_relay();
         let was_slow = is_relayed && (time.end - time.start) / 2 < time.start.elapsed();
-        tries.timeouts += u32::from(kind == FaultKind::TimedOut || was_slow);
+        if kind == FaultKind::TimedOut || was_slow {
+            tries.timeouts += 1;
+        }
         tries.reasons.add(leader.link.addr(), error.fault.clone());
         if !kind.is_answer() {
             leader.link.avoid();
@@ -325,6 +329,7 @@ impl Client {
         if reply.receipt.duplicate {
             self.shared.tally.duplicate();
         }
+        // The answer of an etcd service has an empty receipt.
         if reply.etcd.is_none() {
             self.shared.directory.note_members_as_of(reply.receipt.members_as_of);
         }

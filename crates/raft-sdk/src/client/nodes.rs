@@ -60,10 +60,10 @@ impl Client {
         }
     }
 
-    /// The endpoints that lead to no member, if a leader has named the members. The client
-    /// reads only from members.
+    /// The endpoints that do not lead to any member. Empty until a leader has named the members.
+    /// The client reads only from members.
     pub fn strange_endpoints(&self) -> Vec<String> {
-        self.shared.directory.strangers()
+        self.shared.directory.non_member_endpoints()
     }
 
     /// The endpoints whose nodes reported that they have been removed.

@@ -1,8 +1,8 @@
 //! Asks all known nodes for the leader or the members, and decides which answers to believe.
 //!
-//! A client that knows its cluster's id believes each node of that cluster. A new client first has
-//! to find out with which cluster it should work. It believes a node if more than half of the
-//! client's addresses belong to that node's cluster, or if no other node answers.
+//! A client that knows its cluster's random id believes each node of that cluster. A new client
+//! first has to find out with which cluster it should work. It believes a node if more than half of
+//! the client's addresses belong to that node's cluster, or if no other node answers.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -38,7 +38,7 @@ struct Search<'a> {
     /// The nodes that name the leader which has failed.
     relays: Vec<LeaderCandidate>,
     /// A leader that has been removed. It leads until the other members have elected a new leader.
-    removed: Option<Leader>,
+    removed_leader: Option<Leader>,
     reasons: Reasons,
 }
 
@@ -65,7 +65,7 @@ impl Directory {
             responders: Responders::new(self.addresses_of_cluster()),
             candidates: Vec::new(),
             relays: Vec::new(),
-            removed: None,
+            removed_leader: None,
             reasons: Reasons::default(),
         };
 
@@ -167,7 +167,8 @@ impl Directory {
             if !answer.removed {
                 responders.add(link.addr(), &identity);
                 // A node without a leader may be left over from a cluster that was founded anew.
-                let is_certain = answer.leader_id != 0 && responders.is_backed(&identity);
+                let knows_leader = answer.leader_id != 0;
+                let is_certain = knows_leader && responders.is_backed(&identity);
                 if is_certain {
                     wait_until = wait_until.min(Instant::now() + STRAGGLER_WAIT);
                 }
@@ -184,14 +185,14 @@ impl Directory {
             reasons.add(addr, Fault::new(FaultKind::TimedOut, ""));
         }
         let choice = responders.choice();
-        if choice == ClusterChoice::Open {
+        if choice == ClusterChoice::Ambiguous {
             return Err(responders.conflict(reasons));
         }
         answers.retain(|(answer, node)| answer.removed || is_chosen(&responders, &choice, node));
 
-        // While the client knows no cluster id, a silent node could still show that an answer came
-        // from another cluster.
-        let has_heard_enough = silent.is_empty() || self.binding.chosen.cluster_id() != 0;
+        // Until the client knows the cluster's random id, a silent node could still show that an
+        // answer came from another cluster.
+        let has_heard_enough = silent.is_empty() || self.binding.chosen.has_cluster_id();
         for (answer, _) in
             answers.iter().filter(|(_, it)| has_heard_enough || responders.is_backed(it))
         {
@@ -280,7 +281,9 @@ impl Search<'_> {
         suspect: Option<&Suspect>,
     ) {
         let is_leader_itself = answer.leader_id == answer.node_id;
-        if answer.leader_id == 0 || (!is_leader_itself && answer.leader_addr.is_empty()) {
+        let knows_leader = answer.leader_id != 0;
+        let has_leader_addr = is_leader_itself || !answer.leader_addr.is_empty();
+        if !knows_leader || !has_leader_addr {
             self.reasons.add(link.addr(), Fault::new(FaultKind::NotLeader, "it knows no leader"));
             return;
         }
@@ -292,19 +295,19 @@ impl Search<'_> {
             self.relays.push((Leader::behind(link, answer), identity));
             return;
         }
-        let at = if is_leader_itself {
+        let leader_link = if is_leader_itself {
             link.note_leader(answer.term);
             Arc::clone(link)
         } else {
             self.directory.link(&answer.leader_addr)
         };
-        let leader = Leader::at(at, answer.leader_id, answer.term);
+        let leader = Leader::at(leader_link, answer.leader_id, answer.term);
         self.candidates.push((leader, identity));
     }
 
     fn on_removed_answer(&mut self, link: Arc<Link>, answer: &pb::GetLeaderResponse) {
         if answer.leader_id == answer.node_id {
-            self.removed.get_or_insert(Leader::at(link, answer.node_id, answer.term));
+            self.removed_leader.get_or_insert(Leader::at(link, answer.node_id, answer.term));
             return;
         }
         let why = format!("it last knew the members {}", answer.member_addrs.join(", "));
@@ -313,7 +316,7 @@ impl Search<'_> {
 
     /// Whether this node's cluster is the client's cluster.
     fn is_ours(&self, identity: &NodeIdentity) -> bool {
-        self.directory.binding.chosen.cluster_id() != 0 || self.responders.is_backed(identity)
+        self.directory.binding.chosen.has_cluster_id() || self.responders.is_backed(identity)
     }
 
     /// Whether a node that has not answered yet could show that the answers so far come from another
@@ -355,14 +358,14 @@ impl Search<'_> {
     fn end(mut self) -> Result<Leader, Reasons> {
         let choice = self.responders.choice();
         // Without a leader, one of the clusters may still be electing its first leader.
-        if choice == ClusterChoice::Open && !self.candidates.is_empty() {
+        if choice == ClusterChoice::Ambiguous && !self.candidates.is_empty() {
             self.reasons = self.responders.conflict(self.reasons);
         }
         for link in self.directory.links() {
             let silent = Fault::new(FaultKind::TimedOut, "");
             self.reasons.by_addr.entry(Arc::clone(link.addr())).or_insert(silent.into());
         }
-        if choice == ClusterChoice::Open {
+        if choice == ClusterChoice::Ambiguous {
             return Err(self.reasons);
         }
         for (addr, node) in self.responders.nodes() {
@@ -375,7 +378,9 @@ impl Search<'_> {
         // another cluster that answers later.
         let nodes = self.responders.nodes();
         let known = match &choice {
-            ClusterChoice::Most(chosen) => chosen.first().map(|&position| &nodes[position].1),
+            ClusterChoice::Most(chosen) => {
+                chosen.first().map(|&position| self.responders.identity_at(position))
+            }
             _ => nodes.iter().map(|(_, node)| node).find(|node| self.responders.is_backed(node)),
         };
         if let Some(node) = known {
@@ -400,7 +405,7 @@ impl Search<'_> {
                 if let Some((relay, _)) = best {
                     self.directory.offer_relay(relay);
                 }
-                self.removed.ok_or(self.reasons)
+                self.removed_leader.ok_or(self.reasons)
             }
         }
     }
@@ -419,8 +424,8 @@ fn is_chosen(responders: &Responders, choice: &ClusterChoice, node: &Arc<NodeIde
     match choice {
         ClusterChoice::Only => true,
         ClusterChoice::Most(nodes) => {
-            nodes.iter().any(|&at| Arc::ptr_eq(&responders.nodes()[at].1, node))
+            nodes.iter().any(|&at| Arc::ptr_eq(responders.identity_at(at), node))
         }
-        ClusterChoice::Open => false,
+        ClusterChoice::Ambiguous => false,
     }
 }

@@ -8,34 +8,39 @@ use super::{NodeIdentity, foreign};
 use crate::cause::NodeFault;
 use crate::{Fault, FaultKind};
 
-/// The id or the members by which the client recognises its cluster.
+/// The random id or the members by which the client recognises its cluster.
 ///
 /// Invariant: the members identify the cluster only until the client knows an id. From then on the
 /// id alone decides, and a later choice changes nothing.
 #[derive(Debug, Default)]
 pub(crate) struct ChosenCluster {
-    /// The cluster's id. 0 if the client does not know it, or if the cluster has none.
+    /// The cluster's random id. 0 if the client does not know it, or if the cluster has none.
     cluster_id: AtomicU64,
     /// The members, according to the client's last leader. They identify a cluster that has no id.
     members: Mutex<BTreeMap<u64, String>>,
 }
 
 impl ChosenCluster {
-    /// The cluster's id. 0 if the client does not know it.
+    /// The cluster's random id. 0 if the client does not know it.
     pub(crate) fn cluster_id(&self) -> u64 {
         self.cluster_id.load(Ordering::Relaxed)
+    }
+
+    /// Whether the client knows the cluster's random id.
+    pub(crate) fn has_cluster_id(&self) -> bool {
+        self.cluster_id() != 0
     }
 
     /// Whether the client has found its cluster.
     pub(crate) fn is_known(&self) -> bool {
         let members = self.members.lock().unwrap_or_else(PoisonError::into_inner);
-        self.cluster_id() != 0 || !members.is_empty()
+        self.has_cluster_id() || !members.is_empty()
     }
 
     /// Selects this node's cluster for the client. Changes nothing if the client knows its
-    /// cluster's id already.
+    /// cluster's random id already.
     pub(crate) fn choose(&self, node: &NodeIdentity) {
-        if self.cluster_id() == 0 {
+        if !self.has_cluster_id() {
             self.note_members(node.members.clone());
             self.cluster_id.store(node.cluster_id, Ordering::Relaxed);
         }
@@ -48,8 +53,11 @@ impl ChosenCluster {
 
     /// Refuses a node of another cluster. Before the choice, every node passes.
     pub(super) fn check(&self, node: &NodeIdentity) -> Result<(), NodeFault> {
-        let chosen = self.cluster_id();
-        let is_ours = if chosen == 0 {
+        let chosen_id = self.cluster_id();
+        let knows_id = chosen_id != 0;
+        let is_ours = if knows_id {
+            node.cluster_id == chosen_id
+        } else {
             let members = self.members.lock().unwrap_or_else(PoisonError::into_inner);
             let knows_another = || {
                 let shared =
@@ -58,12 +66,10 @@ impl ChosenCluster {
             };
             let is_alone = members.keys().all(|id| *id == node.node);
             is_alone || node.members.is_empty() || knows_another()
-        } else {
-            node.cluster_id == chosen
         };
         if is_ours {
             Ok(())
-        } else if chosen != 0 && node.cluster_id == 0 && node.is_member_somewhere() {
+        } else if knows_id && !node.has_cluster_id() && node.is_member_somewhere() {
             let why = format!(
                 "n{} does not know the id of this cluster: its data directory may be new",
                 node.node

@@ -18,10 +18,10 @@ pub(crate) struct Responders {
 pub(crate) enum ClusterChoice {
     /// All nodes that answered belong to the same cluster, or to none.
     Only,
-    /// More than half of the addresses belong to the cluster of these nodes.
+    /// More than half of the addresses belong to the cluster of the nodes at these positions.
     Most(Vec<usize>),
     /// No cluster has more than half of the addresses.
-    Open,
+    Ambiguous,
 }
 
 impl Responders {
@@ -37,6 +37,12 @@ impl Responders {
         &self.nodes
     }
 
+    /// The identity of the node at this position of [`Responders::nodes`].
+    pub(crate) fn identity_at(&self, position: usize) -> &Arc<NodeIdentity> {
+        let (_addr, identity) = &self.nodes[position];
+        identity
+    }
+
     /// Whether more than half of the addresses belong to this node's cluster. No other cluster can
     /// have as many, so the client need not wait for further answers.
     pub(crate) fn is_backed(&self, node: &NodeIdentity) -> bool {
@@ -50,7 +56,7 @@ impl Responders {
             return ClusterChoice::Only;
         }
         let has_most = |cluster: &&Vec<usize>| {
-            let nodes = || cluster.iter().map(|&position| &*self.nodes[position].1);
+            let nodes = || cluster.iter().map(|&position| &**self.identity_at(position));
             let is_ours = |node: &NodeIdentity| nodes().any(|ours| std::ptr::eq(ours, node));
             let lists =
                 |addr: &str| nodes().any(|it| it.members.values().any(|member| member == addr));
@@ -59,7 +65,7 @@ impl Responders {
         let mut found = clusters.iter().filter(has_most);
         match (found.next(), found.next()) {
             (Some(cluster), None) => ClusterChoice::Most(cluster.clone()),
-            _ => ClusterChoice::Open,
+            _ => ClusterChoice::Ambiguous,
         }
     }
 
@@ -103,7 +109,7 @@ impl Responders {
             .iter()
             .map(|nodes| nodes.iter().map(name).collect::<Vec<_>>().join(", "))
             .collect();
-        // The order in which the nodes answered is of no interest.
+        // List the clusters by their text, and not in the order in which they answered.
         clusters.sort_unstable();
         reasons.with_conflict(format!(
             "the nodes belong to {} different clusters, so the client sent nothing ({})",

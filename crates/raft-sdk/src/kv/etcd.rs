@@ -134,6 +134,7 @@ fn classify(status: Status) -> Result<Result<EtcdReply, AttemptError>, Status> {
         Ok(Err(NodeFault::with_reason(Fault::new(kind, status.message()), reason).into()))
     };
     match (status.code(), status.message().strip_prefix("etcdserver: ").unwrap_or_default()) {
+        // A status with a source is an error of the connection, and not an answer of the node.
         _ if status.source().is_some() => Err(status),
         (_, "mvcc: required revision has been compacted") => refused(Refusal::Compacted),
         (_, "mvcc: required revision is a future revision") => refused(Refusal::FutureRevision),

@@ -16,6 +16,9 @@ use super::StoreError;
 use super::etcd::{EtcdReply, EtcdRequest};
 use crate::Client;
 
+/// The number in a message for a key without a lease.
+pub(super) const NO_LEASE: i64 = 0;
+
 /// The id of a lease. Its text has 16 hexadecimal digits, as in `etcdctl`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LeaseId(pub NonZeroI64);
@@ -83,6 +86,7 @@ impl Lease {
         self.sent + self.ttl / 4
     }
 
+    /// The end of four fifths of the time to live. See [`KeepAlive`].
     fn lost_at(&self) -> Instant {
         self.sent + self.ttl / 5 * 4
     }

@@ -10,6 +10,7 @@ use raft_kv::messages::response_op::Response as OpResult;
 use tokio::time::sleep;
 
 use super::etcd::{EtcdReply, EtcdRequest};
+use super::lease::NO_LEASE;
 use super::{
     Condition, Event, KeepAlive, KeyValue, Keys, Read, Relation, StoreError, undecodable_answer,
     undecodable_result,
@@ -105,7 +106,7 @@ impl Lock {
 
 /// Refuses a lock whose first key has no lease. It is an ordinary key, which would hold the lock for ever.
 fn check_holder(first: &RangeResponse) -> Result<(), StoreError> {
-    let Some(key) = first.kvs.iter().find(|it| it.lease == 0) else { return Ok(()) };
+    let Some(key) = first.kvs.iter().find(|it| it.lease == NO_LEASE) else { return Ok(()) };
     let key = key.key.escape_ascii();
     Err(StoreError::Invalid(format!("its name is the prefix of the ordinary key `{key}`")))
 }
@@ -160,14 +161,18 @@ impl Client {
         let response = self.run_txn(locks::enqueue(&name, id.0.get(), value)).await?.value;
         let (claim, is_first) = Claim::from_response(&name, id.0.get(), &response)
             .ok_or_else(|| undecodable_result(&"an answer of another kind"))?;
-        if let Some(OpResult::ResponseRange(first)) = &response.responses[1].response {
+        // The second operation of `locks::enqueue` reads the key of the lock's holder.
+        let holder_read = &response.responses[1];
+        if let Some(OpResult::ResponseRange(first)) = &holder_read.response {
             check_holder(first)?;
         }
 
         let client = self.clone();
         let Claim { key, revision } = claim.clone();
         // The lock is lost when its key is deleted, and also if the holder cannot watch the key.
-        lease.keep_alive.lose_after(async move { drop(client.deleted(key, revision).await) });
+        lease
+            .keep_alive
+            .lose_after(async move { drop(client.wait_for_deletion(key, revision).await) });
         if !is_first {
             tokio::select! {
                 turn = self.wait_for_turn(&name, &claim) => turn?,
@@ -194,14 +199,16 @@ impl Client {
             };
             match state.ok_or_else(|| undecodable_answer(&"an answer of another kind"))? {
                 LockState::Holds => return Ok(()),
-                LockState::Behind { key, revision } => self.deleted(key, revision).await?,
+                LockState::Behind { key, revision } => {
+                    self.wait_for_deletion(key, revision).await?;
+                }
                 LockState::Lost => return Err(StoreError::LeaseLost),
             }
         }
     }
 
     /// Waits for the deletion of a key that existed at this revision, also through outages.
-    async fn deleted(&self, key: Bytes, revision: i64) -> Result<(), StoreError> {
+    async fn wait_for_deletion(&self, key: Bytes, revision: i64) -> Result<(), StoreError> {
         loop {
             match self.watch_deletion(Keys::one(key.clone()), revision).await {
                 Err(StoreError::Compacted { .. }) => (),

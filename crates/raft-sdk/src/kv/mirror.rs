@@ -56,7 +56,8 @@ impl Mirror {
             }
             match Self::read(&self.client, self.keys.clone()).await {
                 Ok(newer) => {
-                    if std::mem::replace(self, newer).values != self.values {
+                    let older = std::mem::replace(self, newer);
+                    if older.values != self.values {
                         return Ok(());
                     }
                 }

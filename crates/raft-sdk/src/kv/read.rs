@@ -120,7 +120,9 @@ impl Pages {
         };
 
         let RangeResponse { header, kvs, more, count } = found;
-        if range.revision <= 0 {
+        let reads_current_revision = range.revision <= 0;
+        if reads_current_revision {
+            // Later pages read at the revision of this page.
             range.revision = revision_of(header);
         }
         let revision = range.revision;

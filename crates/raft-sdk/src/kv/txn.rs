@@ -7,6 +7,7 @@ use raft_kv::messages::{
 };
 use raft_kv::request::{OPERATIONS_MAX, Request, Response};
 
+use super::lease::NO_LEASE;
 use super::{KeyValue, Keys, LeaseId, StoreError, copy, revision_of, undecodable_result};
 use crate::{Applied, Client, ClientError, FailedKind, Found};
 
@@ -132,7 +133,7 @@ pub struct Op(request_op::Request);
 impl Op {
     /// Sets a key, and detaches it from its lease.
     pub fn put(key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Self {
-        Self::put_with(copy(key), copy(value), 0)
+        Self::put_with(copy(key), copy(value), NO_LEASE)
     }
 
     /// Sets a key, which the store deletes when the lease ends.

@@ -22,7 +22,7 @@ pub(super) struct CurrentConnection {
     /// The identity of the node, and when the client learnt it.
     identity: Arc<NodeIdentity>,
     identified_at: Option<Instant>,
-    /// The id of the client's cluster when the client last checked that the node belongs to it.
+    /// See [`Connection::trusted_for`].
     trusted_for: Option<u64>,
     streams: Option<Arc<Streams>>,
     /// When the client last replaced the streams of this connection.

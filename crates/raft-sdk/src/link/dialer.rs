@@ -35,10 +35,10 @@ pub(super) struct Dialer {
 }
 
 /// Computes by how many milliseconds a node's clock is ahead of this machine's clock. The node read
-/// its clock between `asked` and now.
-fn clock_ahead(clock_ms: u64, asked: SystemTime) -> Option<i64> {
-    let answered_after = asked.elapsed().unwrap_or_default() / 2;
-    let ours = (asked + answered_after).duration_since(UNIX_EPOCH).ok()?.as_millis();
+/// its clock between `asked_at` and now.
+fn clock_ahead(clock_ms: u64, asked_at: SystemTime) -> Option<i64> {
+    let answered_after = asked_at.elapsed().unwrap_or_default() / 2;
+    let ours = (asked_at + answered_after).duration_since(UNIX_EPOCH).ok()?.as_millis();
     let theirs = i64::try_from(clock_ms).ok().filter(|clock_ms| *clock_ms != 0)?;
     theirs.checked_sub(i64::try_from(ours).ok()?)
 }
@@ -58,15 +58,15 @@ impl Dialer {
 
     /// Connects and asks for the node's identity.
     pub(super) async fn connect(&self) -> Result<(Channel, NodeIdentity), NodeFault> {
-        let mut made = self.channel(&self.addr).await;
-        if made.as_ref().is_err_and(|fault| fault.kind == FaultKind::Unreachable)
+        let mut result = self.channel(&self.addr).await;
+        if result.as_ref().is_err_and(|fault| fault.kind == FaultKind::Unreachable)
             && let Some(detour) = self.binding.detour(&self.addr)
         {
-            made = self.channel(&detour).await;
+            result = self.channel(&detour).await;
         }
-        let cause = made.as_ref().err().and_then(|fault| fault.cause);
+        let cause = result.as_ref().err().and_then(|fault| fault.cause);
         self.is_untrusted.store(cause == Some(FaultCause::UntrustedNode), Ordering::Relaxed);
-        let channel = made?;
+        let channel = result?;
         let identity = self.identify(&channel).await?;
         self.note_step();
         Ok((channel, identity))
@@ -105,11 +105,11 @@ impl Dialer {
         let span = Span::begin(self.tracer.as_ref(), &self.addr, "identity");
         let mut cluster =
             ClusterRpcClient::new(channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX);
-        let asked = SystemTime::now();
+        let asked_at = SystemTime::now();
         let mut answer = cluster
             .get_identity(pb::GetIdentityRequest {})
             .await
-            .map(|response| self.identity_of(response, asked));
+            .map(|response| self.identity_of(response, asked_at));
         if answer.as_ref().is_err_and(|status| status.code() == Code::Unimplemented) {
             let request = pb::GetConfigurationRequest {};
             answer = match api(channel).get_configuration(request).await {
@@ -128,7 +128,7 @@ impl Dialer {
     fn identity_of(
         &self,
         response: Response<pb::GetIdentityResponse>,
-        asked: SystemTime,
+        asked_at: SystemTime,
     ) -> NodeIdentity {
         let metadata = response.metadata();
         let file = metadata.get(EXPIRING_FILE);
@@ -141,7 +141,7 @@ impl Dialer {
         let has_query_stream = metadata.contains_key(HAS_QUERY_STREAM);
 
         let answer = response.into_inner();
-        let clock_ahead_ms = clock_ahead(answer.clock_ms, asked);
+        let clock_ahead_ms = clock_ahead(answer.clock_ms, asked_at);
         let identity = NodeIdentity::from(answer);
         let own = identity.own_address().map(|own| (own, &*self.addr));
         self.binding.note_detours(own.into_iter());

@@ -198,13 +198,13 @@ struct Roles {
 
 impl Roles {
     fn of(members: &[Member]) -> Self {
-        let of = |role| {
+        let ids_with = |role| {
             members.iter().filter(|member| member.role == role).map(|member| member.id).collect()
         };
         Self {
-            voters: of(MemberRole::Voter),
-            learners: of(MemberRole::Learner),
-            outgoing: of(MemberRole::Outgoing),
+            voters: ids_with(MemberRole::Voter),
+            learners: ids_with(MemberRole::Learner),
+            outgoing: ids_with(MemberRole::Outgoing),
         }
     }
 

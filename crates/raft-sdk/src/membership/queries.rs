@@ -17,7 +17,7 @@ use crate::{Client, ClientError, Failed, FailedKind, Fault, FaultKind, Reasons, 
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
 #[error("not all members have applied the log up to index {goal}{reasons}")]
 pub struct Lagging {
-    /// The index that the members should have reached.
+    /// The index that the members should have reached. 0 if no leader named its commit index.
     pub goal: u64,
     /// The last answer or error of each such member, by its client address.
     pub reasons: Reasons,

@@ -46,6 +46,7 @@ impl Leadership {
         let all = if voters.is_empty() { reports.len() + silent } else { voters.len() };
         let voters = VoterCount { up, all };
         let latest = reports.iter().map(|report| (report.term, report.leader_id)).max();
+        // A node that knows no leader reports the leader 0.
         let Some((term, node @ 1..)) = latest else { return Self::Nobody(voters) };
         if reports.iter().any(|report| report.node_id == node) {
             let is_known_to_all =
@@ -69,9 +70,9 @@ impl Leadership {
                 format!("leader n{node} term {term}, not known to all nodes")
             }
             Self::Several(claims) => {
-                let each: Vec<_> =
+                let leaders: Vec<_> =
                     claims.iter().map(|(node, term)| format!("n{node} term {term}")).collect();
-                format!("{} leaders: {}", claims.len(), each.join(", "))
+                format!("{} leaders: {}", claims.len(), leaders.join(", "))
             }
             Self::Silent { node, term, voters: VoterCount { up, all } } => {
                 format!(
