@@ -34,7 +34,7 @@ use raft_console::numbers::{
 pub use brief::brief;
 pub use chart::sparkline;
 
-/// Minimum number of values above a percentile. With fewer values the report marks the percentile.
+/// Minimum number of values above a percentile. With fewer values the percentile is not reliable.
 const VALUES_ABOVE_MIN: f64 = 10.0;
 
 /// Maximum number of gaps and of failovers that the report lists.
@@ -160,7 +160,7 @@ fn problems(out: &mut String, summary: &Summary) -> fmt::Result {
         writeln!(out, "  {what}: {sign}")?;
     }
     let is_open = |last: &GapSummary| {
-        if summary.load.has_clients() { summary.slices.ends_in_gap } else { last.term_after == 0 }
+        if summary.load.has_clients() { summary.slices.ends_in_gap } else { lasts_until_end(last) }
     };
     if let Some(last) = summary.gaps.last().filter(|gap| summary.ok > 0 && is_open(gap)) {
         let what = if summary.writes.is_some() { "write" } else { "read" };
@@ -213,21 +213,21 @@ fn services(out: &mut String, summary: &Summary) -> fmt::Result {
     }
     for (name, service) in [("writes", summary.writes), ("reads", summary.reads)] {
         let Some(service) = service else { continue };
-        let Service { available, unasked, .. } = service;
-        let one = name.trim_end_matches('s');
+        let Service { available, unasked: idle_time, .. } = service;
+        let singular = name.trim_end_matches('s');
         let Some(available) = available else {
-            writeln!(out, "  {name:<7}no {one}s were sent, so their availability is unknown")?;
+            writeln!(out, "  {name:<7}no {singular}s were sent, so their availability is unknown")?;
             continue;
         };
         // The percentage is rounded down, so 100 % means no outage at all.
         let percent = (available * 10_000.0).floor() / 100.0;
         let what = outages_in_words(&service);
         writeln!(out, "  {name:<7}available {percent:.2}%   {what}")?;
-        if !unasked.is_zero() {
-            let unasked = span(unasked);
+        if !idle_time.is_zero() {
+            let idle_time = span(idle_time);
             writeln!(
                 out,
-                "    no {one} was open for {unasked}; the figure does not include this time"
+                "    no {singular} was open for {idle_time}; the figure does not include this time"
             )?;
         }
     }
@@ -294,14 +294,14 @@ fn latencies(out: &mut String, summary: &Summary) -> fmt::Result {
     writeln!(out, "{:>8}{:>8}{:>11}", "max", "mean", "n")?;
     let mut hidden = 0;
     for op in summary.ops.iter().filter(|op| op.latency_us.count > 0) {
-        let undone = summary.undone(op);
-        latency_row(out, op.op, &op.latency_us, undone)?;
+        let unsuccessful = summary.unsuccessful_of(op);
+        latency_row(out, op.op, &op.latency_us, unsuccessful)?;
         let quantiles = op.latency_us.quantiles();
         if quantiles
             .iter()
-            .any(|(_, _, above)| !has_percentile(op.latency_us.count, undone, *above))
+            .any(|(_, _, above)| !has_percentile(op.latency_us.count, unsuccessful, *above))
         {
-            hidden += undone;
+            hidden += unsuccessful;
         }
         let views = [
             (" corrected", op.corrected_us),
@@ -334,20 +334,21 @@ fn cost(out: &mut String, summary: &Summary) -> fmt::Result {
     if *ok == 0 || cpu.client.is_zero() {
         return Ok(());
     }
-    let each = |time: Duration| three_digits(micros(time).saturating_mul(1000) / ok);
-    write!(out, "\ncpu us/op   client {}", each(cpu.client))?;
+    // `three_digits` divides by 1000, so it shows these nanoseconds as microseconds.
+    let per_operation = |time: Duration| three_digits(micros(time).saturating_mul(1000) / ok);
+    write!(out, "\ncpu us/op   client {}", per_operation(cpu.client))?;
     for NodeCpu { node, leads, cpu } in &cpu.nodes {
         let role = if *leads { "leader " } else { "" };
-        write!(out, "   {role}n{node} {}", each(*cpu))?;
+        write!(out, "   {role}n{node} {}", per_operation(*cpu))?;
     }
     writeln!(out)
 }
 
-/// A row of latencies. `undone` is the number of operations that did not succeed.
-fn latency_row(out: &mut String, name: &str, latency: &Latency, undone: u64) -> fmt::Result {
+/// A row of latencies. `unsuccessful` is the number of operations that did not succeed.
+fn latency_row(out: &mut String, name: &str, latency: &Latency, unsuccessful: u64) -> fmt::Result {
     write!(out, "{:<12}", format!("  {name}"))?;
     for (_, value, above) in latency.quantiles() {
-        if !has_percentile(latency.count, undone, above) {
+        if !has_percentile(latency.count, unsuccessful, above) {
             write!(out, "{:>8}", "-")?;
             continue;
         }
@@ -360,11 +361,17 @@ fn latency_row(out: &mut String, name: &str, latency: &Latency, undone: u64) -> 
     writeln!(out, "{max:>8}{mean:>8}{:>11}", grouped(latency.count))
 }
 
+/// Whether the run ended during this gap, so that no answer named a term after it. Not for loads
+/// with client programs, whose answers never name a term.
+fn lasts_until_end(gap: &GapSummary) -> bool {
+    gap.term_after == 0
+}
+
 /// The gaps that no failover explains: outages, and gaps that lasted until the end of the run.
 fn unexplained(gaps: &[GapSummary], service: Option<Service>) -> Vec<&GapSummary> {
     let min = service.map_or(Duration::ZERO, |service| service.outage_min);
-    let wanted = |gap: &&GapSummary| gap.term_after == 0 || !gap.is_failover() && min <= gap.length;
-    gaps.iter().filter(wanted).collect()
+    let is_other_outage = |gap: &GapSummary| !gap.is_failover() && min <= gap.length;
+    gaps.iter().filter(|gap| lasts_until_end(gap) || is_other_outage(gap)).collect()
 }
 
 fn gaps(
@@ -386,9 +393,9 @@ fn gaps(
         gaps.sort_by_key(|gap| gap.at);
     }
     for gap in &gaps {
-        let GapSummary { leader_before, term_before, term_after, .. } = **gap;
+        let GapSummary { leader_before, term_before, .. } = **gap;
         let leader = node_name(leader_before);
-        let (leaders, terms) = if term_after == 0 {
+        let (leaders, terms) = if lasts_until_end(gap) {
             (format!("{leader} > none"), format!("{term_before}, not ended"))
         } else {
             (leader, term_before.to_string())

@@ -38,7 +38,7 @@ use crate::check::history::{CallSpan, HistoryRecord, Journal};
 use crate::check::verify::Doubt;
 use crate::check::worker::Worker;
 use crate::load::operation::{Kind, OpError, OpResult};
-use crate::load::queue::Taken;
+use crate::load::queue::DueOperation;
 use crate::load::workload::Workload;
 use crate::measure::failover::{FaultEvent, FaultLog};
 use crate::measure::recorder::{Recorder, Success};
@@ -48,7 +48,7 @@ use crate::target::cpu::Meter;
 use crate::target::extras::Extras;
 use crate::target::plan::{GRACE, Plan};
 use crate::target::scripts::PAUSE;
-use crate::target::{Answered, Target};
+use crate::target::{OpAnswer, Target};
 use raft_sdk::{Client, Consistency, Counters, ReadFrom};
 
 /// Time for which a run continues after the last expected fault.
@@ -99,7 +99,7 @@ pub(crate) struct RunState {
     /// Whether the run is reading its writes back.
     pub(crate) reading_back: Arc<AtomicBool>,
     /// Cancelled when the run must stop reading back.
-    leave: CancellationToken,
+    stop_read_back: CancellationToken,
     /// Whether the run ended because it had seen all expected faults.
     pub(crate) saw_faults: AtomicBool,
 }
@@ -135,8 +135,8 @@ impl Bench {
         self.overrun
     }
 
-    /// Endpoints that belong to no known member, so that the run does not read from them. Empty if
-    /// all reads go to the leader.
+    /// The endpoints that do not belong to any known member. The run does not read from them. Empty
+    /// if all reads go to the leader.
     pub fn strange_endpoints(&self) -> Vec<String> {
         match &self.shared.target {
             Target::Raft(raft) if raft.reads.from != ReadFrom::Leader => {
@@ -169,11 +169,11 @@ impl Bench {
 
     /// Returns a handle that can end the run early.
     pub fn stop_handle(&self) -> StopHandle {
-        let RunState { stop, abort, leave, reading_back, .. } = &*self.shared;
+        let RunState { stop, abort, stop_read_back, reading_back, .. } = &*self.shared;
         StopHandle {
             stop: stop.clone(),
             abort: abort.clone(),
-            leave: leave.clone(),
+            stop_read_back: stop_read_back.clone(),
             reading_back: Arc::clone(reading_back),
         }
     }
@@ -272,8 +272,7 @@ impl RunState {
         // All operations of the worker share this future. A new future for each operation would
         // have to join and leave the token's list of waiters.
         let mut aborted = pin!(self.abort.cancelled());
-        match phase.queues.get(usize::from(is_reader)) {
-            // A closed loop has no queues.
+        match phase.queue(is_reader) {
             None => {
                 while let Some(now) = self.claim(phase) {
                     self.operate(phase, worker, now, now, aborted.as_mut()).await;
@@ -283,7 +282,7 @@ impl RunState {
                 let longest_gap = || self.recorder().longest_gap(Instant::now());
                 let wait =
                     async || queue.take(longest_gap).await.expect("a timer can be waited for");
-                while let Some(Taken { due_at, dropped }) = wait().await {
+                while let Some(DueOperation { due_at, dropped }) = wait().await {
                     self.recorder().dropped += dropped;
                     if is_reader || !self.is_resting() {
                         self.operate(phase, worker, due_at, Instant::now(), aborted.as_mut()).await;
@@ -308,7 +307,7 @@ impl RunState {
     }
 
     /// Adds an operation to the history, if the run has a history.
-    fn record(&self, record: &HistoryRecord<'_>, ended: &Result<Answered, OpError>) {
+    fn record(&self, record: &HistoryRecord<'_>, ended: &Result<OpAnswer, OpError>) {
         if let Some(journal) = &self.journal {
             journal.add(&self.workload, record, ended);
         }
@@ -325,10 +324,10 @@ impl RunState {
     ) {
         let task = worker.next(&self.workload);
         let kind = task.kind();
-        let highest = {
+        let highest_index = {
             let mut recorder = self.recorder();
             recorder.begin(kind, due_at, sent);
-            recorder.highest
+            recorder.highest_index
         };
 
         let within = self.operation_timeout(phase, sent);
@@ -346,7 +345,7 @@ impl RunState {
         let span = self.span(sent, now);
         self.record(&HistoryRecord { worker: worker.id, task: &task, span, node }, &ended);
         match ended {
-            Ok(Answered { outcome, leader_term, attempts, index, .. }) => {
+            Ok(OpAnswer { outcome, leader_term, attempts, index, .. }) => {
                 let is_miss = matches!(
                     outcome,
                     OpResult::Value(None) | OpResult::Mismatch(_) | OpResult::Differs
@@ -359,7 +358,7 @@ impl RunState {
                     let mut recorder = self.recorder();
                     recorder.done(now, kind, &success);
                     if is_fresh {
-                        recorder.index(now, highest, index.unwrap_or(0));
+                        recorder.index(now, highest_index, index.unwrap_or(0));
                     }
                 }
                 if is_fresh {
@@ -387,7 +386,7 @@ impl RunState {
         if scripts.has_wrong_client() {
             self.stop.cancel();
             self.abort.cancel();
-            self.leave.cancel();
+            self.stop_read_back.cancel();
         }
         self.stop.run_until_cancelled(sleep(PAUSE)).await;
     }

@@ -42,7 +42,7 @@ pub struct Reads {
 
 /// The answer to a successful operation.
 #[derive(Clone, Debug)]
-pub(crate) struct Answered {
+pub(crate) struct OpAnswer {
     pub(crate) outcome: OpResult,
     pub(crate) leader_term: Option<LeaderTerm>,
     pub(crate) attempts: u32,
@@ -97,7 +97,7 @@ impl Target {
         operation: &Operation,
         within: Duration,
         abandoned: impl Future<Output = ()>,
-    ) -> Result<Answered, OpError> {
+    ) -> Result<OpAnswer, OpError> {
         // The boxes keep the state of a worker small, so that the workers fit into the processor's cache.
         let done = match self {
             Self::Raft(raft) => return raft.execute(client, operation, within, abandoned).await,
@@ -144,7 +144,7 @@ impl Target {
         }
     }
 
-    /// Number of connections to each node.
+    /// Number of connections to each node. 0 with client programs, which open their own.
     pub(crate) fn connections(&self) -> usize {
         match self {
             Self::Raft(raft) => raft.clients.len(),
@@ -202,7 +202,7 @@ impl Raft {
         operation: &Operation,
         within: Duration,
         abandoned: impl Future<Output = ()>,
-    ) -> Result<Answered, OpError> {
+    ) -> Result<OpAnswer, OpError> {
         let client = &self.clients[client % self.clients.len()];
         let command = match operation.clone() {
             Operation::Get { key } => {
@@ -236,7 +236,7 @@ impl Raft {
         query: Query,
         within: Duration,
         abandoned: impl Future<Output = ()>,
-    ) -> Result<Answered, OpError> {
+    ) -> Result<OpAnswer, OpError> {
         let Reads { consistency, from } = self.reads;
         let asking = client.query_from(query.encode(), consistency, from, within);
         let Some(found) = unless(abandoned, asking).await else {
@@ -267,11 +267,11 @@ async fn unless<T>(
     }
 }
 
-fn answered(outcome: OpResult, receipt: &Receipt) -> Answered {
+fn answered(outcome: OpResult, receipt: &Receipt) -> OpAnswer {
     let Receipt { leader, term, attempts, index, .. } = *receipt;
     // A node that answers from its own state may not know the leader.
     let leader_term = (leader != 0).then_some(LeaderTerm { leader, term });
-    Answered { outcome, leader_term, attempts, index: Some(index), node: Some(receipt.node) }
+    OpAnswer { outcome, leader_term, attempts, index: Some(index), node: Some(receipt.node) }
 }
 
 fn op_error(error: &ClientError) -> OpError {

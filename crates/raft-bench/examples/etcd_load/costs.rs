@@ -120,8 +120,8 @@ pub(crate) async fn measure(
             Operation::Idle => sleep_seconds(2).await,
         };
     }
-    let each = cpu_time(pid)?.saturating_sub(cpu_before) / count;
-    Ok(json!({ "passed": true, "operations": count, "cpu_us": each.as_secs_f64() * 1e6 }))
+    let cpu_per_op = cpu_time(pid)?.saturating_sub(cpu_before) / count;
+    Ok(json!({ "passed": true, "operations": count, "cpu_us": cpu_per_op.as_secs_f64() * 1e6 }))
 }
 
 /// Runs operations at the same time, and returns their number.

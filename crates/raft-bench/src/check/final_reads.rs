@@ -8,7 +8,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::load::operation::{OpError, Operation};
 use crate::target::scripts::{PAUSE, Scripts};
-use crate::target::{Answered, Target};
+use crate::target::{OpAnswer, Target};
 
 /// The timeout of one attempt is the whole time limit divided by this number, so that a silent node
 /// leaves time to try other nodes.
@@ -20,7 +20,7 @@ pub(crate) struct FinalReads<'a> {
     target: &'a Target,
     /// Time limit for a key.
     within: Duration,
-    leave: &'a CancellationToken,
+    stop_read_back: &'a CancellationToken,
     /// With client programs: for each node, whether its last read failed. Such a node is asked
     /// last, so that a silent node does not delay every key.
     is_failing: Vec<AtomicBool>,
@@ -28,10 +28,14 @@ pub(crate) struct FinalReads<'a> {
 }
 
 impl<'a> FinalReads<'a> {
-    pub(crate) fn new(target: &'a Target, within: Duration, leave: &'a CancellationToken) -> Self {
+    pub(crate) fn new(
+        target: &'a Target,
+        within: Duration,
+        stop_read_back: &'a CancellationToken,
+    ) -> Self {
         let nodes = target.scripts().map_or(0, |scripts| scripts.nodes);
         let is_failing = (0..nodes).map(|_| AtomicBool::new(false)).collect();
-        Self { target, within, leave, is_failing, has_given_up: AtomicBool::new(false) }
+        Self { target, within, stop_read_back, is_failing, has_given_up: AtomicBool::new(false) }
     }
 
     /// Whether any key could not be read in its time.
@@ -46,11 +50,11 @@ impl<'a> FinalReads<'a> {
         get: &Operation,
         turn: usize,
         asked: &[u64],
-    ) -> Result<Answered, OpError> {
+    ) -> Result<OpAnswer, OpError> {
         let ended = match self.target.scripts() {
             Some(scripts) => self.read_at_any_node(scripts, get, turn, asked).await,
             // The built-in clients try the other nodes themselves.
-            None => self.target.execute(0, get, self.within, self.leave.cancelled()).await,
+            None => self.target.execute(0, get, self.within, self.stop_read_back.cancelled()).await,
         };
         self.has_given_up.fetch_or(ended.is_err(), Ordering::Relaxed);
         ended
@@ -62,7 +66,7 @@ impl<'a> FinalReads<'a> {
         get: &Operation,
         turn: usize,
         asked: &[u64],
-    ) -> Result<Answered, OpError> {
+    ) -> Result<OpAnswer, OpError> {
         let deadline = Instant::now() + self.within;
         let attempt_timeout = self.within / ATTEMPTS_MIN;
         let mut last_error = OpError::Failed("no client could read an earlier key".to_owned());
@@ -76,15 +80,17 @@ impl<'a> FinalReads<'a> {
             });
             for position in order {
                 let client = scripts.client_of(position);
-                let ended =
-                    self.target.execute(client, get, attempt_timeout, self.leave.cancelled()).await;
+                let ended = self
+                    .target
+                    .execute(client, get, attempt_timeout, self.stop_read_back.cancelled())
+                    .await;
                 self.is_failing[position].store(ended.is_err(), Ordering::Relaxed);
                 match ended {
                     Ok(answered) => return Ok(answered),
                     Err(error) => last_error = error,
                 }
             }
-            let must_end = self.leave.is_cancelled() || scripts.has_wrong_client();
+            let must_end = self.stop_read_back.is_cancelled() || scripts.has_wrong_client();
             if must_end || deadline <= Instant::now() {
                 break;
             }

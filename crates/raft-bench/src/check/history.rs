@@ -14,7 +14,7 @@ use super::lock;
 use super::worker::Task;
 use crate::load::operation::{OpError, OpResult, Operation};
 use crate::load::workload::Workload;
-use crate::target::Answered;
+use crate::target::OpAnswer;
 
 /// Maximum length of the error in a line.
 const ERROR_BYTES_MAX: usize = 200;
@@ -77,7 +77,7 @@ impl Journal {
         &self,
         workload: &Workload,
         record: &HistoryRecord<'_>,
-        ended: &Result<Answered, OpError>,
+        ended: &Result<OpAnswer, OpError>,
     ) {
         let HistoryRecord { worker, task, span, node } = *record;
         if let Operation::Append { data, .. } = &task.operation

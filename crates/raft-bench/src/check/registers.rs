@@ -16,13 +16,13 @@ struct Register {
     /// Number of the last acknowledged write, if there was any.
     last: Option<u64>,
     /// Numbers of the writes with unknown outcome.
-    maybe: Vec<u64>,
+    unknown_writes: Vec<u64>,
 }
 
 /// The expected content of all keys of a worker.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Registers {
-    held: BTreeMap<u64, Register>,
+    by_key: BTreeMap<u64, Register>,
 }
 
 /// The result of checking a read.
@@ -39,18 +39,18 @@ pub(crate) enum ReadCheck {
 impl Registers {
     /// Records an acknowledged write.
     pub(crate) fn wrote(&mut self, key: u64, number: u64) {
-        self.held.entry(key).or_default().last = Some(number);
+        self.by_key.entry(key).or_default().last = Some(number);
     }
 
     /// Records a write with unknown outcome.
     pub(crate) fn may_have_written(&mut self, key: u64, number: u64) {
-        self.held.entry(key).or_default().maybe.push(number);
+        self.by_key.entry(key).or_default().unknown_writes.push(number);
     }
 
     /// The last acknowledged write. The key holds it unless a write with unknown outcome has taken
     /// effect.
     pub(crate) fn last(&self, key: u64) -> Option<u64> {
-        self.held.get(&key)?.last
+        self.by_key.get(&key)?.last
     }
 
     /// Checks the result of a read.
@@ -61,7 +61,7 @@ impl Registers {
         key: u64,
         found: Option<&Bytes>,
     ) -> ReadCheck {
-        let register = self.held.entry(key).or_default();
+        let register = self.by_key.entry(key).or_default();
         let Some(found) = found else {
             let Some(last) = register.last else { return ReadCheck::Expected };
             return ReadCheck::Wrong(format!(
@@ -72,22 +72,22 @@ impl Registers {
         if register.last.is_some_and(|last| is_found(&last)) {
             return ReadCheck::Expected;
         }
-        if let Some(place) = register.maybe.iter().position(is_found) {
-            register.last = Some(register.maybe.remove(place));
+        if let Some(place) = register.unknown_writes.iter().position(is_found) {
+            register.last = Some(register.unknown_writes.remove(place));
             return ReadCheck::UnknownApplied;
         }
-        let there = match workload.author(found) {
+        let actual = match workload.author(found) {
             Some((author, number)) if author == worker => format!("write {number}"),
             Some((author, number)) => format!("write {number} of worker {author}"),
             None => "an unknown value".to_owned(),
         };
         let wanted = register.last.map_or("nothing".to_owned(), |last| format!("write {last}"));
-        ReadCheck::Wrong(format!("worker {worker}, key {key}: {there} instead of {wanted}"))
+        ReadCheck::Wrong(format!("worker {worker}, key {key}: {actual} instead of {wanted}"))
     }
 
     /// All keys with acknowledged writes or writes with unknown outcome.
     pub(crate) fn keys(&self) -> impl Iterator<Item = u64> {
-        self.held.keys().copied()
+        self.by_key.keys().copied()
     }
 }
 

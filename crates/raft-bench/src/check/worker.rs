@@ -58,7 +58,7 @@ pub(crate) struct Task {
     pub(crate) operation: Operation,
     /// The number of the key or of the list.
     key: u64,
-    /// The number of the write.
+    /// The number of the write. A read does not use it.
     number: u64,
 }
 

@@ -21,7 +21,7 @@ use super::worker::Worker;
 use crate::load::operation::{OpResult, Operation};
 use crate::load::workload::Workload;
 use crate::target::scripts::Scripts;
-use crate::target::{Answered, Target};
+use crate::target::{OpAnswer, Target};
 
 /// Number of reads that must miss a lost key, and the pause between them.
 const ROUNDS: usize = 3;
@@ -72,14 +72,14 @@ pub(crate) struct KeyCheck<'a> {
     pub(crate) started: Instant,
     /// Time limit for reading a key.
     pub(crate) wait: Duration,
-    pub(crate) leave: &'a CancellationToken,
+    pub(crate) stop_read_back: &'a CancellationToken,
     /// Whether every node must show every key.
     pub(crate) has_final_reads: bool,
 }
 
 /// The results of the rounds so far.
 #[derive(Debug, Default)]
-struct Found {
+struct Findings {
     result: VerifyResult,
     /// The reason why a key could not be read.
     why_unread: String,
@@ -92,16 +92,16 @@ impl KeyCheck<'_> {
         let all = workers.iter().flat_map(AcknowledgedWrite::all_of).count() as u64;
         let writes = workers.iter().flat_map(AcknowledgedWrite::all_of);
         let parallel = self.target.scripts().map_or(PARALLEL_READS, Scripts::running);
-        let mut found = Found::default();
-        let mut missing = self.round(writes, parallel, &mut found).await;
+        let mut findings = Findings::default();
+        let mut missing = self.round(writes, parallel, &mut findings).await;
         for _ in 1..ROUNDS {
             if !missing.is_empty() {
                 sleep(ROUND_PAUSE).await;
-                missing = self.round(missing.into_iter(), parallel, &mut found).await;
+                missing = self.round(missing.into_iter(), parallel, &mut findings).await;
             }
         }
 
-        let Found { mut result, why_unread, mut present } = found;
+        let Findings { mut result, why_unread, mut present } = findings;
         self.read_at_every_node(&mut present).await;
         present.retain(|key| !key.missed_by.is_empty());
         result.wrong_reads = present.iter().map(|key| key.missed_by.len() as u64).sum();
@@ -136,9 +136,9 @@ impl KeyCheck<'_> {
         &self,
         keys: impl Iterator<Item = AcknowledgedWrite>,
         parallel: usize,
-        found: &mut Found,
+        findings: &mut Findings,
     ) -> Vec<AcknowledgedWrite> {
-        let reads = &FinalReads::new(self.target, self.wait, self.leave);
+        let reads = &FinalReads::new(self.target, self.wait, self.stop_read_back);
         let mut answers = stream::iter(keys.enumerate().take_while(|_| !reads.has_given_up()))
             .map(async |(turn, write)| {
                 let get = Operation::Get { key: self.workload.key(write.worker, write.number) };
@@ -148,28 +148,28 @@ impl KeyCheck<'_> {
         let mut missing = Vec::new();
         while let Some((ended, mut write)) = answers.next().await {
             match ended {
-                Ok(Answered { outcome: OpResult::Value(value), .. })
+                Ok(OpAnswer { outcome: OpResult::Value(value), .. })
                     if value == write.content(self.workload) =>
                 {
-                    found.result.checked += 1;
+                    findings.result.checked += 1;
                     if self.has_final_reads {
-                        found.present.push(write);
+                        findings.present.push(write);
                     }
                 }
-                Ok(Answered { outcome: OpResult::Value(Some(value)), .. })
+                Ok(OpAnswer { outcome: OpResult::Value(Some(value)), .. })
                     if !write.is_deletion =>
                 {
-                    found.result.checked += 1;
-                    found.result.unexpected += 1;
+                    findings.result.checked += 1;
+                    findings.result.unexpected += 1;
                     let shown = value[..value.len().min(40)].escape_ascii();
-                    found.result.find(|| format!("{} holds \"{shown}\"", self.describe(&write)));
+                    findings.result.find(|| format!("{} holds \"{shown}\"", self.describe(&write)));
                 }
-                Ok(Answered { node, .. }) => {
+                Ok(OpAnswer { node, .. }) => {
                     write.missed_by.extend(node);
                     missing.push(write);
                 }
-                Err(error) if found.why_unread.is_empty() => {
-                    error.text().clone_into(&mut found.why_unread);
+                Err(error) if findings.why_unread.is_empty() => {
+                    error.text().clone_into(&mut findings.why_unread);
                 }
                 Err(_) => (),
             }
@@ -190,8 +190,10 @@ impl KeyCheck<'_> {
                 let get = Operation::Get { key: self.workload.key(key.worker, key.number) };
                 let client = scripts.client_of(position);
                 let within = self.wait / ATTEMPTS_MIN;
-                let Ok(answer) =
-                    self.target.execute(client, &get, within, self.leave.cancelled()).await
+                let Ok(answer) = self
+                    .target
+                    .execute(client, &get, within, self.stop_read_back.cancelled())
+                    .await
                 else {
                     break;
                 };

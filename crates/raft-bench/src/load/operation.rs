@@ -121,7 +121,9 @@ impl Mix {
                 None => return *kind,
             }
         }
-        self.0[0].0 // Unreachable, because the place is below the sum.
+        // Unreachable, because the place is below the sum.
+        let (first_kind, _) = self.0[0];
+        first_kind
     }
 }
 

@@ -43,14 +43,14 @@ pub(crate) struct Queue {
     stop: CancellationToken,
     /// Time at which the queue noticed the stop. Only operations that were overdue by more than the
     /// grace then count as dropped.
-    stopped: OnceLock<Instant>,
+    stopped_at: OnceLock<Instant>,
     /// The worker that waits for the next operation holds this lock. The other workers wait for the
     /// lock, which they get in the order of their requests.
-    next: Mutex<Next>,
+    next: Mutex<Cursor>,
 }
 
 #[derive(Debug)]
-struct Next {
+struct Cursor {
     schedule: Schedule,
     timer: Timer,
     /// Number of operations that were taken or dropped.
@@ -61,7 +61,7 @@ struct Next {
 
 /// An operation that a worker has taken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Taken {
+pub(crate) struct DueOperation {
     /// Due time of the operation.
     pub(crate) due_at: Instant,
     /// Number of operations that were dropped before it.
@@ -75,8 +75,8 @@ impl Queue {
         stop: CancellationToken,
     ) -> io::Result<Self> {
         let schedule = Schedule::new(settings.pace, settings.seed);
-        let next = Next { schedule, timer: Timer::new()?, passed: 0, dropped: 0 };
-        Ok(Self { started, settings, stop, stopped: OnceLock::new(), next: Mutex::new(next) })
+        let next = Cursor { schedule, timer: Timer::new()?, passed: 0, dropped: 0 };
+        Ok(Self { started, settings, stop, stopped_at: OnceLock::new(), next: Mutex::new(next) })
     }
 
     /// Waits until the next operation is due. Returns `None` if there are no more operations. `longest_gap` returns
@@ -84,17 +84,17 @@ impl Queue {
     pub(crate) async fn take(
         &self,
         longest_gap: impl Fn() -> Duration,
-    ) -> io::Result<Option<Taken>> {
-        let asked = Instant::now();
+    ) -> io::Result<Option<DueOperation>> {
+        let asked_at = Instant::now();
         let mut next = self.next.lock().await;
         if self.stop.is_cancelled() {
             self.note_stop();
             return Ok(None);
         }
         if let Some(duration) = self.settings.duration
-            && self.started + duration <= asked
+            && self.started + duration <= asked_at
         {
-            if self.started + duration + self.settings.grace <= asked {
+            if self.started + duration + self.settings.grace <= asked_at {
                 return Ok(None);
             }
             // The run is in its grace period. It still sends the backlog that a pause of the
@@ -122,11 +122,11 @@ impl Queue {
         }
         next.schedule.advance();
         next.passed += 1;
-        Ok(Some(Taken { due_at, dropped: std::mem::take(&mut next.dropped) }))
+        Ok(Some(DueOperation { due_at, dropped: std::mem::take(&mut next.dropped) }))
     }
 
     /// Waits until this moment. Returns `false` if the run was stopped first.
-    async fn wait(&self, next: &Next, moment: Instant) -> io::Result<bool> {
+    async fn wait(&self, next: &Cursor, moment: Instant) -> io::Result<bool> {
         tokio::select! {
             biased;
             () = self.stop.cancelled() => {
@@ -147,8 +147,8 @@ impl Queue {
     /// reported.
     pub(crate) async fn finish(&self) -> u64 {
         let mut next = self.next.lock().await;
-        let end = match self.stopped.get() {
-            Some(stopped) => (*stopped - self.started).saturating_sub(self.settings.grace),
+        let end = match self.stopped_at.get() {
+            Some(stopped_at) => (*stopped_at - self.started).saturating_sub(self.settings.grace),
             None => self.started.elapsed(),
         };
         self.drop_until(&mut next, end);
@@ -156,18 +156,18 @@ impl Queue {
     }
 
     fn note_stop(&self) {
-        self.stopped.get_or_init(Instant::now);
+        self.stopped_at.get_or_init(Instant::now);
     }
 
     /// Drops the operations that were due before this time, counted from the start.
-    fn drop_until(&self, next: &mut Next, until: Duration) {
+    fn drop_until(&self, next: &mut Cursor, until: Duration) {
         let until = self.settings.duration.map_or(until, |duration| duration.min(until));
         let dropped = next.schedule.skip(until).min(self.left(next));
         next.passed += dropped;
         next.dropped += dropped;
     }
 
-    fn left(&self, next: &Next) -> u64 {
+    fn left(&self, next: &Cursor) -> u64 {
         self.settings.requests.map_or(u64::MAX, |requests| requests.saturating_sub(next.passed))
     }
 }

@@ -136,20 +136,21 @@ fn failover(change: &Gap, events: &[FaultEvent]) -> Failover {
     let fault = causes.max_by_key(|event| (event.node == before.leader, event.node == 0));
     // The last successful operation may have ended shortly before or after the recorded time of the
     // fault.
-    let lost = fault.map_or(change.at, |fault| fault.at);
-    let failed = change.first_fault.map(|at| at.max(lost));
-    let elected =
-        change.first_new_term.unwrap_or(end).max(failed.unwrap_or(lost)).min(end.max(lost));
+    let lost_at = fault.map_or(change.at, |fault| fault.at);
+    let failed_at = change.first_fault.map(|at| at.max(lost_at));
+    let detected_at = failed_at.unwrap_or(lost_at);
+    // The election ends with the first answer of the new term, between the detection and the end.
+    let elected_at = change.first_new_term.unwrap_or(end).max(detected_at).min(end.max(lost_at));
     Failover {
-        at: lost,
+        at: lost_at,
         fault: fault.map(|fault| fault.kind.clone()),
         leader_before: before.leader,
         term_before: before.term,
         leader_after: after.leader,
         term_after: after.term,
-        detect_us: failed.map(|at| micros(at.saturating_sub(lost))),
-        elect_us: micros(elected.saturating_sub(failed.unwrap_or(lost))),
-        redirect_us: micros(end.saturating_sub(elected)),
+        detect_us: failed_at.map(|at| micros(at.saturating_sub(lost_at))),
+        elect_us: micros(elected_at.saturating_sub(detected_at)),
+        redirect_us: micros(end.saturating_sub(elected_at)),
         outage: change.length,
         retries: change.faults,
     }

@@ -90,7 +90,8 @@ impl Intervals {
 
     /// The results of this kind in the current interval.
     pub(crate) fn row(&mut self, kind: Kind) -> &mut IntervalRow {
-        &mut self.entry(kind).0
+        let (row, _latencies) = self.entry(kind);
+        row
     }
 
     pub(crate) fn record(&mut self, kind: Kind, nanos: u64) {
@@ -152,6 +153,9 @@ mod tests {
 
     #[test]
     fn slices_add_up_to_the_whole() {
+        // The positions of the kinds in the rows of an interval.
+        const PUT: usize = 0;
+        const GET: usize = 1;
         let second = Duration::from_secs(1);
         let mut intervals = Intervals::new(second, vec![Kind::Put, Kind::Get]);
         let mut whole = histogram();
@@ -166,11 +170,11 @@ mod tests {
         intervals.finish(Duration::from_millis(7700), None);
         assert_eq!(intervals.sum(Kind::Put, |_| true), whole);
         assert!(intervals.sum(Kind::Get, |_| true).is_empty());
-        let ok: Vec<u64> = intervals.done.iter().map(|it| it.rows[0].ok).collect();
+        let ok: Vec<u64> = intervals.done.iter().map(|it| it.rows[PUT].ok).collect();
         assert_eq!(ok, [200, 200, 200, 200, 200, 0, 0, 0]);
-        assert_eq!(intervals.done[4].rows[1].unknown, 1);
+        assert_eq!(intervals.done[4].rows[GET].unknown, 1);
         assert_eq!(intervals.done[7].length, Duration::from_millis(700));
         let third = intervals.sum(Kind::Put, |interval| interval.at == 2 * second);
-        assert_eq!((third.len(), third.max()), (200, intervals.done[2].rows[0].max));
+        assert_eq!((third.len(), third.max()), (200, intervals.done[2].rows[PUT].max));
     }
 }

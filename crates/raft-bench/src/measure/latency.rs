@@ -4,11 +4,14 @@ use chaos_files::load_report::Latency;
 use hdrhistogram::Histogram;
 use serde::Serialize;
 
+/// Histograms hold nanoseconds, and reports hold microseconds.
+pub(crate) const NANOS_PER_MICRO: u64 = 1000;
+
 pub(crate) fn percentiles(nanos: &Histogram<u64>) -> Latency {
     if nanos.is_empty() {
         return Latency::default();
     }
-    let at = |quantile| nanos.value_at_quantile(quantile) / 1000;
+    let at = |quantile| nanos.value_at_quantile(quantile) / NANOS_PER_MICRO;
     Latency {
         count: nanos.len(),
         p50: at(0.5),
@@ -16,7 +19,7 @@ pub(crate) fn percentiles(nanos: &Histogram<u64>) -> Latency {
         p99: at(0.99),
         p99_9: at(0.999),
         p99_99: at(0.9999),
-        max: nanos.max() / 1000,
+        max: nanos.max() / NANOS_PER_MICRO,
         mean: mean_micros(nanos),
     }
 }
@@ -51,7 +54,7 @@ const DECADE: [u64; 5] = [10, 16, 25, 40, 63];
 pub(crate) fn bins(nanos: &Histogram<u64>) -> Vec<Bin> {
     let mut bounds = vec![0];
     let mut scale = 1;
-    while *bounds.last().unwrap_or(&0) <= nanos.max() / 1000 {
+    while *bounds.last().unwrap_or(&0) <= nanos.max() / NANOS_PER_MICRO {
         bounds.extend(DECADE.iter().map(|step| step * scale));
         scale *= 10;
     }
@@ -60,7 +63,7 @@ pub(crate) fn bins(nanos: &Histogram<u64>) -> Vec<Bin> {
         let to = pair[1];
         // The histogram stores values with three digits. So a value near a bound may count in the
         // neighbouring bin.
-        let count = nanos.count_between(from * 1000, to * 1000 - 1);
+        let count = nanos.count_between(from * NANOS_PER_MICRO, to * NANOS_PER_MICRO - 1);
         Bin { from_us: from, to_us: to, count }
     });
     let bins: Vec<Bin> = bins.collect();

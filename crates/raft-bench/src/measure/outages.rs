@@ -65,6 +65,10 @@ pub(crate) struct LeaderTerm {
 impl LeaderTerm {
     /// Reports show an unknown leader and term as 0.
     pub(crate) const UNKNOWN: Self = Self { leader: 0, term: 0 };
+
+    pub(crate) fn names_leader(&self) -> bool {
+        self.leader != 0
+    }
 }
 
 /// The results since the last successful operation.
@@ -89,7 +93,7 @@ pub(crate) struct OutageTracker {
     /// Number of operations in flight.
     waiting: u64,
     /// Start of the current wait. Since then, operations have been sent and none has succeeded.
-    /// `None` if no operation is wanted.
+    /// `None` during an idle time.
     since: Option<Instant>,
     since_ok: SinceOk,
     first_fault: Option<Instant>,
@@ -98,9 +102,8 @@ pub(crate) struct OutageTracker {
     /// Times between two successful operations while operations were pending, in nanoseconds.
     between: Histogram<u64>,
     /// Whether any operation was ever sent.
-    was_asked: bool,
-    /// Start of the current idle time, in which no operation is wanted. `None` if an operation is
-    /// wanted.
+    has_sent: bool,
+    /// Start of the current idle time. `None` during a wait.
     idle_since: Option<Instant>,
     /// Lengths of all idle times, in nanoseconds.
     idle: Histogram<u64>,
@@ -137,7 +140,7 @@ impl OutageTracker {
             first_new_term: None,
             faults: 0,
             between: Histogram::new_with_max(HOUR, 2).expect("bounds and digits are allowed"),
-            was_asked: false,
+            has_sent: false,
             idle_since: Some(started),
             idle: Histogram::new_with_max(HOUR, 2).expect("bounds and digits are allowed"),
             idles: Vec::new(),
@@ -154,7 +157,7 @@ impl OutageTracker {
     /// Records that an operation is sent.
     pub(crate) fn begin(&mut self, now: Instant) {
         self.waiting += 1;
-        self.was_asked = true;
+        self.has_sent = true;
         self.since.get_or_insert(now);
         self.end_idle(now);
     }
@@ -189,7 +192,7 @@ impl OutageTracker {
     /// Records a successful operation. `leader_term` is the leader according to the answer, if the answer
     /// names it.
     pub(crate) fn done(&mut self, now: Instant, leader_term: Option<LeaderTerm>) {
-        if let Some(named) = leader_term.filter(|it| it.leader != 0) {
+        if let Some(named) = leader_term.filter(LeaderTerm::names_leader) {
             self.name_leader(named);
         }
         let before = self.leader_term;
@@ -327,15 +330,15 @@ impl OutageTracker {
     pub(crate) fn service(&self, watched: Duration) -> Service {
         let lengths: Vec<Duration> = self.outages().map(|gap| gap.length).collect();
         let total: Duration = lengths.iter().sum();
-        let mut unasked = Duration::ZERO;
-        let mut longest_unasked = Duration::ZERO;
-        for length in self.unasked() {
-            unasked += length;
-            longest_unasked = longest_unasked.max(length);
+        let mut total_idle = Duration::ZERO;
+        let mut longest_idle = Duration::ZERO;
+        for length in self.long_idle_times() {
+            total_idle += length;
+            longest_idle = longest_idle.max(length);
         }
-        let asked = watched.saturating_sub(unasked);
-        let down = total.as_secs_f64() / asked.as_secs_f64();
-        let known = self.was_asked && !asked.is_zero();
+        let observed_time = watched.saturating_sub(total_idle);
+        let down = total.as_secs_f64() / observed_time.as_secs_f64();
+        let known = self.has_sent && !observed_time.is_zero();
         Service {
             available: known.then(|| (1.0 - down).clamp(0.0, 1.0)),
             outages: lengths.len() as u64,
@@ -343,14 +346,14 @@ impl OutageTracker {
             longest: lengths.into_iter().max().unwrap_or_default(),
             total,
             longest_gap: self.longest,
-            unasked,
-            longest_unasked,
+            unasked: total_idle,
+            longest_unasked: longest_idle,
         }
     }
 
     /// The idle times that are longer than the usual pauses of this load. Whether the cluster was
     /// available in them is unknown.
-    fn unasked(&self) -> impl Iterator<Item = Duration> {
+    fn long_idle_times(&self) -> impl Iterator<Item = Duration> {
         let is_known = self.idle.len() >= IDLES_MIN;
         let min = self.unusual_from(if is_known { self.idle.value_at_quantile(0.5) } else { 0 });
         self.idles.iter().map(|(_, length)| *length).filter(move |length| min <= *length)
@@ -463,7 +466,7 @@ mod tests {
     /// unknown.
     #[test]
     fn unusual_idle_times_are_recorded() {
-        let unasked = |lengths: &[u64]| {
+        let long_idle_times = |lengths: &[u64]| {
             let (start, mut tracker) = tracker();
             let mut now = start;
             for idle in lengths {
@@ -473,14 +476,14 @@ mod tests {
             }
             tracker.exclude_stall(ms(50));
             tracker.finish(now + ms(50));
-            tracker.unasked().collect::<Vec<_>>()
+            tracker.long_idle_times().collect::<Vec<_>>()
         };
-        assert_eq!(unasked(&[1, 1, 1, 5000]), [ms(5000)]);
-        assert_eq!(unasked(&[1, 900, 1, 5000, 1, 1, 1]), [ms(900), ms(5000)]);
-        assert_eq!(unasked(&[300, 350, 300, 400]), [], "the load is so thin");
+        assert_eq!(long_idle_times(&[1, 1, 1, 5000]), [ms(5000)]);
+        assert_eq!(long_idle_times(&[1, 900, 1, 5000, 1, 1, 1]), [ms(900), ms(5000)]);
+        assert_eq!(long_idle_times(&[300, 350, 300, 400]), [], "the load is so thin");
         let (start, mut tracker) = tracker();
         tracker.finish(start + ms(700));
-        assert_eq!(tracker.unasked().collect::<Vec<_>>(), [ms(700)], "nobody asked at all");
+        assert_eq!(tracker.long_idle_times().collect::<Vec<_>>(), [ms(700)], "nobody asked at all");
     }
 
     /// If an operation usually succeeds every 50 ms, a pause of 300 ms is not unusual.

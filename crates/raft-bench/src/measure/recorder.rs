@@ -76,7 +76,7 @@ pub(crate) struct Recorder {
     /// The longest time from the first attempt of an operation to its success.
     pub(crate) slowest: Duration,
     /// The highest log index in a linearizable answer.
-    pub(crate) highest: u64,
+    pub(crate) highest_index: u64,
     /// Descriptions of answers that prove a loss of data.
     pub(crate) forgotten: Vec<String>,
     last_end: Instant,
@@ -135,7 +135,7 @@ impl Recorder {
             lag: open_loop.then(histogram),
             retries: 0,
             slowest: Duration::ZERO,
-            highest: 0,
+            highest_index: 0,
             forgotten: Vec::new(),
             last_end: started,
             lasts_until: started,
@@ -186,14 +186,15 @@ impl Recorder {
     }
 
     /// Records the log index of a linearizable answer. `before` is the highest known index at the
-    /// time of the request. A lower index proves that the cluster has started a new log.
+    /// time of the request. A lower index proves that the cluster has started a new log. `index` is
+    /// 0 if the answer has none.
     pub(crate) fn index(&mut self, now: Instant, before: u64, index: u64) {
         if index > 0 && index < before && self.forgotten.len() < MESSAGES_MAX {
             let at = now.saturating_duration_since(self.started).as_secs_f64();
             self.forgotten
                 .push(format!("at {at:.1} s the log was at index {index}, after index {before}"));
         }
-        self.highest = self.highest.max(index);
+        self.highest_index = self.highest_index.max(index);
     }
 
     pub(crate) fn done(&mut self, now: Instant, kind: Kind, success: &Success) {
@@ -287,6 +288,7 @@ impl Recorder {
             return Duration::ZERO;
         }
         match (self.writes.current_wait(now), self.reads.current_wait(now)) {
+            // A wait of zero means that no such operation is pending.
             (Duration::ZERO, reads) => reads,
             (writes, Duration::ZERO) => writes,
             (writes, reads) => writes.min(reads),
@@ -444,7 +446,7 @@ mod tests {
         recorder.index(started, 9, 10);
         recorder.index(started, 9, 0);
         assert_eq!(recorder.forgotten, [""; 0]);
-        let before = recorder.highest;
+        let before = recorder.highest_index;
         recorder.index(started + ms(3000), before, 4);
         assert_eq!(recorder.forgotten, ["at 3.0 s the log was at index 4, after index 10"]);
     }

@@ -76,15 +76,15 @@ impl StallDetector {
         }
         let from = from.saturating_duration_since(self.started);
         let to = to - self.started;
-        let mut still = Duration::ZERO;
+        let mut paused_time = Duration::ZERO;
         for Stall { at, length, .. } in self.stalls.iter().rev().filter(|stall| !stall.asleep) {
             let end = *at + *length;
             if end <= from {
                 break;
             }
-            still += end.min(to).saturating_sub((*at).max(from));
+            paused_time += end.min(to).saturating_sub((*at).max(from));
         }
-        span.saturating_sub(still)
+        span.saturating_sub(paused_time)
     }
 }
 

@@ -48,12 +48,9 @@ pub(super) fn write(out: &mut String, summary: &Summary) -> fmt::Result {
     Ok(())
 }
 
-fn undone(summary: &Summary) -> u64 {
-    summary.failed + summary.unknown + summary.dropped
-}
-
 fn successes(summary: &Summary) -> String {
-    let all = format!("{} of {}", grouped(summary.ok), grouped(summary.ok + undone(summary)));
+    let all =
+        format!("{} of {}", grouped(summary.ok), grouped(summary.ok + summary.unsuccessful()));
     let others = [
         (summary.failed, "failed"),
         (summary.unknown, "with unknown outcome"),
@@ -67,7 +64,7 @@ fn successes(summary: &Summary) -> String {
 
 /// Whether p99 falls on a successful request. Unsuccessful requests count as the slowest.
 fn has_p99(summary: &Summary) -> bool {
-    has_percentile(summary.latency_us.count, undone(summary), ABOVE_P99)
+    has_percentile(summary.latency_us.count, summary.unsuccessful(), ABOVE_P99)
 }
 
 fn average(summary: &Summary) -> String {
@@ -76,8 +73,8 @@ fn average(summary: &Summary) -> String {
         return "-".to_owned();
     }
     let [mean, median, max] = [mean, p50, max].map(three_digits);
-    let of = if has_p99(summary) { "" } else { " for the successful requests" };
-    format!("{mean} ms{of} (median {median} ms, maximum {max} ms)")
+    let qualifier = if has_p99(summary) { "" } else { " for the successful requests" };
+    format!("{mean} ms{qualifier} (median {median} ms, maximum {max} ms)")
 }
 
 fn p99(summary: &Summary) -> String {
@@ -97,21 +94,22 @@ fn p99(summary: &Summary) -> String {
 /// `requests` is `writes` or `reads`.
 fn outages(service: &Service, requests: &str) -> String {
     let pause = span(service.longest_gap);
-    match (service.available, service.outages) {
-        (None, _) => format!("unknown: no {requests} were sent"),
-        (_, 0) if service.outage_min <= service.longest_gap => {
-            format!("none, but the cluster refused all {requests} for {pause}")
-        }
-        (_, 0) => {
-            format!("none of {} or more (longest pause: {pause})", span(service.outage_min))
-        }
-        _ => outages_in_words(service),
+    let has_sent_nothing = service.available.is_none();
+    if has_sent_nothing {
+        format!("unknown: no {requests} were sent")
+    } else if service.outages > 0 {
+        outages_in_words(service)
+    } else if service.outage_min <= service.longest_gap {
+        // So long a pause would be an outage, unless the cluster answered with refusals throughout.
+        format!("none, but the cluster refused all {requests} for {pause}")
+    } else {
+        format!("none of {} or more (longest pause: {pause})", span(service.outage_min))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::example::summary;
+    use super::super::example::{PUT, summary};
     use super::*;
 
     /// A figure that the run cannot support must not look like a measurement.
@@ -121,8 +119,8 @@ mod tests {
         let table: [(SummaryChange, &str); 8] = [
             (
                 |run| {
-                    run.ops[0].ok = 0;
-                    run.ops[0].failed = 9;
+                    run.ops[PUT].ok = 0;
+                    run.ops[PUT].failed = 9;
                 },
                 "unknown: no write succeeded",
             ),

@@ -110,6 +110,8 @@ fn seconds_short(span: Duration) -> String {
     }
 }
 
+const SLOTS_PER_MINUTE: usize = 600;
+
 /// The possible widths of a cell, in slots of a tenth of a second.
 const WIDTHS: [usize; 9] = [1, 2, 5, 10, 20, 50, 100, 300, 600];
 
@@ -119,7 +121,10 @@ fn cell_slots(elapsed: Duration, cells_max: usize) -> usize {
     let slots = elapsed.as_millis().div_ceil(SLOT.as_millis());
     let slots = usize::try_from(slots).unwrap_or(usize::MAX);
     let fits = |width: &&usize| slots.div_ceil(**width) <= cells_max;
-    WIDTHS.iter().find(fits).copied().unwrap_or_else(|| slots.div_ceil(cells_max * 600) * 600)
+    match WIDTHS.iter().find(fits) {
+        Some(width) => *width,
+        None => slots.div_ceil(cells_max * SLOTS_PER_MINUTE) * SLOTS_PER_MINUTE,
+    }
 }
 
 /// Number of cells in a line of the map.
@@ -205,16 +210,20 @@ struct MappedOperations<'a> {
 fn map(
     out: &mut String,
     summary: &Summary,
-    of: &MappedOperations<'_>,
+    operations: &MappedOperations<'_>,
     size: MapSize,
 ) -> fmt::Result {
     let width = cell_slots(summary.elapsed, LINE * size.lines_max);
     let cell = SLOT * u32::try_from(width).unwrap_or(u32::MAX);
-    let marks = marks(summary, of, width);
+    let marks = marks(summary, operations, width);
     let used = LEGEND.iter().filter(|(mark, _)| marks.contains(mark));
     let legend: Vec<String> = used.map(|(mark, meaning)| format!("{mark} {meaning}")).collect();
-    let each = seconds_short(cell);
-    let title = format!("{} over time, {each} per character: {}", of.title, legend.join(", "));
+    let cell_length = seconds_short(cell);
+    let title = format!(
+        "{} over time, {cell_length} per character: {}",
+        operations.title,
+        legend.join(", ")
+    );
     writeln!(out, "\n{}", fold(&title, COLUMNS, 4))?;
 
     for (row, line) in marks.chunks(LINE).enumerate() {
@@ -234,9 +243,9 @@ fn map(
 }
 
 /// The character for each cell of `width` slots.
-fn marks(summary: &Summary, of: &MappedOperations<'_>, width: usize) -> Vec<char> {
+fn marks(summary: &Summary, operations: &MappedOperations<'_>, width: usize) -> Vec<char> {
     let cell = SLOT * u32::try_from(width).unwrap_or(u32::MAX);
-    let mut counts = cells(of.slots, width);
+    let mut counts = cells(operations.slots, width);
     // Adds the cells after the last successful operation.
     let cells = usize::try_from(summary.elapsed.as_millis().div_ceil(cell.as_millis()));
     counts.resize(cells.unwrap_or(counts.len()).max(counts.len()), 0);
@@ -246,7 +255,7 @@ fn marks(summary: &Summary, of: &MappedOperations<'_>, width: usize) -> Vec<char
     let mark = |(place, count): (u32, u64)| {
         let from = cell * place;
         let overlaps = |at: Duration, length: Duration| at < from + cell && from < at + length;
-        let has_outage = of.outages.iter().any(|(at, length)| overlaps(*at, *length));
+        let has_outage = operations.outages.iter().any(|(at, length)| overlaps(*at, *length));
         let is_paused = summary.stalls.iter().any(|it| !it.asleep && overlaps(it.at, it.length));
         match (count, has_outage) {
             (0, _) if is_paused => 'z',

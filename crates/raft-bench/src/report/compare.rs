@@ -56,11 +56,11 @@ impl Run {
     pub fn load(path: &Path) -> Result<Self, CompareError> {
         let file = if path.is_dir() { path.join("bench.json") } else { path.to_owned() };
         let unreadable = |why: String| CompareError::Unreadable(file.clone(), why);
-        let about = std::fs::metadata(&file).map_err(|error| unreadable(error.to_string()))?;
-        if !about.is_file() {
+        let metadata = std::fs::metadata(&file).map_err(|error| unreadable(error.to_string()))?;
+        if !metadata.is_file() {
             return Err(unreadable("it is not a file".to_owned()));
         }
-        if about.len() > REPORT_BYTES_MAX {
+        if metadata.len() > REPORT_BYTES_MAX {
             return Err(unreadable("it is too large for a report".to_owned()));
         }
         let text = std::fs::read_to_string(&file).map_err(|error| unreadable(error.to_string()))?;
@@ -147,9 +147,9 @@ impl Comparison {
             if let Some(doubt) = doubt(run) {
                 doubts.push(format!("the {name} run {doubt}"));
             }
-            let undone = run.failed + run.unknown + run.dropped;
-            if undone > 0 {
-                let count = grouped(undone);
+            let unsuccessful = run.failed + run.unknown + run.dropped;
+            if unsuccessful > 0 {
+                let count = grouped(unsuccessful);
                 notes.push(format!("in the {name} run, {count} operations did not succeed"));
             }
         }
@@ -379,14 +379,16 @@ fn is_faster_with_faults(calm: &LoadReport, chaos: &LoadReport) -> bool {
     let stops_node =
         |run: &LoadReport| run.events.iter().any(|it| it.kind == "kill" || it.kind == "pause");
     let is_faster = chaos.ops_per_s > calm.ops_per_s * (1.0 + SMALL_CHANGE);
-    is_faster && chaos.schedule_lag_us.is_none() && stops_node(chaos) && !stops_node(calm)
+    let is_closed_loop = chaos.schedule_lag_us.is_none();
+    is_faster && is_closed_loop && stops_node(chaos) && !stops_node(calm)
 }
 
 /// Compares the latencies of each kind of operation.
 fn latencies(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
+    let [before, after] = both;
     let mut rows = Vec::new();
-    for op in &both[0].ops {
-        let Some(other) = both[1].ops.iter().find(|it| it.op == op.op) else { continue };
+    for op in &before.ops {
+        let Some(other) = after.ops.iter().find(|it| it.op == op.op) else { continue };
         let old = op.latency_us;
         let new = other.latency_us;
         let fewer = old.count.min(new.count);
@@ -403,7 +405,9 @@ fn latencies(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
         let percentiles = old.quantiles().into_iter().zip(new.quantiles()).zip(DOUBT_FACTORS);
         for (((name, old, above), (_, new, _)), factor) in percentiles {
             let mut row = row(name, [old, new], above);
-            row.may_be_worse &= as_float(new) >= as_float(old) * factor;
+            if as_float(new) < as_float(old) * factor {
+                row.may_be_worse = false;
+            }
             let values_above = as_float(fewer) * above;
             let is_alarming = row.may_be_worse && values_above >= 1.0;
             // With few operations, p99 is the maximum, and stands for the whole tail.

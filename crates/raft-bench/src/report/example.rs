@@ -15,6 +15,10 @@ use crate::target::plan::System;
 
 pub(in super::super) const MS: fn(u64) -> Duration = Duration::from_millis;
 
+/// The positions of the puts and of the gets in the `ops` of [`summary`].
+pub(super) const PUT: usize = 0;
+pub(super) const GET: usize = 1;
+
 fn load() -> Load {
     Load {
         system: System::Raft,

@@ -10,12 +10,11 @@ use serde::Serialize;
 
 use chaos_files::load_report::{Service, Verification};
 
+use super::VALUES_ABOVE_MIN;
 use super::summary::Summary;
 use crate::load::operation::Kind;
+use crate::measure::latency::NANOS_PER_MICRO;
 use raft_console::numbers::{as_float, grouped, micros, span};
-
-/// Minimum number of values above a percentile. With fewer values the percentile is not reliable.
-const VALUES_ABOVE_MIN: f64 = 10.0;
 
 /// An expectation.
 #[derive(Clone, Debug, PartialEq)]
@@ -31,7 +30,7 @@ enum Metric {
     /// The latency of this kind, or of all operations.
     Latency(Option<Kind>, Point),
     /// Total length of the outages of writes or reads, depending on the kind. Without a kind, the
-    /// worse of the two counts. This also applies to `Longest` and `Outages`.
+    /// higher of the two totals is judged. The kind means the same in `Longest` and `Outages`.
     Unavailable(Option<Kind>),
     /// The longest time in which operations were pending and none succeeded.
     Longest(Option<Kind>),
@@ -70,14 +69,14 @@ enum Bound {
     Percent(f64),
 }
 
-/// The result of an expectation.
+/// The verdict on an expectation: met, not met, or inconclusive.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Kept {
     /// The run meets the expectation. Contains the measured value.
     Yes(String),
     /// The run does not meet the expectation. Contains the measured value.
     No(String),
-    /// The run has not enough data. Contains the reason. This does not count as met.
+    /// Inconclusive: the run has too little data. Contains the reason. This does not count as met.
     Untold(String),
 }
 
@@ -114,7 +113,7 @@ impl Expectation {
     pub fn judge(&self, summary: &Summary) -> Kept {
         match (self.judge_figure(summary), summary.class_without_success()) {
             (Kept::Yes(_), Some(class)) => Kept::Untold(format!("no {class} succeeded")),
-            (kept, _) => kept,
+            (verdict, _) => verdict,
         }
     }
 
@@ -124,24 +123,26 @@ impl Expectation {
         let (value, shown) = match self.metric {
             Metric::Latency(kind, point) => match latency(summary, kind, point) {
                 Ok(value) => time(value),
-                Err(kept) => return kept,
+                Err(verdict) => return verdict,
             },
             Metric::Unavailable(kind) | Metric::Longest(kind) | Metric::Outages(kind) => {
                 return self.judge_outages(summary, kind);
             }
             Metric::Lost => match &summary.verify {
-                Some(Verification::Done(verdict)) if verdict.checked == 0 => {
+                Some(Verification::Done(result)) if result.checked == 0 => {
                     return Kept::Untold("no write was acknowledged".into());
                 }
-                Some(Verification::Done(verdict)) => number(verdict.lost),
-                Some(Verification::Undone(why)) => return Kept::Untold(why.clone()),
+                Some(Verification::Done(result)) => number(result.lost),
+                Some(Verification::Undone(why_unverified)) => {
+                    return Kept::Untold(why_unverified.clone());
+                }
                 None => return Kept::Untold("the writes were not read back".to_owned()),
             },
             Metric::Failed => number(summary.failed),
             Metric::Unknown => number(summary.unknown),
             Metric::Dropped => number(summary.dropped),
             Metric::Errors => {
-                let bad = summary.failed + summary.unknown + summary.dropped;
+                let bad = summary.unsuccessful();
                 let percent = as_float(bad) * 100.0 / as_float((summary.ok + bad).max(1));
                 (percent, format!("{percent:.3}%"))
             }
@@ -158,26 +159,30 @@ impl Expectation {
         self.relation.holds(value, bound)
     }
 
-    /// Checks an expectation about outages. Without a kind, the worse of writes and reads counts.
+    /// Checks an expectation about outages. Without a kind, judges the worse of writes and reads.
     /// The cluster may also have been unavailable in times that the run did not observe.
     fn judge_outages(&self, summary: &Summary, kind: Option<Kind>) -> Kept {
-        let classes = match kind {
-            None => [summary.writes, summary.reads],
-            Some(kind) if kind.is_read() => [None, summary.reads],
-            Some(_) => [summary.writes, None],
+        let (writes, reads) = match kind {
+            None => (summary.writes, summary.reads),
+            Some(kind) if kind.is_read() => (None, summary.reads),
+            Some(_) => (summary.writes, None),
         };
-        let classes: Vec<Service> = classes.into_iter().flatten().collect();
+        let services: Vec<Service> = writes.into_iter().chain(reads).collect();
         let is_longest = matches!(self.metric, Metric::Longest(_));
-        let measured = |class: &Service| if is_longest { class.longest_gap } else { class.total };
-        let Some(worst) = classes.iter().map(measured).max() else {
+        let measured =
+            |service: &Service| if is_longest { service.longest_gap } else { service.total };
+        let Some(worst) = services.iter().map(measured).max() else {
             return Kept::Untold("the run has no such operations".to_owned());
         };
-        if let Some(class) = classes.iter().find(|class| class.available.is_none()) {
-            let what = if summary.reads == Some(*class) { "read" } else { "write" };
+        let has_sent_nothing = |service: &&Service| service.available.is_none();
+        if let Some(unused) = services.iter().find(has_sent_nothing) {
+            // A `Service` does not say which operations it describes.
+            let is_of_reads = summary.reads == Some(*unused);
+            let what = if is_of_reads { "read" } else { "write" };
             return Kept::Untold(format!("the run sent no {what}s"));
         }
         if let Metric::Outages(_) = self.metric {
-            let outages = classes.iter().map(|class| class.outages).max().unwrap_or_default();
+            let outages = services.iter().map(|service| service.outages).max().unwrap_or_default();
             let shown = grouped(outages);
             return if self.holds(as_float(outages)) { Kept::Yes(shown) } else { Kept::No(shown) };
         }
@@ -186,23 +191,25 @@ impl Expectation {
             return Kept::No(span(worst));
         }
 
-        // The expectation must hold even if the cluster was down whenever the bench did not look.
+        // The expectation must hold even if the cluster was down whenever the bench did not observe
+        // it: while the bench sent no operation (`unasked`), or was itself paused (`stalls`).
         let stalls = summary.stalls.iter().map(|stall| stall.length);
         let total_stall: Duration = stalls.clone().sum();
         let longest_stall = stalls.max().unwrap_or_default();
-        for class in &classes {
-            let unseen = if is_longest {
-                class.longest_unasked.max(longest_stall)
+        for service in &services {
+            let unobserved = if is_longest {
+                service.longest_unasked.max(longest_stall)
             } else {
-                class.unasked + total_stall
+                service.unasked + total_stall
             };
-            let seen = measured(class);
-            let worst_case = if is_longest { seen.max(unseen) } else { seen + unseen };
+            let observed = measured(service);
+            let worst_case =
+                if is_longest { observed.max(unobserved) } else { observed + unobserved };
             if !holds(worst_case) {
                 return Kept::Untold(format!(
                     "{}, but the bench did not observe the cluster for {}",
                     span(worst),
-                    span(unseen)
+                    span(unobserved)
                 ));
             }
         }
@@ -210,51 +217,59 @@ impl Expectation {
     }
 }
 
-/// The latency at this point. Returns an error if there are too few values. Operations that were
-/// never done count as slower than all successful operations.
+/// The latency at this point, in microseconds. Unsuccessful operations count as slower than all
+/// successful ones. If the run has no such latency, the error is the verdict on the expectation.
 fn latency(summary: &Summary, kind: Option<Kind>, point: Point) -> Result<u64, Kept> {
-    let (latency, undone) = match kind {
-        None => (summary.latency_us, summary.failed + summary.unknown + summary.dropped),
+    let (latency, unsuccessful) = match kind {
+        None => (summary.latency_us, summary.unsuccessful()),
         Some(kind) => {
             let op = summary.ops.iter().find(|op| op.op == kind.name());
-            op.map(|op| (op.latency_us, summary.undone(op))).unwrap_or_default()
+            op.map(|op| (op.latency_us, summary.unsuccessful_of(op))).unwrap_or_default()
         }
     };
     if latency.count == 0 {
         return Err(Kept::Untold("no operation succeeded".to_owned()));
     }
-    let never = || Kept::No(format!("{} operations did not succeed", grouped(undone)));
+    let not_met = || Kept::No(format!("{} operations did not succeed", grouped(unsuccessful)));
     match point {
-        Point::Max | Point::Mean if undone > 0 => Err(never()),
+        Point::Max | Point::Mean if unsuccessful > 0 => Err(not_met()),
         Point::Max => Ok(latency.max),
         Point::Mean => Ok(latency.mean),
         Point::Percentile(percent) => {
-            // Without the rounding, 10 000 values would have slightly less than ten above p99.9.
-            let above = ((100.0 - percent) * 1e9).round() / 1e11;
-            if !has_percentile(latency.count, undone, above) {
-                return Err(never());
+            let above = fraction_above(percent);
+            if !has_percentile(latency.count, unsuccessful, above) {
+                return Err(not_met());
             }
             if as_float(latency.count) * above < VALUES_ABOVE_MIN {
                 let count = grouped(latency.count);
                 let why = format!("{count} operations are too few for a p{percent}");
                 return Err(Kept::Untold(why));
             }
-            Ok(percentile(summary, kind, undone, above))
+            Ok(percentile(summary, kind, unsuccessful, above))
         }
     }
 }
 
-/// Whether a percentile falls on one of the `done` successful operations. The `undone` others count
-/// as the slowest. `above` is the fraction of the operations above the percentile: 0.01 for p99.
-pub(crate) fn has_percentile(done: u64, undone: u64, above: f64) -> bool {
-    as_float(undone) <= as_float(done + undone) * above
+/// The fraction of the values that lies above a percentile: 0.01 for p99.
+fn fraction_above(percent: f64) -> f64 {
+    // The percentage is rounded to nine decimals. Otherwise 10 000 values would have slightly less
+    // than ten above p99.9.
+    const SCALE: f64 = 1e9;
+    ((100.0 - percent) * SCALE).round() / (100.0 * SCALE)
 }
 
-/// The percentile of all wanted operations. Operations that were never done count as the slowest.
-fn percentile(summary: &Summary, kind: Option<Kind>, undone: u64, above: f64) -> u64 {
-    let done = summary.slices.latencies(kind);
-    let all = as_float(done.len() + undone);
-    done.value_at_quantile((1.0 - above) * all / as_float(done.len())) / 1000
+/// Whether a percentile falls on a successful operation, if unsuccessful operations count as the
+/// slowest. `above` is the fraction of the operations above the percentile: 0.01 for p99.
+pub(crate) fn has_percentile(successful: u64, unsuccessful: u64, above: f64) -> bool {
+    as_float(unsuccessful) <= as_float(successful + unsuccessful) * above
+}
+
+/// A percentile of all operations, in microseconds. Unsuccessful operations count as the slowest.
+fn percentile(summary: &Summary, kind: Option<Kind>, unsuccessful: u64, above: f64) -> u64 {
+    let successful = summary.slices.latencies(kind);
+    let all = as_float(successful.len() + unsuccessful);
+    let rank = (1.0 - above) * all;
+    successful.value_at_quantile(rank / as_float(successful.len())) / NANOS_PER_MICRO
 }
 
 impl Relation {
@@ -360,7 +375,7 @@ mod tests {
 
     use super::*;
     use crate::report::example;
-    use crate::report::example::MS;
+    use crate::report::example::{GET, MS, PUT};
 
     fn judged(text: &str, summary: &Summary) -> Kept {
         text.parse::<Expectation>().unwrap().judge(summary)
@@ -407,10 +422,10 @@ mod tests {
     #[test]
     fn no_limit_is_met_without_a_successful_write() {
         let mut summary = example::summary();
-        summary.ops[0].failed = std::mem::take(&mut summary.ops[0].ok);
+        summary.ops[PUT].failed = std::mem::take(&mut summary.ops[PUT].ok);
         for limit in ["unavail<2s", "outages<5", "longest<1s", "get.p99<1s", "dropped=0", "ops>1"] {
-            let untold = Kept::Untold("no write succeeded".to_owned());
-            assert_eq!(judged(limit, &summary), untold, "{limit}");
+            let inconclusive = Kept::Untold("no write succeeded".to_owned());
+            assert_eq!(judged(limit, &summary), inconclusive, "{limit}");
         }
     }
 
@@ -463,16 +478,17 @@ mod tests {
         let mut summary = example::summary();
         summary.dropped = 300;
         summary.unknown = 0;
-        let never = Kept::No("300 operations did not succeed".to_owned());
-        assert_eq!(judged("p99<50ms", &summary), never);
+        let not_met = Kept::No("300 operations did not succeed".to_owned());
+        assert_eq!(judged("p99<50ms", &summary), not_met);
         assert!(matches!(judged("p90<50ms", &summary), Kept::Yes(_)));
-        assert_eq!(judged("max<1h", &summary), never);
+        assert_eq!(judged("max<1h", &summary), not_met);
+        // 9 644 of the 11 644 sent operations are puts. That share of 300 is 249, rounded up.
         assert_eq!(
             judged("put.max<1h", &summary),
             Kept::No("249 operations did not succeed".into())
         );
         summary.dropped = 0;
-        summary.ops[1].failed = 21;
+        summary.ops[GET].failed = 21;
         assert!(matches!(judged("get.p99<50ms", &summary), Kept::No(_)));
         assert!(matches!(judged("put.p99<50ms", &summary), Kept::Yes(_)));
     }

@@ -52,7 +52,7 @@ mod tests {
     use schemars::generate::Contract;
     use serde_json::Value;
 
-    use super::super::example::summary;
+    use super::super::example::{PUT, summary};
     use super::super::summary::Summary;
     use chaos_files::load_report::Stall;
 
@@ -72,8 +72,8 @@ mod tests {
         assert_eq!((&read.cluster, &read.stalls), (&run.cluster, &run.stalls));
         assert_eq!((&read.gaps, &read.read_gaps), (&run.gaps, &run.read_gaps));
         assert_eq!(Some(&read.load), written["load"].as_object());
-        assert_eq!(read.answered(run.ops[0].op), run.ops[0].ok);
-        assert_eq!(read.ops[0].latency_us, run.ops[0].latency_us);
+        assert_eq!(read.answered(run.ops[PUT].op), run.ops[PUT].ok);
+        assert_eq!(read.ops[PUT].latency_us, run.ops[PUT].latency_us);
     }
 
     /// Programs may know either name.

@@ -262,9 +262,14 @@ impl Summary {
         classes.into_iter().find(|(_, is_read)| has_only_failed(*is_read)).map(|(name, _)| name)
     }
 
+    /// Number of operations that failed, were dropped or have an unknown outcome.
+    pub(crate) fn unsuccessful(&self) -> u64 {
+        self.failed + self.unknown + self.dropped
+    }
+
     /// Number of unsuccessful operations of this kind. Dropped operations have no kind yet, so each
     /// kind gets a proportional part of them.
-    pub(crate) fn undone(&self, op: &OpSummary) -> u64 {
+    pub(crate) fn unsuccessful_of(&self, op: &OpSummary) -> u64 {
         let tried = |op: &OpSummary| op.ok + op.failed + op.unknown;
         let all: u64 = self.ops.iter().map(tried).sum();
         let part = u128::from(self.dropped) * u128::from(tried(op));

@@ -2,7 +2,7 @@
 
 use chaos_files::load_report::Stall;
 
-use super::example::{MS, latency, summary};
+use super::example::{GET, MS, PUT, latency, summary};
 use super::*;
 
 #[test]
@@ -103,7 +103,7 @@ fn a_bench_that_stood_still() {
 #[test]
 fn a_short_run() {
     let mut summary = summary();
-    summary.ops[1].latency_us.count = 999;
+    summary.ops[GET].latency_us.count = 999;
     let text = text(&summary);
     let row = text.lines().find(|line| line.starts_with("  get ")).unwrap();
     assert!(row.contains("  15.7   ~34.4    ~361  ~1 300   1 362"), "{row}");
@@ -117,7 +117,7 @@ fn an_open_loop() {
     summary.load.arrivals = Some("poisson".into());
     summary.dropped = 1_200;
     summary.schedule_lag_us = Some(Latency { count: 11_644, p50: 40, ..Latency::default() });
-    summary.ops[0].service_us = Some(latency(9_644, 300_000));
+    summary.ops[PUT].service_us = Some(latency(9_644, 300_000));
     let text = text(&summary);
     for part in [
         "5 000 requests (put=80,get=20) per second from up to 10 clients",

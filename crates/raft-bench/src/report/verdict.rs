@@ -24,14 +24,14 @@ impl Summary {
         // An incomplete history proves nothing either.
         let is_inconclusive =
             has_verified_nothing || !self.forgotten.is_empty() || self.history_error.is_some();
-        let found = [
+        let verdicts = [
             (ProgramExit::Unsafe, is_wrong || show_lost_entries(&self.forgotten)),
             (ProgramExit::Interrupted, self.interrupted),
             (ProgramExit::Inconclusive, is_inconclusive),
-            (ProgramExit::NotAllDone, self.failed + self.unknown + self.dropped > 0),
+            (ProgramExit::NotAllDone, self.unsuccessful() > 0),
         ];
-        let found = found.into_iter().filter(|(_, happened)| *happened);
-        found.map(|(verdict, _)| verdict).max().unwrap_or_default()
+        let applicable = verdicts.into_iter().filter(|(_, applies)| *applies);
+        applicable.map(|(verdict, _)| verdict).max().unwrap_or_default()
     }
 }
 

@@ -57,7 +57,8 @@ fn missed_rate(summary: &Summary, conditions: Conditions) -> Option<String> {
     let service = summary.ops.iter().filter_map(|op| op.service_us).map(|it| it.p50).max()?;
     let waits_for_clients = wait > summary.longest_gap.max(Duration::from_micros(service));
     let has_outage = [summary.writes, summary.reads].iter().flatten().any(|it| it.outages > 0);
-    if waits_for_clients || summary.dropped > 0 && !has_outage {
+    let has_unexplained_drops = summary.dropped > 0 && !has_outage;
+    if waits_for_clients || has_unexplained_drops {
         let (cause, remedy) = match summary.load.concurrency {
             _ if conditions.has_added_clients => {
                 ("too few clients ran yet".to_owned(), "start more before the run with -c")
@@ -109,7 +110,8 @@ fn without_effect(summary: &Summary, op: &OpSummary) -> Option<String> {
 }
 
 fn forwarded(summary: &Summary) -> String {
-    let text = if summary.cluster.leader == 0 {
+    let is_leader_unknown = summary.cluster.leader == 0;
+    let text = if is_leader_unknown {
         "the bench cannot tell whether a follower forwarded each request, because etcd tells only root which member \
          leads; use the user root, or name only the leader that `etcdctl endpoint status` shows"
     } else {
@@ -122,7 +124,7 @@ fn forwarded(summary: &Summary) -> String {
 mod tests {
     use chaos_files::load_report::Latency;
 
-    use super::super::example::{self, MS};
+    use super::super::example::{self, GET, MS, PUT};
     use super::*;
 
     /// The run of the example has kept a rate of 970 requests per second, in spite of its outages.
@@ -130,7 +132,7 @@ mod tests {
         let mut run = example::summary();
         run.load.rate_per_s = Some(970.0);
         run.schedule_lag_us = Some(Latency::default());
-        run.ops[0].service_us = Some(run.latency_us);
+        run.ops[PUT].service_us = Some(run.latency_us);
         change(&mut run);
         warnings(&run, Conditions { reaches_leader: true, has_added_clients: false })
     }
@@ -159,18 +161,18 @@ mod tests {
                 "its one thread was busy for 97 % of the run",
             ),
             (|run| run.busy_percent = Some(40), "other programs used 40 % of the processor time"),
-            (|run| run.ops[1].in_vain = 1_001, "1 001 of 2 000 gets found no key"),
+            (|run| run.ops[GET].in_vain = 1_001, "1 001 of 2 000 gets found no key"),
             (
                 |run| {
-                    run.ops[1].in_vain = 2_000;
+                    run.ops[GET].in_vain = 2_000;
                     run.writes = None;
                 },
                 "seq --keys 10000 -n 10000",
             ),
             (
                 |run| {
-                    run.ops[0].op = "cas";
-                    run.ops[0].in_vain = 9_000;
+                    run.ops[PUT].op = "cas";
+                    run.ops[PUT].in_vain = 9_000;
                 },
                 "9 000 of 9 644 swaps",
             ),
@@ -193,7 +195,7 @@ mod tests {
                 run.elapsed = MS(15_000);
                 run.longest_gap = MS(3_000);
             },
-            |run| run.ops[1].in_vain = 1_000,
+            |run| run.ops[GET].in_vain = 1_000,
         ];
         for change in changes {
             assert_eq!(with_rate(change), [""; 0]);

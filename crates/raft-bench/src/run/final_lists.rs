@@ -23,7 +23,7 @@ impl RunState {
         let read = |position| {
             self.read_list(scripts, position, first_process + 1 + position, last.as_deref())
         };
-        self.leave.run_until_cancelled(join_all((0..scripts.nodes).map(read))).await;
+        self.stop_read_back.run_until_cancelled(join_all((0..scripts.nodes).map(read))).await;
     }
 
     /// Appends new values through the nodes in turn, and returns the first acknowledged value.
@@ -37,7 +37,7 @@ impl RunState {
                 let within = self.wait / ATTEMPTS_MIN;
                 let ended = self
                     .target
-                    .execute(client, &task.operation, within, self.leave.cancelled())
+                    .execute(client, &task.operation, within, self.stop_read_back.cancelled())
                     .await;
                 let span = self.span(called, Instant::now());
                 let node = Some(scripts.node_of(client));
@@ -81,7 +81,7 @@ impl RunState {
             }
         }
         if let Ok(list) = &mut ended {
-            list.retain(|value| !scripts.earlier.contains(value));
+            list.retain(|value| !scripts.earlier_values.contains(value));
         }
         if let Some(journal) = &self.journal {
             journal.add_list(process, scripts.node_of(client), span, ended);
@@ -89,6 +89,8 @@ impl RunState {
     }
 
     fn must_end(&self, scripts: &Scripts, deadline: Instant) -> bool {
-        deadline <= Instant::now() || self.leave.is_cancelled() || scripts.has_wrong_client()
+        deadline <= Instant::now()
+            || self.stop_read_back.is_cancelled()
+            || scripts.has_wrong_client()
     }
 }

@@ -86,6 +86,11 @@ impl Phase {
         }
     }
 
+    /// The queue of the workers that only read, or of the other workers. `None` in a closed loop.
+    pub(super) fn queue(&self, is_reader: bool) -> Option<&Queue> {
+        self.queues.get(usize::from(is_reader))
+    }
+
     /// Lets the queues record the time at which the run is stopped.
     pub(super) async fn watch_stop(&self) -> Infallible {
         join_all(self.queues.iter().map(Queue::watch_stop)).await;

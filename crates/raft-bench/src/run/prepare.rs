@@ -149,7 +149,7 @@ impl Setup {
             stop: CancellationToken::new(),
             abort: CancellationToken::new(),
             reading_back: Arc::default(),
-            leave: CancellationToken::new(),
+            stop_read_back: CancellationToken::new(),
             saw_faults: AtomicBool::new(false),
             plan,
             extras,

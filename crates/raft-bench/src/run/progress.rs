@@ -7,6 +7,7 @@ use chaos_files::load_report::GapSummary;
 use chaos_files::progress::GapLine;
 use tokio::time::Instant;
 
+use crate::measure::outages::LeaderTerm;
 use crate::measure::recorder::SLOT;
 use crate::run::RunState;
 use raft_console::numbers::micros;
@@ -92,7 +93,7 @@ impl RunState {
             in_flight: recorder.in_flight,
             leader: recorder
                 .leader_term()
-                .filter(|leader_term| leader_term.leader != 0)
+                .filter(LeaderTerm::names_leader)
                 .map(|leader_term| (leader_term.leader, leader_term.term)),
             silence,
             recent: row.filter(|row| row.ok > 0).map(|row| [row.p50, row.p99, row.max]),

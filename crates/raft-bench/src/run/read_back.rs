@@ -23,8 +23,8 @@ impl RunState {
     /// Completes the history, checks the writes, and adds the results to the summary.
     pub(super) async fn read_back(&self, workers: Vec<Worker>, summary: &mut Summary) {
         let has_lists = self.extras.checks_lists(&self.plan);
-        let has_final_reads =
-            has_lists || self.plan.final_reads && !self.extras.write_once && !summary.gave_up;
+        let reads_all_keys = self.plan.final_reads && !self.extras.write_once && !summary.gave_up;
+        let has_final_reads = has_lists || reads_all_keys;
         let is_verified = has_lists || self.extras.write_once || self.plan.verify.is_some();
         self.reading_back.store(has_final_reads || is_verified, Ordering::Relaxed);
         let scripts = self.target.scripts();
@@ -38,7 +38,7 @@ impl RunState {
                 Some(scripts) if has_lists => self.read_lists(scripts, workers.len()).await,
                 _ => self.read_all(workers.len()).await,
             }
-            summary.interrupted |= self.leave.is_cancelled();
+            summary.interrupted |= self.stop_read_back.is_cancelled();
         }
         if let Some(journal) = &self.journal {
             summary.history_error = journal.finish().err().map(|error| error.to_string());
@@ -48,7 +48,7 @@ impl RunState {
             summary.warmup_writes = workers.iter().map(Worker::warmup_writes).sum();
             let (verification, Losses(lost_at_us)) = tokio::select! {
                 biased;
-                () = self.leave.cancelled() => {
+                () = self.stop_read_back.cancelled() => {
                     summary.interrupted = true;
                     (Verification::Undone("interrupted".to_owned()), Losses::default())
                 }
@@ -57,7 +57,7 @@ impl RunState {
             summary.verify = Some(verification);
             summary.lost_at_us = lost_at_us;
         }
-        summary.wrong_client = scripts.and_then(|scripts| scripts.wrong.get().cloned());
+        summary.wrong_client = scripts.and_then(|scripts| scripts.violation.get().cloned());
     }
 
     async fn verify(&self, workers: Vec<Worker>) -> (Verification, Losses) {
@@ -69,7 +69,7 @@ impl RunState {
                 workload,
                 started: self.started,
                 wait: self.wait,
-                leave: &self.leave,
+                stop_read_back: &self.stop_read_back,
                 has_final_reads: self.plan.final_reads,
             };
             return check.verify(&workers).await;
@@ -102,7 +102,7 @@ impl RunState {
         let within =
             if target.scripts().is_some() { self.wait } else { self.plan.operation_timeout };
         // The end of the load, even an abrupt one, is no reason to give up these reads.
-        let final_reads = FinalReads::new(&target, within, &self.leave);
+        let final_reads = FinalReads::new(&target, within, &self.stop_read_back);
         let reads = tasks.enumerate().map(async |(turn, task)| {
             let worker = readers.lock().pop().expect("there are as many as read at the same time");
             let called = Instant::now();

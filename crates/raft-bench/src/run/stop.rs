@@ -10,7 +10,7 @@ use tokio_util::sync::CancellationToken;
 pub struct StopHandle {
     pub(super) stop: CancellationToken,
     pub(super) abort: CancellationToken,
-    pub(super) leave: CancellationToken,
+    pub(super) stop_read_back: CancellationToken,
     pub(super) reading_back: Arc<AtomicBool>,
 }
 
@@ -28,7 +28,7 @@ impl StopHandle {
 
     /// Stops reading back.
     pub fn leave(&self) {
-        self.leave.cancel();
+        self.stop_read_back.cancel();
     }
 
     /// Also cancels the operations in flight. The outcome of pending writes is then unknown.

@@ -40,7 +40,8 @@ impl Bench {
         let unsteady = unsteady(&recorder, &events);
         let all = whole(&recorder);
         let ok = recorder.sum(|tally| tally.ok);
-        let has = |read: bool| recorder.tallies.iter().any(|it| it.kind.is_read() == read);
+        let has_writes = recorder.tallies.iter().any(|it| !it.kind.is_read());
+        let has_reads = recorder.tallies.iter().any(|it| it.kind.is_read());
         let ended_early = shared.stop.is_cancelled();
         let stopped_itself = recorder.gave_up || shared.saw_faults.load(Ordering::Relaxed);
         let mut summary = Summary {
@@ -70,8 +71,8 @@ impl Bench {
             busy_percent: busy.map(|busy| busy.percent),
             cpu: cpu.with_leader(recorder.leader_term()),
             schedule_lag_us: recorder.lag.as_ref().map(percentiles),
-            writes: has(false).then(|| recorder.writes.service(recorder.awake())),
-            reads: has(true).then(|| recorder.reads.service(recorder.awake())),
+            writes: has_writes.then(|| recorder.writes.service(recorder.awake())),
+            reads: has_reads.then(|| recorder.reads.service(recorder.awake())),
             longest_gap: primary.longest,
             gap_min: shared.plan.gap_min,
             gaps: primary.gaps.iter().copied().map(GapSummary::from).collect(),
@@ -172,7 +173,8 @@ fn op(tally: &KindTally, recorder: &Recorder, unsteady: &[(Duration, Duration)])
     let raw = recorder.intervals.sum(tally.kind, |_| true);
     let latency_us = percentiles(&raw);
     let usual = raw.value_at_quantile(0.5);
-    let is_correctable = tally.service.is_none() && usual > 0;
+    let is_closed_loop = tally.service.is_none();
+    let is_correctable = is_closed_loop && usual > 0;
     let is_steady = |slice: &Interval| {
         unsteady.iter().all(|(from, to)| slice.at + slice.length <= *from || *to <= slice.at)
     };

@@ -14,7 +14,7 @@ use raft_sdk::{Client, ClientCertificate, Options};
 use crate::load::operation::{OpError, OpResult, Operation};
 use crate::target::etcd::Etcd;
 use crate::target::plan::System;
-use crate::target::{Answered, Reads};
+use crate::target::{OpAnswer, Reads};
 
 /// Number of deletions in parallel.
 const DELETERS: usize = 64;
@@ -32,10 +32,10 @@ impl WrittenKeys {
     }
 
     /// Subtracts the write from the count again if it certainly had no effect.
-    pub(crate) fn end(&self, operation: &Operation, ended: &Result<Answered, OpError>) {
+    pub(crate) fn end(&self, operation: &Operation, ended: &Result<OpAnswer, OpError>) {
         let had_no_effect = matches!(
             ended,
-            Ok(Answered { outcome: OpResult::Mismatch(_), .. })
+            Ok(OpAnswer { outcome: OpResult::Mismatch(_), .. })
                 | Err(OpError::Refused(_) | OpError::Denied(_) | OpError::Failed(_))
         );
         if had_no_effect && let Some(key) = written_key(operation) {

@@ -30,7 +30,7 @@ use self::endpoint::{Access, Endpoint};
 use self::errors::{EtcdError, is_about_the_request};
 use self::leader::KnownLeader;
 use crate::load::operation::{OpError, Operation};
-use crate::target::{Answered, Reads};
+use crate::target::{OpAnswer, Reads};
 
 /// Pause between a failed attempt and the next attempt.
 const PAUSE: Duration = Duration::from_millis(10);
@@ -94,7 +94,7 @@ impl Etcd {
         client: usize,
         operation: &Operation,
         within: Duration,
-    ) -> Result<Answered, OpError> {
+    ) -> Result<OpAnswer, OpError> {
         let Shared { endpoints, options, tally, .. } = &*self.shared;
         let deadline = Instant::now() + within;
         let is_read = operation.kind().is_read();
@@ -116,7 +116,7 @@ impl Etcd {
                     let index = header.as_ref().and_then(|it| it.revision.try_into().ok());
                     let leader_term = self.follow(header).await;
                     let node = Some(position as u64 + 1);
-                    return Ok(Answered { outcome, leader_term, attempts, index, node });
+                    return Ok(OpAnswer { outcome, leader_term, attempts, index, node });
                 }
                 Err(error) => error,
             };

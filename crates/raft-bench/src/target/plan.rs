@@ -109,31 +109,33 @@ pub enum InvalidPlan {
 }
 
 /// Minimum size of a value that identifies its write.
-const NAMED_VALUE: usize = 16;
+const UNIQUE_VALUE_BYTES_MIN: usize = 16;
 
 impl Plan {
     /// Checks whether the settings fit together.
     pub fn check(&self) -> Result<(), InvalidPlan> {
         let Shape { mix, sizes, .. } = &self.shape;
-        let lists = mix.has(Kind::Append);
-        let keys = mix.has(Kind::Put) || mix.has(Kind::Cas);
-        let verified = self.verify.is_some();
+        let writes_lists = mix.has(Kind::Append);
+        let writes_keys = mix.has(Kind::Put) || mix.has(Kind::Cas);
+        let is_verified = self.verify.is_some();
         if self.system == System::Etcd {
             self.check_for_etcd()?;
         }
-        if verified && mix.has(Kind::Propose) {
+        if is_verified && mix.has(Kind::Propose) {
             return Err(InvalidPlan::ProposalsVerified);
         }
-        if verified && lists && keys {
+        if is_verified && writes_lists && writes_keys {
             return Err(InvalidPlan::ListsAndKeys);
         }
-        if self.history.is_some() && (lists || mix.has(Kind::Propose)) {
+        if self.history.is_some() && (writes_lists || mix.has(Kind::Propose)) {
             return Err(InvalidPlan::NoHistory);
         }
         if self.history.is_some() && !self.warmup.is_zero() {
             return Err(InvalidPlan::HistoryAfterWarmup);
         }
-        if sizes.min < NAMED_VALUE && (self.history.is_some() || verified && keys) {
+        let verifies_keys = is_verified && writes_keys;
+        let needs_unique_values = self.history.is_some() || verifies_keys;
+        if needs_unique_values && sizes.min < UNIQUE_VALUE_BYTES_MIN {
             return Err(InvalidPlan::ValuesTooShort);
         }
         Ok(())

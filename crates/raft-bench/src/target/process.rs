@@ -14,7 +14,7 @@ pub(super) struct Process {
     pub(super) parent: u64,
     /// Start of the process in ticks since the start of the machine. A later process with the same
     /// pid has another start.
-    born: u64,
+    start_ticks: u64,
     pub(super) used: Duration,
     /// The processor time of its children that have ended.
     pub(super) used_by_children: Duration,
@@ -25,7 +25,8 @@ impl Process {
     pub(super) fn of(pid: u64) -> Option<Self> {
         let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
         // The name of the process stands in parentheses and may contain any character.
-        let (name, rest) = text.split_once('(')?.1.rsplit_once(')')?;
+        let (_pid, rest) = text.split_once('(')?;
+        let (name, rest) = rest.rsplit_once(')')?;
         let fields: Vec<&str> = rest.split_whitespace().collect();
         // proc(5) counts the fields from 1. The pid and the name are the first two fields.
         let field = |number: usize| fields.get(number - 3)?.parse::<u64>().ok();
@@ -33,7 +34,7 @@ impl Process {
             pid,
             name: name.to_owned(),
             parent: field(4)?,
-            born: field(22)?,
+            start_ticks: field(22)?,
             used: ticks(field(14)? + field(15)?),
             used_by_children: ticks(field(16)? + field(17)?),
         })
@@ -46,7 +47,7 @@ impl Process {
 
     /// Whether both describe the same process.
     pub(super) fn is(&self, other: &Self) -> bool {
-        self.pid == other.pid && self.born == other.born
+        self.pid == other.pid && self.start_ticks == other.start_ticks
     }
 
     /// Whether the process has about this age.
@@ -54,7 +55,7 @@ impl Process {
         let uptime = fs::read_to_string("/proc/uptime").unwrap_or_default();
         let uptime = uptime.split_whitespace().next().and_then(|it| it.parse().ok());
         let uptime = uptime.and_then(|it| Duration::try_from_secs_f64(it).ok()).unwrap_or_default();
-        uptime.saturating_sub(ticks(self.born)).abs_diff(age) < AGE_SLACK
+        uptime.saturating_sub(ticks(self.start_ticks)).abs_diff(age) < AGE_SLACK
     }
 }
 
@@ -71,8 +72,10 @@ mod tests {
     fn this_process_is_among_all() {
         let me = Process::of(u64::from(std::process::id())).expect("it runs");
         assert_eq!(me.parent, u64::from(std::os::unix::process::parent_id()));
-        let again = Process::all().find(|process| process.is(&me)).expect("it still runs");
-        assert!(me.born > 0 && me.used <= again.used && me.name == again.name);
+        let listed_process = Process::all().find(|process| process.is(&me)).expect("it still runs");
+        assert!(
+            me.start_ticks > 0 && me.used <= listed_process.used && me.name == listed_process.name
+        );
         assert!(Process::of(u64::MAX).is_none());
     }
 }

@@ -18,7 +18,7 @@ use raft_console::units::HumanDuration;
 use tokio::sync::{Mutex, Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::Answered;
+use super::OpAnswer;
 use super::extras::Extras;
 use super::plan::Plan;
 use crate::load::operation::{Kind, OpError, OpResult, Operation};
@@ -31,7 +31,7 @@ pub(crate) const PAUSE: Duration = Duration::from_millis(100);
 /// limit for its first answer.
 const STARTS_MAX: usize = 6;
 
-/// Time limit for the start of a spare: a client that starts only when all others are busy.
+/// Time limit for the start of a spare client, which starts only when all others are busy.
 const START_MAX: Duration = Duration::from_mins(1);
 
 /// The client programs of a run.
@@ -39,7 +39,7 @@ const START_MAX: Duration = Duration::from_mins(1);
 pub(crate) struct Scripts {
     /// Client `i` runs command `i % nodes`.
     clients: Vec<Mutex<Client>>,
-    /// Number of clients that have started. The others are spares.
+    /// Number of clients that have started. The others are spare clients.
     running: watch::Sender<usize>,
     /// Number of clients that start before the load.
     initial: usize,
@@ -50,16 +50,16 @@ pub(crate) struct Scripts {
     /// Number of commands.
     pub(crate) nodes: usize,
     /// The values that the lists contained before the run, except the probes of a supervisor.
-    pub(crate) earlier: BTreeSet<String>,
+    pub(crate) earlier_values: BTreeSet<String>,
     /// The first violation of the protocol. No request is sent after it.
-    pub(crate) wrong: OnceLock<ClientError>,
+    pub(crate) violation: OnceLock<ClientError>,
 }
 
 impl Scripts {
     pub(crate) fn new(plan: &Plan, extras: &Extras) -> Self {
         let commands = &extras.clients;
         let log = extras.client_log.as_deref();
-        let each = commands.iter().cycle().take(plan.workers().max(commands.len()));
+        let worker_commands = commands.iter().cycle().take(plan.workers().max(commands.len()));
         let probe = if plan.shape.mix.has(Kind::Append) {
             Request::List
         } else {
@@ -67,18 +67,18 @@ impl Scripts {
         };
         let initial = extras.initial_workers(plan).max(commands.len());
         Self {
-            clients: each.map(|command| Mutex::new(Client::new(command, log))).collect(),
+            clients: worker_commands.map(|command| Mutex::new(Client::new(command, log))).collect(),
             running: watch::Sender::new(initial),
             initial,
             all_busy: Notify::new(),
             probe,
             nodes: commands.len(),
-            earlier: BTreeSet::new(),
-            wrong: OnceLock::new(),
+            earlier_values: BTreeSet::new(),
+            violation: OnceLock::new(),
         }
     }
 
-    /// Starts all clients but the spares. Waits until each has answered, and at least one has
+    /// Starts all but the spare clients. Waits until each has answered, and at least one has
     /// answered `ok`. The time limit `within` begins after the first round of answers.
     pub(crate) async fn ready(&mut self, within: Duration) -> Result<Cluster, Failure> {
         let request = &self.probe;
@@ -86,7 +86,8 @@ impl Scripts {
         let mut why = String::new();
         let mut deadline = None;
         loop {
-            let asked = if deadline.is_none() { self.running() } else { self.nodes };
+            let is_first_round = deadline.is_none();
+            let asked = if is_first_round { self.running() } else { self.nodes };
             let mut answers = stream::iter(self.clients.iter_mut().take(asked).enumerate())
                 .map(async |(place, client)| (place, first_answer(client.get_mut(), request).await))
                 .buffer_unordered(STARTS_MAX);
@@ -95,7 +96,8 @@ impl Scripts {
                     Ok(reply) => {
                         up.insert(place % self.nodes);
                         let values = values(reply).into_iter();
-                        self.earlier.extend(values.filter(|it| !it.starts_with(PROBE_PREFIX)));
+                        self.earlier_values
+                            .extend(values.filter(|it| !it.starts_with(PROBE_PREFIX)));
                     }
                     Err(error) => error.text().clone_into(&mut why),
                 }
@@ -118,13 +120,14 @@ impl Scripts {
         *self.running.borrow()
     }
 
-    /// Whether a spare has started.
+    /// Whether a spare client has started.
     pub(crate) fn has_added_clients(&self) -> bool {
         self.running() > self.initial
     }
 
-    /// Returns when this client runs. The next few spares start when all clients before them are busy. They get no
-    /// operation before they have answered the probe, so their start is no part of a latency.
+    /// Returns when this client runs. The next few spare clients start when all clients before them
+    /// are busy. They answer the probe before their first operation, so that latencies do not
+    /// include their start.
     pub(crate) async fn start_when_needed(&self, client: usize) {
         self.running.subscribe().wait_for(|running| client <= *running).await.ok();
         if client == self.running() {
@@ -137,7 +140,7 @@ impl Scripts {
 
     /// Whether a client has broken the protocol.
     pub(crate) fn has_wrong_client(&self) -> bool {
-        self.wrong.get().is_some()
+        self.violation.get().is_some()
     }
 
     /// The number of the command that this client runs, from 1.
@@ -178,13 +181,13 @@ impl Scripts {
         request: &Request,
         within: Duration,
     ) -> Result<Reply, OpError> {
-        if let Some(wrong) = self.wrong.get() {
+        if let Some(wrong) = self.violation.get() {
             return Err(OpError::Failed(wrong.to_string()));
         }
         let asking = async { self.clients[client].lock().await.ask(request).await };
         let answer = match timeout(within, asking).await {
             Ok(Ok(answer)) => answer,
-            Ok(Err(wrong)) => Answer::Unknown(self.wrong.get_or_init(|| wrong).to_string()),
+            Ok(Err(wrong)) => Answer::Unknown(self.violation.get_or_init(|| wrong).to_string()),
             Err(_elapsed) => Answer::Unknown("the client did not answer in time".to_owned()),
         };
         outcome(request, answer)
@@ -195,7 +198,7 @@ impl Scripts {
         client: usize,
         operation: &Operation,
         within: Duration,
-    ) -> Result<Answered, OpError> {
+    ) -> Result<OpAnswer, OpError> {
         let idle = self.clients[..self.running()].iter().filter(|it| it.try_lock().is_ok());
         // This operation takes the last idle client.
         if idle.count() <= 1 {
@@ -208,7 +211,7 @@ impl Scripts {
             Reply::Done | Reply::Values(_) | Reply::Status(_) => OpResult::Written,
         };
         let node = Some(self.node_of(client));
-        Ok(Answered { outcome, leader_term: None, attempts: 1, index: None, node })
+        Ok(OpAnswer { outcome, leader_term: None, attempts: 1, index: None, node })
     }
 }
 

@@ -189,7 +189,7 @@ impl Etcd {
         if self.reads.from != ReadFrom::Followers {
             return Ok(());
         }
-        let why = if self.shared.known.lock().latest.leader == 0 {
+        let why = if !self.shared.known.lock().latest.names_leader() {
             "--read-from follower needs the user root, because etcd tells no other user which member leads"
         } else if self.reaches_leader() && self.shared.endpoints.len() == 1 {
             "--read-from follower needs the address of a follower, but the only endpoint is the leader"
