@@ -422,8 +422,8 @@ impl Command {
         context.client.set_needs_store(self.needs_store());
         let done = self.execute(context).await?;
         // `cas` changes nothing if the key has another value.
-        let may_have_changed =
-            done.may_have_changed || writes && done.code != ProgramExit::NotFound;
+        let has_written = writes && done.code != ProgramExit::NotFound;
+        let may_have_changed = done.may_have_changed || has_written;
         Ok(Done { may_have_changed, ..done })
     }
 

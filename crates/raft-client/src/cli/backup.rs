@@ -14,7 +14,7 @@ use serde_json::json;
 use tokio::time::timeout;
 
 use self::pipe::BackupPipe;
-use self::unfinished::Unfinished;
+use self::unfinished::UnfinishedFile;
 use super::format::{Format, line};
 use super::{Context, Done, Failure, complain};
 
@@ -138,7 +138,7 @@ impl Backup {
         let mut transfers = 0;
         loop {
             transfers += 1;
-            let stream = context.client.backup(BEGIN_MAX).await.map_err(unserved)?;
+            let stream = context.client.backup(BEGIN_MAX).await.map_err(request_failure)?;
             let node = stream.node();
             let index = stream.index();
             let bytes = stream.bytes();
@@ -160,11 +160,12 @@ impl Backup {
         let mut transfers = 0;
         loop {
             transfers += 1;
-            let stream = context.client.backup(BEGIN_MAX).await.map_err(unserved)?;
+            let stream = context.client.backup(BEGIN_MAX).await.map_err(request_failure)?;
             let node = stream.node();
             let index = stream.index();
             let bytes = stream.bytes();
-            // Clusters of the same name can share a directory, so the names contain a part of the id.
+            // Clusters of the same name can share a directory, so the names contain the first half
+            // of the cluster's random id.
             let cluster = format!("{}-{:08x}", stream.cluster(), stream.cluster_id() >> 32);
             let target = if is_dir {
                 self.path.join(folder::unfinished_name(&cluster))
@@ -182,10 +183,10 @@ impl Backup {
             } else {
                 file.publish(&self.path).map(|()| self.path.clone())
             };
-            let path = path.map_err(|error| unwritten(&self.path, &error))?;
+            let path = path.map_err(|error| write_failure(&self.path, &error))?;
             let deleted = match self.keep {
                 Some(keep) => folder::delete_old(&path, &cluster, keep)
-                    .map_err(|error| undeleted(&path, &error))?,
+                    .map_err(|error| deletion_failure(&path, &error))?,
                 None => Vec::new(),
             };
             return Ok(BackupReport { path, node, index, bytes, deleted, is_on_stdout: false });
@@ -201,22 +202,22 @@ impl TransferFault {
                 let hint = "`raft-client status` shows the nodes. Then repeat the command";
                 Failure::new(ProgramExit::Refused, message, Some(hint))
             }
-            Self::File(path, error) => unwritten(&path, &error),
+            Self::File(path, error) => write_failure(&path, &error),
         }
     }
 }
 
 /// Writes the parts of a backup as they arrive. Returns when the file is verified and durable.
-async fn receive(mut stream: BackupStream, target: &Path) -> Result<Unfinished, TransferFault> {
-    let unwritten = |error| TransferFault::File(target.to_owned(), error);
-    let mut file = Unfinished::create(target).map_err(unwritten)?;
+async fn receive(mut stream: BackupStream, target: &Path) -> Result<UnfinishedFile, TransferFault> {
+    let file_fault = |error| TransferFault::File(target.to_owned(), error);
+    let mut file = UnfinishedFile::create(target).map_err(file_fault)?;
     while let Some(part) = stream.next().await.map_err(TransferFault::Node)? {
-        file = file.write(part).await.map_err(unwritten)?;
+        file = file.write(part).await.map_err(file_fault)?;
     }
-    file.sync().await.map_err(unwritten)
+    file.sync().await.map_err(file_fault)
 }
 
-fn unserved(error: ClientError) -> Failure {
+fn request_failure(error: ClientError) -> Failure {
     let is_old = |(_, fault): (&str, &Fault)| fault.kind == FaultKind::OtherService;
     match &error {
         ClientError::Failed(Failed { kind: FailedKind::Rejected, reasons, .. })
@@ -235,7 +236,7 @@ fn exists(path: &Path) -> Failure {
     Failure::usage(format!("{} exists already", path.display()), Some(hint))
 }
 
-fn unwritten(path: &Path, error: &io::Error) -> Failure {
+fn write_failure(path: &Path, error: &io::Error) -> Failure {
     if error.kind() == io::ErrorKind::AlreadyExists {
         return exists(path);
     }
@@ -243,7 +244,7 @@ fn unwritten(path: &Path, error: &io::Error) -> Failure {
 }
 
 /// The backup is complete, but an older backup could not be deleted.
-fn undeleted(path: &Path, error: &io::Error) -> Failure {
+fn deletion_failure(path: &Path, error: &io::Error) -> Failure {
     let path = path.display();
     Failure::internal(format!(
         "{path} is complete, but an old backup could not be deleted: {error}"

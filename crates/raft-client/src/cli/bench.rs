@@ -135,18 +135,18 @@ impl BenchArguments {
         if let Some(wrong) = summary.wrong_client() {
             return Err(Failure::from(wrong).of_unknown_outcome());
         }
-        let after = baselines.judge(&mut summary, baseline.as_ref())?;
+        let evaluation = baselines.judge(&mut summary, baseline.as_ref())?;
         let missed = missed_faults::remark(&plan, &summary);
         let (data, note) = if format == Format::Json {
-            json_report(&summary, &after, missed)?
+            json_report(&summary, &evaluation, missed)?
         } else {
             let report =
                 if baselines.has_details { raft_bench::detailed } else { raft_bench::brief };
-            (report(&summary, &(after.text.clone() + &missed.unwrap_or_default())), None)
+            (report(&summary, &(evaluation.text.clone() + &missed.unwrap_or_default())), None)
         };
-        let verdict = summary.verdict().max(after.verdict);
+        let verdict = summary.verdict().max(evaluation.verdict);
         if format == Format::Json && verdict != ProgramExit::Done {
-            complain(&failure(verdict, &summary, &after).to_string());
+            complain(&failure(verdict, &summary, &evaluation).to_string());
         }
         let verdict = verdict.max(print(data, signals).await?);
         Ok(Done { note, code: verdict, ..Done::default() })
@@ -189,14 +189,14 @@ impl BenchArguments {
 /// about missed faults.
 fn json_report(
     summary: &Summary,
-    after: &Evaluation,
+    evaluation: &Evaluation,
     missed: Option<String>,
 ) -> Result<(String, Option<String>), Failure> {
     if let Some(missed) = missed {
         say(Format::Json, "note", missed.trim_end());
     }
-    let is_well = after.verdict == ProgramExit::Done && after.saved;
-    Ok((as_json(summary)?, (!is_well).then(|| after.text.clone())))
+    let is_well = evaluation.verdict == ProgramExit::Done && evaluation.saved;
+    Ok((as_json(summary)?, (!is_well).then(|| evaluation.text.clone())))
 }
 
 /// Prints the report. Its reader may stall, so a signal ends this wait too.
@@ -212,8 +212,8 @@ async fn print(report: String, signals: &mut Signals) -> Result<ProgramExit, Fai
 }
 
 /// The error object for programs if the run does not end well.
-fn failure(verdict: ProgramExit, summary: &Summary, after: &Evaluation) -> Value {
-    let undone = summary.failed + summary.unknown + summary.dropped;
+fn failure(verdict: ProgramExit, summary: &Summary, evaluation: &Evaluation) -> Value {
+    let unsuccessful = summary.failed + summary.unknown + summary.dropped;
     let (kind, message) = match verdict {
         ProgramExit::Unsafe => {
             ("unsafe", "acknowledged writes are lost, or reads returned wrong values".to_owned())
@@ -223,12 +223,14 @@ fn failure(verdict: ProgramExit, summary: &Summary, after: &Evaluation) -> Value
             ("not_kept", "the run missed an expectation, or is worse than its baseline".to_owned())
         }
         ProgramExit::Inconclusive => ("inconclusive", "the run is inconclusive".to_owned()),
-        ProgramExit::NotAllDone => ("not_all_done", format!("{undone} operations did not succeed")),
+        ProgramExit::NotAllDone => {
+            ("not_all_done", format!("{unsuccessful} operations did not succeed"))
+        }
         _ => ("not_saved", "the files could not be written".to_owned()),
     };
-    let unkept = summary.expectations.iter().filter(|it| !it.kept);
-    let unkept = unkept.map(|it| format!("{}: {}", it.what, it.measured));
-    let details: Vec<String> = summary.forgotten.iter().cloned().chain(unkept).collect();
+    let unmet = summary.expectations.iter().filter(|it| !it.kept);
+    let unmet = unmet.map(|it| format!("{}: {}", it.what, it.measured));
+    let details: Vec<String> = summary.forgotten.iter().cloned().chain(unmet).collect();
     let message = [&[message][..], &details].concat().join("; ");
     json!({
         "schema": "raft-error/1",
@@ -236,7 +238,7 @@ fn failure(verdict: ProgramExit, summary: &Summary, after: &Evaluation) -> Value
         "exit": verdict.exit_code(),
         "kind": kind,
         "message": message,
-        "hint": if after.saved { Value::Null } else { "not all files were written".into() },
+        "hint": if evaluation.saved { Value::Null } else { "not all files were written".into() },
         "may_be_done": summary.unknown > 0,
         "nodes": [],
     })
@@ -366,12 +368,12 @@ async fn handle_signals(
         None => (), // The screen shows it.
     }
     stop_handle.stop();
-    let again = tokio::select! {
+    let has_second_signal = tokio::select! {
         () = signals.next() => true,
         () = sleep(DRAIN) => false,
     };
     stop_handle.abort();
-    if !again {
+    if !has_second_signal {
         signals.next().await;
     }
     while !stop_handle.is_reading_back() {

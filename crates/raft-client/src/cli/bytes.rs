@@ -84,9 +84,9 @@ pub(crate) fn shortened(bytes: &[u8]) -> String {
     if bytes.len() <= SHOWN_MAX {
         return printable(bytes);
     }
-    // Do not cut within a character.
-    let begins = |place: &usize| bytes[*place] & 0xc0 != 0x80;
-    let end = (SHOWN_MAX - 3..=SHOWN_MAX).rev().find(begins).unwrap_or(SHOWN_MAX);
+    // Do not cut within a character: in UTF-8, up to three bytes `10xxxxxx` follow its first byte.
+    let begins_character = |place: &usize| bytes[*place] & 0xc0 != 0x80;
+    let end = (SHOWN_MAX - 3..=SHOWN_MAX).rev().find(begins_character).unwrap_or(SHOWN_MAX);
     format!("{}… ({} bytes)", printable(&bytes[..end]), bytes.len())
 }
 

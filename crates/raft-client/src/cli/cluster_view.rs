@@ -101,9 +101,9 @@ impl ClusterView {
         if let Some(leader) = &view.leader {
             let members = leader.configuration.members.iter().map(|member| &member.client);
             let addrs = view.nodes.keys().chain(members);
-            let again = addrs.filter(|addr| view.nodes.get(*addr).is_none_or(Result::is_ok));
-            let again = again.cloned().collect();
-            view.ask(client, again).await;
+            let addrs_to_ask = addrs.filter(|addr| view.nodes.get(*addr).is_none_or(Result::is_ok));
+            let addrs_to_ask = addrs_to_ask.cloned().collect();
+            view.ask(client, addrs_to_ask).await;
         }
         view
     }

@@ -44,6 +44,7 @@ impl Del {
     }
 }
 
+/// Deletes the keys with this prefix. The empty prefix stands for `--all`.
 async fn delete_many(prefix: Bytes, context: &Context) -> Result<Done, Failure> {
     let keys = if prefix.is_empty() { Keys::all() } else { Keys::prefix(prefix.clone()) };
     let outcome = context.client.delete_keys(keys).await;

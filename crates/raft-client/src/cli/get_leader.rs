@@ -31,7 +31,7 @@ pub(crate) struct GetLeader {
 impl GetLeader {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
         let leader = match &self.wait {
-            Some(wait) => confirmed(&with_timeout(context, wait.0)).await,
+            Some(wait) => confirmed_leader(&with_timeout(context, wait.0)).await,
             None if self.watch => return watch(context).await,
             None => context.client.get_leader().await,
         };
@@ -66,7 +66,7 @@ fn with_timeout(context: &Context, operation_timeout: Duration) -> Client {
 }
 
 /// The leader, if it confirms that it leads.
-async fn confirmed(client: &Client) -> Result<LeaderInfo, ClientError> {
+async fn confirmed_leader(client: &Client) -> Result<LeaderInfo, ClientError> {
     let known = client.configuration().await?;
     let addr = match known.member(known.leader) {
         Some(member) if !member.client.is_empty() => member.client.clone(),
@@ -78,10 +78,11 @@ async fn confirmed(client: &Client) -> Result<LeaderInfo, ClientError> {
 /// Prints every change of the leader, until the reader of standard output closes it.
 async fn watch(context: &Context) -> Result<Done, Failure> {
     let client = with_timeout(context, SILENCE);
+    // The last printed state. `Some(None)` means that there was no leader.
     let mut last: Option<Option<LeaderInfo>> = None;
     loop {
         let next = Instant::now() + INTERVAL;
-        let now = confirmed(&client).await.ok();
+        let now = confirmed_leader(&client).await.ok();
         if last.as_ref() != Some(&now) {
             if !emit(&event(now.as_ref(), context.format))? {
                 return Ok(Done::default());

@@ -36,23 +36,23 @@ struct SeenHashes {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum HashComparison {
     /// No node answers.
-    Nobody,
+    NoAnswer,
     /// Only one node answers.
-    Alone,
+    OneAnswer,
     /// No node has applied an entry.
-    Nothing,
+    NothingApplied,
     /// All nodes have the same state at this index.
     Equal { index: u64 },
     /// Nodes have different states at this index.
     Differ { index: u64 },
     /// The client never saw all nodes at the same index.
-    Apart,
+    NoCommonIndex,
 }
 
 impl SeenHashes {
     /// Stores the nodes' hashes, except for nodes that belong to another cluster.
-    fn note(&mut self, nodes: &[NodeStatus], strangers: &[String]) {
-        let nodes = nodes.iter().filter(|node| !strangers.contains(&node.addr));
+    fn note(&mut self, nodes: &[NodeStatus], foreign_addrs: &[String]) {
+        let nodes = nodes.iter().filter(|node| !foreign_addrs.contains(&node.addr));
         nodes.filter_map(|node| node.status.as_ref().ok()).for_each(|report| self.record(report));
     }
 
@@ -75,11 +75,13 @@ impl SeenHashes {
             return HashComparison::Differ { index };
         }
         match (self.nodes.len(), self.hashes.compared(self.nodes.len(), 0)) {
-            (0, _) => HashComparison::Nobody,
-            (1, _) => HashComparison::Alone,
+            (0, _) => HashComparison::NoAnswer,
+            (1, _) => HashComparison::OneAnswer,
             (_, Some(index)) => HashComparison::Equal { index },
-            (_, None) if self.hashes.indexes().all(|index| index == 0) => HashComparison::Nothing,
-            (_, None) => HashComparison::Apart,
+            (_, None) if self.hashes.indexes().all(|index| index == 0) => {
+                HashComparison::NothingApplied
+            }
+            (_, None) => HashComparison::NoCommonIndex,
         }
     }
 }
@@ -92,15 +94,18 @@ impl HashCommand {
         let addrs = survey.addrs();
         let mut plain = SeenHashes::default();
         let mut digests = SeenHashes::default();
-        let strangers = survey.strangers();
+        let foreign_addrs = survey.foreign_addrs();
         let (seen, has_digests) = loop {
             survey.nodes = raft_sdk::survey::poll(client, &addrs).await;
-            plain.note(&survey.nodes, &strangers);
-            digests.note(&with_digests(client, &survey.nodes).await, &strangers);
+            plain.note(&survey.nodes, &foreign_addrs);
+            digests.note(&with_digests(client, &survey.nodes).await, &foreign_addrs);
             let has_digests = digests.outranks(&plain);
             let seen = if has_digests { &digests } else { &plain };
             let took = survey.nodes.iter().map(|node| node.round_trip).max().unwrap_or_default();
-            let is_open = matches!(seen.finding(), HashComparison::Apart | HashComparison::Nothing);
+            let is_open = matches!(
+                seen.finding(),
+                HashComparison::NoCommonIndex | HashComparison::NothingApplied
+            );
             if !is_open || deadline < Instant::now() + POLL_INTERVAL + took {
                 break (seen, has_digests);
             }
@@ -113,10 +118,10 @@ impl HashCommand {
         if has_digests && matches!(finding, HashComparison::Equal { .. }) {
             words.push_str(", and their data has the same digest");
         }
-        if !strangers.is_empty() {
-            let strangers = strangers.join(", ");
+        if !foreign_addrs.is_empty() {
+            let foreign_addrs = foreign_addrs.join(", ");
             words = format!(
-                "{words}. Not compared, because of another cluster: {strangers}. `raft-client status` shows the \
+                "{words}. Not compared, because of another cluster: {foreign_addrs}. `raft-client status` shows the \
                  clusters"
             );
         }
@@ -130,21 +135,21 @@ impl HashCommand {
     }
 }
 
-const APART: &str = "not compared: the nodes were never at the same index when they answered. `raft-client status` \
+const NO_COMMON_INDEX: &str = "not compared: the nodes were never at the same index when they answered. `raft-client status` \
                      shows whether a node lags. If none does, try again with less load, or with a longer --timeout";
 
 fn judge(seen: &SeenHashes, finding: HashComparison, all: usize) -> (String, ProgramExit) {
     let answered = seen.nodes.len();
     let if_all = |code| if answered == all { code } else { ProgramExit::Degraded };
     match finding {
-        HashComparison::Nobody => (format!("0/{all} up"), ProgramExit::NotReady),
-        HashComparison::Alone if all == 1 => {
+        HashComparison::NoAnswer => (format!("0/{all} up"), ProgramExit::NotReady),
+        HashComparison::OneAnswer if all == 1 => {
             ("the cluster has only one node".to_owned(), ProgramExit::Done)
         }
-        HashComparison::Alone => {
+        HashComparison::OneAnswer => {
             (format!("not compared: only one of {all} nodes answers"), ProgramExit::Degraded)
         }
-        HashComparison::Nothing => (
+        HashComparison::NothingApplied => (
             "not compared: no node has applied an entry yet".to_owned(),
             if_all(ProgramExit::Inconclusive),
         ),
@@ -157,7 +162,7 @@ fn judge(seen: &SeenHashes, finding: HashComparison, all: usize) -> (String, Pro
         HashComparison::Differ { index } => {
             (format!("STATES DIFFER at index {index}"), ProgramExit::Unsafe)
         }
-        HashComparison::Apart => (APART.to_owned(), ProgramExit::Inconclusive),
+        HashComparison::NoCommonIndex => (NO_COMMON_INDEX.to_owned(), ProgramExit::Inconclusive),
     }
 }
 
@@ -248,12 +253,12 @@ mod tests {
     #[test]
     fn hashes_are_compared_at_an_index_of_all_nodes() {
         let table: [(&[Sample], HashComparison); 7] = [
-            (&[], HashComparison::Nobody),
-            (&[(1, 5, 50)], HashComparison::Alone),
-            (&[(1, 0, 7), (2, 0, 7)], HashComparison::Nothing),
-            (&[(1, 5, 50), (2, 6, 60)], HashComparison::Apart),
+            (&[], HashComparison::NoAnswer),
+            (&[(1, 5, 50)], HashComparison::OneAnswer),
+            (&[(1, 0, 7), (2, 0, 7)], HashComparison::NothingApplied),
+            (&[(1, 5, 50), (2, 6, 60)], HashComparison::NoCommonIndex),
             (&[(1, 5, 50), (2, 6, 60), (1, 6, 60)], HashComparison::Equal { index: 6 }),
-            (&[(1, 5, 50), (2, 5, 50), (3, 6, 60)], HashComparison::Apart),
+            (&[(1, 5, 50), (2, 5, 50), (3, 6, 60)], HashComparison::NoCommonIndex),
             // Two different states are enough, even if the third node is at another index.
             (&[(1, 5, 50), (2, 5, 51), (3, 6, 60)], HashComparison::Differ { index: 5 }),
         ];

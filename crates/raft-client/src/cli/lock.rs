@@ -126,7 +126,8 @@ impl LockCommand {
                 signal = signals.next() => job.forward(signal),
             }
         };
-        // Half of the remaining time is left for SIGKILL, and for clocks that run at different rates.
+        // The processes must end before the lease expires, and within a fifth of its time to live.
+        // Half of this time is left for SIGKILL, and for clocks that run at different rates.
         let now = Instant::now();
         let left = Instant::from_std(lock.keep_alive().expires_at()).saturating_duration_since(now);
         job.end(left.min(self.ttl / 5) / 2).await;

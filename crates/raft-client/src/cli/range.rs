@@ -112,7 +112,8 @@ impl Range {
         let (mut start, end) = match self.prefix {
             Some(prefix) => {
                 let prefix = bytes_of(prefix);
-                // In a query, an empty end is the end of the store.
+                // For the end of the store, `prefix_end` returns the byte 0, but a query needs an
+                // empty end.
                 let mut end = prefix_end(&prefix);
                 if *end == [0] {
                     end = Bytes::new();
@@ -134,6 +135,7 @@ impl Range {
         let mut printer = Printer::begin(context.format);
         let mut complete = false;
         while left > 0 {
+            // 0 asks for as many keys as the store returns at once.
             let bound = if limit.is_some() { left } else { 0 };
             let page = context.client.range(start, end.clone(), bound, consistency).await;
             let page = match page {

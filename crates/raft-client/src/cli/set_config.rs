@@ -31,7 +31,7 @@ use failed::{
 };
 use reconcile::{ReconcileOptions, Reconciler};
 pub(super) use report::member_json;
-use report::{Report, describe, moves};
+use report::{Report, describe, move_warning};
 
 /// Default of `--timeout`. New voters need this time to catch up.
 pub(crate) const TIMEOUT: Duration = Duration::from_mins(1);
@@ -164,7 +164,7 @@ impl SetConfig {
         if format == Format::Text {
             emit(describe(&differences).as_bytes())?;
         }
-        if let Some(warning) = moves(&differences) {
+        if let Some(warning) = move_warning(&differences) {
             say(format, "warning", &warning);
         }
         if !self.change_options.force {
@@ -180,10 +180,10 @@ impl SetConfig {
         let done = client.change_membership(&change, left).await;
         let done = match done {
             Ok(done) => done,
-            Err(error) => return Err(explained(&client, error, &differences).await),
+            Err(error) => return Err(failure_with_hint(&client, error, &differences).await),
         };
         let applied = if self.change_options.wait {
-            let members = awaited(&done.configuration, &differences);
+            let members = members_to_await(&done.configuration, &differences);
             Some(wait(&client, &members, deadline).await?)
         } else {
             None
@@ -218,7 +218,7 @@ impl SetConfig {
             let id = newcomer.id;
             let known = base.member(id).is_some();
             let Contact { peer, client, http, .. } = match &newcomer.contact {
-                Some(contact) => target.completed(id, contact),
+                Some(contact) => target.complete_contact(id, contact),
                 None if known => Contact::default(), // The member keeps its addresses.
                 None => target.contact(id)?,
             };
@@ -260,7 +260,11 @@ fn is_refused_by_all(error: &ClientError) -> bool {
 }
 
 /// Converts an error. The hint takes the current state of the members into account.
-async fn explained(client: &Client, error: ChangeError, differences: &[Difference]) -> Failure {
+async fn failure_with_hint(
+    client: &Client,
+    error: ChangeError,
+    differences: &[Difference],
+) -> Failure {
     let error = with_current_members(client, error).await;
     let is_behind = matches!(error, ChangeError::Refused { why: Refused::Behind, .. });
     let is_late = matches!(error, ChangeError::Unfinished { .. });
@@ -296,7 +300,7 @@ async fn wait_for_member_to_lead(
 
 /// The members that `--wait` waits for. Learners that do not change are left out, because they may
 /// be stopped without any effect on the cluster.
-fn awaited(configuration: &Configuration, differences: &[Difference]) -> Vec<Member> {
+fn members_to_await(configuration: &Configuration, differences: &[Difference]) -> Vec<Member> {
     let idle: Vec<u64> = differences
         .iter()
         .filter_map(|difference| match difference {
@@ -346,7 +350,7 @@ fn voters_of(file: &ClusterSpec) -> Vec<Member> {
 impl ClusterTarget {
     /// The addresses of a new node in the cluster file.
     fn contact(&self, id: u64) -> Result<Contact, Failure> {
-        let Some(config) = self.located()? else {
+        let Some(config) = self.cluster_file()? else {
             let message = format!("the address of n{id} is unknown: there is no cluster.yaml");
             let hint = format!("write --add {id}=HOST:PORT, with the peer port of n{id}");
             return Err(Failure::usage(message, Some(&hint)));
@@ -368,7 +372,7 @@ impl ClusterTarget {
 
     /// The file that contains the nodes' addresses: the file by which the client found the cluster,
     /// or else the usual file.
-    fn located(&self) -> Result<Option<ClusterSpec>, ConfigError> {
+    fn cluster_file(&self) -> Result<Option<ClusterSpec>, ConfigError> {
         if self.spec.is_some() {
             return Ok(self.spec.clone());
         }
@@ -376,8 +380,8 @@ impl ClusterTarget {
     }
 
     /// Completes a peer address with the node's other addresses from the cluster file.
-    fn completed(&self, id: u64, contact: &Contact) -> Contact {
-        let config = self.located().ok().flatten();
+    fn complete_contact(&self, id: u64, contact: &Contact) -> Contact {
+        let config = self.cluster_file().ok().flatten();
         let node = config.as_ref().and_then(|config| config.node(NodeId(id)));
         match node.filter(|node| contact.is_derived && node.peer == contact.peer) {
             Some(node) => {

@@ -110,9 +110,12 @@ fn editor(history: Option<&Path>) -> Result<LineEditor, Failure> {
 
 fn save_history(editor: &mut LineEditor, path: &Path) {
     let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty());
-    let made = dir.map_or(Ok(()), std::fs::create_dir_all);
-    let kept = made.map_err(ReadlineError::from).and_then(|()| editor.save_history(path));
-    if let Err(error) = kept {
+    let dir_created = match dir {
+        Some(dir) => std::fs::create_dir_all(dir),
+        None => Ok(()),
+    };
+    let saved = dir_created.map_err(ReadlineError::from).and_then(|()| editor.save_history(path));
+    if let Err(error) = saved {
         super::complain(&format!(
             "note: could not write the history to {}: {error}",
             path.display()

@@ -30,7 +30,7 @@ const DISK: [&str; 3] = ["wal wait", "wal write", "fsync"];
 const FOLLOW: &str = "follow";
 
 /// The measurements of a node between the two requests.
-struct Measured {
+struct NodeStages {
     node: NodeStatus,
     id: Option<u64>,
     stages: Vec<(String, Histogram<u64>)>,
@@ -40,7 +40,7 @@ struct Measured {
 struct StageMedians {
     leader: u64,
     /// The round-trip time of an empty request.
-    wire: u64,
+    round_trip: u64,
     stages: Vec<(&'static str, u64)>,
 }
 
@@ -53,8 +53,8 @@ pub(super) async fn run(context: &Context, window: Duration) -> Result<Done, Fai
     sleep(window).await;
     survey.nodes = poll().await;
     let pairs = survey.nodes.iter().zip(&survey.earlier);
-    let mut all: Vec<Measured> = pairs
-        .map(|(now, before)| Measured {
+    let mut all: Vec<NodeStages> = pairs
+        .map(|(now, before)| NodeStages {
             node: now.clone(),
             id: survey.id(now),
             stages: between(before.status.as_ref().ok(), now.status.as_ref().ok()),
@@ -94,7 +94,7 @@ fn times(stage: &Stage) -> Option<Histogram<u64>> {
     Deserializer::new().deserialize(&mut stage.histogram.as_ref()).ok()
 }
 
-impl Measured {
+impl NodeStages {
     fn median(&self, stage: &str) -> Option<u64> {
         let (_, times) = self.stages.iter().find(|(name, _)| name == stage)?;
         (!times.is_empty()).then(|| times.value_at_quantile(0.5))
@@ -110,7 +110,7 @@ impl Measured {
 }
 
 /// The steps of a write, if there is a leader and clients wrote meanwhile.
-async fn medians(client: &Client, all: &[Measured]) -> Option<StageMedians> {
+async fn medians(client: &Client, all: &[NodeStages]) -> Option<StageMedians> {
     let leader = all.iter().filter(|it| it.leads()).max_by_key(|it| it.term())?;
     let stages = LEADER_STAGES.iter().map(|stage| Some((*stage, leader.median(stage)?)));
     let stages = stages.collect::<Option<Vec<_>>>()?;
@@ -119,8 +119,8 @@ async fn medians(client: &Client, all: &[Measured]) -> Option<StageMedians> {
         round_trips.push(client.knock(&leader.node.addr).await.ok()?);
     }
     round_trips.sort_unstable();
-    let wire = u64::try_from(round_trips[PINGS / 2].as_nanos()).unwrap_or(u64::MAX);
-    Some(StageMedians { leader: leader.id?, wire, stages })
+    let round_trip = u64::try_from(round_trips[PINGS / 2].as_nanos()).unwrap_or(u64::MAX);
+    Some(StageMedians { leader: leader.id?, round_trip, stages })
 }
 
 impl StageMedians {
@@ -128,16 +128,16 @@ impl StageMedians {
         self.stages
             .iter()
             .map(|(_, nanos)| nanos)
-            .fold(self.wire, |sum, it| sum.saturating_add(*it))
+            .fold(self.round_trip, |sum, it| sum.saturating_add(*it))
     }
 }
 
-fn text(all: &[Measured], medians: Option<&StageMedians>) -> String {
+fn text(all: &[NodeStages], medians: Option<&StageMedians>) -> String {
     let rows = rows(all);
     let Some(medians) = medians else {
         return format!("{rows}no leader executed a write in this time\n");
     };
-    let (leading, following): (Vec<&Measured>, Vec<&Measured>) =
+    let (leading, following): (Vec<&NodeStages>, Vec<&NodeStages>) =
         all.iter().partition(|it| it.id == Some(medians.leader));
     let stages: Vec<String> = medians
         .stages
@@ -153,7 +153,7 @@ fn text(all: &[Measured], medians: Option<&StageMedians>) -> String {
         "{rows}medians of a write at {} in \u{b5}s: network and client {}{} = {}\n\
          commit includes, at the same time: {} of the leader {}; {FOLLOW} {}, and the network time\n",
         name(Some(medians.leader)),
-        tenths_of_micros(medians.wire),
+        tenths_of_micros(medians.round_trip),
         stages.concat(),
         tenths_of_micros(medians.sum()),
         DISK.join(" + "),
@@ -163,7 +163,7 @@ fn text(all: &[Measured], medians: Option<&StageMedians>) -> String {
 }
 
 /// A row for each step that a node measured.
-fn rows(all: &[Measured]) -> String {
+fn rows(all: &[NodeStages]) -> String {
     let rows = all.iter().flat_map(|it| {
         let what = match &it.node.status {
             Ok(report) => role(report).to_owned(),
@@ -189,7 +189,7 @@ fn rows(all: &[Measured]) -> String {
     table(["NODE", "ROLE", "STAGE", "COUNT", "P50 \u{b5}s", "P99 \u{b5}s", "MAX \u{b5}s"], rows)
 }
 
-fn json(all: &[Measured], medians: Option<&StageMedians>, window: Duration) -> Value {
+fn json(all: &[NodeStages], medians: Option<&StageMedians>, window: Duration) -> Value {
     let nodes = all.iter().map(|it| {
         let report = it.node.status.as_ref().ok();
         let fault = it.node.status.as_ref().err();
@@ -218,7 +218,7 @@ fn json(all: &[Measured], medians: Option<&StageMedians>, window: Duration) -> V
         "nodes": nodes.collect::<Vec<_>>(),
         "write": medians.map(|medians| json!({
             "leader": medians.leader,
-            "wire_and_client_ns": medians.wire,
+            "wire_and_client_ns": medians.round_trip,
             "stages": medians.stages.iter().map(stage).collect::<Vec<_>>(),
             "sum_ns": medians.sum(),
         })),

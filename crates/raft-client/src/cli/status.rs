@@ -64,10 +64,11 @@ impl StatusCommand {
         let Some(every) = self.watch else {
             let survey = Survey::take(context).await;
             let verdict = survey.verdict();
-            let lost = context.target.is_assumed && verdict.health == Health::Unreachable;
+            let found_no_cluster =
+                context.target.is_assumed && verdict.health == Health::Unreachable;
             return Ok(Done {
                 data: shown(&survey, &verdict, context.format, terminal, None),
-                note: lost.then(|| format!("hint: {}", no_cluster_hint())),
+                note: found_no_cluster.then(|| format!("hint: {}", no_cluster_hint())),
                 code: verdict.health.code(),
                 ..Done::default()
             });
@@ -140,8 +141,8 @@ fn remarks(survey: &Survey, verdict: &ClusterVerdict) -> String {
     text
 }
 
-/// If the nodes belong to several clusters, a line with the id and the nodes of each cluster. Two
-/// clusters can have the same name.
+/// If the nodes belong to several clusters, a line with the random id and the nodes of each
+/// cluster. Two clusters can have the same name.
 fn cluster_ids(survey: &Survey) -> String {
     let mut clusters: BTreeMap<u64, Vec<String>> = BTreeMap::new();
     for node in &survey.nodes {

@@ -85,12 +85,12 @@ impl Survey {
         // A removed node names former members. The client uses them only if no other node answers.
         let members = configuration.members;
         let outdated = configuration.removed;
-        let is_stranger = |id: u64| {
+        let is_non_member = |id: u64| {
             !outdated && !members.is_empty() && members.iter().all(|member| member.id != id)
         };
         let member_ids: Vec<u64> = members.iter().map(|member| member.id).collect();
         let (non_members, configured): (Vec<_>, Vec<_>) =
-            target.nodes.iter().partition(|(id, _)| id.is_some_and(is_stranger));
+            target.nodes.iter().partition(|(id, _)| id.is_some_and(is_non_member));
         let listed: BTreeSet<String> =
             members.iter().map(|member| member.client_addr.clone()).collect();
         let mut known = BTreeMap::new();
@@ -130,7 +130,7 @@ impl Survey {
         nodes.extend(others);
 
         let mut remarks =
-            if outdated { Vec::new() } else { rows::removed(&mut nodes, &member_ids) };
+            if outdated { Vec::new() } else { rows::drop_removed(&mut nodes, &member_ids) };
         remarks.extend(rows::one_for_each_node(&mut nodes, &identities, &ids, &listed));
         remarks.extend(unstarted_notes(&known, &nodes, &ids));
         remarks.extend(identities.copies(&nodes, &known));
@@ -155,12 +155,12 @@ impl Survey {
     }
 
     /// The addresses of nodes outside the largest cluster. Their states cannot be compared.
-    pub(super) fn strangers(&self) -> Vec<String> {
+    pub(super) fn foreign_addrs(&self) -> Vec<String> {
         let clusters = self.identities.clusters(&self.nodes);
         clusters.iter().skip(1).flatten().map(|&at| self.nodes[at].addr.clone()).collect()
     }
 
-    /// The random number of the node's cluster, which also distinguishes clusters with the same
+    /// The random id of the node's cluster, which also distinguishes clusters with the same
     /// name. `None` if the node does not know it.
     pub(super) fn cluster_id(&self, node: &NodeStatus) -> Option<u64> {
         let identity = self.identities.at(&node.addr)?;

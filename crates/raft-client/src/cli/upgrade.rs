@@ -59,7 +59,9 @@ impl Upgrade {
 async fn check_leader_is_newest(client: &Client, level: u32, rules: u32) -> Result<(), Failure> {
     let members = client.get_configuration().await.unwrap_or_default().members;
     let identities = join_all(members.iter().map(|it| client.identity(&it.client_addr))).await;
-    let is_newer = |it: &NodeIdentity| level < it.level_max || (rules > 0 && rules < it.rules_max);
+    let leader_reports_rules = rules > 0;
+    let has_newer_rules = |it: &NodeIdentity| leader_reports_rules && rules < it.rules_max;
+    let is_newer = |it: &NodeIdentity| level < it.level_max || has_newer_rules(it);
     let Some(newer) = identities.into_iter().flatten().find(is_newer) else { return Ok(()) };
     let message = format!("the leader runs an older program than n{}", newer.node);
     Err(failed(UpgradeError::Refused { message }))

@@ -44,9 +44,10 @@ impl<'a> Check<'a> {
                     items.iter().enumerate().all(|(place, item)| !items[..place].contains(item))
                 }),
                 "anyOf" | "oneOf" => {
-                    let each = wanted.as_array().unwrap().iter();
-                    let fitting = each.filter(|one| self.count_faults(one, json) == 0).count();
-                    fitting == 1 || fitting > 1 && keyword == "anyOf"
+                    let alternatives = wanted.as_array().unwrap().iter();
+                    let fitting =
+                        alternatives.filter(|one| self.count_faults(one, json) == 0).count();
+                    if keyword == "anyOf" { fitting >= 1 } else { fitting == 1 }
                 }
                 "items" => {
                     for (place, item) in json.as_array().into_iter().flatten().enumerate() {

@@ -97,7 +97,7 @@ impl ServerCluster {
         bash
     }
 
-    /// A patient client of the library. Returns when the cluster serves requests.
+    /// A client of the library with a long timeout. Returns when the cluster serves requests.
     pub(crate) async fn library(&self) -> Client {
         let spec = ClusterSpec::load(&self.dir.path().join("cluster.yaml")).unwrap();
         let options = Options::new(spec.nodes.iter().map(|node| &node.client));

@@ -84,9 +84,10 @@ fn set_config_shows_and_applies_the_differences() {
         "{out}"
     );
 
-    let again = run(&fakes, &command);
-    assert_eq!(again.0, 2, "{again:?}");
-    assert!(again.2.starts_with("error: n4 is a voter already\nhint: "), "{again:?}");
+    let second_run = run(&fakes, &command);
+    let (code, _stdout, stderr) = &second_run;
+    assert_eq!(*code, 2, "{second_run:?}");
+    assert!(stderr.starts_with("error: n4 is a voter already\nhint: "), "{second_run:?}");
 }
 
 /// A file describes the whole configuration. Applying it again changes nothing.

@@ -193,8 +193,8 @@ fn a_running_cluster_changes_to_tls_and_replaces_its_authority() {
     nix::sys::signal::kill(pid, Signal::SIGINT).unwrap();
     let ended = load.wait_with_output().unwrap();
     let report: serde_json::Value = serde_json::from_slice(&ended.stdout).unwrap();
-    let undone = ["failed", "unknown"].map(|key| report[key].as_u64());
-    assert_eq!(undone, [Some(0); 2], "{}", text(&ended));
+    let unsuccessful = ["failed", "unknown"].map(|key| report[key].as_u64());
+    assert_eq!(unsuccessful, [Some(0); 2], "{}", text(&ended));
     assert_eq!(report["forgotten"], serde_json::json!([]), "{}", text(&ended));
 }
 

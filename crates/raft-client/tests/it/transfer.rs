@@ -96,8 +96,8 @@ fn transfer_command_names_both_leaders() {
     assert_eq!((code, &*err), (0, ""));
     let printed = format!("n1 {one} term 1 -> n2 {two} term 2   in ");
     assert!(out.starts_with(&printed) && out.ends_with(" ms\n"), "{out}");
-    let again = run(&fakes, &["2"]);
-    assert_eq!(again, (0, format!("n2 {two} term 2 is the leader already\n"), String::new()));
+    let second_run = run(&fakes, &["2"]);
+    assert_eq!(second_run, (0, format!("n2 {two} term 2 is the leader already\n"), String::new()));
 
     let (code, out, err) = run(&fakes, &["9"]);
     assert_eq!((code, &*out), (4, ""));

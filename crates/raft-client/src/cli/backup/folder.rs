@@ -1,19 +1,20 @@
-//! A directory of backups. Their names are made of the cluster's name, a part of its id, and the time:
-//! `prod-7f4074b4-20260101T000000Z.backup`. Here, the first two parts together are the `cluster`.
+//! A directory of backups. Their names are made of the cluster's name, a part of its random id, and
+//! the time: `prod-7f4074b4-20260101T000000Z.backup`. Here, the first two parts together are the
+//! `cluster`.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-use super::unfinished::Unfinished;
+use super::unfinished::UnfinishedFile;
 
 const SUFFIX: &str = ".backup";
 
 /// The beginning of a backup, as docs/dev/formats.md describes it for snapshots: 8 bytes that all
-/// snapshots have, the format version and the header's length, and 8 bytes that identify the
-/// cluster.
-const HEAD: usize = 24;
+/// snapshots have, the format version and the header's length, and 8 bytes with the hash of the
+/// cluster's name.
+const HEAD_BYTES: usize = 24;
 
 /// The name of a backup before it is complete. So only one backup of a cluster is written to a
 /// directory at a time.
@@ -22,7 +23,7 @@ pub(super) fn unfinished_name(cluster: &str) -> String {
 }
 
 /// Gives a complete backup a name in `dir`.
-pub(super) fn publish(file: Unfinished, dir: &Path, cluster: &str) -> io::Result<PathBuf> {
+pub(super) fn publish(file: UnfinishedFile, dir: &Path, cluster: &str) -> io::Result<PathBuf> {
     let mut at = SystemTime::now();
     loop {
         let path = dir.join(name(cluster, at));
@@ -65,6 +66,7 @@ fn name(cluster: &str, at: SystemTime) -> String {
 fn is_name(name: &str, cluster: &str) -> bool {
     let time = name.strip_prefix(&sanitized(cluster)).and_then(|rest| rest.strip_prefix('-'));
     let Some(time) = time.and_then(|rest| rest.strip_suffix(SUFFIX)) else { return false };
+    // The time has the form `20260101T000000Z`.
     let form = |(at, symbol): (usize, char)| match at {
         8 => symbol == 'T',
         15 => symbol == 'Z',
@@ -81,10 +83,10 @@ fn sanitized(cluster: &str) -> String {
 
 /// Reads the parts of the beginning that are the same in all backups of a cluster.
 fn head(path: &Path) -> io::Result<[[u8; 8]; 2]> {
-    let mut head = [0; HEAD];
+    let mut head = [0; HEAD_BYTES];
     File::open(path)?.read_exact(&mut head)?;
     let part = |at: usize| std::array::from_fn(|place| head[at + place]);
-    Ok([part(0), part(HEAD - 8)])
+    Ok([part(0), part(HEAD_BYTES - 8)])
 }
 
 #[cfg(test)]
@@ -95,9 +97,9 @@ mod tests {
     #[test]
     fn old_backups_are_deleted_and_nothing_else() {
         let dir = tempfile::tempdir().unwrap();
-        let of = |cluster: &str| format!("RAFTSNP\n\x02\0\0\0size{cluster:8} and so on");
-        let ours = of("prod");
-        let other = of("test");
+        let backup_of = |cluster: &str| format!("RAFTSNP\n\x02\0\0\0size{cluster:8} and so on");
+        let ours = backup_of("prod");
+        let other = backup_of("test");
         let files = [
             ("prod-20260101T000000Z.backup", &ours),
             ("prod-20260102T000000Z.backup", &ours),

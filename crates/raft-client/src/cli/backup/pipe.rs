@@ -12,7 +12,9 @@ use raft_sdk::BackupStream;
 use rustix::process::geteuid;
 use tokio::task::spawn_blocking;
 
-use super::{Failure, TransferFault, unwritten};
+use super::{Failure, TransferFault, write_failure};
+
+const ROOT_UID: u32 = 0;
 
 /// An output whose bytes cannot be taken back.
 pub(super) struct BackupPipe {
@@ -39,13 +41,13 @@ impl BackupPipe {
         let open =
             move || if is_stdout { stdout() } else { File::options().write(true).open(target) };
         let opened = blocking(open).await.and_then(|file| Ok((file.metadata()?.uid(), file)));
-        let (owner, file) = opened.map_err(|error| unwritten(&name, &error))?;
+        let (owner, file) = opened.map_err(|error| write_failure(&name, &error))?;
         if file.is_terminal() {
             let message = format!("{} is a terminal, and a backup is binary", name.display());
             return Err(Failure::usage(message, Some("redirect the output, or name a file")));
         }
         // In a shared directory, any user can create a pipe with the name of the next backup.
-        if !is_stdout && ![0, geteuid().as_raw()].contains(&owner) {
+        if !is_stdout && ![ROOT_UID, geteuid().as_raw()].contains(&owner) {
             let message = format!("{} belongs to another user", name.display());
             let hint = "to give all data to this user, redirect the output of `backup -` there";
             return Err(Failure::usage(message, Some(hint)));
@@ -56,13 +58,13 @@ impl BackupPipe {
     /// Writes the parts of a backup as they arrive. The last part waits until the whole backup is
     /// verified, so the output of a failed transfer is always shorter than its header says.
     pub(super) async fn receive(&mut self, mut stream: BackupStream) -> Result<(), TransferFault> {
-        let mut held = Bytes::new();
+        let mut last_part = Bytes::new();
         while let Some(part) = stream.next().await.map_err(TransferFault::Node)? {
             if !part.is_empty() {
-                self.write(std::mem::replace(&mut held, part)).await?;
+                self.write(std::mem::replace(&mut last_part, part)).await?;
             }
         }
-        self.write(held).await?;
+        self.write(last_part).await?;
         // Standard output may be a file.
         self.work(|file| if file.metadata()?.is_file() { file.sync_all() } else { Ok(()) }).await
     }

@@ -13,14 +13,14 @@ use tokio::task::spawn_blocking;
 /// A file that is not complete. Its name ends with `.unfinished`. It is deleted when this value is
 /// dropped.
 #[derive(Debug)]
-pub(super) struct Unfinished {
+pub(super) struct UnfinishedFile {
     file: File,
     path: PathBuf,
     /// Whether the file has its final name.
     is_published: bool,
 }
 
-impl Unfinished {
+impl UnfinishedFile {
     /// Creates the file beside `target`. Replaces the file of a process that was interrupted, but not
     /// the file of a running process. The file is always new, because an existing name may be a link, or
     /// a file that others can read.
@@ -78,7 +78,7 @@ impl Unfinished {
     }
 }
 
-impl Drop for Unfinished {
+impl Drop for UnfinishedFile {
     fn drop(&mut self) {
         if !self.is_published && has_name(&self.file, &self.path) {
             drop(fs::remove_file(&self.path));
@@ -134,15 +134,15 @@ mod tests {
         let path = dir.path().join("a.backup");
         fs::write(dir.path().join("a.backup.unfinished"), "much more of an earlier attempt")
             .unwrap();
-        let file = Unfinished::create(&path).unwrap();
-        assert_eq!(Unfinished::create(&path).unwrap_err().kind(), io::ErrorKind::ResourceBusy);
+        let file = UnfinishedFile::create(&path).unwrap();
+        assert_eq!(UnfinishedFile::create(&path).unwrap_err().kind(), io::ErrorKind::ResourceBusy);
         let file = file.write("data".into()).await.unwrap();
         assert_eq!(names(dir.path()), ["a.backup.unfinished"]);
         file.sync().await.unwrap().publish(&path).unwrap();
         assert_eq!(names(dir.path()), ["a.backup"]);
         assert_eq!(fs::read_to_string(&path).unwrap(), "data");
 
-        let other = Unfinished::create(&path).unwrap().write("other".into()).await.unwrap();
+        let other = UnfinishedFile::create(&path).unwrap().write("other".into()).await.unwrap();
         assert_eq!(other.publish(&path).unwrap_err().kind(), io::ErrorKind::AlreadyExists);
         assert_eq!(names(dir.path()), ["a.backup"]);
         assert_eq!(fs::read_to_string(&path).unwrap(), "data");
@@ -166,7 +166,7 @@ mod tests {
             fs::write(&notes, "notes").unwrap();
             rustix::fs::chmod(&notes, Mode::from_raw_mode(0o666)).unwrap();
             leave(&notes, &dir.path().join("a.unfinished")).unwrap();
-            let file = Unfinished::create(&path).unwrap().write("data".into()).await.unwrap();
+            let file = UnfinishedFile::create(&path).unwrap().write("data".into()).await.unwrap();
             file.publish(&path).unwrap();
             assert_eq!(path.symlink_metadata().unwrap().mode(), 0o100_600);
             assert_eq!(fs::read_to_string(&notes).unwrap(), "notes");

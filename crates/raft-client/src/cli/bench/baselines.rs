@@ -86,7 +86,7 @@ impl Baselines<'_> {
             Failure::usage(format!("{what} {}: {why}", path.display()), None)
         };
         if let Some(name) = self.save {
-            let path = self.named(name)?;
+            let path = self.baseline_path(name)?;
             writable::check(&path, REPORT_BYTES)
                 .map_err(|why| unwritable("--save: could not write", &path, why))?;
         }
@@ -132,7 +132,7 @@ impl Baselines<'_> {
             return Run::load(path).map_err(unusable);
         }
         if let Some(home) = &self.home {
-            let candidates = [self.named(wanted)?, home.join("bench").join(wanted)];
+            let candidates = [self.baseline_path(wanted)?, home.join("bench").join(wanted)];
             if let Some(path) = candidates.iter().find(|path| path.exists()) {
                 return Run::load(path).map_err(unusable);
             }
@@ -187,7 +187,7 @@ impl Baselines<'_> {
     }
 
     /// The file of a baseline.
-    fn named(&self, name: &str) -> Result<PathBuf, Failure> {
+    fn baseline_path(&self, name: &str) -> Result<PathBuf, Failure> {
         let home = self.home.as_ref().ok_or_else(|| {
             Failure::usage(
                 format!("the directory of the baseline `{name}` is unknown"),
@@ -208,9 +208,9 @@ impl Baselines<'_> {
         let mut evaluation =
             Evaluation { text: String::new(), verdict: ProgramExit::Done, saved: true };
         for expectation in self.expectations {
-            let kept = expectation.judge(summary);
-            summary.expectations.push(expectation.judged(&kept));
-            let (mark, shown) = match kept {
+            let verdict = expectation.judge(summary);
+            summary.expectations.push(expectation.judged(&verdict));
+            let (mark, shown) = match verdict {
                 Kept::Yes(shown) => ("met", shown),
                 Kept::Untold(why) if expectation.needs_verification() => {
                     evaluation.worsen(ProgramExit::Inconclusive);
@@ -253,7 +253,7 @@ impl Baselines<'_> {
 
         // Write the files last, so that the results are shown even if this fails.
         self.write_files(summary, &mut evaluation);
-        self.keep(summary, &mut evaluation)?;
+        self.save_baseline(summary, &mut evaluation)?;
         Ok(evaluation)
     }
 
@@ -272,21 +272,21 @@ impl Baselines<'_> {
     }
 
     /// Saves the run as a baseline, if the user named one and the run was not interrupted.
-    fn keep(&self, summary: &Summary, evaluation: &mut Evaluation) -> Result<(), Failure> {
+    fn save_baseline(&self, summary: &Summary, evaluation: &mut Evaluation) -> Result<(), Failure> {
         let Some(name) = self.save else { return Ok(()) };
         if summary.interrupted || summary.gave_up {
             evaluation.saved = false;
             evaluation.say(format_args!("NOT SAVED as {name}: the run ended early"));
         } else {
-            let path = self.named(name)?;
-            let again = if path.exists() { " instead of an older run" } else { "" };
+            let path = self.baseline_path(name)?;
+            let replacement_note = if path.exists() { " instead of an older run" } else { "" };
             match save(&path, summary) {
                 Ok(()) => {
-                    evaluation.name_place(&format!("saved as {name}{again}:"), &path);
-                    let undone = summary.failed + summary.unknown + summary.dropped;
-                    if undone > 0 {
+                    evaluation.name_place(&format!("saved as {name}{replacement_note}:"), &path);
+                    let unsuccessful = summary.failed + summary.unknown + summary.dropped;
+                    if unsuccessful > 0 {
                         evaluation.say(format_args!(
-                            "  warning: {undone} operations of this run did not succeed. Every comparison with \
+                            "  warning: {unsuccessful} operations of this run did not succeed. Every comparison with \
                              it will say so"
                         ));
                     }

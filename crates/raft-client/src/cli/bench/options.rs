@@ -481,9 +481,9 @@ impl BenchArguments {
 
     /// The addresses of the target. The cluster file does not name those of etcd.
     fn endpoints(&self, target: &ClusterTarget) -> Vec<String> {
-        let named = !target.is_assumed && target.cluster.is_none();
+        let is_from_cluster_file = target.cluster.is_some();
         match self.system {
-            System::Etcd if !named => vec![ETCD.to_owned()],
+            System::Etcd if target.is_assumed || is_from_cluster_file => vec![ETCD.to_owned()],
             System::Etcd | System::Raft => target.options().endpoints,
         }
     }

@@ -42,11 +42,11 @@ const PAUSE_MS: Range<u64> = 100..400;
 enum StopAdvice {
     /// Waiting would not help the cluster.
     Now(String),
-    /// The id belongs to no member, and may be a mistake.
+    /// No member has this id, so the user may have mistyped it.
     NoMember,
     /// The other voters are a healthy majority.
     Spared,
-    /// The node itself says that it belongs to no majority. An election may be in progress.
+    /// The node answers, but no answering node knows a leader. An election may be in progress.
     NoLeader,
     /// The cluster needs the node, but no other voter will keep running: each is down, or has announced its stop.
     Shutdown(&'static str),
@@ -251,13 +251,14 @@ fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) 
     let others = voters.iter().filter(|voter| voter.id != id);
     let missing = others.filter(|it| !view.is_healthy(it) || stopping.contains(&it.id));
     let missing: Vec<u64> = missing.map(|voter| voter.id).collect();
-    if 2 * (missing.len() + 1) < voters.len() {
+    let missing_after_stop = missing.len() + 1;
+    if 2 * missing_after_stop < voters.len() {
         return StopAdvice::Spared;
     }
     if listed.max(leader.configuration.members.len()) <= 2 {
         return StopAdvice::Now("a cluster of one or two nodes can never spare one".to_owned());
     }
-    if !stopping.is_empty() && missing.len() + 1 == voters.len() {
+    if !stopping.is_empty() && missing_after_stop == voters.len() {
         return StopAdvice::Shutdown("all other voters are down or about to stop");
     }
     // After a recovery, the other nodes of the file may never have started.

@@ -101,7 +101,8 @@ impl Job {
             return;
         }
         let is_for_all = matches!(signal, Signal::INT | Signal::TERM);
-        send(&if is_for_all { descendants(&self.unrelated) } else { vec![self.main] }, signal);
+        let receivers = if is_for_all { descendants(&self.unrelated) } else { vec![self.main] };
+        send(&receivers, signal);
     }
 
     /// Ends all remaining processes: with SIGTERM, and after `grace` with SIGKILL.
@@ -173,7 +174,7 @@ fn descendants(unrelated: &[Pid]) -> Vec<Pid> {
         found.extend(children.remove(&pid.as_raw_pid()).unwrap_or_default());
         visited += 1;
     }
-    found.split_off(1)
+    found.split_off(1) // The first element is this process itself.
 }
 
 fn parent_of(pid: Pid) -> Option<i32> {

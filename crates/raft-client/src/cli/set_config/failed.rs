@@ -48,7 +48,8 @@ pub(super) async fn lost_disk_hint(client: &Client, differences: &[Difference]) 
         let Difference::Altered { before, after } = difference else { continue };
         if before.role == MemberRole::Learner && after.role == MemberRole::Voter {
             let status = client.status(&after.client).await.status.ok()?;
-            if (status.node_id, status.commit_index) == (after.id, 0) {
+            let has_no_data = status.commit_index == 0;
+            if status.node_id == after.id && has_no_data {
                 let id = after.id;
                 let addr = &after.client;
                 let what = format!("n{id} answers at {addr}, but has no data.");

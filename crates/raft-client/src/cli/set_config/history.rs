@@ -38,7 +38,8 @@ impl MemberHistory {
         }
         self.added_by_others.retain(|id| unlisted.contains(id));
         // A file that is being written may lack nodes, so a removal needs two polls.
-        let removable = &std::mem::replace(&mut self.unlisted, unlisted) - &self.added_by_others;
+        let unlisted_before = std::mem::replace(&mut self.unlisted, unlisted);
+        let removable = &unlisted_before - &self.added_by_others;
         self.member_at.extend(members.members.iter().map(|member| (member.id, now)));
 
         let mut goal = Vec::new();

@@ -157,7 +157,8 @@ fn has_moved(member: &Member, node: &Member) -> bool {
 fn is_foreign(node: &NodeAnswer, leader: &LeaderView) -> bool {
     let of_node = &node.identity;
     let of_leader = &leader.answer.identity;
-    let is_other = if of_node.cluster_id != 0 && of_leader.cluster_id != 0 {
+    let both_have_random_id = of_node.cluster_id != 0 && of_leader.cluster_id != 0;
+    let is_other_cluster = if both_have_random_id {
         of_node.cluster_id != of_leader.cluster_id
     } else {
         let is_shared = |(id, addr): (&u64, &String)| {
@@ -167,7 +168,9 @@ fn is_foreign(node: &NodeAnswer, leader: &LeaderView) -> bool {
             && !of_node.members.is_empty()
             && !of_node.members.iter().any(is_shared)
     };
-    of_node.cluster != of_leader.cluster || node.has_data() && is_other
+    let has_other_name = of_node.cluster != of_leader.cluster;
+    let has_foreign_data = node.has_data() && is_other_cluster;
+    has_other_name || has_foreign_data
 }
 
 /// Whether the member runs with an empty data directory that the leader does not accept. A member that
@@ -256,7 +259,8 @@ mod tests {
     #[test]
     fn empty_member_that_the_leader_hears_is_not_replaced() {
         let mut view = view("HEH");
-        view.leader.as_mut().unwrap().answer.status.peers[1].heard_ms = 50;
+        let peers = &mut view.leader.as_mut().unwrap().answer.status.peers;
+        peers.iter_mut().find(|peer| peer.id == 2).unwrap().heard_ms = 50;
         let waits = NextStep::Wait("n2 has not received the data yet".to_owned());
         assert_eq!(next_step(&view, &[1, 2, 3].map(voter)), waits);
     }

@@ -75,7 +75,8 @@ pub(super) struct Reconciler<'a> {
     spec: ClusterSpec,
     /// Whether the command ends only when all members are healthy.
     waits: bool,
-    /// Cleared at the first sign of a cluster, so that a later loss of all data founds no empty cluster.
+    /// Cleared at the first sign of a cluster, so that the command does not create an empty cluster
+    /// after a later loss of all data.
     may_found: bool,
     /// Whether the node refused the last request to found the cluster.
     was_refused: bool,
@@ -189,7 +190,9 @@ impl<'a> Reconciler<'a> {
         let client = self.client();
         let listed = voters_of(&self.spec);
         let view = ClusterView::take(&client).await;
-        self.may_found &= view.answers().all(is_unused);
+        if !view.answers().all(is_unused) {
+            self.may_found = false;
+        }
         if self.may_found {
             return self.found(&client, &listed).await;
         }

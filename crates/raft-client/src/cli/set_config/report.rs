@@ -29,7 +29,7 @@ pub(super) fn describe(differences: &[Difference]) -> String {
 
 /// A warning about voters that get a new peer address. No safeguard checks this address before the
 /// other members use it.
-pub(super) fn moves(differences: &[Difference]) -> Option<String> {
+pub(super) fn move_warning(differences: &[Difference]) -> Option<String> {
     let moved = differences.iter().filter_map(|difference| match difference {
         Difference::Altered { before, after }
             if before.role == MemberRole::Voter && before.peer != after.peer =>

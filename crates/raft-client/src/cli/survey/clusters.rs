@@ -39,8 +39,10 @@ pub(super) fn split(
         (1, name) => format!("{count} clusters have the name `{name}`: {members}"),
         _ => format!("the nodes belong to {count} clusters: {members}"),
     };
-    let about =
-        |group: &ClusterGroup<'_>, text| ProblemText { node: Some(group.reports[0].node_id), text };
+    let about = |group: &ClusterGroup<'_>, text| ProblemText {
+        node: Some(group.first_report().node_id),
+        text,
+    };
     let advice = others.iter().filter_map(|other| Some(about(other, advice(first, other)?)));
     std::iter::once(ProblemText { node: None, text: what }).chain(advice).collect()
 }
@@ -64,7 +66,7 @@ fn advice(first: &ClusterGroup<'_>, other: &ClusterGroup<'_>) -> Option<String> 
     if !is_by_mistake {
         return None;
     }
-    let report = other.reports[0];
+    let report = other.first_report();
     let id = report.node_id;
     let dir = &report.data_dir;
     let remove = if first.knows(other) {
@@ -86,6 +88,11 @@ impl<'a> ClusterGroup<'a> {
         reports.sort_by_key(|report| report.node_id);
         let identities = cluster.iter().filter_map(|&at| identities.at(&nodes[at].addr)).collect();
         Self { reports, identities, last_index: last_index(nodes, cluster) }
+    }
+
+    /// The report of the node with the lowest id.
+    fn first_report(&self) -> &'a StatusResponse {
+        self.reports[0]
     }
 
     fn cluster(&self) -> &'a str {

@@ -22,7 +22,7 @@ struct Voters {
 }
 
 /// What is missing, and what to do. `None` if all voters answer, or if a node knows a leader.
-pub(super) fn explained(survey: &Survey) -> Option<String> {
+pub(super) fn explanation(survey: &Survey) -> Option<String> {
     if survey.reports().iter().any(|report| report.leader_id != 0) {
         return None;
     }

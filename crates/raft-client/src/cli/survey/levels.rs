@@ -23,9 +23,9 @@ pub(super) fn versions(reports: &[&StatusResponse]) -> Option<String> {
     // The version of a program with its own state machine contains that of the library.
     let differs = nodes.len() > 1
         || nodes.keys().any(|version| !version.split([' ', ')']).any(|it| it == OWN));
-    let each: Vec<_> =
+    let versions: Vec<_> =
         nodes.iter().map(|(version, ids)| format!("{version} on {}", names(ids))).collect();
-    differs.then(|| format!("versions: {}; this client is {OWN}\n", each.join("; ")))
+    differs.then(|| format!("versions: {}; this client is {OWN}\n", versions.join("; ")))
 }
 
 /// The remark if all nodes run a program that supports more than the cluster uses.
@@ -79,7 +79,8 @@ fn level_with_access(survey: &Survey) -> Option<u32> {
     let ours = nodes.filter(|node| node.shares_cluster_with(leader));
     let has_access =
         ours.filter_map(|node| node.rights_checksum).any(|it| it != UNRESTRICTED_CHECKSUM);
-    (has_access && leader.level != 0).then_some(leader.level)
+    let reports_level = leader.level != 0;
+    (has_access && reports_level).then_some(leader.level)
 }
 
 /// The identity of the leader, if it has applied an entry of its log. Until then, the leader does

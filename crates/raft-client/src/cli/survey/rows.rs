@@ -148,22 +148,23 @@ impl Identities {
     /// The process at this address. Programs of older versions do not report the random number, so
     /// their pid replaces it.
     fn process(&self, addr: &str, report: &StatusResponse) -> ProcessKey {
-        let process = self.at(addr).map_or(0, |identity| identity.process);
-        let process = if process == 0 { report.pid } else { process };
+        let random_number = self.at(addr).map_or(0, |identity| identity.process);
+        let is_reported = random_number != 0;
+        let process = if is_reported { random_number } else { report.pid };
         (report.node_id, report.incarnation, process)
     }
 
     /// The clusters of these nodes, as positions in `nodes`. The cluster with the most nodes comes
     /// first. Of two clusters with equally many nodes, the cluster with the longer log comes first.
     pub(super) fn clusters(&self, nodes: &[NodeStatus]) -> Vec<Vec<usize>> {
-        let known: Vec<(usize, &NodeIdentity)> = nodes
+        let (positions, identities): (Vec<usize>, Vec<&NodeIdentity>) = nodes
             .iter()
             .enumerate()
             .filter_map(|(position, node)| Some((position, self.at(&node.addr)?)))
-            .collect();
-        let clusters = by_cluster(&known.iter().map(|(_, identity)| *identity).collect::<Vec<_>>());
-        let positions = |cluster: Vec<usize>| cluster.into_iter().map(|at| known[at].0).collect();
-        let mut clusters: Vec<Vec<usize>> = clusters.into_iter().map(positions).collect();
+            .unzip();
+        let clusters = by_cluster(&identities);
+        let in_nodes = |cluster: Vec<usize>| cluster.into_iter().map(|at| positions[at]).collect();
+        let mut clusters: Vec<Vec<usize>> = clusters.into_iter().map(in_nodes).collect();
         clusters
             .sort_by_key(|cluster| std::cmp::Reverse((cluster.len(), last_index(nodes, cluster))));
         clusters
@@ -178,7 +179,7 @@ pub(super) fn last_index(nodes: &[NodeStatus], cluster: &[usize]) -> u64 {
 
 /// Drops the nodes that know that they have been removed from the cluster. Returns a remark about
 /// each. A node that was added again stays, because it is a member.
-pub(super) fn removed(nodes: &mut Vec<NodeStatus>, members: &[u64]) -> Vec<String> {
+pub(super) fn drop_removed(nodes: &mut Vec<NodeStatus>, members: &[u64]) -> Vec<String> {
     let mut remarks = Vec::new();
     nodes.retain(|node| {
         let Ok(report) = &node.status else { return true };

@@ -80,10 +80,10 @@ impl ClusterVerdict {
     pub(super) fn of<'a>(survey: &'a Survey) -> Self {
         let nodes = &survey.nodes;
         let clusters = survey.identities.clusters(nodes);
-        let strangers = survey.strangers();
+        let foreign_addrs = survey.foreign_addrs();
         // Only states of the same cluster can be compared.
         let reports_of = |nodes: &'a [NodeStatus]| {
-            let ours = nodes.iter().filter(|node| !strangers.contains(&node.addr));
+            let ours = nodes.iter().filter(|node| !foreign_addrs.contains(&node.addr));
             ours.filter_map(|node| node.status.as_ref().ok()).collect::<Vec<_>>()
         };
         let reports = reports_of(nodes);
@@ -101,7 +101,7 @@ impl ClusterVerdict {
         let about = |node: Option<u64>, text: String| ProblemText { node, text };
         let foreign: Vec<ProblemText> = nodes
             .iter()
-            .filter(|node| !strangers.contains(&node.addr))
+            .filter(|node| !foreign_addrs.contains(&node.addr))
             .filter_map(|node| {
                 let text =
                     foreign(node, survey.target.cluster.as_deref()?, &survey.target.file_name())?;
@@ -114,7 +114,7 @@ impl ClusterVerdict {
         let is_leaderless = leader_id.is_none() && clusters.len() < 2 && foreign.is_empty();
         let stopped = disks::stopped(&reports, &voters, leader_id.is_some());
         let missing =
-            if is_leaderless && stopped.is_none() { leaderless::explained(survey) } else { None };
+            if is_leaderless && stopped.is_none() { leaderless::explanation(survey) } else { None };
         let no_leader = if clusters.len() < 2 && missing.is_none() && stopped.is_none() {
             let problem = raft_sdk::survey::why_no_leader(nodes, &survey.identities.0);
             // `NoLeader` says that all members answer, but a node of another cluster is no member.
@@ -127,7 +127,7 @@ impl ClusterVerdict {
         problems.extend(no_leader.map(Into::into));
         problems.extend(foreign);
 
-        let ours = nodes.iter().filter(|node| !strangers.contains(&node.addr));
+        let ours = nodes.iter().filter(|node| !foreign_addrs.contains(&node.addr));
         problems.extend(security_problems(survey, &ours.collect::<Vec<_>>()));
         let mut members = reports.clone();
         members.sort_by_key(|report| report.node_id);

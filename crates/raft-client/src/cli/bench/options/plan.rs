@@ -29,6 +29,9 @@ const RATE_PROCESSES_MAX: usize = 100;
 /// Operations of a run without `--requests` and `--duration`.
 const REQUESTS: u64 = 10_000;
 
+/// Without `--warmup`, the warm-up takes the duration divided by this number: 2 %.
+const WARMUP_DIVISOR: u32 = 50;
+
 /// The longest warm-up without `--warmup`.
 const WARMUP_MAX: std::time::Duration = std::time::Duration::from_secs(2);
 
@@ -172,7 +175,7 @@ impl BenchArguments {
         match (self.warmup, self.duration) {
             (Some(HumanDuration(warmup)), _) => warmup,
             (None, _) if self.history.is_some() => std::time::Duration::ZERO,
-            (None, Some(HumanDuration(duration))) => (duration / 50).min(WARMUP_MAX),
+            (None, Some(HumanDuration(duration))) => (duration / WARMUP_DIVISOR).min(WARMUP_MAX),
             (None, None) => std::time::Duration::ZERO,
         }
     }

@@ -34,6 +34,11 @@ const THROUGHPUT_HEIGHT_MIN: u16 = 4;
 const DOTS_ACROSS: u16 = 2;
 const DOTS_DOWN: u16 = 4;
 
+/// The positions in `Latencies::nanos` and in [`COLOURS`].
+const MEDIAN: usize = 0;
+const P99: usize = 1;
+const MAX: usize = 2;
+
 /// The colours of the median, the 99th percentile and the maximum.
 const COLOURS: [Color; 3] = [Color::Green, Color::Yellow, Color::Red];
 
@@ -57,21 +62,23 @@ impl<'a> Charts<'a> {
         if area.height < THROUGHPUT_HEIGHT_MIN || area.width <= LABELS {
             return;
         }
-        let all = u16::from(area.height >= ALL_CHARTS_HEIGHT_MIN);
-        let latency_rows = all * area.height.saturating_sub(5) * 2 / 3;
+        let has_all_charts = area.height >= ALL_CHARTS_HEIGHT_MIN;
+        let optional_row = u16::from(has_all_charts);
+        // Five parts have one row each. The latencies get two thirds of the other rows.
+        let latency_rows = if has_all_charts { area.height.saturating_sub(5) * 2 / 3 } else { 0 };
         let [speed, outages, latency_title, latency, faults, leaders, time] = Layout::vertical([
             Constraint::Fill(1),
             Constraint::Length(1),
-            Constraint::Length(all),
+            Constraint::Length(optional_row),
             Constraint::Length(latency_rows),
-            Constraint::Length(all),
-            Constraint::Length(all),
+            Constraint::Length(optional_row),
+            Constraint::Length(optional_row),
             Constraint::Length(1),
         ])
         .areas(area);
         self.throughput(frame, speed);
         self.outages(frame, outages);
-        if all > 0 {
+        if has_all_charts {
             self.latencies(frame, latency_title, latency);
             let named = |fault: &raft_bench::FaultEvent| (fault.at, fault.label());
             self.marks(frame, faults, "faults", self.view.faults.iter().map(named));
@@ -87,7 +94,7 @@ impl<'a> Charts<'a> {
             self.cells.iter().map(|cell| cell.iter().map(|it| u64::from(*it)).sum()).collect();
         let most = sums.iter().max().copied().unwrap_or(0);
         let per_second = most * 1000 / u64::try_from(COLUMN.as_millis()).unwrap_or(u64::MAX);
-        frame.render_widget(Sparkline::default().data(sums).style(COLOURS[0]), plot(area));
+        frame.render_widget(Sparkline::default().data(sums).style(Color::Green), plot(area));
         label(frame, area, 0, &per_second.to_string());
         label(frame, area, area.height / 2, "op/s");
         label(frame, area, area.height - 1, if area.height < 3 { "op/s" } else { "0" });
@@ -134,7 +141,7 @@ impl<'a> Charts<'a> {
             });
             dots.collect()
         };
-        let series = [2, 1, 0].map(|which| (points(which), COLOURS[which]));
+        let series = [MAX, P99, MEDIAN].map(|which| (points(which), COLOURS[which]));
         let canvas = Canvas::default()
             .marker(Marker::Braille)
             .x_bounds([0.0, f64::from(width) - 1.0])
@@ -221,8 +228,8 @@ impl Scale {
     #[expect(clippy::cast_possible_truncation, reason = "an hour has 10^7 milliseconds")]
     fn of(shown: &[&Latencies]) -> Option<Self> {
         let power = |nanos: u64| (as_float(nanos.max(1)) / 1e6).log10();
-        let low = shown.iter().map(|it| power(it.nanos[0])).reduce(f64::min)?.floor() as i32;
-        let high = shown.iter().map(|it| power(it.nanos[2])).reduce(f64::max)?.ceil() as i32;
+        let low = shown.iter().map(|it| power(it.nanos[MEDIAN])).reduce(f64::min)?.floor() as i32;
+        let high = shown.iter().map(|it| power(it.nanos[MAX])).reduce(f64::max)?.ceil() as i32;
         Some(Self { low, high: high.max(low + 1) })
     }
 
