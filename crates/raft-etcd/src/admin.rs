@@ -11,6 +11,7 @@ use raft_kv::{ReadBudget, Store};
 use tokio::time::Instant;
 use tonic::{Code, Request, Response, Status};
 
+use crate::backend::LONG_READ_STEPS;
 use crate::caller::Caller;
 use crate::errors::known;
 use crate::snapshot::SnapshotParts;
@@ -44,10 +45,7 @@ impl AdminService {
         request: &Request<T>,
     ) -> Result<Option<ResponseHeader>, NodeError> {
         let deadline = self.0.admit(request).await?.deadline;
-        // A new cluster gets its id together with its rules.
-        if self.0.node().cluster_id() == 0 {
-            self.0.upgraded(deadline).await?;
-        }
+        self.0.await_cluster_id(deadline).await?;
         let revision = self.0.run(Freshness::Stale, deadline, Store::revision).await?;
         Ok(Some(self.0.header(if self.0.node().has_caught_up() { revision } else { 0 })))
     }
@@ -71,6 +69,7 @@ impl AdminService {
         is_full.then_some(AlarmMember { member_id: leader.unwrap_or(me), alarm })
     }
 
+    /// The hash of the store at a revision. Revision 0 asks for the present state.
     async fn hash_at<T: Sync>(
         &self,
         request: &Request<T>,
@@ -81,7 +80,8 @@ impl AdminService {
         let hash = move |store: &Store, budget: ReadBudget| {
             check_admin(store, &identity)?;
             // The limit for the size of a response does not concern a hash.
-            let budget = if budget.steps < u64::MAX { budget } else { ReadBudget::UNLIMITED };
+            let is_long_read = budget.steps == LONG_READ_STEPS;
+            let budget = if is_long_read { ReadBudget::UNLIMITED } else { budget };
             Ok(HashKvResponse {
                 header: ResponseHeader::at(store.revision()),
                 // An empty store has the hash 0, which clients would take for a missing hash.

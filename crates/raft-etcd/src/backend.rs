@@ -30,22 +30,25 @@ use crate::worker::Worker;
 use crate::{Freshness, Node, NodeError, Settings, View};
 
 /// Calls with `hasleader` fail when the node has had no leader for this number of election
-/// timeouts. So a short election ends no call.
+/// timeouts. So calls outlast a short election.
 const LEADERLESS_TIMEOUTS: u32 = 3;
 
 /// The budget of a medium read, which takes a few milliseconds at most. Medium reads have their own
 /// threads, so they never wait for a long read.
 const MEDIUM: ReadBudget = ReadBudget::new(10_000, 4 << 20);
 
+/// The steps in the budget of a long read, which only its bytes limit.
+pub(crate) const LONG_READ_STEPS: u64 = u64::MAX;
+
 /// Medium reads get a thread for every second core, up to this number.
 const MEDIUM_THREADS_MAX: usize = 4;
 
 /// A node with the state that its services share. It is cheap to clone.
 #[derive(Clone, Debug)]
-pub struct Backend(Arc<Shared>);
+pub struct Backend(Arc<BackendState>);
 
 #[derive(Debug)]
-struct Shared {
+struct BackendState {
     node: Arc<dyn Node>,
     settings: Settings,
     medium_reads: Worker,
@@ -95,7 +98,7 @@ impl Backend {
             LimitedSemaphore::new(settings.stream_bytes_max.map(move |it| 2 * (it + message_max)));
         let large_responses = ResponseBudget::shared(settings.response_bytes_max.clone());
 
-        let shared = Shared {
+        let shared = BackendState {
             node,
             settings,
             medium_reads,
@@ -315,11 +318,11 @@ impl Backend {
             return Err(StoreError::PermissionDenied.into());
         }
         let command = request.encode();
-        // The tag of the command is no part of the client's message.
+        // The first byte of the command is its tag, which is not part of the client's message.
         if command.len() - 1 > self.settings().request_bytes_max {
             return Err(NodeError::TooLarge.into());
         }
-        self.upgraded(deadline).await?;
+        self.require_upgrade(deadline).await?;
         let command = self.auth().command_for(identity, command)?;
         let written = self.node().write(command, deadline).await;
         Ok(written.inspect_err(|_| self.counters().count_failed_write())?)
@@ -332,7 +335,7 @@ impl Backend {
         deadline: Instant,
         function: impl FnOnce(&Store) -> R + Send + 'static,
     ) -> Result<R, NodeError> {
-        self.upgraded(deadline).await?;
+        self.require_upgrade(deadline).await?;
         self.run(freshness, deadline, function).await
     }
 
@@ -366,8 +369,9 @@ impl Backend {
             return Ok(result?);
         }
 
-        let long =
-            |free: u64| ReadBudget::new(u64::MAX, max.min(free.max(ReadBudget::SHORT.bytes)));
+        let long = |free: u64| {
+            ReadBudget::new(LONG_READ_STEPS, max.min(free.max(ReadBudget::SHORT.bytes)))
+        };
         let (_, ReadBudget { bytes, .. }, result) =
             self.read_on(&self.0.long_reads, deadline, read, long).await?;
         match result {
@@ -413,8 +417,15 @@ impl Backend {
         result.await.or(Err(NodeError::Stopped))
     }
 
+    /// Waits until the node knows the cluster's random id, which a new cluster gets together with
+    /// its rules.
+    pub(crate) async fn await_cluster_id(&self, deadline: Instant) -> Result<(), NodeError> {
+        let is_known = self.node().cluster_id() != 0;
+        if is_known { Ok(()) } else { self.require_upgrade(deadline).await }
+    }
+
     /// Waits until the store follows version 2 of the rules.
-    pub(crate) async fn upgraded(&self, deadline: Instant) -> Result<(), NodeError> {
+    pub(crate) async fn require_upgrade(&self, deadline: Instant) -> Result<(), NodeError> {
         if !self.0.is_upgraded.load(Ordering::Relaxed) {
             // The box keeps the futures of all later calls small.
             Box::pin(self.await_upgrade(deadline)).await?;

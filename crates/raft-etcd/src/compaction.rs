@@ -34,7 +34,8 @@ impl Schedule {
         }
     }
 
-    /// Notes that the store had this revision before `now`. Returns the oldest revision to keep, or 0.
+    /// Notes that the store had this revision before `now`. Returns the oldest revision to keep, or
+    /// 0 to keep all.
     fn oldest_kept(&mut self, now: Instant, revision: i64) -> i64 {
         match self.retention {
             Retention::Revisions(count) => revision.saturating_sub_unsigned(count).max(0),
@@ -48,7 +49,8 @@ impl Schedule {
     }
 }
 
-/// Runs until the node stops. Followers also note the revisions, so an election delays no compaction.
+/// Runs until the node stops. Followers also note the revisions, so that a new leader can compact
+/// without delay.
 pub(crate) async fn run(backend: Backend, retention: Retention) {
     let mut schedule = Schedule { retention, seen: VecDeque::new() };
     loop {

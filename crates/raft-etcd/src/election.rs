@@ -18,7 +18,7 @@ use tonic::{Request, Response, Status};
 
 use crate::caller::Caller;
 use crate::errors::CallError;
-use crate::lock::{Acquired, LockService, read_with_retries, write_txn};
+use crate::lock::{HeldLock, LockService, read_with_retries, write_txn};
 use crate::responses::{ResponseSender, Responses};
 use crate::watch::{SubscriptionEnd, Watches};
 use crate::{Backend, Freshness, NodeError};
@@ -34,7 +34,7 @@ impl Election for LockService {
         let caller = self.backend.admit(&request).await?;
         let CampaignRequest { name: shared, lease, value } = request.into_inner();
         let name = Bytes::copy_from_slice(&shared);
-        let Acquired { header, claim, lease } =
+        let HeldLock { header, claim, lease } =
             self.acquire(caller, LockRequest { name: shared, lease }, value).await?;
         let leader = LeaderKey { name, key: claim.key, rev: claim.revision, lease };
         Ok(Response::new(CampaignResponse { header, leader: Some(leader) }))

@@ -50,7 +50,7 @@ pub struct Flags {
     values: BTreeMap<String, String>,
     /// The flags and variables without effect.
     ignored: Vec<String>,
-    /// A sentence for each setting whose missing effect the operator should know.
+    /// A sentence for each setting that has no effect, although the operator may rely on it.
     warnings: Vec<String>,
     /// Whether `etcdutl snapshot restore` has written the data directory.
     is_restored: bool,
@@ -64,8 +64,9 @@ pub fn is_selected(arguments: &[OsString], environment: &Environment) -> bool {
     if Path::new(program).file_name().is_some_and(|name| name == "etcd") {
         return true;
     }
+    // For each word, the name of its flag, or `None` if the word is not a flag.
     let names: Vec<_> =
-        arguments.iter().map(|word| Some(sources::split(word.to_str()?)?.0)).collect();
+        arguments.iter().map(|word| sources::split(word.to_str()?).map(|(name, _)| name)).collect();
     match names.first() {
         None => {
             environment.get(&OsString::from("RAFT_ID")).is_none_or(|id| id.is_empty())
@@ -75,10 +76,12 @@ pub fn is_selected(arguments: &[OsString], environment: &Environment) -> bool {
         Some(None) => false,
         Some(Some(_)) => {
             let mut names = names.iter().flatten();
-            !names.clone().any(|name| ["id", "dev", "config", "f"].contains(name))
-                && names.any(|name| {
-                    !["log-level", "log-format"].contains(name) && table::find(name).is_some()
-                })
+            let has_own_flag =
+                names.clone().any(|name| ["id", "dev", "config", "f"].contains(name));
+            let is_only_of_etcd = |name: &&str| {
+                !["log-level", "log-format"].contains(name) && table::find(name).is_some()
+            };
+            !has_own_flag && names.any(is_only_of_etcd)
         }
     }
 }
@@ -188,7 +191,7 @@ impl Flags {
     }
 
     /// Takes the settings of a source, and returns the refusals.
-    fn add(&mut self, given: sources::Given) -> Vec<Failure> {
+    fn add(&mut self, given: sources::SettingsByName) -> Vec<Failure> {
         let mut refusals = Vec::new();
         for (name, sources::Setting { shown, value }) in given {
             // Only a configuration file can have an unknown key here. etcd ignores it too.

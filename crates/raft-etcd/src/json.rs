@@ -257,16 +257,16 @@ fn object(kind: MessageType, message: Bytes) -> Result<Body, Status> {
 /// Ties `message` to its JSON text, so that the message's memory stays reserved until the text is
 /// sent.
 fn with_reservation(text: String, message: Bytes) -> Bytes {
-    struct Converted {
+    struct ReservedText {
         text: String,
         _message: Bytes,
     }
-    impl AsRef<[u8]> for Converted {
+    impl AsRef<[u8]> for ReservedText {
         fn as_ref(&self) -> &[u8] {
             self.text.as_bytes()
         }
     }
-    Bytes::from_owner(Converted { text, _message: message })
+    Bytes::from_owner(ReservedText { text, _message: message })
 }
 
 fn whole(text: impl Into<Bytes>) -> Body {

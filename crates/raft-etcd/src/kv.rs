@@ -55,7 +55,7 @@ pub(crate) struct BegunCall {
     deadline: Instant,
     requires_leader: bool,
     /// The meaning of `serializable` for this client.
-    local: Freshness,
+    serializable_freshness: Freshness,
 }
 
 /// A call of `KV`, without its message.
@@ -66,7 +66,7 @@ struct KvCall {
     deadline: Instant,
     requires_leader: bool,
     /// The meaning of `serializable` for this client.
-    local: Freshness,
+    serializable_freshness: Freshness,
 }
 
 /// Encodes responses within the limits for their memory.
@@ -118,7 +118,8 @@ impl Backend {
     ) -> BegunCall {
         let began = Instant::now();
         // The project's own clients use `serializable` for their stale reads, which need no leader.
-        let local = if is_ours(headers) { Freshness::Stale } else { Freshness::Serializable };
+        let serializable_freshness =
+            if is_ours(headers) { Freshness::Stale } else { Freshness::Serializable };
         BegunCall {
             backend: self.clone(),
             method,
@@ -126,7 +127,7 @@ impl Backend {
             began,
             deadline: began + time_limit(headers),
             requires_leader: requires_leader(headers),
-            local,
+            serializable_freshness,
         }
     }
 }
@@ -138,9 +139,17 @@ impl BegunCall {
         message: Bytes,
         connection: ResponseBudget,
     ) -> Result<Bytes, Status> {
-        let Self { backend, method, identity, began, deadline, requires_leader, local } = self;
+        let Self {
+            backend,
+            method,
+            identity,
+            began,
+            deadline,
+            requires_leader,
+            serializable_freshness,
+        } = self;
         let encoder = Encoder { backend, connection, reserved: None };
-        let call = KvCall { encoder, identity, deadline, requires_leader, local };
+        let call = KvCall { encoder, identity, deadline, requires_leader, serializable_freshness };
         let answer = call.serve(method, message).await.map_err(Status::from);
         let code = answer.as_ref().map_or_else(Status::code, |_| Code::Ok);
         call.encoder.backend.counters().count_kv(method, code, began.elapsed());
@@ -211,7 +220,8 @@ impl KvCall {
             + Sync
             + 'static,
     {
-        let freshness = if is_serializable { self.local } else { Freshness::Linearizable };
+        let freshness =
+            if is_serializable { self.serializable_freshness } else { Freshness::Linearizable };
         let read = Arc::new(read);
         let mut encoder = self.encoder.clone();
         loop {
@@ -231,12 +241,13 @@ impl KvCall {
     /// Encodes the response to a write. A write cannot run again, so its result waits for memory. The fields
     /// after the header stay as the store has encoded them, because decoding many keys would delay heartbeats.
     async fn encode_write_response(&self, result: Bytes) -> Result<Bytes, CallError> {
+        const HEADER_TAG: u32 = 1;
         let (header, other_fields) =
             Response::split_header(&result).ok_or(NodeError::TimedOut)??;
         let header = self.encoder.backend.header(header.revision);
-        let bytes = encoding::message::encoded_len(1, &header) + other_fields.len();
+        let bytes = encoding::message::encoded_len(HEADER_TAG, &header) + other_fields.len();
         let write = |out: &mut BytesMut| {
-            encoding::message::encode(1, &header, out);
+            encoding::message::encode(HEADER_TAG, &header, out);
             out.extend_from_slice(&other_fields);
         };
         // The write is done, so the only correct error is the one for an unknown outcome.

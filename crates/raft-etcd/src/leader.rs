@@ -9,7 +9,7 @@ use crate::{Backend, Freshness, NodeError};
 /// A question for the leader.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub struct LeaderQuery {
-    /// The lease whose time is wanted, or 0.
+    /// The lease whose time is wanted, or 0 to ask only about the quota.
     #[prost(int64, tag = "1")]
     pub lease: i64,
 }
@@ -64,7 +64,8 @@ impl Backend {
         deadline: Instant,
     ) -> Result<LeaderAnswer, NodeError> {
         let read = move |store: &Store| store.lease(query.lease);
-        let freshness = if query.lease == 0 { Freshness::Applied } else { Freshness::Linearizable };
+        let asks_for_lease = query.lease != 0;
+        let freshness = if asks_for_lease { Freshness::Linearizable } else { Freshness::Applied };
         let lease = self.run(freshness, deadline, read).await?;
         let lease_seconds = lease.map(|lease| self.lease_clock().remaining_seconds(lease));
         Ok(LeaderAnswer { lease_seconds, is_full: self.node().quota().is_full })

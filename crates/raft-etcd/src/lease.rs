@@ -99,6 +99,7 @@ impl LeaseService {
                 Err(CallError::Store(StoreError::LeaseNotFound)) => {
                     let revision =
                         backend.inspect(Freshness::Serializable, deadline, Store::revision).await?;
+                    // A TTL of 0 tells the client that the lease has ended.
                     LeaseKeepAliveResponse { header: Some(backend.header(revision)), id, ttl: 0 }
                 }
                 // Only a stream with `hasleader` ends with "no leader".
@@ -210,6 +211,7 @@ impl Lease for LeaseService {
         let (revision, lease, keys) =
             self.backend.read(Freshness::Linearizable, caller.deadline, read).await?;
         let header = Some(self.backend.header(revision));
+        // A TTL of -1 tells the client that the lease does not exist.
         let mut response = LeaseTimeToLiveResponse { header, id, ttl: -1, ..Default::default() };
         // Ask the leader: this node's timer is too long if the node has started or caught up since
         // the last renewal.

@@ -56,7 +56,7 @@ pub(crate) struct LockService {
 
 /// A lock that a client holds.
 #[derive(Debug)]
-pub(crate) struct Acquired {
+pub(crate) struct HeldLock {
     pub(crate) header: Option<ResponseHeader>,
     pub(crate) claim: Claim,
     pub(crate) lease: i64,
@@ -79,7 +79,7 @@ impl LockService {
         caller: Caller,
         request: LockRequest,
         value: Bytes,
-    ) -> Result<Acquired, Status> {
+    ) -> Result<HeldLock, Status> {
         // Cut a name that the store will refuse anyway, because no budget counts the copies below.
         let name = &request.name[..request.name.len().min(KEY_BYTES_MAX)];
         let enqueuing = request::Request::Txn(locks::enqueue(name, request.lease.max(1), None));
@@ -97,7 +97,7 @@ impl LockService {
         identity: &Identity,
         request: LockRequest,
         shared_value: Bytes,
-    ) -> Result<Acquired, Status> {
+    ) -> Result<HeldLock, Status> {
         // A single call must always fit.
         let bytes = self.memory.max().min(WAITER_BYTES + shared_value.len());
         let bytes = u32::try_from(bytes).or(Err(NodeError::TooLarge))?;
@@ -185,7 +185,7 @@ pub(crate) async fn read_with_retries<R: Send + 'static>(
 impl Lock for LockService {
     async fn lock(&self, request: Request<LockRequest>) -> Result<Response<LockResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let Acquired { header, claim, .. } =
+        let HeldLock { header, claim, .. } =
             self.acquire(caller, request.into_inner(), Bytes::new()).await?;
         Ok(Response::new(LockResponse { header, key: claim.key }))
     }

@@ -22,7 +22,7 @@ pub struct MemberChange {
     /// What changes.
     #[prost(enumeration = "ChangeKind", tag = "1")]
     pub kind: i32,
-    /// The member, unless it is new.
+    /// The id of the member, or 0 for a new member.
     #[prost(uint64, tag = "2")]
     pub id: u64,
     /// The new data of the member.
@@ -34,7 +34,7 @@ pub struct MemberChange {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]
 pub enum ChangeKind {
-    /// A change of a later version.
+    /// A kind that only a later version of the program knows.
     Unknown = 0,
     /// Adds a learner with these URLs for peers.
     Add = 1,
@@ -95,7 +95,7 @@ pub struct ClusterMembers {
     /// The name of the cluster.
     #[prost(string, tag = "1")]
     pub cluster: String,
-    /// The random id of the cluster, or 0.
+    /// The cluster's random id, or 0 if the answering node does not know it yet.
     #[prost(uint64, tag = "2")]
     pub cluster_id: u64,
     /// Whether the list is committed, and contains all changes that ended before the request.
@@ -183,7 +183,7 @@ impl MemberService {
         // Check the rights here, because the leader sees only this node, and not the client.
         self.0.confirm_admin(&caller).await?;
         // An older program could become the leader, and would drop the names of the members.
-        self.0.upgraded(caller.deadline).await?;
+        self.0.require_upgrade(caller.deadline).await?;
         let change = MemberChange::new(kind, id, record);
         Ok(self.0.node().change_members(change, caller.deadline).await?)
     }
@@ -239,10 +239,7 @@ impl Cluster for MemberService {
         request: Request<MemberListRequest>,
     ) -> Result<Response<MemberListResponse>, Status> {
         let deadline = self.0.admit(&request).await?.deadline;
-        // A new cluster gets its id together with its rules.
-        if self.0.node().cluster_id() == 0 {
-            self.0.upgraded(deadline).await?;
-        }
+        self.0.await_cluster_id(deadline).await?;
         if request.get_ref().linearizable {
             self.0.run(Freshness::Linearizable, deadline, |_| ()).await?;
         }

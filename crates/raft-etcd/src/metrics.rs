@@ -117,8 +117,7 @@ impl CallCounters {
             };
             let (service, name) = method.path[1..].split_once('/').unwrap_or_default();
             let codes = CODES.into_iter().zip(counters.codes.iter().map(read));
-            let codes: Vec<_> =
-                codes.filter(|&(code, count)| count > 0 || code == CODES[0]).collect();
+            let codes: Vec<_> = codes.filter(|&(code, count)| count > 0 || code == "OK").collect();
             let ended = codes.iter().map(|(_, count)| count).sum();
             let started = read(&counters.started).max(ended);
             let times = KvMethod::of(&method.path).map(|_| {

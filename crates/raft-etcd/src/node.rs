@@ -85,7 +85,7 @@ pub trait Node: Debug + Send + Sync + 'static {
     /// only if it was in the `earlier` result.
     async fn members_without_access(&self, earlier: &[u64]) -> Vec<u64>;
 
-    /// The id of the cluster, or 0 if the node does not know it yet.
+    /// The cluster's random id, or 0 if the node does not know it yet.
     fn cluster_id(&self) -> u64;
 
     /// Whether the cluster is so new that its first leader has yet to set the version of the rules.

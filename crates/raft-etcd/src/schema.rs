@@ -128,7 +128,8 @@ impl<'a> NamedTypes<'a> {
             Type::Message => FieldKind::Message(self.message(field.type_name())),
             Type::Enum => {
                 let found = self.enums.iter().find(|(name, _)| name == field.type_name());
-                let values = found.expect(COMPILED).1.value.iter();
+                let (_, descriptor) = found.expect(COMPILED);
+                let values = descriptor.value.iter();
                 FieldKind::Enum(values.map(|it| (it.name().to_owned(), it.number())).collect())
             }
             other => panic!("the field {} has the new type {other:?}", field.name()),

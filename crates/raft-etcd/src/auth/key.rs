@@ -168,12 +168,14 @@ fn key_in_file(bytes: &[u8]) -> Option<Vec<u8>> {
 }
 
 fn key_in_info(der: &[u8]) -> Option<Vec<u8>> {
-    Some(SubjectPublicKeyInfo::from_der(der).ok()?.1.subject_public_key.data.to_vec())
+    let (_rest, info) = SubjectPublicKeyInfo::from_der(der).ok()?;
+    Some(info.subject_public_key.data.to_vec())
 }
 
 /// Converts an ECDSA signature from the form of TLS, a DER sequence of two integers, to the form of
 /// JWT, in which each integer has exactly `width` bytes.
 fn fixed_width(der: &[u8], width: usize) -> Option<Vec<u8>> {
+    // Skip the tag and the length of the sequence.
     let mut rest = der.get(2..)?;
     let mut fixed = Vec::new();
     while let [_tag, length, tail @ ..] = rest {

@@ -45,6 +45,7 @@ type Fingerprint = [u8; 32];
 /// A password, and the hash that it should match.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Attempt {
+    /// The user's bcrypt hash. Empty if the user does not exist or has no password.
     stored: Bytes,
     fingerprint: Fingerprint,
 }

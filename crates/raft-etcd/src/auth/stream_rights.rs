@@ -116,8 +116,11 @@ impl StreamRights {
         if state.auth.has_changed().unwrap_or(true) {
             let auth = Arc::clone(&state.auth.borrow_and_update());
             let current = auth.rights(state.client.identity_in(&auth));
-            state.is_checked &=
+            let is_unchanged =
                 matches!((&state.rights, &current), (Ok(old), Ok(new)) if old.is_identical(new));
+            if !is_unchanged {
+                state.is_checked = false;
+            }
             state.rights = current;
         }
         state

@@ -57,14 +57,14 @@ pub struct Tokens {
     /// passwords, so a token never waits for bcrypt.
     worker: Worker,
     /// The tokens with a correct signature, by their hashes.
-    verified: Mutex<BTreeMap<TokenHash, Verified>>,
+    verified: Mutex<BTreeMap<TokenHash, VerifiedToken>>,
 }
 
 /// The SHA-256 of a token, which identifies the token in the cache.
 pub type TokenHash = [u8; 32];
 
 #[derive(Debug)]
-struct Verified {
+struct VerifiedToken {
     user: Arc<str>,
     revision: u64,
     ends: Instant,
@@ -108,7 +108,7 @@ impl Claims {
 }
 
 /// A token that is valid at this time. Its signature may be wrong.
-struct Unverified {
+struct UnverifiedToken {
     header: Header,
     claims: Claims,
     /// The encoded header and claims, which the signature covers.
@@ -151,7 +151,7 @@ impl Tokens {
         if let Some(signed) = self.use_verified(&hash_of(without_bearer(token))) {
             return signed;
         }
-        match Unverified::of(token) {
+        match UnverifiedToken::of(token) {
             Some(unverified) => TokenState::Unchecked { revision: unverified.claims.revision },
             None => TokenState::Invalid,
         }
@@ -187,7 +187,9 @@ impl Tokens {
         deadline: Instant,
         is_published: impl FnOnce(&[u8]) -> bool,
     ) -> Result<TokenState, NodeError> {
-        let Some(Unverified { header, claims, signed, signature }) = Unverified::of(token) else {
+        let Some(UnverifiedToken { header, claims, signed, signature }) =
+            UnverifiedToken::of(token)
+        else {
             return Ok(TokenState::Invalid);
         };
         let hash = hash_of(without_bearer(token));
@@ -237,18 +239,18 @@ impl Tokens {
         if verified.len() >= REMEMBERED_MAX {
             // Evict the quarter of the tokens that expires first, and all expired tokens.
             let mut ends: Vec<_> = verified.values().map(|it| it.ends).collect();
-            let cutoff = *ends.select_nth_unstable(REMEMBERED_MAX / 4).1;
+            let (_earlier, &mut cutoff, _later) = ends.select_nth_unstable(REMEMBERED_MAX / 4);
             verified.retain(|_, it| it.ends > cutoff.max(now));
         }
         // The limit keeps a huge `exp` from overflowing the time. When the entry expires, the node
         // checks the token again.
         let left = claims.time_left().unwrap_or_default().min(self.ttl);
         let Claims { username, revision, .. } = claims;
-        verified.insert(token, Verified { user: username.into(), revision, ends: now + left });
+        verified.insert(token, VerifiedToken { user: username.into(), revision, ends: now + left });
     }
 }
 
-impl Unverified {
+impl UnverifiedToken {
     fn of(token: &HeaderValue) -> Option<Self> {
         let token =
             str::from_utf8(without_bearer(token)).ok().filter(|it| it.len() <= TOKEN_BYTES_MAX)?;

@@ -102,6 +102,7 @@ impl Flags {
     pub fn update_cluster_file(&self, cluster: &ClusterMembers, id: NodeId) -> Result<(), Failure> {
         let member = StoredMember::of(cluster, id);
         let mut names = self.known_names(&member);
+        // A member has an empty name until its first start.
         let started = cluster.members.iter().filter(|it| !it.record.name.is_empty());
         names.extend(started.map(|it| (NodeId(it.id), it.record.name.clone())));
         let (_, text) = self.new_file(&member, &names)?;
@@ -206,7 +207,7 @@ impl Flags {
         let names = member.peers.iter().filter_map(|(&id, peer)| {
             let name = match &previous {
                 Some(previous) => previous.node_name(id),
-                None => listed.iter().find(|(_, it)| *it == peer)?.0.clone(),
+                None => listed.iter().find(|(_, it)| *it == peer).map(|(name, _)| name.clone())?,
             };
             Some((id, name))
         });
@@ -235,13 +236,14 @@ impl Flags {
                 given
             })
         };
-        let mut clients = listen_or_default(LISTEN_CLIENTS[0], CLIENT_PORT)?;
-        clients.extend(self.listen_addresses(LISTEN_CLIENTS[1], |_| true)?);
+        let [client_flag, client_http_flag] = LISTEN_CLIENTS;
+        let mut clients = listen_or_default(client_flag, CLIENT_PORT)?;
+        clients.extend(self.listen_addresses(client_http_flag, |_| true)?);
         let plain_metrics = self.listen_addresses(LISTEN_METRICS, |url| !is_secure(url))?;
         let peers = listen_or_default(LISTEN_PEERS, PEER_PORT)?;
         let listen = json!({ "peer": peers, "client": clients, "http": plain_metrics });
 
-        let client = self.own_address("advertise-client-urls", LISTEN_CLIENTS[0], CLIENT_PORT)?;
+        let client = self.own_address("advertise-client-urls", client_flag, CLIENT_PORT)?;
         let mut metrics = self.urls(LISTEN_METRICS).filter_map(|url| url.strip_prefix("http://"));
         let http = metrics.find(|address| !address.ends_with(":0")).unwrap_or("off");
         let peer = match member.peers.get(&member.id) {

@@ -16,7 +16,7 @@ const ADD: &str = "run `etcdctl member add NAME --peer-urls URL`, and start the 
 /// How a process with an empty directory becomes a member.
 #[derive(Debug, PartialEq, Eq)]
 pub enum FirstStart {
-    /// The process is an initial member.
+    /// The process founds the cluster, as one of its initial members.
     Found,
     /// The process is an initial member that starts late. Its flags would give the cluster another name.
     Late(StoredMember),
@@ -82,8 +82,10 @@ impl Flags {
         };
         let own = cluster.members.iter().find(|member| is_own(&member.record.peer));
 
+        // A member publishes its name when it runs.
+        let has_run = |record: &MemberRecord| !record.name.is_empty();
         match own {
-            Some(ClusterMember { id, is_initial: false, record }) if record.name.is_empty() => {
+            Some(ClusterMember { id, is_initial: false, record }) if !has_run(record) => {
                 Ok(FirstStart::Join(StoredMember::of(&cluster, NodeId(*id))))
             }
             // Refuse to start a second cluster: the running one may have the data, for example from
@@ -95,7 +97,7 @@ impl Flags {
                     "to join it, {ADD}. A new cluster needs the same flags for all its members"
                 )))
             }
-            Some(ClusterMember { id, record, .. }) if !record.name.is_empty() => {
+            Some(ClusterMember { id, record, .. }) if has_run(record) => {
                 let name = record.name.escape_debug();
                 let dir = self.data_dir();
                 let dir = dir.display();

@@ -17,7 +17,7 @@ use super::{Flags, StoredMember};
 use crate::snapshot::{RestoredMember, index_and_members};
 
 /// This file shows that the last start had `--force-new-cluster`.
-const FORCED: &str = "force-new-cluster.done";
+const FORCED_START_FILE: &str = "force-new-cluster.done";
 
 /// The data with which a member founds a cluster.
 #[derive(Debug)]
@@ -33,7 +33,7 @@ impl Flags {
     /// forgotten flag does not split the cluster at a later restart.
     pub fn forces_new_cluster(&self) -> bool {
         let is_on = self.value("force-new-cluster").is_some();
-        let mark = self.data_dir().join(FORCED);
+        let mark = self.data_dir().join(FORCED_START_FILE);
         let is_repeated = is_on && !matches!(fs::exists(&mark), Ok(false));
         if is_repeated {
             tracing::warn!(
@@ -49,7 +49,7 @@ impl Flags {
     pub fn note_forced_start(&self) -> Result<(), Failure> {
         let dir = self.data_dir();
         let is_on = self.value("force-new-cluster").is_some();
-        let mark = dir.join(FORCED);
+        let mark = dir.join(FORCED_START_FILE);
         if mark.exists() == is_on {
             return Ok(());
         }

@@ -70,7 +70,8 @@ impl Flags {
         const FLAG: &str = "quota-backend-bytes";
         let value = self.value(FLAG).unwrap_or("0");
         let quota = match integer(value).ok_or_else(|| invalid(FLAG, value, "a number"))? {
-            // 0 asks for the default, and a negative number for no quota.
+            // In etcd, 0 means the default, and a negative number turns the quota off. Here, both
+            // mean the default.
             ..=0 => String::new(),
             bytes => format!("  quota: {}\n", bytes.unsigned_abs().clamp(QUOTA.min.0, QUOTA.max.0)),
         };

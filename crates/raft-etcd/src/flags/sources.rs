@@ -11,7 +11,7 @@ use serde_yaml::Value;
 use super::{Environment, table};
 
 /// The settings of one source, by the canonical names of their flags.
-pub(super) type Given = BTreeMap<String, Setting>;
+pub(super) type SettingsByName = BTreeMap<String, Setting>;
 
 #[derive(Debug)]
 pub(super) struct Setting {
@@ -30,10 +30,10 @@ pub(super) fn split(word: &str) -> Option<(&str, Option<&str>)> {
 }
 
 /// Reads the arguments after the name of the program. The last value of a flag counts.
-pub(super) fn command_line(arguments: &[OsString]) -> Result<Given, Failure> {
+pub(super) fn command_line(arguments: &[OsString]) -> Result<SettingsByName, Failure> {
     let words: Result<Vec<_>, _> = arguments.iter().map(|word| text(word)).collect();
     let mut words = words?.into_iter();
-    let mut given = Given::new();
+    let mut given = SettingsByName::new();
     while let Some(word) = words.next() {
         let (name, value) = split(word).ok_or_else(|| {
             Failure::usage(format!("`{}` is not a flag", word.escape_debug())).hint(
@@ -66,8 +66,8 @@ pub(super) fn variables(environment: &Environment) -> impl Iterator<Item = (&str
 pub(super) fn environment(
     environment: &Environment,
     ignored: &mut Vec<String>,
-) -> Result<Given, Failure> {
-    let mut given = Given::new();
+) -> Result<SettingsByName, Failure> {
+    let mut given = SettingsByName::new();
     for (variable, name, value) in variables(environment) {
         if table::find(&name).is_some() {
             let setting = Setting { shown: variable.to_owned(), value: text(value)?.to_owned() };
@@ -80,9 +80,9 @@ pub(super) fn environment(
 }
 
 /// Reads the file of `--config-file`. Its keys are the names of the flags.
-pub(super) fn file(path: &Path) -> Result<Given, Failure> {
+pub(super) fn file(path: &Path) -> Result<SettingsByName, Failure> {
     let keys: Option<BTreeMap<String, Value>> = Source::read(path)?.parse()?;
-    let mut given = Given::new();
+    let mut given = SettingsByName::new();
     let mut add = |name: &str, key: &str, value: &Value| {
         let shown = format!("`{}` in {}", key.escape_debug(), path.display());
         let setting = Setting { shown, value: flag_value(value) };

@@ -20,14 +20,15 @@ pub(super) struct Flag {
     pub(super) is_switch: bool,
 }
 
-/// The flags for TLS that have a value, and the switches.
-const TLS: [&str; 2] = [
-    "cert-file key-file trusted-ca-file client-cert-allowed-cn client-cert-allowed-hostname \
+/// The flags for TLS that have a value.
+const TLS_WITH_VALUE: &str = "cert-file key-file trusted-ca-file client-cert-allowed-cn \
+     client-cert-allowed-hostname \
      peer-cert-file peer-key-file peer-trusted-ca-file peer-client-cert-file peer-client-key-file \
      peer-cert-allowed-cn peer-cert-allowed-hostname cipher-suites tls-min-version tls-max-version \
-     client-crl-file peer-crl-file",
-    "client-cert-auth peer-client-cert-auth peer-skip-client-san-verification auto-tls peer-auto-tls",
-];
+     client-crl-file peer-crl-file";
+
+const TLS_SWITCHES: &str = "client-cert-auth peer-client-cert-auth \
+     peer-skip-client-san-verification auto-tls peer-auto-tls";
 
 /// The flags with which etcd finds the initial members by itself. The last one is a section of its file.
 pub(super) const DISCOVERY: &str = "discovery discovery-srv discovery-endpoints discovery-config";
@@ -69,7 +70,7 @@ const FLAGS: &[(Treatment, &str, &str)] = &[
          txn-mode-write-with-shared-buffer stop-grpc-service-on-defrag unsafe-no-fsync \
          discovery-insecure-transport discovery-insecure-skip-tls-verify",
     ),
-    (Treatment::Used, TLS[0], TLS[1]),
+    (Treatment::Used, TLS_WITH_VALUE, TLS_SWITCHES),
     // With this certificate, etcd's gateway for JSON connects to its own member.
     (Treatment::Ignored, "client-cert-file client-key-file", ""),
     (Treatment::Missing("this server refuses all requests from web pages"), "cors", ""),
@@ -101,7 +102,10 @@ pub(super) fn find(name: &str) -> Option<Flag> {
 }
 
 pub(super) fn is_for_tls(name: &str) -> bool {
-    TLS.iter().flat_map(|names| names.split_whitespace()).any(|known| known == name)
+    [TLS_WITH_VALUE, TLS_SWITCHES]
+        .into_iter()
+        .flat_map(str::split_whitespace)
+        .any(|known| known == name)
 }
 
 /// Whether the flag may ask for a protection: it is for TLS, or it is [`Treatment::Refused`].

@@ -17,7 +17,7 @@ struct PortFlags {
     listen: &'static [&'static str],
     /// The flags with the URLs at which others reach the port.
     advertised: &'static [&'static str],
-    /// The flags with the paths of files, by their keys. The first three keys are `cert`, `key` and `ca`.
+    /// The flags with the paths of files, by their keys.
     files: &'static [(&'static str, &'static str)],
     /// The flags with lists of allowed names, by their keys.
     lists: [(&'static str, &'static str); 2],
@@ -76,6 +76,18 @@ impl PortFlags {
         self.section == PEERS.section
     }
 
+    /// The flag for listening that messages name.
+    fn main_listen_flag(&self) -> &'static str {
+        self.listen[0]
+    }
+
+    /// The flag for the file with this key. The port must have that key.
+    fn file_flag(&self, key: &str) -> &'static str {
+        let file = self.files.iter().find(|(other, _)| *other == key);
+        let (_, flag) = file.expect("the port has this file");
+        flag
+    }
+
     /// The flags that have no effect on a self-signed certificate.
     fn for_files(&self) -> impl Iterator<Item = &'static str> {
         let named = self.files.iter().chain(&self.lists).map(|(_, flag)| *flag);
@@ -122,7 +134,7 @@ impl Flags {
         for port in [CLIENTS, PEERS] {
             let given = port.for_files().filter(|flag| self.value(flag).is_some());
             let why = if !self.is_secure(&port) {
-                format!("--{} has no https URL", port.listen[0])
+                format!("--{} has no https URL", port.main_listen_flag())
             } else if self.is_automatic(&port) {
                 format!("--{} replaces it", port.automatic)
             } else {
@@ -150,10 +162,11 @@ impl Flags {
     /// The files for self-signed certificates and their keys, each with the hosts of its port.
     pub fn automatic_certificates(&self) -> Vec<(PathBuf, Vec<String>)> {
         let certificate = |port: PortFlags| {
-            let flags = port.listen.iter().chain(&port.advertised[..1]);
+            // Only the first flag is about this member alone: `--initial-cluster` lists all.
+            let flags = port.listen.iter().chain(port.advertised.first());
             let addresses = flags.flat_map(|flag| self.urls(flag)).filter_map(split_url);
-            let hosts = addresses.filter_map(|(_, address)| Some(address.rsplit_once(':')?.0));
-            let hosts = hosts.map(|host| host.trim_matches(['[', ']'])).chain(["localhost"]);
+            let parts = addresses.filter_map(|(_, address)| address.rsplit_once(':'));
+            let hosts = parts.map(|(host, _)| host.trim_matches(['[', ']'])).chain(["localhost"]);
             (self.automatic_file(&port), hosts.map(str::to_owned).collect())
         };
         self.secure_ports().filter(|port| self.is_automatic(port)).map(certificate).collect()
@@ -164,7 +177,7 @@ impl Flags {
     }
 
     fn is_automatic(&self, port: &PortFlags) -> bool {
-        let has_files = port.files[..2].iter().any(|(_, flag)| self.value(flag).is_some());
+        let has_files = ["cert", "key"].iter().any(|key| self.value(port.file_flag(key)).is_some());
         self.value(port.automatic).is_some() && !has_files
     }
 
@@ -213,11 +226,12 @@ impl Flags {
             Some(_) => Ok(()),
             None => Err(Failure::usage(format!("{reason} needs --{flag}"))),
         };
-        let (_, ca) = port.files[2];
-        // Both ports need `cert` and `key`. The port for peers also needs `ca`.
-        let required = if port.is_for_peers() { 3 } else { 2 };
-        for (_, flag) in &port.files[..required] {
-            needs(&format!("an https URL in --{}", port.listen[0]), flag)?;
+        let ca = port.file_flag("ca");
+        let https = format!("an https URL in --{}", port.main_listen_flag());
+        needs(&https, port.file_flag("cert"))?;
+        needs(&https, port.file_flag("key"))?;
+        if port.is_for_peers() {
+            needs(&https, ca)?;
         }
         if self.value(port.revocations).is_some() {
             return Err(Failure::usage(format!("--{} is not supported", port.revocations)).hint(
@@ -227,11 +241,13 @@ impl Flags {
         if self.value(port.auth).is_some() {
             needs(&format!("--{}", port.auth), ca)?;
         }
-        if let [(_, cert), (_, key)] = port.files[3..]
-            && (self.value(cert).is_some() || self.value(key).is_some())
-        {
-            needs(&format!("--{cert}"), key)?;
-            needs(&format!("--{key}"), cert)?;
+        if port.is_for_peers() {
+            let cert = port.file_flag("client_cert");
+            let key = port.file_flag("client_key");
+            if self.value(cert).is_some() || self.value(key).is_some() {
+                needs(&format!("--{cert}"), key)?;
+                needs(&format!("--{key}"), cert)?;
+            }
         }
 
         let mut keys = Mapping::new();
@@ -258,6 +274,7 @@ impl Flags {
                 keys.insert(key.into(), self.choice(flag, &["TLS1.2", "TLS1.3"])?.into());
             }
         }
+        // If both differ from their defaults, the minimum is 1.3 and the maximum is 1.2.
         if keys.len() == VERSIONS.len() {
             return Err(Failure::usage("--tls-min-version is above --tls-max-version"));
         }

@@ -35,19 +35,16 @@ impl Flags {
     ) -> Result<Vec<String>, Failure> {
         let address = |url: &str| match unix_path(url) {
             Some(path) if LISTEN_CLIENTS.contains(&flag) => Ok(format!("{UNIX}{path}")),
-            _ => {
-                let address = address_of(flag, url, PEER_PORT)?;
-                let (host, port) = address.rsplit_once(':').unwrap_or_default();
-                let host = if is_unspecified(&address) { all_addresses() } else { host };
-                Ok(format!("{host}:{}", if url.ends_with(":0") { "0" } else { port }))
-            }
+            _ => tcp_listen_address(flag, url),
         };
         self.urls(flag).filter(|url| is_wanted(url)).map(address).collect()
     }
 
-    /// The addresses in a flag that others can dial with TCP.
+    /// The addresses in a flag that others can dial with TCP. `port` replaces the port 0.
     pub(super) fn addresses(&self, flag: &str, port: u16) -> Result<Vec<String>, Failure> {
-        let urls = self.urls(flag).filter(|url| port == PEER_PORT || unix_path(url).is_none());
+        // Skip the Unix sockets for clients. In any other flag, `address_of` refuses them.
+        let is_for_clients = flag == "advertise-client-urls" || LISTEN_CLIENTS.contains(&flag);
+        let urls = self.urls(flag).filter(|url| !(is_for_clients && unix_path(url).is_some()));
         urls.map(|url| address_of(flag, url, port)).collect()
     }
 
@@ -63,7 +60,8 @@ impl Flags {
         }
         Ok(match self.addresses(listen, port)?.first() {
             Some(address) if is_unspecified(address) => {
-                format!("localhost:{}", host_and_port(address).1)
+                let (_, listen_port) = host_and_port(address);
+                format!("localhost:{listen_port}")
             }
             Some(address) => address.clone(),
             None => format!("localhost:{port}"),
@@ -103,6 +101,18 @@ pub(super) fn address_of(flag: &str, url: &str, port: u16) -> Result<String, Fai
         .ok_or_else(|| invalid(flag, url, &format!("a URL such as http://10.0.0.1:{port}")))
 }
 
+/// The address at which the member listens for a URL. Unlike [`address_of`], keeps the port 0, with
+/// which the system chooses a free port.
+fn tcp_listen_address(flag: &str, url: &str) -> Result<String, Failure> {
+    /// Appears only in the examples of error messages.
+    const EXAMPLE_PORT: u16 = PEER_PORT;
+    let address = address_of(flag, url, EXAMPLE_PORT)?;
+    let (host, _) = address.rsplit_once(':').unwrap_or_default();
+    let host = if is_unspecified(&address) { all_addresses() } else { host };
+    let (_, port) = url.rsplit_once(':').unwrap_or_default();
+    Ok(format!("{host}:{port}"))
+}
+
 /// The host at which a socket accepts all connections. In etcd, both `0.0.0.0` and `[::]` mean this.
 fn all_addresses() -> &'static str {
     if UdpSocket::bind((Ipv6Addr::UNSPECIFIED, 0)).is_ok() { "[::]" } else { "0.0.0.0" }
@@ -114,7 +124,8 @@ fn host_and_port(address: &str) -> (Option<IpAddr>, &str) {
 }
 
 fn is_unspecified(address: &str) -> bool {
-    host_and_port(address).0.is_some_and(|ip| ip.is_unspecified())
+    let (ip, _) = host_and_port(address);
+    ip.is_some_and(|ip| ip.is_unspecified())
 }
 
 /// Whether two addresses can be equal after a lookup of their host names.

@@ -98,7 +98,9 @@ impl JsonWriter {
             _ => &[],
         };
 
-        if number != 0 || field.is_repeated || matches!(field.kind, FieldKind::Message(_)) {
+        // `number` is the value or its length, so 0 is the default of each type.
+        let is_default = number == 0;
+        if !is_default || field.is_repeated || matches!(field.kind, FieldKind::Message(_)) {
             object.begin(field, text);
             match &field.kind {
                 FieldKind::Bool => put(text, number != 0),

@@ -11,6 +11,7 @@ use raft_kv::{RULES_MAX, prefix_end};
 use tokio::time::timeout;
 
 use super::*;
+use crate::backend::LONG_READ_STEPS;
 use crate::testing::{CLUSTER_ID, Fixture, MEMBER_ID};
 
 const DENIED: CallError = CallError::Store(StoreError::PermissionDenied);
@@ -27,7 +28,7 @@ fn call(fixture: &Fixture) -> KvCall {
         identity: Identity::Node,
         deadline,
         requires_leader: false,
-        local: Freshness::Serializable,
+        serializable_freshness: Freshness::Serializable,
     }
 }
 
@@ -93,7 +94,8 @@ async fn restricted_client_uses_only_its_keys() {
         call.send(KvMethod::Txn, &TxnRequest { compare, ..TxnRequest::default() }).await,
     ];
     assert!(refused.iter().all(|it| *it == Err(DENIED)), "{refused:?}");
-    assert_eq!((fixture.node.store().revision(), fixture.node.store().compacted()), (2, -1));
+    assert_eq!(fixture.node.store().revision(), 2, "the secret is the only write");
+    assert_eq!(fixture.node.store().compacted(), -1, "the store was never compacted");
     call.send(KvMethod::Range, &prefix("shared/")).await.unwrap();
     call.send(KvMethod::Put, &put("inbox/a", 1)).await.unwrap();
     call.send(KvMethod::DeleteRange, &delete("web0")).await.unwrap();
@@ -154,10 +156,10 @@ async fn long_read_runs_on_its_thread_within_the_budget() {
     assert_eq!(refused, Err(StoreError::ReadsTooMuch.into()));
 
     for (key, is_long) in [("a1234", false), ("a", true)] {
-        let thread = move |store: &Store, budget| {
+        let read = move |store: &Store, budget| {
             store.range(&prefix(key), budget).map(|_| std::thread::current())
         };
-        let thread = fixture.backend.read(Freshness::Applied, call.deadline, thread).await.unwrap();
+        let thread = fixture.backend.read(Freshness::Applied, call.deadline, read).await.unwrap();
         assert_eq!(thread.name() == Some("reads"), is_long);
     }
 }
@@ -170,7 +172,7 @@ async fn medium_read_does_not_wait_for_a_long_read() {
     let (release, released) = std::sync::mpsc::channel();
     let (start, mut has_started) = tokio::sync::mpsc::channel(1);
     let long = move |_: &Store, budget: ReadBudget| {
-        if budget.steps < u64::MAX {
+        if budget.steps < LONG_READ_STEPS {
             return Err(StoreError::ReadsTooMuch);
         }
         start.try_send(()).unwrap();
@@ -212,25 +214,25 @@ async fn only_serializable_reads_work_without_a_leader() {
     let call = KvCall { deadline: Instant::now(), ..call(&fixture) };
     let strict = prefix("a");
     let weak = RangeRequest { serializable: true, ..prefix("a") };
-    let of = |ranges: &[&RangeRequest]| {
+    let txn_of = |ranges: &[&RangeRequest]| {
         txn(ranges.iter().map(|&it| Op::RequestRange(it.clone())).collect(), vec![])
     };
     call.send(KvMethod::Range, &weak).await.unwrap();
-    let read: TxnResponse = decoded(&call.send(KvMethod::Txn, &of(&[&weak])).await.unwrap());
+    let read: TxnResponse = decoded(&call.send(KvMethod::Txn, &txn_of(&[&weak])).await.unwrap());
     assert_eq!(read.responses.len(), 1);
     let no_leader = Err(NodeError::NoLeader.into());
     assert_eq!(call.send(KvMethod::Range, &strict).await, no_leader);
-    assert_eq!(call.send(KvMethod::Txn, &of(&[&weak, &strict])).await, no_leader);
-    assert_eq!(call.send(KvMethod::Txn, &of(&[])).await, no_leader);
+    assert_eq!(call.send(KvMethod::Txn, &txn_of(&[&weak, &strict])).await, no_leader);
+    assert_eq!(call.send(KvMethod::Txn, &txn_of(&[])).await, no_leader);
 }
 
 #[tokio::test]
 async fn call_with_hasleader_outlasts_only_a_short_election() {
     let weak = RangeRequest { serializable: true, ..prefix("a") };
     let fixture = Fixture::with(|it| it.election_timeout = Duration::from_mins(1));
-    let patient = KvCall { requires_leader: true, ..call(&fixture) };
+    let waiting_call = KvCall { requires_leader: true, ..call(&fixture) };
     fixture.node.set_leader(None);
-    let mut reading = Box::pin(patient.send(KvMethod::Range, &weak));
+    let mut reading = Box::pin(waiting_call.send(KvMethod::Range, &weak));
     timeout(MOMENT, &mut reading).await.unwrap_err();
     fixture.node.set_leader(Some(2));
     reading.await.unwrap();
@@ -253,6 +255,7 @@ async fn call_waits_for_the_rules_only_in_a_new_cluster() {
     writing.await.unwrap();
 
     let fixture = Fixture::founding(|_| ());
+    // The node applies an entry that does not set the rules, so its cluster is no longer new.
     fixture.node.change(|_| ());
     let old = call(&fixture);
     let not_upgraded = Err(StoreError::NotUpgraded.into());
@@ -268,6 +271,7 @@ async fn node_that_is_short_of_memory_refuses_only_large_reads() {
         call.send(KvMethod::Put, &put(key, 200_000)).await.unwrap();
     }
     let short = Err(CallError::Node(NodeError::ShortOfMemory));
+    // The prefix "a" has 400 000 bytes, and a response exists twice while it is encoded.
     for (free, expected) in [(0, short), (700_000, short), (900_000, Ok(()))] {
         fixture.node.free_memory.store(free, std::sync::atomic::Ordering::Relaxed);
         assert_eq!(call.send(KvMethod::Range, &prefix("a")).await.map(drop), expected);

@@ -26,7 +26,7 @@ fn job(lease: i64) -> LockRequest {
 }
 
 /// Begins a call. Dropping the result cancels it.
-async fn begun(fixture: &Fixture, lease: i64) -> Call {
+async fn begin_call(fixture: &Fixture, lease: i64) -> Call {
     let mut client = LockClient::new(fixture.routes.clone());
     let mut call = Call::new();
     let request = fixture.request(job(lease));
@@ -36,14 +36,14 @@ async fn begun(fixture: &Fixture, lease: i64) -> Call {
 }
 
 /// Begins a call, and waits until it has written its key.
-async fn enqueued(fixture: &Fixture, lease: i64) -> Call {
+async fn enqueue_call(fixture: &Fixture, lease: i64) -> Call {
     let before = fixture.node.store().revision();
-    let call = begun(fixture, lease).await;
+    let call = begin_call(fixture, lease).await;
     fixture.until_store(|store| store.revision() > before).await;
     call
 }
 
-async fn ended(mut call: Call) -> Result<LockResponse, Status> {
+async fn result_of(mut call: Call) -> Result<LockResponse, Status> {
     let ended = tokio::time::timeout(Duration::from_mins(1), call.join_next()).await;
     ended.unwrap().unwrap().unwrap().map(Response::into_inner)
 }
@@ -65,47 +65,47 @@ fn revoke(fixture: &Fixture, id: i64) {
 #[tokio::test]
 async fn waiter_whose_lease_ends_gets_an_error_and_the_next_one_still_waits() {
     let fixture = with_leases(Fixture::start());
-    let held = ended(enqueued(&fixture, 1).await).await.unwrap();
-    let second = enqueued(&fixture, 2).await;
-    let third = enqueued(&fixture, 3).await;
+    let held = result_of(enqueue_call(&fixture, 1).await).await.unwrap();
+    let second = enqueue_call(&fixture, 2).await;
+    let third = enqueue_call(&fixture, 3).await;
     revoke(&fixture, 2);
-    assert_eq!(ended(second).await.unwrap_err().message(), "mutex: session is expired");
+    assert_eq!(result_of(second).await.unwrap_err().message(), "mutex: session is expired");
     let unlock = fixture.request(UnlockRequest { key: held.key });
     let unlocked = LockClient::new(fixture.routes.clone()).unlock(unlock).await.unwrap();
-    let next = ended(third).await.unwrap();
+    let next = result_of(third).await.unwrap();
     assert_eq!((next.key, next.header), ("job/3".into(), unlocked.into_inner().header));
 }
 
 #[tokio::test]
 async fn waiter_whose_lease_ends_with_that_of_the_holder_never_gets_the_lock() {
     let fixture = with_leases(Fixture::start());
-    ended(enqueued(&fixture, 1).await).await.unwrap();
-    let second = enqueued(&fixture, 2).await;
+    result_of(enqueue_call(&fixture, 1).await).await.unwrap();
+    let second = enqueue_call(&fixture, 2).await;
     revoke(&fixture, 1);
     revoke(&fixture, 2);
-    assert_eq!(ended(second).await.unwrap_err().code(), Code::Unknown);
+    assert_eq!(result_of(second).await.unwrap_err().code(), Code::Unknown);
 }
 
 #[tokio::test]
 async fn waiter_outlasts_a_compaction_of_the_deletion() {
     let fixture = with_leases(Fixture::start());
-    ended(enqueued(&fixture, 1).await).await.unwrap();
-    let second = enqueued(&fixture, 2).await;
+    result_of(enqueue_call(&fixture, 1).await).await.unwrap();
+    let second = enqueue_call(&fixture, 2).await;
     until_watchers(&fixture, 2).await;
     revoke(&fixture, 1);
     let compact = CompactionRequest { revision: fixture.node.put("other", ""), physical: false };
     fixture.node.apply(&request::Request::Compact(compact)).unwrap();
-    assert_eq!(ended(second).await.unwrap().key, "job/2");
+    assert_eq!(result_of(second).await.unwrap().key, "job/2");
 }
 
 #[tokio::test]
 async fn waiters_beyond_the_limit_are_refused() {
     let fixture = with_leases(Fixture::with(|it| it.stream_bytes_max = (16 * WAITER_BYTES).into()));
-    ended(enqueued(&fixture, 1).await).await.unwrap();
+    result_of(enqueue_call(&fixture, 1).await).await.unwrap();
     let mut waiters = Vec::new();
     for _ in 0..16 {
         // The node grants a lease to a call without one.
-        waiters.push(enqueued(&fixture, 0).await);
+        waiters.push(enqueue_call(&fixture, 0).await);
     }
     let refused = LockClient::new(fixture.routes.clone()).lock(fixture.request(job(2))).await;
     assert_eq!(refused.unwrap_err().code(), Code::ResourceExhausted);
@@ -162,7 +162,7 @@ async fn restricted_client_reaches_no_foreign_lock_or_election() {
         fixture.request_as(Rights::limited(&["web/"], &["web/"]), message)
     }
     let fixture = &with_leases(Fixture::start());
-    let key = ended(enqueued(fixture, 1).await).await.unwrap().key;
+    let key = result_of(enqueue_call(fixture, 1).await).await.unwrap().key;
     let before = fixture.node.store();
     let name = Bytes::from("job");
     let value = Bytes::new();

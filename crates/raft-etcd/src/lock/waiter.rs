@@ -25,7 +25,7 @@ use tokio::sync::{OwnedSemaphorePermit, oneshot};
 use tokio::time::{Instant, sleep};
 use tonic::Status;
 
-use super::{Acquired, PAUSE, WAITER_TIMEOUT, read_with_retries, write_txn};
+use super::{HeldLock, PAUSE, WAITER_TIMEOUT, read_with_retries, write_txn};
 use crate::errors::CallError;
 use crate::lease::UNEXPECTED;
 use crate::watch::{Subscription, SubscriptionEnd, Watches};
@@ -44,7 +44,7 @@ pub(super) struct Waiter {
 
 /// A lock on its way to the call. The waiter withdraws the key if the call drops this value.
 pub(super) struct Grant {
-    acquired: Acquired,
+    acquired: HeldLock,
     accepted: oneshot::Sender<()>,
 }
 
@@ -65,7 +65,7 @@ enum WaitOutcome {
 }
 
 impl Grant {
-    pub(super) fn accept(self) -> Acquired {
+    pub(super) fn accept(self) -> HeldLock {
         // The waiter is gone only if the node stops.
         _ = self.accepted.send(());
         self.acquired
@@ -102,7 +102,7 @@ impl Waiter {
 
             let (accepted, acceptance) = oneshot::channel();
             let claim = place.claim.clone();
-            let acquired = header.map(|header| Acquired { header, claim, lease: self.lease });
+            let acquired = header.map(|header| HeldLock { header, claim, lease: self.lease });
             drop(reply.send(acquired.map(move |acquired| Grant { acquired, accepted })));
             if acceptance.await.is_err() {
                 self.withdraw(&place).await;
@@ -115,7 +115,9 @@ impl Waiter {
     async fn enqueue(&self) -> Result<Place, CallError> {
         let absent = Claim { key: locks::key(&self.name, self.lease), revision: 0 };
         let mut txn = locks::enqueue(&self.name, self.lease, None);
-        txn.success[0] = absent.proclaim(self.lease, self.value.clone()).success.remove(0);
+        // Both transactions begin with the put of the key, but only this put has the call's value.
+        let put = absent.proclaim(self.lease, self.value.clone()).success.remove(0);
+        txn.success[0] = put;
         let response = self.write(txn).await?;
         let (claim, is_first) =
             Claim::from_response(&self.name, self.lease, &response).ok_or(UNEXPECTED)?;
@@ -133,7 +135,8 @@ impl Waiter {
             Err(SubscriptionEnd::Compacted) => None,
             Err(SubscriptionEnd::Failed(status)) => return Err(status),
         };
-        if deleted.is_none_or(|kv| kv.version > 1) {
+        let may_have_been_rewritten = deleted.is_none_or(|kv| kv.version > 1);
+        if may_have_been_rewritten {
             return Err(expired());
         }
         self.enqueue().await.map_err(|error| match error {

@@ -23,7 +23,7 @@ pub(super) struct Export<'a> {
 }
 
 /// Computes the checksum of what it writes.
-struct Hashing<'a> {
+struct HashingWriter<'a> {
     out: &'a mut dyn Write,
     checksum: Context,
 }
@@ -55,7 +55,7 @@ impl<'a> Export<'a> {
 
     /// Writes the database, and returns the checksum that must follow it.
     pub(super) fn write(&self, layout: Layout, out: &mut dyn Write) -> io::Result<Bytes> {
-        let mut out = Hashing { out, checksum: Context::new(&SHA256) };
+        let mut out = HashingWriter { out, checksum: Context::new(&SHA256) };
         bolt::write_head(layout, &mut out)?;
         assert_eq!(bolt::write_trees(self.buckets(), &mut out)?, layout);
         out.flush()?;
@@ -104,7 +104,7 @@ pub(super) fn change_key(revision: i64, number: usize, mark: &str) -> Vec<u8> {
     [&revision.to_be_bytes()[..], b"_", &(number as u64).to_be_bytes(), mark.as_bytes()].concat()
 }
 
-impl Write for Hashing<'_> {
+impl Write for HashingWriter<'_> {
     fn write(&mut self, data: &[u8]) -> io::Result<usize> {
         let count = self.out.write(data)?;
         self.checksum.update(&data[..count]);

@@ -56,6 +56,7 @@ impl Importer {
     /// Reads and checks a whole snapshot.
     pub fn read(&self, read_at: ReadAt<'_>) -> Result<Imported, SnapshotError> {
         let mut database = Database::open(read_at)?;
+        // Read the last byte, to refuse a file that is cut short.
         database.read(database.bytes() - 1, &mut [0])?;
         if !self.skips_checksum {
             verify_checksum(&database, read_at)?;
@@ -248,7 +249,8 @@ fn compacted(database: &mut Database<'_>, bucket: &Bytes) -> Result<i64, Snapsho
     let mut revision = 0;
     database.visit_backwards(bucket, |item| {
         if [FINISHED_COMPACTION, SCHEDULED_COMPACTION].contains(&&item.key[..]) {
-            revision = revision.max(parse_revision(&item.value)?.0);
+            let (compaction, _) = parse_revision(&item.value)?;
+            revision = revision.max(compaction);
         }
         Ok(())
     })?;
@@ -257,9 +259,17 @@ fn compacted(database: &mut Database<'_>, bucket: &Bytes) -> Result<i64, Snapsho
 
 /// Returns the revision of a change, and whether it is a deletion.
 fn parse_revision(mut change_key: &[u8]) -> Result<(i64, bool), SnapshotError> {
-    let is_deletion = change_key.len() == 18 && change_key[17] == b't';
-    let has_form = (change_key.len() == 17 || is_deletion) && change_key[8] == b'_';
-    let revision =
-        has_form.then(|| change_key.get_i64()).filter(|it| (0..=NUMBER_MAX).contains(it));
-    Ok((revision.ok_or(Damaged("a revision is wrong"))?, is_deletion))
+    const WRONG: SnapshotError = Damaged("a revision is wrong");
+    let revision = change_key.try_get_i64().or(Err(WRONG))?;
+    let separator = change_key.try_get_u8().or(Err(WRONG))?;
+    let _number = change_key.try_get_u64().or(Err(WRONG))?;
+    let is_deletion = match change_key {
+        b"" => false,
+        b"t" => true,
+        _ => return Err(WRONG),
+    };
+    if separator != b'_' || !(0..=NUMBER_MAX).contains(&revision) {
+        return Err(WRONG);
+    }
+    Ok((revision, is_deletion))
 }

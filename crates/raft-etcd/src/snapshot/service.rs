@@ -62,7 +62,7 @@ pub(crate) struct SnapshotSender {
 struct PartWriter {
     parts: mpsc::Sender<SnapshotResponse>,
     part: Vec<u8>,
-    /// The number of bytes of the database that are in no part yet.
+    /// The number of bytes of the database that have yet to be written.
     remaining: u64,
 }
 

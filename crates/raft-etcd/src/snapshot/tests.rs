@@ -369,8 +369,8 @@ fn mutated_file_with_correct_checksums_is_refused_or_usable() {
                 let mut image = Vec::new();
                 store.image().write_to(&mut image).unwrap();
                 assert!(Store::restore(&mut &image[..]).unwrap() == store, "seed {seed}");
-                let again = read(IMPORTER, &write(&store)).unwrap();
-                assert!(content(&again) == content(&store), "seed {seed}");
+                let reimported = read(IMPORTER, &write(&store)).unwrap();
+                assert!(content(&reimported) == content(&store), "seed {seed}");
                 accepted += 1;
             }
             Err(SnapshotError::Damaged(how)) => drop(errors.insert(how)),

@@ -37,7 +37,9 @@ pub(super) fn read(
     let mut revision = 0;
     if let Some(state) = state {
         database.visit_backwards(&state, |mut item| {
-            summary.is_enabled |= item.key == ENABLED && item.value != [0][..];
+            if item.key == ENABLED && item.value != [u8::from(false)][..] {
+                summary.is_enabled = true;
+            }
             if item.key == REVISION {
                 let number = item.value.try_get_u64().ok().filter(|&it| it <= REVISION_MAX);
                 revision = number.ok_or(Damaged("the revision of its users is wrong"))?;
@@ -96,9 +98,10 @@ pub(super) fn buckets(auth: &Auth) -> [Bucket<'_>; 3] {
         (name.clone().into(), user.encode_to_vec())
     });
     let roles = auth.roles().map(|role| (role.name.to_vec(), role.encode_to_vec()));
+    let [state_bucket, users_bucket, roles_bucket] = BUCKETS;
     [
-        (BUCKETS[0], Box::new(state.into_iter())),
-        (BUCKETS[1], Box::new(users)),
-        (BUCKETS[2], Box::new(roles)),
+        (state_bucket, Box::new(state.into_iter())),
+        (users_bucket, Box::new(users)),
+        (roles_bucket, Box::new(roles)),
     ]
 }

@@ -20,9 +20,9 @@ pub(super) const GUESSES_MAX: u32 = 1024;
 
 /// The last correct password for each stored hash.
 #[derive(Default)]
-pub(super) struct RememberedPasswords(BTreeMap<Bytes, Remembered>);
+pub(super) struct RememberedPasswords(BTreeMap<Bytes, RememberedPassword>);
 
-struct Remembered {
+struct RememberedPassword {
     fingerprint: Fingerprint,
     /// The shortest time that a check of this hash has taken.
     check_time: Duration,
@@ -57,7 +57,8 @@ impl RememberedPasswords {
             if self.0.len() >= NAMES_MAX {
                 self.0.pop_first();
             }
-            self.0.insert(stored, Remembered { fingerprint, check_time, backlog_ends: None });
+            self.0
+                .insert(stored, RememberedPassword { fingerprint, check_time, backlog_ends: None });
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Calls that fail leave no key, and take the lock from no other call with the same lease.
+//! A failed call removes its key, but never takes the lock from another call with the same lease.
 
 use raft_api::etcd::KeyValue;
 use rand::rngs::StdRng;
@@ -9,9 +9,9 @@ use super::*;
 const LONG_STALL: Duration = Duration::from_mins(30);
 
 /// Lease 1 holds the lock.
-async fn locked() -> Fixture {
+async fn with_held_lock() -> Fixture {
     let fixture = with_leases(Fixture::start());
-    ended(enqueued(&fixture, 1).await).await.unwrap();
+    result_of(enqueue_call(&fixture, 1).await).await.unwrap();
     fixture
 }
 
@@ -33,15 +33,16 @@ async fn cancel(call: Call) {
 
 #[tokio::test]
 async fn cancelled_calls_leave_no_key_in_any_order() {
-    for order in [&[0][..], &[0, 0], &[1, 0], &[1, 1, 0]] {
-        let fixture = locked().await;
+    // The calls are numbered as they begin, and cancelled in this order.
+    for order in [&[0][..], &[0, 1], &[1, 0], &[1, 2, 0]] {
+        let fixture = with_held_lock().await;
         let mut calls = Vec::new();
         for _ in order {
-            calls.push(begun(&fixture, 2).await);
+            calls.push(Some(begin_call(&fixture, 2).await));
         }
-        for &position in order {
+        for &number in order {
             assert!(key(&fixture).is_some(), "{order:?}");
-            cancel(calls.remove(position)).await;
+            cancel(calls[number].take().unwrap()).await;
         }
         assert_eq!(key(&fixture), None, "{order:?}");
     }
@@ -50,9 +51,9 @@ async fn cancelled_calls_leave_no_key_in_any_order() {
 /// The member of the first call has crashed.
 #[tokio::test]
 async fn failed_repetition_removes_a_key_that_still_waits() {
-    let fixture = locked().await;
+    let fixture = with_held_lock().await;
     fixture.node.apply(&request::Request::Txn(locks::enqueue(b"job", 2, None))).unwrap();
-    cancel(begun(&fixture, 2).await).await;
+    cancel(begin_call(&fixture, 2).await).await;
     assert_eq!(key(&fixture), None);
 }
 
@@ -60,24 +61,24 @@ async fn failed_repetition_removes_a_key_that_still_waits() {
 #[tokio::test]
 async fn call_that_still_waits_gets_the_lock() {
     for cancelled in 0..2 {
-        let fixture = locked().await;
-        let mut calls = vec![begun(&fixture, 2).await, begun(&fixture, 2).await];
+        let fixture = with_held_lock().await;
+        let mut calls = vec![begin_call(&fixture, 2).await, begin_call(&fixture, 2).await];
         cancel(calls.remove(cancelled)).await;
         revoke(&fixture, 1);
-        assert_eq!(ended(calls.remove(0)).await.unwrap().key, "job/2");
+        assert_eq!(result_of(calls.remove(0)).await.unwrap().key, "job/2");
         assert!(key(&fixture).is_some());
     }
 }
 
 #[tokio::test]
 async fn late_call_keeps_the_key_of_its_repetition() {
-    let fixture = locked().await;
-    let repeated = begun(&fixture, 2).await;
-    let late = begun(&fixture, 2).await;
+    let fixture = with_held_lock().await;
+    let repeated = begin_call(&fixture, 2).await;
+    let late = begin_call(&fixture, 2).await;
     fixture.node.stall();
     cancel(late).await;
     revoke(&fixture, 1);
-    ended(repeated).await.unwrap();
+    result_of(repeated).await.unwrap();
     fixture.node.resume_after(Duration::ZERO);
     settle().await;
     assert!(key(&fixture).is_some());
@@ -86,13 +87,14 @@ async fn late_call_keeps_the_key_of_its_repetition() {
 /// The member of the first call is cut off while the repetition gets the lock and releases it.
 #[tokio::test]
 async fn abandoned_call_does_not_take_a_released_lock_again() {
-    let fixture = locked().await;
-    let abandoned = begun(&fixture, 2).await;
+    let fixture = with_held_lock().await;
+    let abandoned = begin_call(&fixture, 2).await;
     revoke(&fixture, 1);
+    // Do what the repetition does: write the key to take the lock, and delete it to unlock.
     let claim = Claim { key: "job/2".into(), revision: key(&fixture).unwrap().create_revision };
     fixture.node.apply(&request::Request::Txn(claim.proclaim(2, Bytes::new()))).unwrap();
     delete(&fixture, "job/2");
-    ended(abandoned).await.unwrap_err();
+    result_of(abandoned).await.unwrap_err();
     assert_eq!(key(&fixture), None);
 }
 
@@ -102,7 +104,7 @@ async fn calls_that_fail_during_a_long_stall_leave_a_free_lock_free() {
         let fixture = with_leases(Fixture::start());
         fixture.node.stall();
         for _ in 0..calls {
-            cancel(begun(&fixture, 2).await).await;
+            cancel(begin_call(&fixture, 2).await).await;
         }
         fixture.node.resume_after(LONG_STALL);
         settle().await;
@@ -112,8 +114,8 @@ async fn calls_that_fail_during_a_long_stall_leave_a_free_lock_free() {
 
 #[tokio::test]
 async fn withdrawal_outlasts_an_outage_in_which_the_lock_becomes_free() {
-    let fixture = locked().await;
-    let call = begun(&fixture, 2).await;
+    let fixture = with_held_lock().await;
+    let call = begin_call(&fixture, 2).await;
     let errors = [NodeError::NoLeader, NodeError::TimedOut, NodeError::NoSpace];
     fixture.node.refusals.lock().extend(errors);
     cancel(call).await;
@@ -123,13 +125,44 @@ async fn withdrawal_outlasts_an_outage_in_which_the_lock_becomes_free() {
 
 #[tokio::test]
 async fn calls_that_fail_without_a_leader_write_nothing() {
-    let fixture = locked().await;
+    let fixture = with_held_lock().await;
     let revision = fixture.node.store().revision();
     fixture.node.set_leader(None);
-    cancel(begun(&fixture, 2).await).await;
+    cancel(begin_call(&fixture, 2).await).await;
     fixture.node.set_leader(Some(1));
     settle().await;
     assert_eq!(fixture.node.store().revision(), revision);
+}
+
+#[derive(Clone, Copy)]
+enum Step {
+    BeginCall,
+    CancelCall,
+    FinishWrite,
+    Unlock,
+}
+
+/// A run begins with this number of random steps. Its later steps only end calls and writes.
+const RANDOM_STEPS: usize = 12;
+
+fn choose_step(number: usize, random: &mut StdRng) -> Step {
+    use Step::{BeginCall, CancelCall, FinishWrite, Unlock};
+    if number < RANDOM_STEPS {
+        let steps = [
+            BeginCall,
+            BeginCall,
+            CancelCall,
+            CancelCall,
+            FinishWrite,
+            FinishWrite,
+            FinishWrite,
+            Unlock,
+        ];
+        steps[random.random_range(0..steps.len())]
+    } else {
+        let steps = [CancelCall, CancelCall, FinishWrite, FinishWrite];
+        steps[number % steps.len()]
+    }
 }
 
 /// Calls with one lease begin and are cancelled while the holder unlocks, and their writes take effect in any order.
@@ -138,40 +171,50 @@ async fn random_calls_keep_a_reported_lock_and_leave_no_other_key() {
     let mut held = 0;
     let mut removed = 0;
     for seed in 0..200 {
-        let fixture = locked().await;
+        let fixture = with_held_lock().await;
         let mut random = StdRng::seed_from_u64(seed);
         let mut calls = Vec::<Call>::new();
-        let mut token = None;
-        let mut has_confirmed = false;
+        let mut held_revision = None;
+        let mut has_taken_lock = false;
         fixture.node.stall();
         for step in 0.. {
             let writes = fixture.node.stalled_writes();
-            match if step < 12 { random.random_range(0..8) } else { 2 + step % 4 } {
-                0 | 1 => calls.push(begun(&fixture, 2).await),
-                2 | 3 if !calls.is_empty() => {
+            match choose_step(step, &mut random) {
+                Step::BeginCall => calls.push(begin_call(&fixture, 2).await),
+                Step::CancelCall if !calls.is_empty() => {
                     drop(calls.remove(random.random_range(..calls.len())));
                 }
-                7 => delete(&fixture, "job/1"),
-                _ if writes > 0 => {
+                Step::Unlock => delete(&fixture, "job/1"),
+                Step::FinishWrite | Step::CancelCall if writes > 0 => {
                     fixture.node.finish_write(random.random_range(..writes), LONG_STALL);
                 }
-                _ if step >= 12 && calls.is_empty() => break,
+                _ if step >= RANDOM_STEPS && calls.is_empty() => break,
                 _ => (),
             }
             settle().await;
             let is_first = fixture.node.store().get(b"job/1").is_none();
             let key = key(&fixture);
-            has_confirmed |= is_first && key.as_ref().is_some_and(|it| it.version > 1);
+            // A call that did not create the key writes it just before it reports the lock as held.
+            let is_rewritten = key.as_ref().is_some_and(|it| it.version > 1);
+            if is_first && is_rewritten {
+                has_taken_lock = true;
+            }
             for ended in calls.iter_mut().filter_map(Call::try_join_next) {
                 assert!(ended.unwrap().is_ok() && is_first, "seed {seed}");
-                token.get_or_insert(key.as_ref().unwrap().create_revision);
+                held_revision.get_or_insert(key.as_ref().unwrap().create_revision);
             }
             calls.retain(|call| !call.is_empty());
-            assert!(token.is_none() || token == key.map(|it| it.create_revision), "seed {seed}");
+            assert!(
+                held_revision.is_none() || held_revision == key.map(|it| it.create_revision),
+                "seed {seed}"
+            );
         }
         // A client can always give up while its call takes the free lock.
-        assert!(key(&fixture).is_none() || token.is_some() || has_confirmed, "seed {seed}");
-        held += usize::from(token.is_some());
+        assert!(
+            key(&fixture).is_none() || held_revision.is_some() || has_taken_lock,
+            "seed {seed}"
+        );
+        held += usize::from(held_revision.is_some());
         removed += usize::from(key(&fixture).is_none());
     }
     assert!(held >= 20 && removed >= 20, "{held} held, {removed} removed");

@@ -57,15 +57,29 @@ pub fn is_database(read_at: ReadAt<'_>) -> bool {
 
 impl Meta {
     fn read(read_at: ReadAt<'_>, offset: usize) -> Result<Self, SnapshotError> {
-        let mut bytes = [0; 64];
+        const PAGE_SIZE_AT: usize = 8;
+        const ROOT_AT: usize = 16;
+        const PAGES_AT: usize = 40;
+        const TRANSACTION_AT: usize = 48;
+        const CHECKSUM_AT: usize = 56;
+
+        let mut bytes = [0; CHECKSUM_AT + size_of::<u64>()];
         read_exact(read_at, (offset + HEAD_BYTES) as u64, &mut bytes)?;
-        let page_bytes = (&bytes[8..]).get_u32_le() as usize;
+        let page_bytes = (&bytes[PAGE_SIZE_AT..]).get_u32_le() as usize;
         let number = |at| u64_at(&bytes, at);
         let is_size = (PAGE_BYTES..=PAGE_BYTES_MAX).contains(&page_bytes);
-        if !bytes.starts_with(&MAGIC) || number(56) != fnv(&bytes[..56]) || !is_size {
+        if !bytes.starts_with(&MAGIC)
+            || number(CHECKSUM_AT) != fnv(&bytes[..CHECKSUM_AT])
+            || !is_size
+        {
             return Err(Damaged("its header is wrong"));
         }
-        Ok(Self { page_bytes, root: number(16), pages: number(40), transaction: number(48) })
+        Ok(Self {
+            page_bytes,
+            root: number(ROOT_AT),
+            pages: number(PAGES_AT),
+            transaction: number(TRANSACTION_AT),
+        })
     }
 }
 
@@ -121,7 +135,9 @@ impl<'a> Database<'a> {
         if bucket.len() < HEAD_BYTES {
             return Err(Damaged("a bucket is too short"));
         }
-        match u64_at(bucket, 0) {
+        let root_page = u64_at(bucket, 0);
+        match root_page {
+            // The bucket contains its only leaf.
             0 => visit_leaf(&bucket.slice(HEAD_BYTES..), self.meta.page_bytes, &mut in_order),
             page => self.visit_tree(page, 0, &mut in_order),
         }
@@ -133,6 +149,7 @@ impl<'a> Database<'a> {
         depth: usize,
         visit: Visitor<'_>,
     ) -> Result<(), SnapshotError> {
+        const CHILD_PAGE_AT: usize = 8;
         if DEPTH_MAX < depth {
             return Err(Damaged("a tree is too deep"));
         }
@@ -144,7 +161,7 @@ impl<'a> Database<'a> {
         if children.is_empty() {
             return Err(Damaged("a branch is empty"));
         }
-        let mut pages = children.iter().rev().map(|element| u64_at(element, 8));
+        let mut pages = children.iter().rev().map(|element| u64_at(element, CHILD_PAGE_AT));
         pages.try_for_each(|child| self.visit_tree(child, depth + 1, visit))
     }
 
@@ -219,10 +236,12 @@ fn elements(node: &[u8], kind: u16) -> Result<&[[u8; HEAD_BYTES]], SnapshotError
     const WRONG: SnapshotError = Damaged("a node has a wrong head");
     let (chunks, _) = node.as_chunks::<HEAD_BYTES>();
     let (head, rest) = chunks.split_first().ok_or(WRONG)?;
-    if head[8..10] != kind.to_le_bytes() {
+    let mut head = &head[..];
+    let _page = head.get_u64_le();
+    if head.get_u16_le() != kind {
         return Err(WRONG);
     }
-    let count = usize::from(u16::from_le_bytes([head[10], head[11]]));
+    let count = usize::from(head.get_u16_le());
     rest.get(..count).ok_or(WRONG)
 }
 
