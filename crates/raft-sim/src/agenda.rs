@@ -31,19 +31,21 @@ pub enum Event {
     Snapshot(NodeId, Life),
     /// A node prepares a segment of its log.
     Prepare(NodeId, Life),
-    /// A node's log writer looks for free space, unless it has written since.
+    /// A node's log writer looks for free space, unless it has written since. The number is that of
+    /// the writer's idle period.
     LookForSpace(NodeId, Life, u64),
     /// A node starts.
     Start(NodeId),
     /// The reply of a node of this party reaches its client.
     Answer(Party, Token, Outcome),
-    /// A client sends its next operation.
+    /// The client at this position acts, if it is still in the step with this number.
     Client(usize, u64),
     /// The operator removes members whose disks are lost.
     Operator,
     /// The event of the plan at this position.
     Act(usize),
-    /// These links are repaired, unless all links were repaired since.
+    /// These links are repaired, unless all links were repaired since the cut. The number counts
+    /// the repairs of all links before the cut.
     Mend(u64, Vec<Path>),
     /// A disk is as fast as before.
     Hasten(NodeId),

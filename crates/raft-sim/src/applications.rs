@@ -50,6 +50,12 @@ pub(crate) const EXPIRY_US: u64 = 2 * (holder::TTL_MAX * 1_000_000 + EXPIRY_DELA
 /// The time after which a node continues unfinished work for its watchers.
 const YIELD_US: u64 = 300;
 
+/// The client in the records that the simulator makes itself.
+const SIMULATOR: u64 = 0;
+
+/// Takes the place of the node in a record or a call that has none.
+const NO_NODE: NodeId = NodeId(0);
+
 type Hosts = BTreeMap<NodeId, Host>;
 
 /// The applications of one cluster. A cluster that is founded from a survivor gets new applications
@@ -79,7 +85,7 @@ struct Common {
     revision: i64,
     /// The highest revision in any request for a compaction.
     compacted: i64,
-    /// The id of the latest lease.
+    /// The id of the latest lease. Each cluster has its own range of ids.
     lease: i64,
     /// The keys of locks that their holders have abandoned.
     abandoned: BTreeSet<Bytes>,
@@ -294,7 +300,7 @@ impl Applications {
         self.timers.insert((env.now_us + delay_us, self.scheduled), timer);
     }
 
-    /// Lets the applications begin no further calls. So they abandon their leases.
+    /// Keeps the applications from beginning further calls, so that they abandon their leases.
     pub(crate) fn close(&mut self) {
         self.common.is_open = false;
     }
@@ -312,7 +318,7 @@ impl Applications {
 
     /// Records that the cluster has had one leader and no faults since this time.
     pub(crate) fn record_stable(&mut self, env: &mut Env, since_us: u64) {
-        self.common.record(env, 0, NodeId(0), since_us, Action::Stable);
+        self.common.record(env, SIMULATOR, NO_NODE, since_us, Action::Stable);
     }
 
     /// Records a read of all keys, unless another node has applied more changes.
@@ -324,7 +330,7 @@ impl Applications {
         {
             let action = Action::Txn { txn, reply: Reply::Done(messages::result(&response)) };
             let now_us = env.now_us;
-            self.common.record(env, 0, id, now_us, action);
+            self.common.record(env, SIMULATOR, id, now_us, action);
         }
     }
 

@@ -85,6 +85,8 @@ struct Operation {
     deadline_us: u64,
     /// Whether an attempt may have taken effect.
     may_have_effect: bool,
+    /// The requests sent for this operation. A refusal resets the number to 0, or to 1 if an
+    /// attempt may have taken effect.
     attempts: u64,
 }
 
@@ -167,7 +169,9 @@ impl Client {
             }
             Task::Operation(operation) => {
                 // A node that has not answered may have executed the operation.
-                operation.may_have_effect |= operation.attempts > 0;
+                if operation.attempts > 0 {
+                    operation.may_have_effect = true;
+                }
                 let repeatable = operation.input == Input::Get || self.session.is_some();
                 if operation.deadline_us <= around.now_us
                     || (operation.may_have_effect && !repeatable)

@@ -48,6 +48,7 @@ pub struct Host {
     /// The cluster to which the disk belongs.
     cluster: ClusterId,
     disk: SimDisk,
+    /// `None` while the node is down.
     process: Option<Process>,
     life: Life,
     /// The time until which the machine is paused.
@@ -65,6 +66,7 @@ pub struct Host {
     slowness_min: u64,
     /// The time until which the disk finishes no operation.
     stalled_until: u64,
+    /// The last leader that the process has known.
     following: Option<NodeId>,
     /// The end of the log before it was last truncated, until the log is longer again.
     end_before_truncation: Option<Index>,
@@ -104,7 +106,7 @@ impl Host {
         let mut rng = Rng::stream(scenario.seed, &format!("host {id}"));
         let drift = if scenario.has(Fault::Drift) { 200_000 } else { 0 };
         let bootstrap = scenario.bootstrap();
-        let begins = bootstrap.contains(id);
+        let is_initial_member = bootstrap.contains(id);
         Self {
             id,
             at: id,
@@ -128,10 +130,10 @@ impl Host {
             following: None,
             end_before_truncation: None,
             paused_as_leader_in: None,
-            bootstrap: if begins { bootstrap.clone() } else { Membership::default() },
+            bootstrap: if is_initial_member { bootstrap.clone() } else { Membership::default() },
             was_disk_replaced: false,
             has_flipped_bit: false,
-            is_on: begins,
+            is_on: is_initial_member,
         }
     }
 
@@ -443,8 +445,8 @@ impl Host {
         let now = self.clock.local(env.now_us);
         let wall_ms = self.clock.wall_ms + env.now_us / 1_000;
         let Some(process) = &mut self.process else { return Ok(()) };
-        let late = self.paused_as_leader_in.take().is_some() && process.has_reads();
-        env.witness.sometimes.add(Mark::ReadsAfterPause, u64::from(late));
+        let has_late_reads = self.paused_as_leader_in.take().is_some() && process.has_reads();
+        env.witness.sometimes.add(Mark::ReadsAfterPause, u64::from(has_late_reads));
         // After the faults, the clients must be able to write something of any size.
         let quota = if env.faulty { env.scenario.quota } else { u64::MAX };
         process.replica.set_quota(quota);
@@ -485,7 +487,8 @@ impl Host {
         self.announce_commit(env)?;
         self.queue_work(env, persist, snapshots);
         self.send_answers(env, answers)?;
-        if deadline != Instant(u64::MAX) {
+        let has_deadline = deadline != Instant(u64::MAX);
+        if has_deadline {
             self.plan_wake(env, self.clock.global(deadline));
         }
         Ok(())

@@ -137,14 +137,14 @@ impl Witness {
             Box::<one_step::OneStep>::default(),
             Box::<monotony::Monotony>::default(),
             Box::<durability::Durability>::default(),
-            Box::<acknowledged::Acknowledged>::default(),
+            Box::<acknowledged::AcknowledgedWrites>::default(),
             Box::<read_floor::ReadFloor>::default(),
             Box::<rights::Rights>::default(),
         ];
         // With forged votes, this invariant would fail at once. The test must show that other
         // invariants notice the consequences.
         if scenario.sabotage != Some(Sabotage::ForgedVotes) {
-            invariants.push(Box::<elected::Elected>::default());
+            invariants.push(Box::<elected::ElectedByMajority>::default());
         }
         Self {
             trace,

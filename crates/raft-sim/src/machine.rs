@@ -145,13 +145,13 @@ impl StateMachine for SimStore {
         for field in [&mut commands[..], &mut flags, &mut hash] {
             source.read_exact(field)?;
         }
+        let [has_revisions, has_guarded, ..] = flags.map(|flag| flag != 0);
         let applied = VersionTrail {
             commands: u32::from_le_bytes(commands),
-            has_revisions: flags[0] != 0,
+            has_revisions,
             hash: u64::from_le_bytes(hash),
         };
         let store = KvStore::restore(source)?;
-        let has_guarded = flags[1] != 0;
         let guarded = if has_guarded { Some(KvStore::restore(source)?) } else { None };
         Ok(Self { store, guarded, applied, version: 0 })
     }

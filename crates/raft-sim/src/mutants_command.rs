@@ -58,7 +58,7 @@ struct Kill {
 
 /// The discovery of a bug.
 struct Discovery {
-    /// The number of seeds that the simulation needed.
+    /// The number of seeds that the simulation needed, or 0 if another test found the bug.
     seeds: u64,
     /// The rest of the bug's row in the table.
     row: String,

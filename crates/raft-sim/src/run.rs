@@ -156,9 +156,9 @@ fn place_unknown_writes(world: &mut World) {
     world.env.witness.sometimes.add(Mark::UnknownWithoutEffect, not_in_log as u64);
 }
 
-/// Places a write that no client has seen before an operation that found its key present. A client
-/// may have learned that a key exists without seeing its value, so one of the unseen writes must
-/// come before that operation. It does not matter which of them.
+/// Explains why the first placed write of a key has replaced a value. One of the `unseen` writes,
+/// whose values no client has seen, must have created the key. It does not matter which of them, so
+/// the function places the last one before that first write.
 fn place_unseen_creators(history: &mut History, unseen: &[(u64, OpId)]) {
     // For each key: the index of its first placed write, and whether that write replaced a value.
     let mut first: BTreeMap<&str, (u64, bool)> = BTreeMap::new();

@@ -168,9 +168,9 @@ pub struct Scenario {
     /// The number of additional bytes in each value.
     pub padding: usize,
     /// The maximum size of the state until the faults end. With such a quota, the memory budget is
-    /// also small.
+    /// also small. `u64::MAX` means that there is no quota.
     pub quota: u64,
-    /// The machine whose disk is slower than the others until the faults end, or 0.
+    /// The machine whose disk is slower than the others until the faults end, or 0 for none.
     pub slow_machine: u64,
     /// Whether at the end a majority of the initial members start with empty disks beside a survivor.
     pub(crate) has_empty_founders: bool,
@@ -284,7 +284,7 @@ impl Scenario {
         }
     }
 
-    /// Draws a machine with a slow disk, and clients that leave it no pause. Most seeds have none.
+    /// Draws a machine with a slow disk, and clients that keep it busy. Most seeds have none.
     fn draw_slow_machine(&mut self) {
         let mut rng = Rng::stream(self.seed, "slow machine");
         let (_, write_max_us) = self.write_us;
@@ -403,7 +403,12 @@ impl Scenario {
         self.faults.contains(&fault)
     }
 
-    /// The cluster's id.
+    /// Whether the size of the state has a limit.
+    pub(crate) fn has_quota(&self) -> bool {
+        self.quota != u64::MAX
+    }
+
+    /// The number that stands for the hash of the cluster's name.
     pub fn cluster(&self) -> ClusterId {
         self.template.cluster
     }

@@ -17,13 +17,13 @@ const SEEDS_FOR_ALL_MARKS: u64 = 1_000;
 const WIDTH: usize = 180;
 
 /// The number of failures that are shrunk. Of further failures, only the seed is printed.
-const SHRUNK: u64 = 3;
+const SHRUNK_FAILURES_MAX: u64 = 3;
 
 /// The interval between two lines of progress.
 const PROGRESS: Duration = Duration::from_secs(5);
 
 /// The maximum number of finished reports that wait to be counted. Above it, the threads wait.
-const WAITING: usize = 64;
+const WAITING_REPORTS_MAX: usize = 64;
 
 /// The seeds of a search, and the number of threads.
 pub(crate) struct SeedSearch<'a> {
@@ -47,7 +47,7 @@ impl SeedSearch<'_> {
     pub(crate) fn run(&self) -> io::Result<u8> {
         trial::report_on_panic(self.dir.to_owned());
         let next = AtomicU64::new(0);
-        let (sender, receiver) = sync_channel(WAITING);
+        let (sender, receiver) = sync_channel(WAITING_REPORTS_MAX);
         let sum = std::thread::scope(|scope| {
             for _ in 0..self.jobs {
                 let sender = sender.clone();
@@ -89,7 +89,7 @@ impl SeedSearch<'_> {
             if let Some(violation) = &report.violation {
                 sum.failed += 1;
                 explain(&mut out, &report)?;
-                if sum.failed <= SHRUNK {
+                if sum.failed <= SHRUNK_FAILURES_MAX {
                     trial::reduce(report.seed, &violation.to_string(), self.dir)?;
                 }
             }

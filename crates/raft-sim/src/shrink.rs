@@ -106,10 +106,10 @@ impl<F: FnMut(&Plan) -> bool> Shrinker<F> {
 
     /// Ends the faults earlier, but not before the last action.
     fn end_earlier(&mut self) {
-        for part in [0, 2, 4, 6, 7] {
+        for eighths in [0, 2, 4, 6, 7] {
             let least = self.best.acts.last().map_or(0, |planned| planned.at.0 + 1);
             let now = self.best.scenario.faults_us;
-            let earlier = least + now.saturating_sub(least) / 8 * part;
+            let earlier = least + now.saturating_sub(least) / 8 * eighths;
             if earlier < now && self.attempt_setting("faults_us", &earlier.to_string()) {
                 return;
             }

@@ -254,7 +254,10 @@ sometimes! {
 
 /// How often each mark was reached.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Sometimes(BTreeMap<Mark, u64>, BTreeMap<StoreMark, u64>);
+pub struct Sometimes {
+    marks: BTreeMap<Mark, u64>,
+    store_marks: BTreeMap<StoreMark, u64>,
+}
 
 impl Sometimes {
     /// Counts an event.
@@ -264,26 +267,26 @@ impl Sometimes {
 
     /// Counts an event `count` times.
     pub fn add(&mut self, mark: Mark, count: u64) {
-        *self.0.entry(mark).or_default() += count;
+        *self.marks.entry(mark).or_default() += count;
     }
 
     /// Counts an event of transactions, watches or leases.
     pub(crate) fn hit_store(&mut self, mark: StoreMark) {
-        *self.1.entry(mark).or_default() += 1;
+        *self.store_marks.entry(mark).or_default() += 1;
     }
 
     /// How often the event happened.
     pub fn count(&self, mark: Mark) -> u64 {
-        self.0.get(&mark).copied().unwrap_or_default()
+        self.marks.get(&mark).copied().unwrap_or_default()
     }
 
     /// Adds the counts of another run.
     pub fn merge(&mut self, other: &Self) {
-        for (&mark, &count) in &other.0 {
+        for (&mark, &count) in &other.marks {
             self.add(mark, count);
         }
-        for (&mark, &count) in &other.1 {
-            *self.1.entry(mark).or_default() += count;
+        for (&mark, &count) in &other.store_marks {
+            *self.store_marks.entry(mark).or_default() += count;
         }
     }
 
@@ -296,7 +299,9 @@ impl Sometimes {
     /// Internal.
     #[doc(hidden)]
     pub fn rows(&self) -> impl Iterator<Item = (u64, &'static str)> {
-        let store = |mark: &StoreMark| (self.1.get(mark).copied().unwrap_or_default(), mark.text());
+        let store = |mark: &StoreMark| {
+            (self.store_marks.get(mark).copied().unwrap_or_default(), mark.text())
+        };
         let marks = Mark::ALL.iter().map(|&mark| (self.count(mark), mark.text()));
         marks.chain(StoreMark::ALL.iter().map(store))
     }

@@ -8,7 +8,7 @@ use std::io;
 use crate::rng::{FNV_START, fnv};
 
 /// The number of lines kept to explain a failure.
-const KEPT: usize = 60;
+const RECENT_LINES_MAX: usize = 60;
 
 /// The trace of a run.
 pub struct Trace {
@@ -21,13 +21,13 @@ pub struct Trace {
 impl Trace {
     /// A trace that is also written to `out`.
     pub fn new(out: Option<Box<dyn io::Write>>) -> Self {
-        Self { hash: FNV_START, events: 0, recent: VecDeque::with_capacity(KEPT), out }
+        Self { hash: FNV_START, events: 0, recent: VecDeque::with_capacity(RECENT_LINES_MAX), out }
     }
 
     /// Adds a line for an event at `now_us`.
     pub fn note(&mut self, now_us: u64, what: fmt::Arguments<'_>) {
         let mut line = match self.recent.len() {
-            KEPT => self.recent.pop_front().unwrap_or_default(),
+            RECENT_LINES_MAX => self.recent.pop_front().unwrap_or_default(),
             _ => String::new(),
         };
         line.clear();

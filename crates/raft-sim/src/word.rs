@@ -101,7 +101,8 @@ impl Word for NodeId {
 /// A range, such as `50..300`. Both ends are included.
 impl Word for (u64, u64) {
     fn show(&self) -> String {
-        format!("{}..{}", self.0, self.1)
+        let (low, high) = self;
+        format!("{low}..{high}")
     }
 
     fn read(word: &str) -> Result<Self, String> {

@@ -64,7 +64,7 @@ pub struct World {
     tokens: BTreeMap<Token, Asker>,
     tokens_given: u64,
     /// The answers to probes, each with its time.
-    probed: BTreeMap<Token, (u64, Outcome)>,
+    probe_answers: BTreeMap<Token, (u64, Outcome)>,
     acts: Vec<Planned>,
     recovery: Recovery,
     /// For each client and for the operator (`None`), decides how long requests travel and which
@@ -123,7 +123,7 @@ impl World {
             operator: Operator::new(scenario.seed),
             tokens: BTreeMap::new(),
             tokens_given: 0,
-            probed: BTreeMap::new(),
+            probe_answers: BTreeMap::new(),
             acts,
             recovery,
             request_rngs,
@@ -256,7 +256,7 @@ impl World {
                 Ok(())
             }
             Some(Asker::Probe) => {
-                self.probed.insert(token, (self.env.now_us, outcome));
+                self.probe_answers.insert(token, (self.env.now_us, outcome));
                 Ok(())
             }
             Some(Asker::Client(client, step)) => self.reply(client, step, party, token, outcome),

@@ -9,7 +9,7 @@ use raft_kv::messages::{LeaseGrantRequest, LeaseKeepAliveRequest, PutResponse, T
 use raft_kv::request::{Request, Response, Revoke, StoreError};
 use raft_replica::{Outcome, Refused, RequestKind};
 
-use super::{Common, Hosts, accepts, messages};
+use super::{Common, Hosts, NO_NODE, accepts, messages};
 use crate::agenda::Env;
 use crate::client::{Ask, Move, OVERLOAD_US};
 use crate::rng::Rng;
@@ -102,7 +102,7 @@ impl Caller {
                     ask: intent.ask(),
                     intent,
                     since_us: env.now_us,
-                    node: NodeId(0),
+                    node: NO_NODE,
                     is_sent: false,
                 })
             }

@@ -3,13 +3,12 @@
 
 use bytes::Bytes;
 use lin_check::store::{Action, Keys, Reply, Step, Txn, lock_key};
-use raft_core::NodeId;
 use raft_kv::locks::{self, Claim, LockState};
 use raft_kv::messages::TxnResponse;
 use raft_kv::request::{Request, Response, StoreError};
 
-use super::Common;
 use super::caller::{Ending, Intent, Role};
+use super::{Common, NO_NODE};
 use crate::agenda::Env;
 use crate::rng::Rng;
 use crate::sometimes::StoreMark;
@@ -86,7 +85,7 @@ impl Holder {
         let Some(since_us) = self.contends_since_us.take() else { return };
         self.has_lock = matches!(reply, Reply::Done(_));
         let action = Action::Lock { name: lock_name(common), lease: self.lease, reply };
-        common.record(env, self.number, NodeId(0), since_us, action);
+        common.record(env, self.number, NO_NODE, since_us, action);
     }
 
     fn acquire(&mut self, env: &mut Env, common: &mut Common, claim: &Claim) -> Phase {

@@ -8,6 +8,7 @@ use lin_check::store::{Action, Keys, Notice, Record, Watch};
 use raft_core::NodeId;
 use raft_kv::{Change, KeyInfo, Store};
 
+use super::{NO_NODE, SIMULATOR};
 use crate::agenda::{Env, Life};
 use crate::invariants::Violation;
 use crate::rng::{FNV_START, fnv};
@@ -87,7 +88,9 @@ impl Revisions {
             }
             env.note_store(StoreMark::RevisionsSkipped);
         }
-        if self.newest == 0 && store.compacted() == 2 {
+        // The upgrade of a store that has keys leaves it compacted at revision 2.
+        let is_first_upgraded_store = self.newest == 0;
+        if is_first_upgraded_store && store.compacted() == 2 {
             env.note_store(StoreMark::UpgradedWithKeys);
         }
         let lacks_history = now.oldest > store.compacted().max(1);
@@ -158,8 +161,8 @@ impl Revisions {
     /// All changes, as the records of a watcher that is never late.
     pub(super) fn into_records(self, now_us: u64) -> impl Iterator<Item = Record> {
         self.watches.into_iter().map(move |(since_us, watch)| Record {
-            client: 0,
-            node: 0,
+            client: SIMULATOR,
+            node: NO_NODE.0,
             called_ns: since_us * 1_000,
             returned_ns: now_us * 1_000,
             action: Action::Watch(watch),

@@ -10,7 +10,7 @@ use raft_kv::messages::{WatchCreateRequest, WatchProgressRequest, WatchRequest, 
 use raft_kv::watchers::StreamId;
 
 use super::services::Services;
-use super::{Common, Hosts, accepts, messages, writer};
+use super::{Common, Hosts, NO_NODE, accepts, messages, writer};
 use crate::agenda::{Env, Life};
 use crate::rng::Rng;
 use crate::sometimes::StoreMark;
@@ -167,7 +167,7 @@ impl Watcher {
     }
 
     fn read(&mut self, env: &mut Env, common: &mut Common, services: &mut Services, id: StreamId) {
-        let node = self.node().unwrap_or(NodeId(0));
+        let node = self.node().unwrap_or(NO_NODE);
         for _ in 0..self.rng.pick(&[2, 100]) {
             let Some(response) = services.watchers.receive(id) else { break };
             for subscription in &mut self.subscriptions {

@@ -142,7 +142,7 @@ impl Role for Writer {
                 }
             }
             (Intent::Write(_), Reply::Done(Err(StoreError::KeyNotFound))) => {
-                env.note_store(StoreMark::Undone);
+                env.note_store(StoreMark::TxnRolledBack);
             }
             _ => (),
         }

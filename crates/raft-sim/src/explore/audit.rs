@@ -39,11 +39,11 @@ fn try_dead(
     let mut tried = 0;
     for message in claims.iter() {
         let (after, sent) = deliver(tables, machine, message)?;
-        let is_heard = !tables.view(machine).is_doomed;
+        let can_answer = !tables.view(machine).is_doomed;
         if after != machine {
             return Err(wrong(tables, "a dead message changes a node", machine, message));
         }
-        if is_heard && *answers.entry(message).or_insert_with(|| sent.clone()) != sent {
+        if can_answer && *answers.entry(message).or_insert_with(|| sent.clone()) != sent {
             return Err(wrong(tables, "a dead message has a new answer", machine, message));
         }
         tried += 1;

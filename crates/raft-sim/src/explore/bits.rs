@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use super::fingerprint::mix;
-use super::tables::{Hashed, Number};
+use super::tables::{BuildMixHasher, Number};
 
 /// A set of small numbers. Equal sets have equal words, because the last word is never zero.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -12,7 +12,7 @@ pub(super) struct Bits(Vec<u64>);
 /// A table of sets. The empty set has number 0.
 pub(super) struct Sets {
     all: Vec<Box<[u64]>>,
-    numbers: HashMap<u64, Number, Hashed>,
+    numbers: HashMap<u64, Number, BuildMixHasher>,
 }
 
 impl Bits {

@@ -61,12 +61,13 @@ pub(super) fn is_dead_once_answered(
             let is_over = reply.asked.max(message.term) <= durable;
             // A node that is not a pre-candidate now will never become a pre-candidate.
             let is_idle = campaigns == Campaigns::AreOver && view.role != RoleName::PreCandidate;
-            is_over || is_idle && is_past
+            is_over || (is_idle && is_past)
         }
         Body::VoteReply(_) => is_past && !(is_of_own_term && view.role == RoleName::Candidate),
         Body::AppendReply(_) | Body::HeartbeatReply(_) => {
             let may_lead = matches!(view.role, RoleName::Candidate | RoleName::Leader);
-            is_past && (!(is_of_own_term && may_lead) || is_settled(message, view))
+            let awaits_replies = is_of_own_term && may_lead;
+            is_past && (!awaits_replies || is_settled(message, view))
         }
         Body::PreVote(_) => is_last_term && is_past,
         Body::Vote(_) => {

@@ -51,6 +51,9 @@ const MEANINGS: [(&[u8], Meaning); 6] = [
     (b"then_send", Meaning::Bag),
 ];
 
+/// The lane in which all nodes keep their names.
+pub(super) const IDENTITY_LANE: usize = 0;
+
 /// The times of a node with which the fingerprint compares the points in time in a value.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Times {
@@ -191,6 +194,7 @@ impl<'a> Reader<'a> {
                 let position = number.checked_sub(1).and_then(|at| usize::try_from(at).ok());
                 *position.and_then(|at| self.names.get(at)).unwrap_or(&number)
             }
+            // 0 is the future, 1 is the past, and 2 is past by an election timeout.
             Meaning::Time if self.times.now.0 < number => 0,
             Meaning::Time => {
                 1 + u64::from(number.saturating_add(self.timeout_us) <= self.times.now.0)
@@ -238,7 +242,8 @@ impl<'a> Reader<'a> {
                 _ => Meaning::Plain,
             };
             let item = self.item(meaning);
-            if last.replace(item) != Some(item) || outer != Meaning::Runs {
+            let is_repeated = last.replace(item) == Some(item);
+            if !(is_repeated && outer == Meaning::Runs) {
                 all = if is_ordered { mix(all, item) } else { all.wrapping_add(item) };
             }
         }

@@ -90,10 +90,11 @@ pub(super) enum NodeEvent {
 
 /// A message, and the contents of the disk when it left.
 #[derive(Debug)]
-pub(super) struct Sent {
+pub(super) struct SentMessage {
     pub(super) message: Message,
     pub(super) term: Term,
     pub(super) vote: Option<NodeId>,
+    /// The last durable index.
     pub(super) held: Index,
 }
 
@@ -101,7 +102,7 @@ pub(super) struct Sent {
 #[derive(Debug, Default)]
 pub(super) struct Consequences {
     /// The messages that left.
-    pub(super) sent: Vec<Sent>,
+    pub(super) sent: Vec<SentMessage>,
     /// Whether the node began a write with data, and not only a write that holds messages back.
     pub(super) wrote: bool,
     /// The entries that the node delivered to the state machine.
@@ -153,10 +154,10 @@ impl Machine {
             NodeEvent::Deliver(message) => {
                 let from = message.from;
                 let term = message.term;
-                let is_leaders = matches!(message.body, Body::Append(_) | Body::Heartbeat(_));
+                let is_from_leader = matches!(message.body, Body::Append(_) | Body::Heartbeat(_));
                 let before = self.node.term();
                 self.step(Input::Message(*message), bounds, &mut done);
-                if is_leaders && self.node.term() == term {
+                if is_from_leader && self.node.term() == term {
                     self.hears = Some(from);
                 } else if self.node.term() != before {
                     self.hears = None;
@@ -240,7 +241,7 @@ impl Machine {
     fn send(&self, messages: Vec<Message>, done: &mut Consequences) {
         let Disk { hard: HardState { term, vote, .. }, ref entries, .. } = self.disk;
         let held = Index(u64::try_from(entries.len()).unwrap_or(u64::MAX));
-        let sent = messages.into_iter().map(|message| Sent { message, term, vote, held });
+        let sent = messages.into_iter().map(|message| SentMessage { message, term, vote, held });
         done.sent.extend(sent);
     }
 
@@ -248,7 +249,9 @@ impl Machine {
     /// never.
     fn write(&mut self, persist: Persist, bounds: &Bounds, done: &mut Consequences) {
         let merged = self.disk.merge(&persist);
-        done.wrote |= merged.is_none() && !is_only_messages(&persist);
+        if merged.is_none() && !is_only_messages(&persist) {
+            done.wrote = true;
+        }
         match merged {
             _ if self.disk.doomed => self.lose(persist, bounds, done),
             Some(messages) => self.send(messages, done),
@@ -284,8 +287,11 @@ impl Machine {
 
     /// Whether it makes no difference when the node hears of its durable writes: see [`super`].
     fn hears_at_once(&self, bounds: &Bounds) -> bool {
-        let is_asked = bounds.heartbeats > 0 || bounds.reads > 0;
-        bounds.reduction != Reduction::Nothing && !is_asked && bounds.nodes > 1 && !self.is_leader()
+        let has_heartbeats = bounds.heartbeats > 0 || bounds.reads > 0;
+        bounds.reduction != Reduction::Nothing
+            && !has_heartbeats
+            && bounds.nodes > 1
+            && !self.is_leader()
     }
 }
 
@@ -306,8 +312,8 @@ impl Disk {
         }
         if let Some(last) = self.writing.back_mut() {
             last.seq = persist.seq;
-            let held = |message: &&Message| !last.then_send.contains(message);
-            let fresh: Vec<_> = persist.then_send.iter().filter(held).cloned().collect();
+            let is_new = |message: &&Message| !last.then_send.contains(message);
+            let fresh: Vec<_> = persist.then_send.iter().filter(is_new).cloned().collect();
             last.then_send.extend(fresh);
             return Some(Vec::new());
         }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use raft_core::{AppendReply, Body, Entry, Index, LogId, NodeId, RoleName, Term, Token};
 
 use super::fingerprint::mix;
-use super::machine::{Consequences, Machine, NodeEvent, Sent};
+use super::machine::{Consequences, Machine, NodeEvent, SentMessage};
 use super::tables::StepOutcome;
 use crate::invariants::{Violation, checksum};
 
@@ -102,16 +102,16 @@ pub(super) fn check_alone(
     let old = &before.disk.hard;
     let hard = &after.disk.hard;
     let id = after.id();
-    if hard.term < old.term
-        || hard.term == old.term && old.vote.is_some_and(|it| hard.vote != Some(it))
-    {
+    let has_changed_vote =
+        hard.term == old.term && old.vote.is_some_and(|it| hard.vote != Some(it));
+    if hard.term < old.term || has_changed_vote {
         let what = format!("{id} replaced {old:?} by {hard:?}");
         return Err(violation("one vote per term", what));
     }
 
     for sent in &done.sent {
-        let Sent { message, term, vote, held } = sent;
-        let is_kept = match &message.body {
+        let SentMessage { message, term, vote, held } = sent;
+        let is_durable = match &message.body {
             // No promise depends on these requests.
             Body::PreVote(_) | Body::ReadIndex(_) => true,
             // A candidate asks for votes for its log in its term, so both must be durable.
@@ -127,7 +127,7 @@ pub(super) fn check_alone(
             }
             _ => message.term <= *term,
         };
-        if !is_kept {
+        if !is_durable {
             let what = format!(
                 "{id} sends {message:?}, but its disk has only term {term}, a vote for {vote:?} and \
                  entries up to {held}"
@@ -190,12 +190,13 @@ pub(super) fn check_failover(
             )
         }
         (NodeEvent::Deliver(message), Some(leader)) if message.from != leader => {
-            let granted = |sent: &Sent| match &sent.message.body {
+            let granted = |sent: &SentMessage| match &sent.message.body {
                 Body::PreVoteReply(reply) | Body::VoteReply(reply) => reply.granted,
                 _ => false,
             };
             let is_vote_request = matches!(message.body, Body::PreVote(_) | Body::Vote(_));
-            if !is_vote_request || new == old && !done.sent.iter().any(granted) {
+            let helps_candidate = is_vote_request && (new != old || done.sent.iter().any(granted));
+            if !helps_candidate {
                 return Ok(());
             }
             format!("{id} hears {leader} in term {old}, but helps {}", message.from)

@@ -17,7 +17,7 @@ use super::dead_messages::{self, Campaigns};
 use super::fingerprint::mix;
 use super::machine::Machine;
 use super::rules::{History, NodeView};
-use super::tables::{Hashed, Number, Tables};
+use super::tables::{BuildMixHasher, Number, Tables};
 use super::visited::{Allowed, VisitedStates};
 use super::{Bounds, Reduction, Violation};
 
@@ -31,14 +31,14 @@ pub(super) struct ClusterState {
     pub(super) machines: [Number; NODES_MAX],
     /// The part of the history that the rules need.
     history: Number,
-    left: Left,
+    left: StepsLeft,
     /// The set of messages under way.
     pub(super) network: Number,
 }
 
 /// The steps that the bounds still allow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Left {
+struct StepsLeft {
     timeouts: u8,
     hints: u8,
     entries: u8,
@@ -49,7 +49,7 @@ struct Left {
 
 /// The last step before a state: see [`Search::comes_in_turn`].
 #[derive(Clone, Copy, Debug)]
-struct Last {
+struct LastStep {
     kind: ActionKind,
     at: u8,
     rank: u32,
@@ -70,10 +70,10 @@ struct Edge {
 
 /// A state whose successors are not explored yet.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Waiting {
+pub(super) struct FrontierState {
     pub(super) number: u32,
     state: ClusterState,
-    last: Option<Last>,
+    last: Option<LastStep>,
     identity: Identity,
 }
 
@@ -92,18 +92,18 @@ pub(super) struct Search {
     pub(super) sets: Sets,
     visited: VisitedStates,
     /// The cached results of [`Search::rename`].
-    renamed: HashMap<u64, Number, Hashed>,
+    renamed: HashMap<u64, Number, BuildMixHasher>,
     /// The next history for each history and outcome.
-    learnt: HashMap<u64, Number, Hashed>,
+    next_histories: HashMap<u64, Number, BuildMixHasher>,
     /// Memory for sets that are being changed.
     scratch: (Bits, Bits),
-    views: HashSet<u64, Hashed>,
+    views: HashSet<u64, BuildMixHasher>,
     /// The keys that [`VisitedStates`] would have without reductions.
-    scenes: HashSet<u64, Hashed>,
+    scenes: HashSet<u64, BuildMixHasher>,
     /// For each state, in the order of discovery: the step by which it was first reached.
     edges: Vec<Edge>,
     /// The states whose successors are not explored yet, in the order of their depth.
-    pub(super) frontier: Vec<Waiting>,
+    pub(super) frontier: Vec<FrontierState>,
     /// The number of steps from the first state to the states of the frontier.
     pub(super) depth: u64,
     /// The total number of steps.
@@ -119,7 +119,7 @@ impl Search {
             sets: Sets::new(),
             visited: VisitedStates::default(),
             renamed: HashMap::default(),
-            learnt: HashMap::default(),
+            next_histories: HashMap::default(),
             scratch: <(Bits, Bits)>::default(),
             views: HashSet::default(),
             scenes: HashSet::default(),
@@ -145,7 +145,7 @@ impl Search {
         ClusterState {
             machines,
             history: self.tables.add_history(History::default()),
-            left: Left { timeouts, hints, entries, crashes, heartbeats, reads },
+            left: StepsLeft { timeouts, hints, entries, crashes, heartbeats, reads },
             network: 0,
         }
     }
@@ -166,8 +166,8 @@ impl Search {
     }
 
     /// Explores all successors of a state.
-    pub(super) fn expand(&mut self, waiting: &Waiting) -> Result<(), (Action, Violation)> {
-        let Waiting { number, state, identity, .. } = waiting;
+    pub(super) fn expand(&mut self, waiting: &FrontierState) -> Result<(), (Action, Violation)> {
+        let FrontierState { number, state, identity, .. } = waiting;
         let Identity { key, allowed, network } = *identity;
         if !self.visited.holds(key, allowed, network) {
             return Ok(());
@@ -191,12 +191,12 @@ impl Search {
 
     fn step(
         &mut self,
-        waiting: &Waiting,
+        waiting: &FrontierState,
         action: Action,
         outcome: Number,
         done: &mut Vec<Action>,
     ) -> Result<(), (Action, Violation)> {
-        let Waiting { number, state, last, .. } = waiting;
+        let FrontierState { number, state, last, .. } = waiting;
         let rank = self.tables.outcome(outcome).rank;
         if !self.changes(state, action, outcome) || !self.comes_in_turn(last.as_ref(), action, rank)
         {
@@ -208,7 +208,8 @@ impl Search {
         // The path contains this action, even if an action that followed at once caused the
         // violation.
         let (next, touched) = next.map_err(|(_, found)| (action, found))?;
-        let last = Last { kind: action.kind, at: action.at, rank, touched, network: state.network };
+        let last =
+            LastStep { kind: action.kind, at: action.at, rank, touched, network: state.network };
         let edge = Edge { from: *number, action_code: action.code() };
         self.keep(next, edge, Some(last)).map_err(|found| (action, found))
     }
@@ -222,7 +223,7 @@ impl Search {
     /// either, that state was found through another action with a higher rank, and the same
     /// argument applies to it. This ends, because ranks cannot grow for ever. Ranks do not depend
     /// on the nodes' names.
-    fn comes_in_turn(&self, last: Option<&Last>, action: Action, rank: u32) -> bool {
+    fn comes_in_turn(&self, last: Option<&LastStep>, action: Action, rank: u32) -> bool {
         if !self.is_reduced() {
             return true;
         }
@@ -231,21 +232,18 @@ impl Search {
             action.kind != ActionKind::Deliver || self.sets.has(last.network, action.about);
         // Reads are compared with the commit index at their start, and commands are numbered, so
         // their order matters.
-        let depend = action.kind == ActionKind::Read
-            || last.kind == ActionKind::Read
-            || action.kind == ActionKind::Propose && last.kind == ActionKind::Propose;
-        action.at == last.at
-            || last.touched >> action.at & 1 == 1
-            || !could_be_earlier
-            || depend
-            || last.rank <= rank
+        let has_read = action.kind == ActionKind::Read || last.kind == ActionKind::Read;
+        let are_proposals = action.kind == ActionKind::Propose && last.kind == ActionKind::Propose;
+        let share_a_node = action.at == last.at || last.touched >> action.at & 1 == 1;
+        let are_dependent = has_read || are_proposals || share_a_node || !could_be_earlier;
+        are_dependent || last.rank <= rank
     }
 
     fn keep(
         &mut self,
         state: ClusterState,
         edge: Edge,
-        last: Option<Last>,
+        last: Option<LastStep>,
     ) -> Result<(), Violation> {
         let identity = self.identity(&state);
         let Identity { key, allowed, network } = identity;
@@ -255,7 +253,7 @@ impl Search {
         self.check(&state)?;
         let number = u32::try_from(self.edges.len()).expect("memory ends before numbers do");
         self.edges.push(edge);
-        self.frontier.push(Waiting { number, state, last, identity });
+        self.frontier.push(FrontierState { number, state, last, identity });
         Ok(())
     }
 
@@ -495,7 +493,7 @@ impl Search {
         // their start matters.
         let key = u64::from(history) << 32 | u64::from(outcome);
         let is_read = action.kind == ActionKind::Read;
-        if !is_read && let Some(&after) = self.learnt.get(&key) {
+        if !is_read && let Some(&after) = self.next_histories.get(&key) {
             return Ok(after);
         }
         let outcome = self.tables.outcome(outcome);
@@ -507,7 +505,7 @@ impl Search {
         after.learn(view, outcome)?;
         let after = self.tables.add_history(after);
         if !is_read {
-            self.learnt.insert(key, after);
+            self.next_histories.insert(key, after);
         }
         Ok(after)
     }
@@ -523,7 +521,7 @@ impl Search {
     }
 
     fn identity(&mut self, state: &ClusterState) -> Identity {
-        let Left { timeouts, hints, entries, crashes, heartbeats, reads } = state.left;
+        let StepsLeft { timeouts, hints, entries, crashes, heartbeats, reads } = state.left;
         let allowed = [timeouts, hints, crashes, heartbeats];
         let left = u64::from_le_bytes([entries, reads, 0, 0, 0, 0, 0, 0]);
         let key_in = |lane: usize| {

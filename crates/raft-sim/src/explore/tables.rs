@@ -12,7 +12,7 @@ use raft_core::{Body, Index, Message, Token};
 use super::action::{Action, ActionKind};
 use super::bits::Bits;
 use super::dead_messages::{self, Campaigns};
-use super::fingerprint::{Fingerprints, Times, mix};
+use super::fingerprint::{Fingerprints, IDENTITY_LANE, Times, mix};
 use super::machine::{Machine, TIMEOUT_US};
 use super::rules::{self, History, NodeView};
 use super::{Bounds, Violation};
@@ -21,13 +21,13 @@ use super::{Bounds, Violation};
 pub(super) type Number = u32;
 
 /// A stored item and its fingerprints.
-pub(super) struct Known<T> {
+pub(super) struct TableItem<T> {
     pub(super) it: T,
     pub(super) lanes: Box<[u64]>,
 }
 
 /// A node's state, the part of it that the rules examine, and facts about messages to this node.
-pub(super) struct Seen {
+pub(super) struct MachineInfo {
     pub(super) machine: Machine,
     pub(super) view: NodeView,
     /// The tested messages that do not change the node.
@@ -60,15 +60,15 @@ pub(super) struct StepOutcome {
 
 /// Items by number, and numbers by fingerprint.
 struct Table<T> {
-    values: Vec<Known<T>>,
-    numbers: HashMap<u64, Number, Hashed>,
+    values: Vec<TableItem<T>>,
+    numbers: HashMap<u64, Number, BuildMixHasher>,
 }
 
 /// All tables of an exploration.
 pub(super) struct Tables {
     bounds: Bounds,
     prints: Fingerprints,
-    machines: Table<Seen>,
+    machines: Table<MachineInfo>,
     messages: Table<Message>,
     /// The messages to each node, by the node's position.
     to: Vec<Bits>,
@@ -77,13 +77,13 @@ pub(super) struct Tables {
     /// The name of each message in each lane. Messages that differ only by the nodes' names share
     /// their names.
     names: Vec<Box<[Number]>>,
-    names_by_print: HashMap<u64, Number, Hashed>,
+    names_by_print: HashMap<u64, Number, BuildMixHasher>,
     histories: Table<History>,
     outcomes: Vec<StepOutcome>,
-    /// For each state of a node and each message, the number of the outcome plus one, or 0 if the
-    /// message was not tested.
+    /// For each state of a node and each message, the number of the outcome, or 0 if the message
+    /// was not tested. Outcomes are numbered from 1.
     of_messages: Vec<Vec<Number>>,
-    of_others: HashMap<u64, Number, Hashed>,
+    of_others: HashMap<u64, Number, BuildMixHasher>,
 }
 
 impl Tables {
@@ -126,7 +126,7 @@ impl Tables {
         self.prints.lanes()
     }
 
-    pub(super) fn machine(&self, number: Number) -> &Known<Seen> {
+    pub(super) fn machine(&self, number: Number) -> &TableItem<MachineInfo> {
         self.machines.get(number)
     }
 
@@ -134,11 +134,11 @@ impl Tables {
         &self.machines.get(number).it.view
     }
 
-    pub(super) fn message(&self, number: Number) -> &Known<Message> {
+    pub(super) fn message(&self, number: Number) -> &TableItem<Message> {
         self.messages.get(number)
     }
 
-    pub(super) fn history(&self, number: Number) -> &Known<History> {
+    pub(super) fn history(&self, number: Number) -> &TableItem<History> {
         self.histories.get(number)
     }
 
@@ -155,11 +155,11 @@ impl Tables {
     /// Stores a node's state, if it is new, and returns its number.
     pub(super) fn add_machine(&mut self, machine: Machine) -> Number {
         let lanes = self.prints.take(&machine, machine.times(), &machine.disk.writes());
-        match self.machines.numbers.get(&lanes[0]) {
+        match self.machines.numbers.get(&lanes[IDENTITY_LANE]) {
             Some(&number) => number,
             None => {
                 let view = NodeView::of(&machine);
-                self.machines.add(Seen::new(machine, view), lanes)
+                self.machines.add(MachineInfo::new(machine, view), lanes)
             }
         }
     }
@@ -198,15 +198,15 @@ impl Tables {
 
     /// The messages that can have no further effect once their recipient is in this state.
     pub(super) fn dead(&mut self, machine: Number, campaigns: Campaigns) -> &Bits {
-        let seen = &mut self.machines.values[position(machine)].it;
+        let info = &mut self.machines.values[position(machine)].it;
         let known = Number::try_from(self.messages.values.len()).expect("numbers are small");
         let at = usize::from(campaigns == Campaigns::AreOver);
-        let dead = &mut seen.dead[at];
-        let looked_at = &mut seen.looked_at[at];
+        let dead = &mut info.dead[at];
+        let looked_at = &mut info.looked_at[at];
         while *looked_at < known {
             let message = &self.messages.get(*looked_at).it;
-            if message.to == seen.view.id
-                && dead_messages::is_dead(message, &seen.view, campaigns, self.bounds.terms)
+            if message.to == info.view.id
+                && dead_messages::is_dead(message, &info.view, campaigns, self.bounds.terms)
             {
                 dead.add(*looked_at);
             }
@@ -260,19 +260,19 @@ impl Tables {
     /// Classifies a message by its outcome, which is the latest outcome.
     fn note(&mut self, before: Number, about: Number) {
         let Some(outcome) = self.outcomes.last() else { return };
-        let seen = &mut self.machines.values[position(before)].it;
+        let info = &mut self.machines.values[position(before)].it;
         if outcome.machine != before || outcome.sent.is_empty() {
-            seen.silent.add(about);
+            info.silent.add(about);
         }
         if outcome.machine != before {
             return;
         }
-        seen.without_change.add(about);
+        info.without_change.add(about);
         let message = &self.messages.get(about).it;
         for &reply in &outcome.sent {
             let reply = &self.messages.get(reply).it;
-            if dead_messages::is_dead_until_crash(message, reply, &seen.view, self.bounds.terms) {
-                seen.dead_until_crash.add(about);
+            if dead_messages::is_dead_until_crash(message, reply, &info.view, self.bounds.terms) {
+                info.dead_until_crash.add(about);
             }
         }
     }
@@ -389,7 +389,7 @@ fn key(before: Number, action: Action) -> u64 {
     u64::from(before) << 32 | u64::from(action.code())
 }
 
-impl Seen {
+impl MachineInfo {
     fn new(machine: Machine, view: NodeView) -> Self {
         Self {
             machine,
@@ -404,15 +404,15 @@ impl Seen {
 }
 
 impl<T> Table<T> {
-    fn get(&self, number: Number) -> &Known<T> {
+    fn get(&self, number: Number) -> &TableItem<T> {
         &self.values[position(number)]
     }
 
     fn add(&mut self, it: T, lanes: Box<[u64]>) -> Number {
         let next = Number::try_from(self.values.len()).expect("memory ends before numbers do");
-        let number = *self.numbers.entry(lanes[0]).or_insert(next);
+        let number = *self.numbers.entry(lanes[IDENTITY_LANE]).or_insert(next);
         if number == next {
-            self.values.push(Known { it, lanes });
+            self.values.push(TableItem { it, lanes });
         }
         number
     }
@@ -425,13 +425,13 @@ impl<T> Default for Table<T> {
 }
 
 /// Builds the hasher of maps whose keys are almost hashes already.
-pub(super) type Hashed = BuildHasherDefault<Mixed>;
+pub(super) type BuildMixHasher = BuildHasherDefault<MixHasher>;
 
-/// The hasher of [`Hashed`].
+/// The hasher of [`BuildMixHasher`].
 #[derive(Default)]
-pub(super) struct Mixed(u64);
+pub(super) struct MixHasher(u64);
 
-impl Hasher for Mixed {
+impl Hasher for MixHasher {
     fn finish(&self) -> u64 {
         self.0
     }

@@ -9,7 +9,7 @@
 use std::collections::HashMap;
 
 use super::bits::Sets;
-use super::tables::{Hashed, Number};
+use super::tables::{BuildMixHasher, Number};
 
 /// The steps that the bounds still allow, of each kind.
 pub(super) type Allowed = [u8; 4];
@@ -18,13 +18,13 @@ pub(super) type Allowed = [u8; 4];
 #[derive(Default)]
 pub(super) struct VisitedStates {
     /// For each key, the position of its first entry.
-    first: HashMap<u64, u32, Hashed>,
-    entries: Vec<Visited>,
+    first: HashMap<u64, u32, BuildMixHasher>,
+    entries: Vec<VisitedState>,
     /// The positions of removed entries, for reuse.
     free: Vec<u32>,
 }
 
-struct Visited {
+struct VisitedState {
     allowed: Allowed,
     set: Number,
     /// The position of the next entry with this key, or [`NONE`].
@@ -47,7 +47,7 @@ impl VisitedStates {
             at = held.next;
         }
         let rest = self.remove_covered(sets, first, allowed, set);
-        let entry = Visited { allowed, set, next: rest };
+        let entry = VisitedState { allowed, set, next: rest };
         let at = match self.free.pop() {
             Some(at) => {
                 self.entries[position(at)] = entry;
@@ -75,7 +75,7 @@ impl VisitedStates {
         let mut last = NONE;
         let mut at = first;
         while at != NONE {
-            let Visited { allowed, set, next } = self.entries[position(at)];
+            let VisitedState { allowed, set, next } = self.entries[position(at)];
             if covers(by_allowed, allowed) && sets.contains(by_set, set) {
                 self.free.push(at);
             } else {

@@ -5,7 +5,7 @@ use raft_core::{DropReason, ElectionCause, Event, NodeId, RoleName, Token, Trans
 use raft_replica::{Outcome, Refused, Replica};
 
 use super::Host;
-use super::process::Before;
+use super::process::LogBeforeTurn;
 use crate::agenda::Env;
 use crate::invariants::Violation;
 use crate::sometimes::Mark;
@@ -15,7 +15,7 @@ impl Host {
     pub(super) fn note_all(
         &mut self,
         env: &mut Env,
-        before: &Before,
+        before: &LogBeforeTurn,
         events: &[Event],
     ) -> Result<(), Violation> {
         for (position, event) in events.iter().enumerate() {
@@ -30,8 +30,8 @@ impl Host {
                 (Event::SnapshotInstalled { last }, _) => {
                     let ledger = &env.witness.ledger;
                     let held = before.tail.iter().filter(|it| it.index <= last.index);
-                    let over = held.copied().any(|it| ledger.contradicts(it));
-                    env.witness.sometimes.add(Mark::SnapshotOverConflict, u64::from(over));
+                    let has_conflict = held.copied().any(|it| ledger.contradicts(it));
+                    env.witness.sometimes.add(Mark::SnapshotOverConflict, u64::from(has_conflict));
                 }
                 _ => (),
             }
@@ -137,8 +137,8 @@ impl Host {
                 let leads = node.role() == RoleName::Leader && led == Some(node.term());
                 let marks = &mut env.witness.sometimes;
                 marks.add(Mark::ReadAborted, u64::from(led.is_some() && !leads));
-                let has_quota = env.scenario.quota != u64::MAX;
-                let mark = if has_quota { Mark::OverQuota } else { Mark::RefusedWhenFull };
+                let mark =
+                    if env.scenario.has_quota() { Mark::OverQuota } else { Mark::RefusedWhenFull };
                 marks.add(mark, u64::from(*refused == Refused::DiskFull));
             }
             Outcome::Read { .. } => self.note_read(env),

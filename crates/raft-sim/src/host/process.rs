@@ -47,7 +47,7 @@ pub(super) struct Process {
 }
 
 /// The state of a node before a turn.
-pub(super) struct Before {
+pub(super) struct LogBeforeTurn {
     pub(super) last: LogId,
     /// The entries that may not be committed, if a snapshot may soon replace them.
     pub(super) tail: Vec<LogId>,
@@ -81,13 +81,13 @@ impl Process {
     }
 
     /// The state of the node before it processes its waiting inputs.
-    pub(super) fn before(&self) -> Before {
+    pub(super) fn before(&self) -> LogBeforeTurn {
         let node = self.replica.node();
         let staged = self.inbox.iter().any(|arrival| matches!(arrival, Arrival::Snapshot(_)));
         let end = if staged { node.last().index } else { node.commit_index() };
         let tail = node.commit_index().next().0..=end.0;
         let tail = tail.filter_map(|index| node.id_at(Index(index))).collect();
-        Before { last: node.last(), tail }
+        LogBeforeTurn { last: node.last(), tail }
     }
 
     /// Whether reads are among the waiting inputs.

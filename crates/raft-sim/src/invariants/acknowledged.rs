@@ -6,9 +6,9 @@ use raft_replica::{Answer, Outcome};
 use super::{Invariant, Ledger};
 
 #[derive(Default)]
-pub(super) struct Acknowledged;
+pub(super) struct AcknowledgedWrites;
 
-impl Invariant for Acknowledged {
+impl Invariant for AcknowledgedWrites {
     fn name(&self) -> &'static str {
         "acknowledged writes are committed"
     }

@@ -10,13 +10,13 @@ use super::ledger::has_quorum;
 use super::{Invariant, Ledger, View};
 
 #[derive(Default)]
-pub(super) struct Elected {
+pub(super) struct ElectedByMajority {
     /// The nodes that voted for each candidate in each term.
     votes: BTreeMap<(Term, NodeId), BTreeSet<NodeId>>,
     examined: BTreeSet<(Term, NodeId)>,
 }
 
-impl Invariant for Elected {
+impl Invariant for ElectedByMajority {
     fn name(&self) -> &'static str {
         "leaders have the votes of a majority"
     }

@@ -32,8 +32,11 @@ impl Invariant for OneStep {
         }
         for member in after.members() {
             let Some(seat) = after.member_id(member) else { continue };
-            let stays = before.member_id(member).is_none_or(|kept| kept == seat);
-            if !stays || before.member_id(member).is_none() && seat.since != id {
+            let is_correct = match before.member_id(member) {
+                Some(earlier) => earlier == seat,
+                None => seat.since == id,
+            };
+            if !is_correct {
                 return fault("a member has a wrong membership entry");
             }
         }

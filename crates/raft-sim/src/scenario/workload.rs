@@ -47,7 +47,7 @@ impl Scenario {
         };
         let padding = self.padding.min(100);
         // A quota leaves room for some keys and leases of the applications, of about 300 bytes each.
-        if self.quota != u64::MAX {
+        if self.has_quota() {
             let overhead = KvStore::default().item_overhead();
             self.quota = self.keys * (overhead + 8 + padding as u64) + rng.between(500, 5_000);
         }

@@ -19,7 +19,7 @@ sometimes! {
     /// A transaction read keys at an old revision.
     ReadOld = "reads at old revisions",
     /// A transaction failed after it had deleted keys.
-    Undone = "undone transactions",
+    TxnRolledBack = "undone transactions",
     /// A client compacted the history.
     Compacted = "compactions",
     /// A watch continued at another process, and received events there.

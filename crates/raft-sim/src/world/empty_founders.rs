@@ -121,7 +121,7 @@ impl World {
         if !replica.is_some_and(Replica::is_founding) || !self.knows_connections() {
             return;
         }
-        let of = |(&id, peer): (&NodeId, &Host)| {
+        let reachability_of = |(&id, peer): (&NodeId, &Host)| {
             let reachability = match peer.replica() {
                 _ if self.env.network.is_cut(at, id) => Reachability::Unknown,
                 Some(_) if peer.is_paused(&self.env) => Reachability::Silent,
@@ -130,7 +130,8 @@ impl World {
             };
             (id, reachability)
         };
-        let peers: BTreeMap<NodeId, Reachability> = self.hosts.iter().map(of).collect();
+        let peers: BTreeMap<NodeId, Reachability> =
+            self.hosts.iter().map(reachability_of).collect();
         self.on_host(at, |host, _| host.note_reachability(&peers));
     }
 

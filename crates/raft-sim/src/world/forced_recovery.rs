@@ -21,7 +21,8 @@ use crate::word::{Salt, Span};
 const COPIES: u64 = 100;
 
 impl World {
-    /// Runs a second process on a copy of a node's disk for a while.
+    /// Runs a second process on a copy of a node's disk for a while. The original process stops for
+    /// the time `down`, or continues if that is 0.
     pub(super) fn copy_disk(&mut self, id: NodeId, down: Span, lasts: Span) {
         let at = NodeId(COPIES + id.0);
         let Some(host) = self.hosts.get(&id) else { return };
@@ -97,8 +98,8 @@ impl World {
         let same = |entry: &&Entry| {
             ledger.committed(entry.id.index).is_some_and(|it| it.entry.id == entry.id)
         };
-        let survives = recovered_state.entries.iter().take_while(same).count() as u64;
-        self.doubt_after(survives);
+        let last_surviving_index = recovered_state.entries.iter().take_while(same).count() as u64;
+        self.doubt_after(last_surviving_index);
         self.env.succeed(Witness::heir(&self.env.scenario, recovered_state));
         self.forget_changes();
         // Requests to the old cluster get no reply any more.

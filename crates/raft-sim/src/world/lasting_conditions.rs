@@ -150,8 +150,8 @@ impl World {
         let deadline_us = since_us + self.duration_us(bound);
         while self.env.now_us < deadline_us {
             let token = self.probe(at, read(), 0);
-            self.run_until(deadline_us, |world| world.probed.contains_key(&token))?;
-            if let Some((_, Outcome::Read { .. })) = self.probed.remove(&token) {
+            self.run_until(deadline_us, |world| world.probe_answers.contains_key(&token))?;
+            if let Some((_, Outcome::Read { .. })) = self.probe_answers.remove(&token) {
                 return Ok(());
             }
             self.run_until(self.env.now_us + self.env.scenario.heartbeat_us(), |_| false)?;
@@ -184,8 +184,8 @@ impl World {
 
         for Probe { token, at, what, sent_us, bound } in probes {
             let deadline_us = sent_us + self.duration_us(bound);
-            self.run_until(deadline_us, |world| world.probed.contains_key(&token))?;
-            match self.probed.remove(&token).filter(|(at_us, _)| *at_us <= deadline_us) {
+            self.run_until(deadline_us, |world| world.probe_answers.contains_key(&token))?;
+            match self.probe_answers.remove(&token).filter(|(at_us, _)| *at_us <= deadline_us) {
                 Some((_, Outcome::Applied { .. } | Outcome::Read { .. })) => (),
                 Some((_, outcome)) => {
                     let what = format!("{at} has answered a {what} with {outcome:?}");

@@ -141,9 +141,10 @@ impl World {
     }
 
     pub(super) fn request_random_change(&mut self, kind: ChangeKind) {
+        const FORCE_PERMILLE: u64 = 150;
         let base = self.base();
         let Some(target) = self.draw_target(&base, kind) else { return };
-        self.request_change(&base, target, 150);
+        self.request_change(&base, target, FORCE_PERMILLE);
         // Sometimes the leader is cut off, so that the other nodes may never receive its new entry.
         if self.env.scenario.has(Fault::Cut) && self.operator.rng.chance(100) {
             let side = self.leader().into_iter().collect();
@@ -181,32 +182,32 @@ impl World {
         let learners: Vec<NodeId> = target.learners.iter().copied().collect();
         let others: Vec<NodeId> =
             machines.iter().copied().filter(|&id| !target.contains(id)).collect();
-        let mut one = |of: &[NodeId]| (!of.is_empty()).then(|| rng.pick(of));
+        let mut pick = |ids: &[NodeId]| (!ids.is_empty()).then(|| rng.pick(ids));
         match kind {
             ChangeKind::AddLearner => {
-                target.learners.insert(one(&others)?);
+                target.learners.insert(pick(&others)?);
             }
             ChangeKind::AddVoter => {
-                target.voters.insert(one(&others)?);
+                target.voters.insert(pick(&others)?);
             }
             ChangeKind::Remove => {
                 let all: Vec<NodeId> = voters.iter().chain(&learners).copied().collect();
-                remove(&mut target, one(&all)?);
+                remove(&mut target, pick(&all)?);
             }
             ChangeKind::RemoveLeader => remove(&mut target, leader?),
             ChangeKind::Promote => {
-                let id = one(&learners)?;
+                let id = pick(&learners)?;
                 target.learners.remove(&id);
                 target.voters.insert(id);
             }
             ChangeKind::Demote => {
-                let id = one(&voters)?;
+                let id = pick(&voters)?;
                 target.voters.remove(&id);
                 target.learners.insert(id);
             }
             ChangeKind::Replace => {
-                let old = one(&voters)?;
-                let new = one(&others)?;
+                let old = pick(&voters)?;
+                let new = pick(&others)?;
                 target.voters.remove(&old);
                 target.voters.insert(new);
             }

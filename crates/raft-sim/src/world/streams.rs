@@ -48,21 +48,21 @@ impl World {
         }
         // The machine with the member's own id is the address that the log names for this member.
         let place = if by.at == node { Place::Expected } else { Place::Elsewhere };
-        let answers = || {
+        let answering_process = || {
             let there = hosts.get(&node).filter(|it| it.incarnation() == Some(incarnation))?;
             let reached = !self.env.network.is_cut(at, node) && !self.env.network.is_cut(node, at);
             reached.then(|| process(there.sender()))
         };
-        let heard = match fence.begin(peer, place) {
+        let is_accepted = match fence.begin(peer, place) {
             Opening::Heard => true,
-            Opening::Ask => fence.settle(peer, place, answers()) == Verdict::Heard,
+            Opening::Ask => fence.settle(peer, place, answering_process()) == Verdict::Heard,
         };
-        if heard {
+        if is_accepted {
             open.insert(by, peer);
         } else if by.at != node {
             self.env.witness.sometimes.hit(Mark::CopyIgnored);
         }
-        heard
+        is_accepted
     }
 }
 

@@ -30,9 +30,9 @@ fn an_opened_directory_survives_whatever_came_before() {
         let first = open_once(&disk, 2).unwrap();
         for seed in 0..8 {
             disk.lose_power(&mut Rng::stream(seed, "power"));
-            let again = open_once(&disk, 3).unwrap();
-            assert!(!again.created, "interrupted after {changes} changes, seed {seed}");
-            assert_eq!(again.incarnation, first.incarnation);
+            let reopened = open_once(&disk, 3).unwrap();
+            assert!(!reopened.created, "interrupted after {changes} changes, seed {seed}");
+            assert_eq!(reopened.incarnation, first.incarnation);
         }
         if !killed {
             break;

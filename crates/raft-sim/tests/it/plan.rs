@@ -9,12 +9,12 @@ fn a_plan_survives_being_written_down() {
     for seed in 0..300 {
         let plan = Plan::draw(seed);
         let text = plan.to_string();
-        let again: Plan = text.parse().unwrap_or_else(|error| panic!("seed {seed}: {error}"));
-        assert_eq!(again.to_string(), text);
+        let parsed: Plan = text.parse().unwrap_or_else(|error| panic!("seed {seed}: {error}"));
+        assert_eq!(parsed.to_string(), text);
     }
     let plan = Plan::draw(7);
-    let again: Plan = plan.to_string().parse().unwrap();
-    assert_eq!(run(plan, None).hash, run(again, None).hash);
+    let parsed: Plan = plan.to_string().parse().unwrap();
+    assert_eq!(run(plan, None).hash, run(parsed, None).hash);
 }
 
 /// Settings that a plan does not name have the values of a quiet world, so old plans keep their
@@ -76,6 +76,6 @@ fn a_failing_plan_shrinks() {
     });
     assert!(trials <= 300);
     assert!(shrunk.acts.len() <= 2 && shrunk.acts.len() < acts, "{shrunk}");
-    let again: Plan = shrunk.to_string().parse().unwrap();
-    assert_eq!(violation(&again), Some(kind));
+    let parsed: Plan = shrunk.to_string().parse().unwrap();
+    assert_eq!(violation(&parsed), Some(kind));
 }
