@@ -123,9 +123,13 @@ pub(crate) fn examine(history: &History, budget: Budget) -> (Verdict, Option<Cer
             .filter(|(_, operation)| operation.outcome != Outcome::Fail)
             .collect();
         let calls: Vec<_> = operations.iter().map(|(_, operation)| call(operation)).collect();
+        let op_at = |position: usize| {
+            let (op, _) = operations[position];
+            op
+        };
         let blocked = match decide(&calls, budget) {
             Found::Linearization(order) => {
-                orders.push(order.into_iter().map(|position| operations[position].0).collect());
+                orders.push(order.into_iter().map(op_at).collect());
                 continue;
             }
             Found::Nothing { blocked } => blocked,
@@ -135,7 +139,7 @@ pub(crate) fn examine(history: &History, budget: Budget) -> (Verdict, Option<Cer
             }
         };
         let conflicting = conflict(&calls, blocked, budget);
-        let conflicting = conflicting.into_iter().map(|position| operations[position].0).collect();
+        let conflicting = conflicting.into_iter().map(op_at).collect();
         return (Verdict::Violation(violation(key, &all, &conflicting)), None);
     }
 

@@ -12,7 +12,7 @@ use crate::search::{Budget, Call, Found};
 
 /// On keys with more calls than this, the search first uses less precise answers, if they already
 /// contradict each other.
-const MANY: usize = 100;
+const PRECISE_CALLS_MAX: usize = 100;
 
 /// Returns the calls whose answers no order explains, even if every other call could take effect at
 /// any time after it was called, or never. The set is as small as the budget allows: with enough
@@ -22,8 +22,11 @@ const MANY: usize = 100;
 pub(crate) fn conflict(calls: &[KeyCall<'_>], blocked: usize, mut budget: Budget) -> Vec<usize> {
     // With many calls, less precise answers make the search fast, because only few of the
     // unanswered calls matter then.
-    let vague_blocked =
-        if calls.len() > MANY { blocked_with_vague_answers(calls, budget) } else { None };
+    let vague_blocked = if calls.len() > PRECISE_CALLS_MAX {
+        blocked_with_vague_answers(calls, budget)
+    } else {
+        None
+    };
     let vague = if vague_blocked.is_some() { vaguer(calls) } else { Vec::new() };
     let (calls, blocked) = match vague_blocked {
         Some(blocked) => (&vague[..], blocked),

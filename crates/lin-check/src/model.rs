@@ -133,14 +133,22 @@ impl fmt::Display for Input {
             Input::Put { value } => write!(f, "put {value:?}"),
             Input::Delete => write!(f, "delete"),
             Input::Cas { expected, value } => {
-                write!(f, "cas {} to {}", Shown(expected.as_deref()), Shown(value.as_deref()))
+                write!(
+                    f,
+                    "cas {} to {}",
+                    ShownValue(expected.as_deref()),
+                    ShownValue(value.as_deref())
+                )
             }
             Input::Range { end, limit } => {
                 match end {
                     Some(end) => write!(f, "range to {end:?}")?,
                     None => write!(f, "range to the end")?,
                 }
-                limit.map_or(Ok(()), |limit| write!(f, ", {limit} at most"))
+                if let Some(limit) = limit {
+                    write!(f, ", {limit} at most")?;
+                }
+                Ok(())
             }
         }
     }
@@ -191,9 +199,9 @@ impl fmt::Display for Output {
             Output::Swapped => write!(f, "swapped"),
             Output::Differs => write!(f, "not swapped"),
             Output::DiffersFrom(value) => {
-                write!(f, "not swapped, found {}", Shown(value.as_deref()))
+                write!(f, "not swapped, found {}", ShownValue(value.as_deref()))
             }
-            Output::Value(value) => write!(f, "{}", Shown(value.as_deref())),
+            Output::Value(value) => write!(f, "{}", ShownValue(value.as_deref())),
             Output::Pairs { found, complete } => {
                 write!(f, "{} pairs{}", found.len(), if *complete { "" } else { " and more" })
             }
@@ -202,9 +210,9 @@ impl fmt::Display for Output {
 }
 
 /// Shows a value in a message.
-struct Shown<'a>(Option<&'a str>);
+struct ShownValue<'a>(Option<&'a str>);
 
-impl fmt::Display for Shown<'_> {
+impl fmt::Display for ShownValue<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
             Some(value) => write!(f, "{value:?}"),

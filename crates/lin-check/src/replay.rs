@@ -152,6 +152,7 @@ impl<'k, 'h> Store<'k, 'h> {
             found.iter().all(|(name, value)| held.next() == Some((name.as_str(), value.as_str())));
         let within = limit.is_none_or(|limit| found.len() <= limit as usize);
         let is_last = held.next().is_none();
-        all_right && within && is_last == *complete && (is_last || !found.is_empty())
+        let makes_progress = is_last || !found.is_empty();
+        all_right && within && is_last == *complete && makes_progress
     }
 }

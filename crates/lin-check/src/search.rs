@@ -122,7 +122,7 @@ struct Search<'c, M: Model> {
     /// The sets of placed calls, with and without an answer.
     answered: Set,
     unanswered: Set,
-    placed: Vec<Placed<M::State>>,
+    placed: Vec<PlacedCall<M::State>>,
     /// Number of answered calls that are not placed yet. The search ends when it reaches zero.
     missing: usize,
     /// The first return in the list when the search last met a return. Undoing a choice does not
@@ -132,7 +132,7 @@ struct Search<'c, M: Model> {
     /// The latest return at which the search had to undo a choice.
     furthest_return: usize,
     /// The cache, by the hash of the state and of the answered set; see [`Search::is_new`].
-    seen: HashMap<u64, Vec<Seen<M::State>>>,
+    seen: HashMap<u64, Vec<Situation<M::State>>>,
     /// Words that the cache compared or stored since the last step.
     upkeep: u64,
 }
@@ -142,13 +142,13 @@ struct Search<'c, M: Model> {
 const WORDS_PER_STEP: u64 = 32;
 
 /// A placed call.
-struct Placed<S> {
+struct PlacedCall<S> {
     entry: usize,
     state_before: S,
 }
 
 /// A situation that the search has explored or is exploring.
-struct Seen<S> {
+struct Situation<S> {
     state: S,
     answered: Box<[u64]>,
     unanswered: Set,
@@ -204,7 +204,7 @@ impl<'c, M: Model> Search<'c, M> {
                 }
             }
         }
-        let call_of = |placed: &Placed<M::State>| self.lists.entries[placed.entry].call;
+        let call_of = |placed: &PlacedCall<M::State>| self.lists.entries[placed.entry].call;
         Found::Linearization(self.placed.iter().map(call_of).collect())
     }
 
@@ -236,14 +236,14 @@ impl<'c, M: Model> Search<'c, M> {
         }
         self.missing -= usize::from(self.calls[call].answer.is_some());
         self.lists.lift(entry);
-        self.placed.push(Placed { entry, state_before });
+        self.placed.push(PlacedCall { entry, state_before });
         true
     }
 
     /// Whether the call leads to the same `state` without the unanswered call that was placed
     /// directly before it. The search tries that shorter order elsewhere.
     fn is_detour(&self, call: usize, state: &M::State) -> bool {
-        let Some(Placed { entry, state_before }) = self.placed.last() else {
+        let Some(PlacedCall { entry, state_before }) = self.placed.last() else {
             return false;
         };
         let Call { input, answer, .. } = &self.calls[call];
@@ -254,7 +254,7 @@ impl<'c, M: Model> Search<'c, M> {
 
     /// Undoes the last choice, and returns its entry.
     fn backtrack(&mut self) -> Option<usize> {
-        let Placed { entry, state_before } = self.placed.pop()?;
+        let PlacedCall { entry, state_before } = self.placed.pop()?;
         let Entry { call, kind, .. } = self.lists.entries[entry];
         self.lists.unlift(entry);
         self.missing += usize::from(self.calls[call].answer.is_some());
@@ -287,7 +287,7 @@ impl<'c, M: Model> Search<'c, M> {
                 && seen.unanswered.is_subset(&self.unanswered)
         });
         if !known {
-            bucket.push(Seen {
+            bucket.push(Situation {
                 state: self.state.clone(),
                 answered,
                 unanswered: self.unanswered.clone(),
@@ -344,7 +344,7 @@ impl Kind {
 impl Lists {
     fn new<M: Model>(calls: &[Call<M::Input, M::Output>], pool_start: usize) -> Lists {
         // At the same instant, calls come before returns. Otherwise closed intervals that touch
-        // would have a fixed order, and the search would report violations that are none.
+        // would have a fixed order, and the search would report false violations.
         let mut events = Vec::new();
         for (call, Call { input, called_ns, answer }) in calls.iter().enumerate() {
             if let Some(answer) = answer {

@@ -187,6 +187,7 @@ impl ListHistory {
     }
 
     fn certificate(&self, longest: &NodeList<'_>, lists: &[NodeList<'_>]) -> Certificate {
+        // Sort by the length of the list. At the same length, the append comes before the reads.
         let appends =
             (1..).zip(&longest.values).map(|(length, it)| (length, false, self.appends[*it]));
         let lists = lists.iter().map(|list| (list.values.len(), true, list.op));
@@ -201,7 +202,7 @@ fn precedes(first: &ListOperation, second: &ListOperation) -> bool {
     matches!(first.outcome, ListOutcome::Ok(_)) && first.returned_ns < second.called_ns
 }
 
-/// Finds the lists that are no prefix of the longest list.
+/// Finds the lists that are not a prefix of the longest list.
 fn divergence(lists: &[NodeList<'_>]) -> Anomaly {
     let mut anomaly = Anomaly::default();
     let Some(longest) = lists.iter().max_by_key(|list| list.values.len()) else { return anomaly };

@@ -300,9 +300,12 @@ impl<'a> Ledger<'a> {
             Some((call, result.revision, false))
         });
         for (call, revision, is_write) in writes.chain(reads) {
-            if let Some(&SeenRevision { revision: seen, witness, .. }) = self.reached_before(call)
-                && (revision < seen || is_write && revision == seen)
-            {
+            let Some(&SeenRevision { revision: seen, witness, .. }) = self.reached_before(call)
+            else {
+                continue;
+            };
+            let is_stale = if is_write { revision <= seen } else { revision < seen };
+            if is_stale {
                 let text = format!(
                     "a call {} revision {revision}, although a client had seen revision {seen} \
                      before the call began",
@@ -320,9 +323,8 @@ impl<'a> Ledger<'a> {
         let removes = |&(revision, called_ns): &(i64, u64)| {
             event.kv.mod_revision <= revision && called_ns <= at_ns
         };
-        event.prev_kv.is_none()
-            && (event.deleted || event.kv.version > 1)
-            && self.compactions.iter().any(removes)
+        let has_existed = event.deleted || event.kv.version > 1;
+        event.prev_kv.is_none() && has_existed && self.compactions.iter().any(removes)
     }
 
     /// The calls for a lock with this key that may have created or deleted it unnoticed.

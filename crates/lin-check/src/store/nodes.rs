@@ -41,7 +41,9 @@ pub(super) fn check(records: &[Record], checked: &mut Checked) -> Result<(), Sto
     for answer in answers {
         let ShownRevision { call, revision, .. } = answer;
         let rising = highest.entry(call.node).or_default();
-        if call.answered().is_none() {
+        // `answered` finds only transactions, which are linearizable.
+        let is_local = call.answered().is_none();
+        if is_local {
             let earlier = rising.partition_point(|it| it.at_ns < call.called_ns);
             if let Some(before) = rising[..earlier].last().filter(|it| revision < it.revision) {
                 let text = format!(

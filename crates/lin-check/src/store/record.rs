@@ -118,6 +118,12 @@ pub struct KeyValue {
     pub lease: i64,
 }
 
+impl KeyValue {
+    pub(super) fn has_lease(&self) -> bool {
+        self.lease != 0
+    }
+}
+
 /// A linearizable transaction. It changes no key twice.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -147,7 +153,7 @@ impl Txn {
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 #[expect(missing_docs, reason = "each variant describes its fields")]
 pub enum Step {
-    /// Writes a value that no other step of the history writes to this key. `lease` may be 0.
+    /// Writes a value that no other step of the history writes to this key. `lease` is 0 for none.
     Put { key: String, value: String, lease: i64 },
     /// Deletes keys.
     Delete(Keys),
@@ -235,7 +241,7 @@ impl fmt::Display for KeyValue {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let KeyValue { key, value, create_revision, mod_revision, version, lease } = self;
         write!(f, "{key}={value} (revision {mod_revision}, version {version}")?;
-        if *lease != 0 {
+        if self.has_lease() {
             write!(f, ", lease {lease:x}")?;
         }
         write!(f, ", created at {create_revision})")

@@ -169,17 +169,22 @@ impl<'a, 'b> Replay<'a, 'b> {
             self.present.remove(key);
         }
         let state = self.keys.entry(key.to_owned()).or_default();
-        state.was_leased |= kv.as_ref().is_some_and(|kv| kv.lease != 0);
+        if kv.as_ref().is_some_and(KeyValue::has_lease) {
+            state.was_leased = true;
+        }
         state.kv = kv;
         state
     }
 
-    /// Whether the model may lack a change of `key` up to revision `last`.
+    /// Whether the model may lack a change of `key` up to revision `last`. Only calls that began
+    /// by `by_ns` count, so `u64::MAX` includes all calls.
     fn is_doubtful(&self, key: &str, last: i64, by_ns: u64) -> bool {
         let KeyState { sure_at, was_leased, .. } = self.state(key);
-        sure_at < last
-            && (self.ledger.may_hide_write(key, sure_at, last, by_ns)
-                || was_leased && self.ledger.has_unwatched(key, sure_at, last))
+        if last <= sure_at {
+            return false;
+        }
+        let may_hide_lease_end = || was_leased && self.ledger.has_unwatched(key, sure_at, last);
+        self.ledger.may_hide_write(key, sure_at, last, by_ns) || may_hide_lease_end()
     }
 
     fn change(&mut self, key: &str, kv: Option<KeyValue>, revision: i64, source: &'a Record) {
@@ -341,7 +346,7 @@ impl<'a, 'b> Replay<'a, 'b> {
                 self.checked.undecided += 1;
             }
             (Some(model), None)
-                if model.lease != 0 && self.ledger.has_unwatched(key, since, revision) =>
+                if model.has_lease() && self.ledger.has_unwatched(key, since, revision) =>
             {
                 for key in self.end_lease(model.lease, witness) {
                     self.set(&key, None).source = Some(witness.call);
@@ -351,7 +356,7 @@ impl<'a, 'b> Replay<'a, 'b> {
         }
         let state = self.set(key, seen.cloned());
         state.sure_at = state.sure_at.max(revision);
-        state.was_leased = seen.is_some_and(|kv| kv.lease != 0);
+        state.was_leased = seen.is_some_and(KeyValue::has_lease);
         Ok(())
     }
 
@@ -462,10 +467,10 @@ impl<'a, 'b> Replay<'a, 'b> {
         let keys: BTreeSet<&str> = seen.events.iter().map(|it| &*it.event.kv.key).collect();
 
         // The end of a lease can be the cause if all keys with a certain state have that lease.
-        // In `leases`, `None` stands for a key that does not exist.
+        // In `leases`, `None` stands for a missing key, and 0 for a key without a lease.
         let may_differ =
             |key: &str| self.ledger.may_hide_write(key, self.state(key).sure_at, before, by_ns);
-        let is_open = keys.iter().any(|key| may_differ(key));
+        let has_uncertain_key = keys.iter().any(|key| may_differ(key));
         let known = keys.iter().filter(|key| !may_differ(key));
         let leases: BTreeSet<_> = known.map(|key| self.state(key).kv.map(|kv| kv.lease)).collect();
         let may_be_lease = leases.len() <= 1 && !leases.contains(&Some(0));
@@ -478,7 +483,9 @@ impl<'a, 'b> Replay<'a, 'b> {
         let deleters = self.deleters(&keys, revision, by_ns);
 
         let mut deleted: BTreeSet<String> = keys.iter().map(|&key| key.to_owned()).collect();
-        if leases.contains(&None) || !may_be_lease && !may_be_lock && deleters.is_empty() {
+        let deletes_missing_key = leases.contains(&None);
+        let has_cause = may_be_lease || may_be_lock || !deleters.is_empty();
+        if deletes_missing_key || !has_cause {
             let list = Vec::from_iter(deleted).join(", ");
             let text = format!(
                 "events report the deletion of {list} at revision {revision}, but no call and no \
@@ -491,7 +498,7 @@ impl<'a, 'b> Replay<'a, 'b> {
                 return self.ledger.place(revision, author);
             }
             ([], Some(lease)) if !may_be_lock => deleted.extend(self.end_lease(lease, witness)),
-            _ => self.checked.undecided += u64::from(is_open),
+            _ => self.checked.undecided += u64::from(has_uncertain_key),
         }
         for key in deleted {
             self.change(&key, None, revision, witness.call);

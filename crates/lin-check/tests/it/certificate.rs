@@ -34,8 +34,8 @@ fn a_right_order_is_a_proof() {
     let get = history.invoke(Process(2), "y", Input::Get, 0);
     history.ok(get, value(Some("b")), 0);
     history.place(get, 9);
-    let never = history.invoke(Process(1), "y", Input::Delete, 0);
-    history.unknown(never);
+    let without_effect = history.invoke(Process(1), "y", Input::Delete, 0);
+    history.unknown(without_effect);
 
     let judgement = judge(&history, Budget::steps(0));
     assert_eq!(judgement.verdict, Verdict::Linearizable);
@@ -115,8 +115,8 @@ fn writes_that_changed_nothing_share_an_index_as_reads_do() {
     let second = record(&mut history, Input::cas(None, Some("d")), Output::Differs, 5);
     let swap = record(&mut history, Input::cas(Some("a"), None), Output::Swapped, 6);
     let deleted = record(&mut history, Input::Delete, nothing.clone(), 6);
-    let again = record(&mut history, Input::Delete, nothing, 6);
-    let order = [OpId(0), OpId(1), first, second, swap, deleted, again];
+    let second_delete = record(&mut history, Input::Delete, nothing, 6);
+    let order = [OpId(0), OpId(1), first, second, swap, deleted, second_delete];
     assert_eq!(certify(&history).unwrap().order, order);
 
     // The answer still counts: at this index the key had another value.

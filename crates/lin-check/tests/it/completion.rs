@@ -50,8 +50,8 @@ fn a_write_is_put_before_the_first_who_saw_it() {
     let before = story.answered(Input::put("a"), Output::Done, 1);
     let reads = story.answered(Input::Get, value(Some("a")), 1);
     let sees = story.answered(Input::Get, value(Some("late")), 4);
-    let again = story.answered(Input::Get, value(Some("late")), 4);
-    story.is_proven_by(&[before, reads, late, sees, again]);
+    let second_read = story.answered(Input::Get, value(Some("late")), 4);
+    story.is_proven_by(&[before, reads, late, sees, second_read]);
     assert_eq!(story.history.operations()[lost.0].outcome, Outcome::Unknown);
 }
 
@@ -61,10 +61,10 @@ fn a_chain_of_unanswered_swaps_is_followed_back() {
     let third = story.unanswered(Input::cas(Some("b"), Some("c")));
     let second = story.unanswered(Input::cas(Some("a"), Some("b")));
     let first = story.unanswered(Input::put("a"));
-    let never = story.unanswered(Input::cas(Some("z"), Some("y")));
+    let without_effect = story.unanswered(Input::cas(Some("z"), Some("y")));
     let swap = story.answered(Input::cas(Some("c"), Some("d")), Output::Swapped, 9);
     story.is_proven_by(&[first, second, third, swap]);
-    assert_eq!(story.history.operations()[never.0].index, None);
+    assert_eq!(story.history.operations()[without_effect.0].index, None);
 }
 
 #[test]

@@ -101,9 +101,9 @@ fn interleave(
         let instants = |process: usize| {
             (0_u64..).zip(&*events).filter(move |(_, who)| **who == process).map(|(now, _)| now)
         };
-        let mut of = [instants(0), instants(1)];
+        let mut by_process = [instants(0), instants(1)];
         let times = (0..count).map(|position| {
-            let mine = &mut of[deal >> position & 1];
+            let mine = &mut by_process[deal >> position & 1];
             (mine.next().unwrap(), mine.next().unwrap())
         });
         timings.push(times.collect());

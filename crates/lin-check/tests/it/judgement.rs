@@ -142,8 +142,8 @@ fn files_are_read_as_they_were_written() {
     let certificate = judge(&history, Budget::default()).certificate.unwrap();
     history.save(&lines).unwrap();
     certificate.save(&proof).unwrap();
-    let again = History::load(&lines).unwrap();
-    assert_eq!(again.operations(), history.operations());
+    let read_back = History::load(&lines).unwrap();
+    assert_eq!(read_back.operations(), history.operations());
     assert_eq!(Certificate::load(&proof).unwrap(), certificate);
 }
 

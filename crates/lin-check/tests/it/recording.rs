@@ -92,8 +92,8 @@ fn every_kind_of_operation_survives_the_file() {
 
     let mut file = Vec::new();
     history.write(&mut file).unwrap();
-    let again = History::read(file.as_slice()).unwrap();
-    assert_eq!(again.operations(), history.operations());
+    let read_back = History::read(file.as_slice()).unwrap();
+    assert_eq!(read_back.operations(), history.operations());
 }
 
 fn error(text: &str) -> ReadError {

@@ -29,6 +29,10 @@ fn breaks(world: &World, rule: Rule) {
     assert_eq!(violations.first().map(|violation| violation.rule), Some(rule), "{violations:#?}");
 }
 
+/// The positions of two calls in the history of [`written`].
+const LAST_WRITE: usize = 2;
+const READ: usize = 3;
+
 /// Three transactions that each write `a` and `b` (revisions 2 to 4), and a read.
 fn written() -> World {
     let mut world = World::new();
@@ -61,7 +65,8 @@ fn leased() -> World {
 #[test]
 fn transaction_applied_in_part_is_reported_with_its_calls() {
     let mut world = written();
-    world.result(3).found[0][1] = world.result(2).found[1][0].clone();
+    // `found` is indexed by step and key. The read gets the `b` that the last write has replaced.
+    world.result(READ).found[0][1] = world.result(LAST_WRITE).found[1][0].clone();
     breaks(&world, Rule::WrongAnswer);
     assert_eq!(
         judge(&world).violations[0].to_string(),
@@ -75,11 +80,11 @@ fn transaction_applied_in_part_is_reported_with_its_calls() {
 #[test]
 fn unknown_transaction_is_atomic_too() {
     let mut world = written();
-    world.lose_answer(2);
+    world.lose_answer(LAST_WRITE);
     assert_eq!(passes(&world).checked.undecided, 0);
-    world.result(3).found[0][1].mod_revision = 5;
+    world.result(READ).found[0][1].mod_revision = 5;
     breaks(&world, Rule::SplitTransaction);
-    world.result(3).found[0].pop();
+    world.result(READ).found[0].pop();
     breaks(&world, Rule::WrongAnswer);
 }
 
@@ -99,7 +104,7 @@ fn read_at_an_old_revision_must_show_that_revision() {
     let mut world = written();
     let call = world.txn(Txn::of(vec![Step::Range { keys: all(), revision: 3 }]));
     passes(&world);
-    world.result(call).found = world.result(3).found.clone();
+    world.result(call).found = world.result(READ).found.clone();
     breaks(&world, Rule::WrongAnswer);
 }
 
@@ -107,10 +112,10 @@ fn read_at_an_old_revision_must_show_that_revision() {
 fn stale_read_passes_only_if_it_overlaps_the_write() {
     let mut world = written();
     let write = world.write(&["a"], 0);
-    world.records[3].called_ns = world.records[write].returned_ns;
-    world.records[3].returned_ns = world.now_ns;
+    world.records[READ].called_ns = world.records[write].returned_ns;
+    world.records[READ].returned_ns = world.now_ns;
     passes(&world);
-    world.records[3].called_ns += 1;
+    world.records[READ].called_ns += 1;
     breaks(&world, Rule::StaleRevision);
 }
 
@@ -156,10 +161,10 @@ fn two_writes_cannot_share_a_revision() {
 #[test]
 fn value_of_a_failed_or_missing_write_is_a_phantom() {
     let mut world = written();
-    let Action::Txn { reply, .. } = &mut world.records[2].action else { panic!() };
+    let Action::Txn { reply, .. } = &mut world.records[LAST_WRITE].action else { panic!() };
     *reply = Reply::Failed;
     breaks(&world, Rule::PhantomWrite);
-    world.records.remove(2);
+    world.records.remove(LAST_WRITE);
     breaks(&world, Rule::PhantomWrite);
 }
 
@@ -408,6 +413,9 @@ fn lock_has_one_holder() {
     }
 }
 
+/// The position of the repeated call in the history of [`locked_twice`].
+const REPEATED_LOCK: usize = 2;
+
 /// Lease 1 holds the lock by a repeated call. The first call has no answer.
 fn locked_twice() -> World {
     let mut world = World::new();
@@ -423,7 +431,7 @@ fn failed_call_must_not_delete_the_key_of_a_holder() {
     for knows_token in [true, false] {
         let mut world = locked_twice();
         if !knows_token {
-            world.records[2].action =
+            world.records[REPEATED_LOCK].action =
                 Action::Lock { name: "l".to_owned(), lease: 1, reply: Reply::Done(0) };
         }
         world.apply(&release);
@@ -449,7 +457,7 @@ fn key_may_be_missing_before_the_lock_is_given() {
     let read = world.read();
     world.result(read).found[0].clear();
     world.result(read).revision = 1;
-    world.records[read].called_ns = world.records[2].returned_ns;
+    world.records[read].called_ns = world.records[REPEATED_LOCK].returned_ns;
     world.revoke(1);
     passes(&world);
 }
