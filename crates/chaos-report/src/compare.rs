@@ -27,7 +27,7 @@ pub const CALM_NAMES: [&str; 2] = ["calm", "chaos"];
 
 /// The figures in the order for readers. A comparison with a calm run has only the first
 /// [`CALM_FIGURES`].
-const SHOWN: [&str; 10] = [
+const SHOWN_FIGURES: [&str; 10] = [
     "operations_per_s",
     "latency_mean_us",
     "latency_p99_us",
@@ -120,7 +120,7 @@ impl Comparison {
     /// Internal: the figures in the order for readers.
     #[doc(hidden)]
     pub fn shown(&self) -> Vec<Figure> {
-        select(&self.figures, &SHOWN)
+        select(&self.figures, &SHOWN_FIGURES)
     }
 
     /// Both runs, in the given order.
@@ -164,7 +164,7 @@ impl Comparison {
     }
 
     pub(crate) fn read_runs(&self) -> [&Run; 2] {
-        [&self.runs[0], &self.runs[1]]
+        self.runs.each_ref()
     }
 }
 
@@ -176,7 +176,7 @@ pub fn calm_figures(results: &str) -> Vec<Figure> {
 
 pub(crate) fn against_calm(chaos: &Results) -> Vec<Figure> {
     let Some(calm) = &chaos.calm else { return Vec::new() };
-    select(&figures([calm, chaos], [None; 2]), &SHOWN[..CALM_FIGURES])
+    select(&figures([calm, chaos], [None; 2]), &SHOWN_FIGURES[..CALM_FIGURES])
 }
 
 /// Internal: the reason, if a run at full speed was faster with faults than its calm run. `results` is the text of
@@ -213,6 +213,7 @@ fn summary(dir: &Path, run: &Run) -> RunSummary {
 fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figure> {
     let outages = results.map(Results::outages);
     let outage = |of: fn(&[u64]) -> Option<Estimate>| outages.each_ref().map(|it| of(it));
+    // `above` is the share of the operations that are slower than the figure.
     let latency = |name: &str, above, of: fn(&Latency) -> u64| {
         results.map(|it| {
             let report = clients::recorded(it).report.filter(|it| of(&it.latency_us) > 0)?;

@@ -19,7 +19,8 @@ pub fn costs(results: &Results) -> Vec<String> {
     let sentences = groups.into_iter().map(|((kind, of_leader), faults)| {
         let whose = if of_leader { "leader " } else { "" };
         let name = counted(faults.len(), &format!("{whose}{}", kind.noun()));
-        let is_replaced = |it: &&FaultResult| it.leader_after.is_some_and(|new| new != it.nodes[0]);
+        let is_replaced =
+            |it: &&FaultResult| it.leader_after.is_some_and(|new| !it.nodes.contains(&new));
         let has_timed_out = kind == FaultKind::Pause
             && of_leader
             && !results.is_foreign()

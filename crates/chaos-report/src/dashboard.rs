@@ -23,7 +23,7 @@ const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; script-src 
     img-src data:; connect-src 'self'; base-uri 'none'; form-action 'none'";
 
 /// Buttons that act on the whole cluster: the action, its target, and the label of the button.
-const WHOLE: [[&str; 3]; 5] = [
+const CLUSTER_BUTTONS: [[&str; 3]; 5] = [
     ["kill", "leader", "kill the leader"],
     ["pause", "leader", "pause the leader"],
     ["partition", "leader", "cut off the leader"],
@@ -117,7 +117,7 @@ pub fn dashboard_page(token: &str) -> String {
          <a id=\"report\" target=\"_blank\" hidden>Open the report</a></p></div></div></header>\n",
     );
     out.push_str(CONTENT);
-    for [act, target, words] in WHOLE {
+    for [act, target, words] in CLUSTER_BUTTONS {
         let class = if act == "heal" { "" } else { " class=\"harm\"" };
         put!(
             out,

@@ -21,6 +21,9 @@ use crate::text::{Escaped, put};
 /// extremely long texts in a run can make a page larger.
 const BYTES_MAX: usize = 1_000_000;
 
+/// The part of that size that is reserved for the list of files, without their copies.
+const FILE_LIST_BYTES: usize = 20 << 10;
+
 /// The colours in light mode. In dark mode, [`DARK`] replaces most of them.
 pub(crate) const LIGHT: &str = include_str!("page/light.css");
 pub(crate) const DARK: &str = include_str!("page/dark.css");
@@ -69,7 +72,7 @@ pub(crate) fn render(run: &Run, calm: Option<&Part<Run>>) -> String {
         "<script type=\"application/json\" id=\"bins\">{}</script>\n<script>\n{SCRIPT}</script>\n",
         timeline::numbers(run)
     );
-    let room = BYTES_MAX.saturating_sub(out.len() + script.len() + (20 << 10));
+    let room = BYTES_MAX.saturating_sub(out.len() + script.len() + FILE_LIST_BYTES);
     environment::files(&mut out, &run.files, room);
     out.push_str("</main>\n");
     out.push_str(&script);

@@ -14,6 +14,10 @@ const LEFT: f64 = 26.0;
 const HEIGHT: f64 = 64.0;
 const LANE: f64 = 9.0;
 
+/// A close-up shows at most this many nodes, and this many states of each.
+const NODES_MAX: usize = 9;
+const INTERVALS_MAX: usize = 100;
+
 /// The maximum number of steps below a chart. After split votes, the last steps remain.
 const STEPS_MAX: usize = 24;
 
@@ -32,7 +36,7 @@ pub(crate) fn draw(run: &Run) -> Option<String> {
 
 fn figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window) {
     let states = run.states.as_ref().ok();
-    let lanes = states.map_or(0, |states| states.nodes.len().min(9));
+    let lanes = states.map_or(0, |states| states.nodes.len().min(NODES_MAX));
     let height = HEIGHT + 6.0 + (LANE + 2.0) * real(lanes as u64) + 16.0;
     let first_us = fault.first_gap_us.or(fault.gap_us).or(fault.pause_us);
     let later = match fault.gap_us {
@@ -143,7 +147,7 @@ fn strips(out: &mut String, run: &Run, states: &States, window: &Window) {
     let from_us = window.from_us - run.span.from_us;
     let length_us = window.bins.len() as u64 * FINE_US;
     let mut y = HEIGHT + 6.0;
-    for (node, intervals) in states.nodes.iter().take(9) {
+    for (node, intervals) in states.nodes.iter().take(NODES_MAX) {
         put!(
             out,
             "<text class=\"tick end\" x=\"{}\" y=\"{}\">n{node}</text>",
@@ -152,7 +156,7 @@ fn strips(out: &mut String, run: &Run, states: &States, window: &Window) {
         );
         let seen =
             intervals.iter().filter(|it| from_us < it.to_us && it.from_us < from_us + length_us);
-        for interval in seen.take(100) {
+        for interval in seen.take(INTERVALS_MAX) {
             let place =
                 |us: u64| real(us.saturating_sub(from_us).min(length_us)) / real(length_us) * WIDTH;
             let begin = place(interval.from_us);

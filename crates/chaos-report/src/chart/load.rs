@@ -34,8 +34,8 @@ impl Scales {
         let least = bins().filter_map(|bin| bin.latencies.quantile(0.5)).min();
         let most = bins().map(|bin| bin.latencies.max_us).max();
         Self {
-            ok_most: bins().map(|bin| bin.ended.ok).max().unwrap_or(0),
-            not_ok_most: bins().map(|bin| bin.ended.not_ok()).max().unwrap_or(0),
+            ok_most: bins().map(|bin| bin.outcomes.ok).max().unwrap_or(0),
+            not_ok_most: bins().map(|bin| bin.outcomes.not_ok()).max().unwrap_or(0),
             latency_us: least.zip(most),
             missing_most,
         }
@@ -74,7 +74,7 @@ fn throughput(frame: &mut Frame, history: &History, most: u64) {
     let mut path = format!("M0 {}", px(HEIGHT));
     let mut last = String::new();
     for bin in &history.bins {
-        let next = format!("{:.1}", y(bin.ended.ok));
+        let next = format!("{:.1}", y(bin.outcomes.ok));
         if next != last {
             put!(path, "V{next}");
             last = next;
@@ -127,9 +127,9 @@ fn not_ok(frame: &mut Frame, history: &History, most: u64) {
                 put!(path, "M{place} {}v-{}h1v{}z", px(bottom), px(height), px(height));
             }
         };
-        let unknown_height = bar_height(bin.ended.unknown);
+        let unknown_height = bar_height(bin.outcomes.unknown);
         add_bar(&mut unknown, STRIP, unknown_height);
-        add_bar(&mut failed, STRIP - unknown_height, bar_height(bin.ended.failed));
+        add_bar(&mut failed, STRIP - unknown_height, bar_height(bin.outcomes.failed));
     }
     put!(
         frame.body,

@@ -130,14 +130,14 @@ pub(crate) fn numbers(run: &Run) -> String {
         out,
         "{{\"bin\":{},\"ok\":[{}],\"p50\":[{}],\"p99\":[{}],\"max\":[{}]",
         px(real(run.span.bin_us) / 1e3),
-        list(&|bin| bin.ended.ok),
+        list(&|bin| bin.outcomes.ok),
         list(&|bin| quantile(bin, 0.5)),
         list(&|bin| quantile(bin, 0.99)),
         list(&|bin| bin.latencies.max_us)
     );
     if history.total.not_ok() > 0 {
-        let failed = list(&|bin| bin.ended.failed);
-        let unknown = list(&|bin| bin.ended.unknown);
+        let failed = list(&|bin| bin.outcomes.failed);
+        let unknown = list(&|bin| bin.outcomes.unknown);
         put!(out, ",\"failed\":[{failed}],\"unknown\":[{unknown}]");
     }
     let logs = run.states.as_ref().ok().map(|states| &states.logs.nodes);

@@ -12,7 +12,7 @@ use crate::run::files::RawFile;
 use crate::text::{Escaped, count, link, put};
 
 /// Files that the page shows as text.
-const SHOWN: [&str; 4] = ["scenario.yaml", "executed.yaml", "cluster.yaml", "system.yaml"];
+const SHOWN_FILES: [&str; 4] = ["scenario.yaml", "executed.yaml", "cluster.yaml", "system.yaml"];
 
 pub(super) fn environment(out: &mut String, run: &Run) {
     let results = &run.results;
@@ -46,7 +46,9 @@ pub(super) fn environment(out: &mut String, run: &Run) {
     out.push_str("</dl>\n");
 
     // A foreign system does not read the cluster file.
-    for name in SHOWN.into_iter().filter(|name| !results.is_foreign() || *name != "cluster.yaml") {
+    for name in
+        SHOWN_FILES.into_iter().filter(|name| !results.is_foreign() || *name != "cluster.yaml")
+    {
         let file = run.files.iter().find(|file| file.path == name);
         let Some(content) = file.and_then(|file| file.content.as_ref()) else { continue };
         // `executed.yaml` names every fault and can be very long. Its purpose is to repeat the run,

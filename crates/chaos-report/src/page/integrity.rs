@@ -14,13 +14,13 @@ pub(super) fn section(out: &mut String, run: &Run) {
     let results = &run.results;
     out.push_str("<div class=\"cards\">\n");
     match &results.judgement {
-        Some(judgement) => card(out, "Linearizability check", &judged(judgement)),
+        Some(judgement) => card(out, "Linearizability check", &checker_lines(judgement)),
         None => super::note(out, "the history was not checked"),
     }
     for (name, clients) in client_groups(results) {
         let name = format!("{}{} clients", name[..1].to_uppercase(), &name[1..]);
         match clients {
-            Some(clients) => card(out, &name, &reported(clients, results.is_foreign())),
+            Some(clients) => card(out, &name, &client_lines(clients, results.is_foreign())),
             None => super::note(out, &format!("{name}: no report")),
         }
     }
@@ -44,7 +44,7 @@ fn card(out: &mut String, title: &str, lines: &[(&str, String)]) {
     out.push_str("</dl></div>\n");
 }
 
-fn judged(judgement: &HistoryResult) -> Vec<(&'static str, String)> {
+fn checker_lines(judgement: &HistoryResult) -> Vec<(&'static str, String)> {
     let took = judgement.took_effect.map_or_else(|| "not known".to_owned(), count);
     vec![
         ("verdict", judgement.verdict.to_string()),
@@ -58,7 +58,7 @@ fn judged(judgement: &HistoryResult) -> Vec<(&'static str, String)> {
     ]
 }
 
-fn reported(clients: &LoadReport, is_foreign: bool) -> Vec<(&'static str, String)> {
+fn client_lines(clients: &LoadReport, is_foreign: bool) -> Vec<(&'static str, String)> {
     let mut lines = vec![
         ("acknowledged", count(clients.ok)),
         ("failed", count(clients.failed)),
@@ -91,9 +91,11 @@ fn reported(clients: &LoadReport, is_foreign: bool) -> Vec<(&'static str, String
     }
     // For a foreign system, a zero says nothing here: its clients never repeat a write, and its
     // keys do not show whether a write was applied twice.
-    lines.retain(|(name, value)| {
-        !is_foreign || value != "0" || !["retries", "applied twice"].contains(name)
-    });
+    if is_foreign {
+        lines.retain(|(name, value)| {
+            !matches!((*name, value.as_str()), ("retries" | "applied twice", "0"))
+        });
+    }
     lines
 }
 

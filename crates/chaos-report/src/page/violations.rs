@@ -20,7 +20,8 @@ pub(super) fn section(out: &mut String, results: &Results) {
     // The answers of a wrong client say nothing about the system.
     let has_wrong_client =
         results.is_foreign() && results.code == Some(ProgramExit::Usage.exit_code());
-    if has_wrong_client || broken.is_none() && failed.is_empty() {
+    let has_failure = broken.is_some() || !failed.is_empty();
+    if has_wrong_client || !has_failure {
         return;
     }
 

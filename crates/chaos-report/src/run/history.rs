@@ -23,13 +23,13 @@ const FINE_MAX: u64 = 24 * 3600 * 100;
 
 /// Numbers of operations by outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Ended {
+pub(crate) struct OutcomeCounts {
     pub(crate) ok: u64,
     pub(crate) failed: u64,
     pub(crate) unknown: u64,
 }
 
-impl Ended {
+impl OutcomeCounts {
     pub(crate) fn not_ok(self) -> u64 {
         self.failed + self.unknown
     }
@@ -39,7 +39,7 @@ impl Ended {
 #[derive(Clone, Debug)]
 pub(crate) struct Window {
     pub(crate) from_us: u64,
-    pub(crate) bins: Vec<Ended>,
+    pub(crate) bins: Vec<OutcomeCounts>,
 }
 
 impl Window {
@@ -53,10 +53,10 @@ impl Window {
         let from_us = at_us.saturating_sub(before_us).max(span.from_us);
         let bins = (at_us - from_us + after_us).div_ceil(FINE_US);
         let bins = usize::try_from(bins.min(400)).expect("at most 400");
-        Self { from_us, bins: vec![Ended::default(); bins] }
+        Self { from_us, bins: vec![OutcomeCounts::default(); bins] }
     }
 
-    fn bin(&mut self, mono_us: u64) -> Option<&mut Ended> {
+    fn bin(&mut self, mono_us: u64) -> Option<&mut OutcomeCounts> {
         let bin = mono_us.checked_sub(self.from_us)? / FINE_US;
         self.bins.get_mut(usize::try_from(bin).ok()?)
     }
@@ -65,7 +65,7 @@ impl Window {
 /// A bin of the whole run.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Bin {
-    pub(crate) ended: Ended,
+    pub(crate) outcomes: OutcomeCounts,
     /// Latencies of the operations that were answered.
     pub(crate) latencies: Latencies,
 }
@@ -75,7 +75,7 @@ pub(crate) struct History {
     pub(crate) bins: Vec<Bin>,
     pub(crate) windows: Vec<Window>,
     /// All operations, including those outside the span.
-    pub(crate) total: Ended,
+    pub(crate) total: OutcomeCounts,
     pub(crate) outside: u64,
     pub(crate) line_counts: lines::LineCounts,
     /// For each fine bin of the span, whether any operation was answered in it.
@@ -111,7 +111,7 @@ impl History {
             answered: vec![false; usize::try_from(fine).expect("at most FINE_MAX")],
             bins: vec![Bin::default(); span.bins()],
             windows,
-            total: Ended::default(),
+            total: OutcomeCounts::default(),
             outside: 0,
             line_counts: lines::LineCounts::default(),
         };
@@ -128,15 +128,15 @@ impl History {
     fn count(&mut self, operation: &Operation, zero_us: u64, span: Span) {
         let ended_ns = operation.returned_ns.unwrap_or(operation.called_ns);
         let mono_us = zero_us.saturating_add(ended_ns / 1_000);
-        let add = |ended: &mut Ended| match operation.outcome {
-            OperationOutcome::Ok(_) => ended.ok += 1,
-            OperationOutcome::Fail => ended.failed += 1,
-            OperationOutcome::Unknown => ended.unknown += 1,
+        let add = |outcomes: &mut OutcomeCounts| match operation.outcome {
+            OperationOutcome::Ok(_) => outcomes.ok += 1,
+            OperationOutcome::Fail => outcomes.failed += 1,
+            OperationOutcome::Unknown => outcomes.unknown += 1,
         };
         add(&mut self.total);
         for window in &mut self.windows {
-            if let Some(ended) = window.bin(mono_us) {
-                add(ended);
+            if let Some(outcomes) = window.bin(mono_us) {
+                add(outcomes);
             }
         }
         let Some(bin) = span.bin(mono_us) else {
@@ -144,7 +144,7 @@ impl History {
             return;
         };
         let bin = &mut self.bins[bin];
-        add(&mut bin.ended);
+        add(&mut bin.outcomes);
         if matches!(operation.outcome, OperationOutcome::Ok(_)) {
             bin.latencies.add(ended_ns.saturating_sub(operation.called_ns) / 1_000);
             let fine = usize::try_from((mono_us - span.from_us) / FINE_US).unwrap_or(usize::MAX);

@@ -29,7 +29,8 @@ impl Logs {
     pub(super) fn add(&mut self, state: &StateLine, span: Span) {
         let has_room = self.nodes.len() < NODES_MAX || self.nodes.contains_key(&state.node);
         let Some(bin) = span.bin(state.mono_us) else { return };
-        if state.state != NodeState::Up || state.last == 0 || !has_room {
+        let reports_log = state.state == NodeState::Up && state.last != 0;
+        if !reports_log || !has_room {
             return;
         }
         let StateLine { last, commit, snapshot_bytes, .. } = *state;

@@ -10,7 +10,7 @@ use test_support::chromium;
 use crate::support::{copy, report, results, set_results};
 
 /// The results of opening a page in the browser.
-pub(crate) struct Seen {
+pub(crate) struct BrowserOutput {
     pub(crate) dom: String,
     /// Standard error of the browser, which includes the console messages and errors of the page.
     pub(crate) said: String,
@@ -18,14 +18,14 @@ pub(crate) struct Seen {
     net: String,
 }
 
-pub(crate) fn open(browser: &Path, dir: &Path, page: &str) -> Seen {
+pub(crate) fn open(browser: &Path, dir: &Path, page: &str) -> BrowserOutput {
     let path = dir.join("opened.html");
     std::fs::write(&path, page).unwrap();
     visit(browser, dir, &format!("file://{}", path.display()))
 }
 
 /// Opens an address, and waits until the page has loaded completely.
-pub(crate) fn visit(browser: &Path, dir: &Path, address: &str) -> Seen {
+pub(crate) fn visit(browser: &Path, dir: &Path, address: &str) -> BrowserOutput {
     let log = dir.join("net.json");
     let mut command = Command::new(browser);
     // Chromium refuses to run as root with its sandbox.
@@ -48,7 +48,7 @@ pub(crate) fn visit(browser: &Path, dir: &Path, address: &str) -> Seen {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     let net = text(&std::fs::read(&log).unwrap());
-    Seen { dom: text(&output.stdout), said: text(&output.stderr), net }
+    BrowserOutput { dom: text(&output.stdout), said: text(&output.stderr), net }
 }
 
 /// The `http` and `ws` addresses that the page requested. The browser's own background requests

@@ -13,8 +13,8 @@ use crate::support;
 fn page_matches_the_golden_file() {
     let dir = support::copy();
     let page = support::report(dir.path());
-    let again = support::report(dir.path());
-    assert!(page == again, "a second report of the same run differs");
+    let second_page = support::report(dir.path());
+    assert!(page == second_page, "a second report of the same run differs");
     let style = support::between(&page, "<style>\n", "</style>");
     let script = support::between(&page, "<script>\n", "</script>");
     let markup = page.replace(style, "").replace(script, "");
