@@ -36,6 +36,11 @@ impl Launcher {
         args
     }
 
+    /// Whether the launcher intercepts any calls.
+    pub(crate) fn needs_filter(&self) -> bool {
+        !self.redirects.is_empty() || self.disk.is_some()
+    }
+
     /// Reads the arguments after [`LAUNCH`], and returns the settings and the command.
     pub(crate) fn parse(mut args: impl Iterator<Item = OsString>) -> Option<(Self, Vec<OsString>)> {
         let mut launcher = Self::default();

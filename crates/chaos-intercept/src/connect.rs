@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
+use std::mem::offset_of;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::os::fd::OwnedFd;
 use std::sync::Once;
@@ -34,9 +35,14 @@ impl Redirects {
     }
 
     fn redirect(&self, caller: &Caller<'_>) -> Result<Reply, String> {
+        // The arguments of `connect`.
+        let fd = caller.int(0);
+        let address_pointer = caller.word(1);
+        let address_length = caller.int(2);
+
         let length =
-            usize::try_from(caller.int(2)).unwrap_or(0).min(size_of::<libc::sockaddr_in6>());
-        let address = caller.memory(caller.word(1), length).map_err(|error| {
+            usize::try_from(address_length).unwrap_or(0).min(size_of::<libc::sockaddr_in6>());
+        let address = caller.memory(address_pointer, length).map_err(|error| {
             format!("this machine forbids reading the memory of a child process: {error}")
         })?;
         if address.len() < length {
@@ -46,7 +52,7 @@ impl Redirects {
         let Some(real) = on_this_machine(target) else { return Ok(Reply::Continue) };
         let Some(&proxy) = self.0.get(&target.port()) else { return Ok(Reply::Continue) };
 
-        let socket = match caller.duplicate(caller.int(0)) {
+        let socket = match caller.duplicate(fd) {
             Ok(socket) => socket,
             Err(error) if error.raw_os_error() == Some(libc::EBADF) => {
                 return Ok(Reply::Fail(Errno::BADF));
@@ -89,12 +95,17 @@ fn connect(socket: &OwnedFd, target: SocketAddr, proxy: SocketAddr) -> Result<()
 
 /// Reads a `sockaddr_in` or a `sockaddr_in6`.
 fn parse_address(bytes: &[u8]) -> Option<SocketAddr> {
-    let ip = match i32::from(u16::from_ne_bytes(field(bytes, 0)?)) {
-        libc::AF_INET => IpAddr::from(field::<4>(bytes, 4)?),
-        libc::AF_INET6 => IpAddr::from(field::<16>(bytes, 8)?),
+    let family = field(bytes, offset_of!(libc::sockaddr, sa_family))?;
+    let ip = match i32::from(u16::from_ne_bytes(family)) {
+        libc::AF_INET => IpAddr::from(field::<4>(bytes, offset_of!(libc::sockaddr_in, sin_addr))?),
+        libc::AF_INET6 => {
+            IpAddr::from(field::<16>(bytes, offset_of!(libc::sockaddr_in6, sin6_addr))?)
+        }
         _ => return None,
     };
-    Some(SocketAddr::new(ip, u16::from_be_bytes(field(bytes, 2)?)))
+    // Both structures have the port at the same offset.
+    let port = field(bytes, offset_of!(libc::sockaddr_in, sin_port))?;
+    Some(SocketAddr::new(ip, u16::from_be_bytes(port)))
 }
 
 fn field<const N: usize>(bytes: &[u8], offset: usize) -> Option<[u8; N]> {
@@ -146,10 +157,12 @@ fn has_listener(address: SocketAddr) -> io::Result<bool> {
     rustix::net::send(&kernel, &request.concat(), SendFlags::empty())?;
     let mut answer = [0; 20];
     rustix::net::recv(&kernel, &mut answer[..], RecvFlags::DONTWAIT)?;
-    if field(&answer, 4) == Some(SOCK_DIAG_BY_FAMILY.to_ne_bytes()) {
+    let message_type = field(&answer, offset_of!(libc::nlmsghdr, nlmsg_type));
+    if message_type == Some(SOCK_DIAG_BY_FAMILY.to_ne_bytes()) {
         return Ok(true);
     }
-    match field(&answer, 16).map_or(0, i32::from_ne_bytes).wrapping_neg() {
+    // In an error message, the negated error number follows the header.
+    match field(&answer, size_of::<libc::nlmsghdr>()).map_or(0, i32::from_ne_bytes).wrapping_neg() {
         libc::ENOENT => Ok(false),
         errno => Err(io::Error::from_raw_os_error(errno)),
     }

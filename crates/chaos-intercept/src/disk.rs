@@ -139,7 +139,9 @@ impl Disk {
                 ));
             } else if self.has(Mark::Synchronous, file.id) {
                 let age = fs::metadata(&path)?.modified()?.elapsed().unwrap_or_default();
-                lost.has_synchronous_data |= age < NEW_DATA;
+                if age < NEW_DATA {
+                    lost.has_synchronous_data = true;
+                }
             } else if !self.is_exempt(file.id) && !is_old(file.id) {
                 let (bytes, kept) = self.restore(&path, file, random.as_mut())?;
                 lost.bytes += bytes;

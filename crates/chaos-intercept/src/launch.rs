@@ -29,12 +29,12 @@ enum Ending {
     Signal(i32),
 }
 
-/// Runs a command, and ends as the command did when no descendant is left.
+/// Runs a command. Once all descendants are gone, ends with the command's exit code or signal.
 pub(crate) fn run(launcher: Launcher, command: &[OsString]) -> Result<ExitCode, String> {
     let parent = getppid();
     become_subreaper().map_err(|error| format!("could not set up the launcher: {error}"))?;
     let disk = launcher.disk.clone().map(|disk| Arc::new(RunningDisk::open(disk)));
-    let has_filter = launcher != Launcher::default();
+    let has_filter = launcher.needs_filter();
     let ending = start(launcher, disk.as_ref(), command).map(|child| match child {
         Some(child) => supervise(parent, child),
         None => Ending::Code(NOT_STARTED),
@@ -76,7 +76,7 @@ fn start(
     let mut process = Command::new(&command[0]);
     process.args(&command[1..]);
     sys::prepare_child(&mut process);
-    if launcher == Launcher::default() {
+    if !launcher.needs_filter() {
         return Ok(spawn(&mut process));
     }
     let (listener, child) = spawn_filtered(launcher.clone(), process)?;

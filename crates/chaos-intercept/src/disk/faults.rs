@@ -20,7 +20,7 @@ const USUAL_SYNCS: usize = 4;
 
 /// The changes of a file that a sync would make durable.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Unsynced {
+pub(super) struct UnsyncedData {
     pub(super) bytes: u64,
     pub(super) blocks: u64,
 }
@@ -111,7 +111,7 @@ impl SyncFaults {
     pub(super) fn run<T>(
         &self,
         can_fail: bool,
-        unsynced: impl Fn() -> BTreeMap<FileId, Unsynced>,
+        unsynced: impl Fn() -> BTreeMap<FileId, UnsyncedData>,
         sync: impl FnOnce() -> T,
     ) -> Option<T> {
         let mut state = self.state.lock();

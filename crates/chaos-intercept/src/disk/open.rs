@@ -41,9 +41,10 @@ const OWN_PATHS: [(&str, &str); 5] = [
 ];
 
 /// The result of an intercepted `open`.
-pub(super) enum Opened {
+pub(super) enum OpenOutcome {
     /// A regular file for synchronous writes, and the flags of the call.
     File(OwnedFd, i32),
+    /// The launcher has opened nothing, and the caller gets this reply.
     Nothing(Reply),
 }
 
@@ -72,7 +73,8 @@ impl OpenRequest {
             DiskCall::Openat2 => {
                 // `struct open_how` has three words: flags, mode and resolve.
                 let how = caller.memory(caller.word(2), 24)?;
-                let word = |place: usize| Some(u64::from_ne_bytes(*how.as_chunks().0.get(place)?));
+                let (words, _rest) = how.as_chunks();
+                let word = |place: usize| Some(u64::from_ne_bytes(*words.get(place)?));
                 let parse = || {
                     Some(Self {
                         flags: word(0)?.try_into().ok()?,
@@ -103,7 +105,7 @@ impl OpenRequest {
 }
 
 /// The existing file that this call truncates, if there is one.
-pub(super) fn truncated(call: DiskCall, caller: &Caller<'_>) -> io::Result<Option<Handle>> {
+pub(super) fn truncated_file(call: DiskCall, caller: &Caller<'_>) -> io::Result<Option<Handle>> {
     let truncates = |it: &OpenRequest| it.flags & (libc::O_TRUNC | libc::O_EXCL) == libc::O_TRUNC;
     let Some(request) = OpenRequest::read(call, caller)?.filter(truncates) else { return Ok(None) };
     let Some(path) = request.path(caller)? else { return Ok(None) };
@@ -116,8 +118,8 @@ pub(super) fn truncated(call: DiskCall, caller: &Caller<'_>) -> io::Result<Optio
 }
 
 /// An error means that the launcher cannot do exactly what the kernel would do for the caller.
-pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<Opened> {
-    const UNCHANGED: Opened = Opened::Nothing(Reply::Continue);
+pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<OpenOutcome> {
+    const UNCHANGED: OpenOutcome = OpenOutcome::Nothing(Reply::Continue);
     let request = OpenRequest::read(call, caller)?;
     let Some(request) = request.filter(OpenRequest::writes_synchronously) else {
         return Ok(UNCHANGED);
@@ -126,8 +128,10 @@ pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<Opened> {
     if !has_same_root(caller)? {
         return Err(io::Error::other("a process with another root directory uses O_SYNC"));
     }
-    let ignores_dir =
-        request.dir == libc::AT_FDCWD || path.is_absolute() && request.resolve.is_none();
+    // The flags of `openat2` can make even an absolute path depend on the directory.
+    let is_openat2 = request.resolve.is_some();
+    let begins_at_root = path.is_absolute() && !is_openat2;
+    let ignores_dir = request.dir == libc::AT_FDCWD || begins_at_root;
     let dir = if ignores_dir { "cwd".to_owned() } else { format!("fd/{}", request.dir) };
     let dir = rustix::fs::open(caller.path(&dir), OFlags::PATH | OFlags::CLOEXEC, Mode::empty())?;
 
@@ -138,7 +142,7 @@ pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<Opened> {
         if own_path.is_some() { ResolveFlags::empty() } else { ResolveFlags::NO_MAGICLINKS };
     let path = own_path.as_deref().unwrap_or(path);
     let flags = OFlags::from_bits_retain(request.flags.cast_unsigned()) | OFlags::CLOEXEC;
-    let only_look = OFlags::PATH | flags & (OFlags::NOFOLLOW | OFlags::CLOEXEC);
+    let only_look = OFlags::PATH | (flags & (OFlags::NOFOLLOW | OFlags::CLOEXEC));
     let resolve = request.resolve.unwrap_or(ResolveFlags::empty());
     match openat2(&dir, path, only_look, Mode::empty(), resolve | links) {
         // The kernel opens devices and pipes itself.
@@ -164,8 +168,10 @@ pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<Opened> {
         None => openat(&dir, path, flags, mode),
     };
     match opened {
-        Ok(file) => Ok(Opened::File(file, request.flags)),
-        Err(errno) if ERRORS_OF_REQUEST.contains(&errno) => Ok(Opened::Nothing(Reply::Fail(errno))),
+        Ok(file) => Ok(OpenOutcome::File(file, request.flags)),
+        Err(errno) if ERRORS_OF_REQUEST.contains(&errno) => {
+            Ok(OpenOutcome::Nothing(Reply::Fail(errno)))
+        }
         Err(errno) => Err(errno.into()),
     }
 }

@@ -16,9 +16,9 @@ use rustix::io::Errno;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit, umask};
 
 use super::content::{self, BLOCK};
-use super::faults::{SyncFaults, Unsynced};
+use super::faults::{SyncFaults, UnsyncedData};
 use super::files::{FileId, Handle, Tree, if_found, link_to};
-use super::open::{self, Opened};
+use super::open::{self, OpenOutcome};
 use super::{Disk, Mark, mappings};
 use crate::caller::{Caller, Reply};
 use crate::filter::DiskCall;
@@ -40,7 +40,7 @@ pub(crate) struct RunningDisk {
     tracked: Mutex<BTreeMap<FileId, Arc<Handle>>>,
     /// The hash of each block whose sync has failed, by its file and offset. Linux marks such a block
     /// as clean, so a later sync does not write it.
-    failed: Mutex<BTreeMap<(FileId, u64), u64>>,
+    failed_blocks: Mutex<BTreeMap<(FileId, u64), u64>>,
 }
 
 impl RunningDisk {
@@ -49,7 +49,7 @@ impl RunningDisk {
     pub(crate) fn open(disk: Disk) -> Self {
         disk.reset();
         let faults = SyncFaults::new(disk.dir.clone());
-        Self { faults, disk, tracked: Mutex::default(), failed: Mutex::default() }
+        Self { faults, disk, tracked: Mutex::default(), failed_blocks: Mutex::default() }
     }
 
     /// Starts the periodic work, and changes the launcher's umask and limits. The node's command
@@ -101,7 +101,7 @@ impl RunningDisk {
             DiskCall::Ftruncate => {
                 descriptor().map(|file| self.on_truncate(caller, file, caller.word(1)))
             }
-            DiskCall::Truncate => open::truncated(call, caller)
+            DiskCall::Truncate => open::truncated_file(call, caller)
                 .map(|file| self.on_truncate(caller, file, caller.word(1))),
             DiskCall::Sync => Ok(self.on_sync_all(caller, call)),
             DiskCall::Syncfs => descriptor().map(|file| match file {
@@ -173,10 +173,10 @@ impl RunningDisk {
     }
 
     fn on_open(&self, call: DiskCall, caller: &Caller<'_>) -> io::Result<Reply> {
-        self.on_truncate(caller, open::truncated(call, caller)?, 0);
+        self.on_truncate(caller, open::truncated_file(call, caller)?, 0);
         Ok(match open::open(call, caller)? {
-            Opened::Nothing(reply) => reply,
-            Opened::File(file, flags) => {
+            OpenOutcome::Nothing(reply) => reply,
+            OpenOutcome::File(file, flags) => {
                 self.record(caller, || {
                     let file = Arc::new(Handle::open(&link_to(&file))?);
                     if self.disk.has(Mark::Synchronous, file.id()) {
@@ -193,7 +193,7 @@ impl RunningDisk {
 
     fn on_truncate(&self, caller: &Caller<'_>, file: Option<Handle>, length: u64) -> Reply {
         if let Some(id) = file.map(|file| file.id()) {
-            self.failed.lock().retain(|(file, at), _| *file != id || at + BLOCK <= length);
+            self.failed_blocks.lock().retain(|(file, at), _| *file != id || at + BLOCK <= length);
             self.record(caller, || self.disk.note_truncation(id, length));
         }
         Reply::Continue
@@ -232,7 +232,7 @@ impl RunningDisk {
                 if !has_block(range, at) {
                     return false;
                 }
-                let mut failed = self.failed.lock();
+                let mut failed = self.failed_blocks.lock();
                 // After a failed sync, a block becomes durable only if the node writes it again. If
                 // the node wrote the same bytes, only the page cache shows that write.
                 let is_new = failed.get(&(file.id(), at)) != Some(&hash(block))
@@ -259,7 +259,7 @@ impl RunningDisk {
         let durable = self.disk.durable(file.id())?;
         content::compare(&original, original.metadata()?.len(), &durable, |block, at| {
             if has_block(range, at) {
-                self.failed.lock().insert((file.id(), at), hash(block));
+                self.failed_blocks.lock().insert((file.id(), at), hash(block));
             }
             Ok(())
         })?;
@@ -283,7 +283,7 @@ impl RunningDisk {
     }
 
     /// What a power loss would destroy in a file.
-    fn unsynced(&self, file: &Handle) -> Option<(FileId, Unsynced)> {
+    fn unsynced(&self, file: &Handle) -> Option<(FileId, UnsyncedData)> {
         if !file.is_file() || self.disk.is_exempt(file.id()) {
             return None;
         }
@@ -294,7 +294,7 @@ impl RunningDisk {
             blocks += 1;
             Ok(())
         });
-        Some((file.id(), Unsynced { bytes: bytes.ok()?, blocks }))
+        Some((file.id(), UnsyncedData { bytes: bytes.ok()?, blocks }))
     }
 
     /// Removes the copies of files that can never appear again.
