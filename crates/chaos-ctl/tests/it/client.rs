@@ -54,6 +54,12 @@ impl Drop for SuspendedProcess {
     }
 }
 
+/// Whether the leader has refused a transfer for lack of a successor. One slow sync of the machine's
+/// disk is enough for that: the node then counts as slow for ten election timeouts.
+fn finds_no_successor(output: &Output) -> bool {
+    text(&output.stderr).contains("no other voter is up to date")
+}
+
 /// Every command must work while a server accepts connections and never answers. The server is
 /// first a follower and then the leader. The other servers answer, and status commands list the
 /// suspended server with the reason.
@@ -79,7 +85,10 @@ fn a_server_that_is_stopped_holds_up_no_command() {
             &["transfer-leader"],
             &["set-config", "--demote", "9", "--dry-run"],
         ] {
-            let output = client(&test_dir, &[&["--timeout", "20s"], command].concat());
+            let output = wait_for("a voter that can take over", || {
+                let output = client(&test_dir, &[&["--timeout", "20s"], command].concat());
+                (!finds_no_successor(&output)).then_some(output)
+            });
             let stderr = text(&output.stderr);
             // The last command is invalid, and only a leader that answers can report this.
             let expected = if command[0] == "set-config" { 2 } else { 0 };
