@@ -17,7 +17,8 @@ use crate::start::unknown_node;
 /// directory is kept under another name. In its new directory, the node waits until `raft-client set-config`
 /// adds it. The command changes nothing if the directory belongs to the cluster in the file.
 ///
-/// Exit code: 0 the directory belongs to the cluster in the file, 2 the old directory is unchanged.
+/// Exit code: 0 if the directory now belongs to the cluster in the file. 2 if the command failed; the old
+/// directory is then unchanged.
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
 #[derive(Debug, clap::Args)]
 pub(super) struct Reset {
