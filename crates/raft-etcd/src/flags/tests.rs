@@ -46,6 +46,16 @@ fn stored(config: &ClusterSpec, id: NodeId) -> StoredMember {
 }
 
 #[test]
+fn invalid_url_gets_an_example_with_the_usual_port_of_its_flag() {
+    for (flag, port) in
+        [("listen-client-urls", 2379), ("listen-peer-urls", 2380), ("listen-metrics-urls", 2381)]
+    {
+        let error = format!("{:?}", start(&format!("--{flag} nonsense")).unwrap_err());
+        assert!(error.contains(&format!("http://10.0.0.1:{port}")), "{error}");
+    }
+}
+
+#[test]
 fn only_the_name_a_flag_or_a_needed_variable_selects_etcd() {
     for (line, environment, is_etcd) in [
         ("/usr/bin/etcd", "RAFT_ID=1", true),

@@ -182,7 +182,12 @@ impl Flags {
     }
 
     fn is_secure(&self, port: &PortFlags) -> bool {
-        port.listen.iter().any(|flag| self.urls(flag).any(is_secure))
+        self.secure_listen_flag(port).is_some()
+    }
+
+    /// The first flag for listening that has an https URL.
+    fn secure_listen_flag(&self, port: &PortFlags) -> Option<&'static str> {
+        port.listen.iter().copied().find(|flag| self.urls(flag).any(is_secure))
     }
 
     fn secure_ports(&self) -> impl Iterator<Item = PortFlags> {
@@ -227,7 +232,8 @@ impl Flags {
             None => Err(Failure::usage(format!("{reason} needs --{flag}"))),
         };
         let ca = port.file_flag("ca");
-        let https = format!("an https URL in --{}", port.main_listen_flag());
+        let listen = self.secure_listen_flag(port).unwrap_or(port.main_listen_flag());
+        let https = format!("an https URL in --{listen}");
         needs(&https, port.file_flag("cert"))?;
         needs(&https, port.file_flag("key"))?;
         if port.is_for_peers() {

@@ -10,6 +10,8 @@ use crate::split_url;
 
 pub(super) const CLIENT_PORT: u16 = 2379;
 pub(super) const PEER_PORT: u16 = 2380;
+/// The usual choice. etcd has no default.
+const METRICS_PORT: u16 = 2381;
 
 /// The flags with the URLs at which the member listens.
 pub(super) const LISTEN_CLIENTS: [&str; 2] = ["listen-client-urls", "listen-client-http-urls"];
@@ -104,9 +106,12 @@ pub(super) fn address_of(flag: &str, url: &str, port: u16) -> Result<String, Fai
 /// The address at which the member listens for a URL. Unlike [`address_of`], keeps the port 0, with
 /// which the system chooses a free port.
 fn tcp_listen_address(flag: &str, url: &str) -> Result<String, Failure> {
-    /// Appears only in the examples of error messages.
-    const EXAMPLE_PORT: u16 = PEER_PORT;
-    let address = address_of(flag, url, EXAMPLE_PORT)?;
+    let example_port = match flag {
+        LISTEN_PEERS => PEER_PORT,
+        LISTEN_METRICS => METRICS_PORT,
+        _ => CLIENT_PORT,
+    };
+    let address = address_of(flag, url, example_port)?;
     let (host, _) = address.rsplit_once(':').unwrap_or_default();
     let host = if is_unspecified(&address) { all_addresses() } else { host };
     let (_, port) = url.rsplit_once(':').unwrap_or_default();

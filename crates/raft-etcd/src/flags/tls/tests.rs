@@ -59,6 +59,7 @@ fn certificate_is_automatic_only_without_files() {
 fn protection_that_cannot_take_effect_stops_the_start() {
     for (line, error) in [
         ("--listen-client-urls https://h:1", "needs --cert-file"),
+        ("--listen-client-http-urls https://h:1", "--listen-client-http-urls needs --cert-file"),
         ("--listen-client-urls https://h:1 --cert-file /c", "needs --key-file"),
         ("--initial-cluster default=https://h:2", "--listen-peer-urls has none"),
         ("CLIENTS --client-cert-auth", "--client-cert-auth needs --trusted-ca-file"),
