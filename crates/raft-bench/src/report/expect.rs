@@ -174,12 +174,11 @@ impl Expectation {
         let Some(worst) = services.iter().map(measured).max() else {
             return Kept::Untold("the run has no such operations".to_owned());
         };
-        let has_sent_nothing = |service: &&Service| service.available.is_none();
-        if let Some(unused) = services.iter().find(has_sent_nothing) {
-            // A `Service` does not say which operations it describes.
-            let is_of_reads = summary.reads == Some(*unused);
-            let what = if is_of_reads { "read" } else { "write" };
-            return Kept::Untold(format!("the run sent no {what}s"));
+        for (name, service) in [("writes", writes), ("reads", reads)] {
+            let has_sent_nothing = service.is_some_and(|service| service.available.is_none());
+            if has_sent_nothing {
+                return Kept::Untold(format!("the run sent no {name}"));
+            }
         }
         if let Metric::Outages(_) = self.metric {
             let outages = services.iter().map(|service| service.outages).max().unwrap_or_default();
@@ -223,8 +222,10 @@ fn latency(summary: &Summary, kind: Option<Kind>, point: Point) -> Result<u64, K
     let (latency, unsuccessful) = match kind {
         None => (summary.latency_us, summary.unsuccessful()),
         Some(kind) => {
-            let op = summary.ops.iter().find(|op| op.op == kind.name());
-            op.map(|op| (op.latency_us, summary.unsuccessful_of(op))).unwrap_or_default()
+            let Some(op) = summary.ops.iter().find(|op| op.op == kind.name()) else {
+                return Err(Kept::Untold("the run has no such operations".to_owned()));
+            };
+            (op.latency_us, summary.unsuccessful_of(op))
         }
     };
     if latency.count == 0 {
@@ -406,7 +407,7 @@ mod tests {
         }
         let few = "2 000 operations are too few for a p99.9".to_owned();
         assert_eq!(judged("get.p99.9<1h", &summary), Kept::Untold(few));
-        let none = "no operation succeeded".to_owned();
+        let none = "the run has no such operations".to_owned();
         assert_eq!(judged("cas.max<1h", &summary), Kept::Untold(none));
         summary.verify = None;
         assert!(matches!(judged("lost=0", &summary), Kept::Untold(_)));
@@ -466,6 +467,9 @@ mod tests {
         assert!(matches!(judged("longest<1s", &summary), Kept::Untold(_)));
         summary.reads.as_mut().unwrap().available = None;
         assert_eq!(judged("unavail<4s", &summary), Kept::Untold("the run sent no reads".into()));
+        summary.writes = summary.reads;
+        let no_writes = Kept::Untold("the run sent no writes".into());
+        assert_eq!(judged("put.unavail<4s", &summary), no_writes);
         let mut summary = example::summary();
         summary.stalls = vec![Stall { at: MS(0), length: MS(2_000), asleep: false }];
         assert!(matches!(judged("unavail<2s", &summary), Kept::Untold(_)));
