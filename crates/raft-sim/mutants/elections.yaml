@@ -149,7 +149,7 @@
 
 - name: a voter does not wait for the new leader
   found_by:
-    - script election/leader_that_hears_nobody_steps_down
+    - script election/granted_vote_postpones_the_campaign
   places:
     - file: crates/raft-core/src/election.rs
       find: |
