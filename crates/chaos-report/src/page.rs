@@ -41,7 +41,7 @@ pub(crate) const STYLE: &str = concat!(
 );
 const SCRIPT: &str = include_str!("page/page.js");
 
-/// Content security policy: the page may not load or send anything.
+/// Content security policy: the page must not load or send anything.
 const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; \
     img-src data:; base-uri 'none'; form-action 'none'";
 

@@ -38,8 +38,8 @@ pub struct Effects {
 }
 
 impl Effects {
-    /// Moves all effects to `other`, and keeps the memory of `other`. The old contents of `other`
-    /// are discarded.
+    /// Moves all effects to `other`. Discards the old contents of `other`, and reuses their
+    /// buffers.
     pub(crate) fn move_to(&mut self, other: &mut Self) {
         let Self { send, persist, apply, reads, done, refused, snapshots, events } = self;
         exchange(send, &mut other.send);
@@ -65,8 +65,7 @@ fn exchange<T>(from: &mut Vec<T>, to: &mut Vec<T>) {
     }
 }
 
-/// The memory of lists in the effects that the driver took before. Most of these lists are short,
-/// and every write and every commit needs a list.
+/// Empty lists from earlier effects. They save an allocation for each write and each commit.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Spare {
     pub(crate) messages: Vec<Message>,
@@ -87,8 +86,8 @@ impl Spare {
     }
 }
 
-/// A write to the log file. Its parts apply in this order: install, truncate, hard state, entries.
-/// After a crash, the file must contain all of them or none.
+/// A write to the log file. Its parts apply in this order: install, compact, truncate, hard state,
+/// entries. After a crash, the file must contain all of them or none.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Persist {
     /// The number of the write. It grows by one each time.
@@ -176,7 +175,7 @@ pub enum Refusal {
         /// The target of the transfer.
         to: NodeId,
     },
-    /// The membership does not change, or does not change any further.
+    /// The membership change was refused, or has ended before its last step.
     Membership(MembershipRefusal),
     /// The leadership was not transferred.
     Transfer(TransferRefusal),
@@ -327,7 +326,7 @@ pub enum Event {
         /// The reason.
         reason: DropReason,
     },
-    /// A peer says that this node has lost its disk. The node may not act as the member that it
+    /// A peer says that this node has lost its disk. The node must not act as the member that it
     /// was.
     Stranger {
         /// The peer.

@@ -373,7 +373,7 @@ impl Node {
     /// configuration, and the nodes without this entry would never get its vote (dissertation
     /// §4.2.2). In that case, it does not count its own vote.
     ///
-    /// A node that has lost entries which a leader counted on may not be elected until it has them
+    /// A node that has lost entries which a leader counted on must not be elected until it has them
     /// again.
     pub(crate) fn is_eligible(&self) -> bool {
         let mut unsettled = self.members.unsettled(self.commit);

@@ -52,7 +52,7 @@ pub enum Body {
     /// The answer to a chunk of a snapshot.
     SnapshotReply(SnapshotReply),
     /// Tells the recipient that the sender knows another incarnation of this member. So the
-    /// recipient's disk was wiped, and the recipient may not act as the member that it was.
+    /// recipient's disk was wiped, and the recipient must not act as the member that it was.
     Stranger {
         /// The incarnation that the sender knows.
         known: Incarnation,

@@ -316,7 +316,7 @@ impl Node {
         }
     }
 
-    /// Forgets the silent leader, because this node may not replace it.
+    /// Forgets the silent leader, because this node must not replace it.
     fn give_up_leader(&mut self) {
         if self.leader().is_some() {
             self.refuse_pending();

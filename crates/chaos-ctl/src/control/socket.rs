@@ -54,7 +54,7 @@ pub(crate) struct PendingCommand {
 }
 
 impl PendingCommand {
-    /// Whether the client has closed the connection. A client that only sends no more commands
+    /// Whether the client has closed the connection. A client that has closed only its sending half
     /// still waits for its answer.
     pub(crate) fn is_given_up(&self) -> bool {
         let ready = self.connection.get_ref().ready(Interest::WRITABLE).now_or_never();
@@ -128,7 +128,7 @@ impl Drop for CommandSocket {
 /// replaced.
 pub(crate) fn listen_privately(path: &Path) -> io::Result<UnixListener> {
     remove_stale(path)?;
-    // The socket gets its final name after its mode. So no other user can connect, not even for a
+    // Set the mode first, and then rename the socket. So no other user can connect, not even for a
     // moment.
     let fresh = path.with_extension("new");
     remove_stale(&fresh)?;
@@ -157,7 +157,7 @@ fn remove_stale(path: &Path) -> io::Result<()> {
     fs::remove_file(path)
 }
 
-/// Uses the path of a socket. The kernel accepts no path that is longer than about 100 bytes. A
+/// Calls `act` with a path to the socket that is short enough for the kernel: about 100 bytes. A
 /// longer path is replaced by a path through the open directory.
 fn at_short_path<T>(path: &Path, act: impl FnOnce(&Path) -> io::Result<T>) -> io::Result<T> {
     const PATH_BYTES_MAX: usize = 100;

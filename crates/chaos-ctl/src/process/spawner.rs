@@ -77,7 +77,7 @@ impl Spawner {
     /// Starts a process. It leads a new process group whose number is its pid.
     pub async fn spawn(&self, launch: Launch) -> io::Result<Child> {
         let (answer, outcome) = oneshot::channel();
-        let requests = self.requests.as_ref().expect("orders are open until drop");
+        let requests = self.requests.as_ref().expect("the channel is open until the drop");
         requests.send((launch, answer)).map_err(|_gone| gone())?;
         outcome.await.map_err(|_gone| gone())?
     }
@@ -115,7 +115,7 @@ fn gone() -> io::Error {
 /// calling thread ends. Unless the caller is root, the kernel drops this setting when the child
 /// executes a program with file capabilities or a set-user-ID bit. `chaos-ctl down` and the next
 /// `up` end such nodes.
-#[expect(unsafe_code, reason = "between fork and exec is where the kernel must be told")]
+#[expect(unsafe_code, reason = "prctl must run between fork and exec")]
 fn die_with(command: &mut Command, parent: Pid) {
     use std::os::unix::process::CommandExt as _;
     command.process_group(0);
@@ -132,7 +132,7 @@ fn die_with(command: &mut Command, parent: Pid) {
 }
 
 /// Lets the command run in its own session, so that it gets no SIGHUP when the terminal is closed.
-#[expect(unsafe_code, reason = "between fork and exec is where the session can be left")]
+#[expect(unsafe_code, reason = "setsid must run between fork and exec")]
 pub fn leave_session(command: &mut Command) {
     use std::os::unix::process::CommandExt as _;
     // SAFETY: setsid is async-signal-safe, and its error is a plain number.

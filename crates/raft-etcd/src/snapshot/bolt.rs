@@ -26,7 +26,8 @@ pub(super) use self::writer::{Bucket, Layout, write_head, write_trees};
 /// The size of the largest database that the reader accepts. etcd advises 8 GiB at most.
 pub(super) const FILE_BYTES_MAX: u64 = 128 << 30;
 
-/// The size of the largest leaf that the reader accepts. bbolt splits a leaf with more than four values.
+/// The size of the largest leaf that the reader accepts. bbolt does not split a leaf of up to four
+/// values, so this allows about 16 MiB for each.
 pub(super) const LEAF_BYTES_MAX: usize = 64 << 20;
 
 /// The size of the pages that the writer uses, and the smallest size.
@@ -47,7 +48,7 @@ const FREE_LIST: u16 = 16;
 /// The flag of a leaf element whose value is a bucket.
 const IS_BUCKET: u32 = 1;
 
-/// The checksum of the first two pages.
+/// The checksum that each of the two meta pages contains.
 pub(super) fn fnv(data: &[u8]) -> u64 {
     let mut hash = FnvHasher::default();
     hash.write(data);

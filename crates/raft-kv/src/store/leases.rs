@@ -51,8 +51,7 @@ impl Leases {
         self.insert(Lease { id, ttl, serial: self.serial });
     }
 
-    /// Moves a key from one lease to another. Either may be [`NO_LEASE`]. The link shares the key's
-    /// memory.
+    /// Moves a key from one lease to another. Either may be [`NO_LEASE`]. The key is not copied.
     #[inline]
     pub(super) fn reattach(&mut self, key: &Key, from: i64, to: i64) {
         if from != to && from != NO_LEASE {
@@ -99,8 +98,8 @@ impl Store {
         self.leases.keys_from(id, &[]).map(Key::as_slice)
     }
 
-    /// Whether a client may use each key of a lease. This takes a search for each range of its rights,
-    /// however many keys the lease has.
+    /// Whether a client may use all keys of a lease. This takes one search for each range in
+    /// `rights`, however many keys the lease has.
     pub fn allows_lease(&self, rights: &Rights, id: i64, key_use: KeyUse) -> bool {
         let mut next = self.leases.keys_from(id, &[]).next();
         while let Some(key) = next {
@@ -133,7 +132,8 @@ impl Store {
         Ok(LeaseKeepAliveResponse { header: ResponseHeader::at(self.revision), id, ttl })
     }
 
-    /// Deletes the first keys of a lease. When no key is left, ends the lease and returns the response.
+    /// Deletes up to `keys_max` keys of a lease. If there were fewer, ends the lease and returns
+    /// the response.
     pub(super) fn revoke(
         &mut self,
         revoke: &Revoke,

@@ -10,7 +10,7 @@ use super::etcd::{EtcdReply, EtcdRequest};
 use super::{KeyValue, Keys, StoreError, revision_of};
 use crate::Client;
 
-/// The number of keys in the first page, and at most in a later page.
+/// The number of keys in the first page. Later pages have up to `PAGE_KEYS_MAX`.
 const FIRST_PAGE_KEYS: u64 = 1000;
 const PAGE_KEYS_MAX: u64 = 100_000;
 
@@ -84,7 +84,7 @@ pub struct Pages {
     /// The rest of the read. `None` after the last page.
     rest: Option<Read>,
     page_keys: u64,
-    /// The count of the first page.
+    /// The total number of selected keys, as the first page has reported it.
     count: Option<u64>,
 }
 

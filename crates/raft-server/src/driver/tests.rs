@@ -83,7 +83,7 @@ fn with_log(dir: &Path, bootstrap: Membership) -> (Driver<KvStore>, Wal) {
     (driver, wal)
 }
 
-/// Some nodes have no deadline, because they may not start an election: a node that waits to be
+/// Some nodes have no deadline, because they must not start an election: a node that waits to be
 /// added, and a learner without a leader. No event wakes their drivers.
 #[tokio::test]
 async fn a_driver_without_a_deadline_sleeps() {

@@ -11,8 +11,8 @@ use raft_rpc::{Reservation, ResponseBudget};
 
 use super::{Rejection, ReplyMessage, RequestResult};
 
-/// The stream's end. It takes the results in the order of the requests. When it is dropped, the driver
-/// skips the requests that it has not begun.
+/// The receiving half, which the stream owns. It takes the results in the order of the requests.
+/// When it is dropped, the driver skips the requests that it has not begun.
 #[derive(Debug)]
 pub(crate) struct StreamResults(Arc<SharedSlots>);
 
@@ -82,8 +82,9 @@ impl Drop for StreamResults {
 }
 
 impl BatchReplies {
-    /// Sends the result of one request, which `later_requests` others follow in the batch. If there
-    /// is no memory for a long result, the client gets the refusal for a lost result.
+    /// Sends the result of one request. `later_requests` is the number of requests after it in the
+    /// batch. If there is no memory for a long result, the client gets the refusal for a lost
+    /// result.
     pub(crate) fn send(&mut self, later_requests: u64, mut reply: ReplyMessage) {
         if let Ok(Outcome::Applied { result, .. } | Outcome::Read { result, .. }) = &mut reply.ended
             && Reservation::is_needed(result.len())

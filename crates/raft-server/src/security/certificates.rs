@@ -215,7 +215,7 @@ impl<'a> Issuer<'a> {
                 cluster: cluster.clone(),
             });
         }
-        if certificate.title.eq_ignore_ascii_case(&self.title(name)) {
+        if certificate.common_name.eq_ignore_ascii_case(&self.common_name(name)) {
             self.own.push(certificate.clone());
         }
         self.issued.push(IssuedCertificate { file, node, certificate, rest: found.collect() });
@@ -223,14 +223,14 @@ impl<'a> Issuer<'a> {
     }
 
     /// The subject of the certificate of a node, a client or an authority.
-    fn title(&self, owner: &str) -> String {
+    fn common_name(&self, owner: &str) -> String {
         format!("{owner} of {}", self.wanted.cluster)
     }
 
     fn is_own_authority(&self, authority: &StoredCertificate) -> bool {
-        authority.title.rsplit_once(' ').is_some_and(|(title, number)| {
+        authority.common_name.rsplit_once(' ').is_some_and(|(common_name, number)| {
             let is_number = number.len() == 8 && u32::from_str_radix(number, 16).is_ok();
-            is_number && title.eq_ignore_ascii_case(&self.title("authority"))
+            is_number && common_name.eq_ignore_ascii_case(&self.common_name("authority"))
         })
     }
 
@@ -239,7 +239,8 @@ impl<'a> Issuer<'a> {
         // The random number tells two authorities of a cluster apart.
         let number: u32 = rand::random();
         let mut params = CertificateParams::new([])?;
-        params.distinguished_name = named(&format!("{} {number:08x}", self.title("authority")));
+        params.distinguished_name =
+            named(&format!("{} {number:08x}", self.common_name("authority")));
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(1));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         params.not_before = self.now - CLOCK_SKEW_MAX;
@@ -380,7 +381,7 @@ impl<'a> Issuer<'a> {
     ) -> Result<(String, String), IssueError> {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         let mut params = CertificateParams::new(Vec::from_iter(names))?;
-        params.distinguished_name = named(&self.title(owner));
+        params.distinguished_name = named(&self.common_name(owner));
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         if node.is_some() {
             params.extended_key_usages.push(ExtendedKeyUsagePurpose::ServerAuth);

@@ -53,9 +53,10 @@ pub(super) struct RequestStream<R> {
     context: ServiceContext,
     /// The sender of the requests.
     client: Owner,
-    /// `None` for a node, whose commands contain the identities of its clients.
+    /// The client's identity. `None` if another node forwards the requests: each command then
+    /// contains the identity of its client.
     identity: Option<Identity>,
-    /// The token of the client, which its requests prolong.
+    /// The client's token. Requests on this stream extend its lifetime.
     token: Option<(Backend, TokenHash)>,
     /// The number of the stream.
     id: u64,
@@ -261,7 +262,8 @@ impl<R: StreamedRequest> RequestStream<R> {
                     bytes += checked.as_ref().map_or(0, R::bytes);
                     self.arrived.push_back(checked);
                 }
-                // An error status would end the stream, and the outcome of the earlier writes would be unknown.
+                // Refuse only this request. An error status would end the stream, and hide the
+                // outcome of earlier writes.
                 Some(Err(status)) if status.code() == Code::PermissionDenied => {
                     self.arrived.push_back(Err(Rejection::Denied(
                         Reason::Denied,

@@ -17,7 +17,7 @@ pub(super) struct StoredCertificate {
     subject: Vec<u8>,
     issuer: Vec<u8>,
     /// The common name in the subject.
-    pub(super) title: String,
+    pub(super) common_name: String,
     pub(super) public_key: Vec<u8>,
     /// The DNS names, in lower case, and the addresses.
     pub(super) names: BTreeSet<String>,
@@ -45,16 +45,16 @@ impl StoredCertificate {
 
     fn of(der: &[u8]) -> Option<Self> {
         let (_, parsed) = X509Certificate::from_der(der).ok()?;
-        // Old authorities in public bundles have extensions that break the standard.
+        // Ignore an invalid extension, because old authorities in public bundles have some.
         let alternatives = parsed.subject_alternative_name().ok().flatten();
         let names = alternatives.iter().flat_map(|names| &names.value.general_names);
-        let title = parsed.subject().iter_common_name().find_map(|name| name.as_str().ok());
+        let common_name = parsed.subject().iter_common_name().find_map(|name| name.as_str().ok());
         let usage = parsed.key_usage().ok().flatten();
         Some(Self {
             der: der.to_vec(),
             subject: parsed.subject().as_raw().to_vec(),
             issuer: parsed.issuer().as_raw().to_vec(),
-            title: title.unwrap_or_default().to_owned(),
+            common_name: common_name.unwrap_or_default().to_owned(),
             public_key: parsed.public_key().raw.to_vec(),
             names: names.filter_map(name).collect(),
             may_sign: usage.is_none_or(|usage| usage.value.digital_signature()),
@@ -79,8 +79,8 @@ impl StoredCertificate {
         self.subject == certificate.issuer && verify().is_ok()
     }
 
-    /// Finds the path to one of the authorities that is valid for the longest time. `between` are
-    /// intermediate certificates. Certificates beside this path do not matter.
+    /// Of all paths from this certificate to an authority, returns the one whose chain expires
+    /// last. `between` are intermediate certificates. Those beside that path do not matter.
     pub(super) fn path_to(&self, authorities: &[Self], between: &[Self]) -> Option<PathExpiry> {
         let direct = authorities.iter().filter(|authority| authority.has_issued(self));
         let direct = direct.map(|it| PathExpiry { chain: self.expires, authority: it.expires });

@@ -12,13 +12,13 @@ struct Pair {
 impl Pair {
     /// Creates a certificate that is valid for a year. Without an issuer, it signs itself.
     fn new(
-        title: &str,
+        common_name: &str,
         issuer: Option<&Self>,
         change: impl FnOnce(&mut CertificateParams),
     ) -> Self {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).unwrap();
         let mut params = CertificateParams::default();
-        params.distinguished_name = named(title);
+        params.distinguished_name = named(common_name);
         params.not_after = in_days(365);
         change(&mut params);
         let certificate = match issuer {
@@ -32,8 +32,8 @@ impl Pair {
         Self { certificate: certificate.unwrap().pem(), key: key.serialize_pem() }
     }
 
-    fn authority(title: &str, issuer: Option<&Self>, days: i64) -> Self {
-        Self::new(title, issuer, |params| {
+    fn authority(common_name: &str, issuer: Option<&Self>, days: i64) -> Self {
+        Self::new(common_name, issuer, |params| {
             params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
             params.not_after = in_days(days);
         })
