@@ -168,7 +168,7 @@ mod tests {
         let schema: serde_json::Value = serde_json::from_str(schema).unwrap();
         for kind in named {
             let steps = "/$defs/Step/properties/";
-            assert!(schema.pointer(&format!("{steps}{kind}")).is_some(), "{kind}");
+            assert!(schema.pointer(&format!("{steps}{kind}")).is_some(), "the schema lacks {kind}");
         }
     }
 }

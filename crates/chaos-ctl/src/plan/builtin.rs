@@ -60,6 +60,16 @@ mod tests {
     use super::*;
 
     #[test]
+    fn every_scenario_file_is_built_in() {
+        for file in test_support::root().join("configs/scenarios").read_dir().unwrap() {
+            let file_name = file.unwrap().file_name().into_string().unwrap();
+            if let Some(name) = file_name.strip_suffix(".yaml") {
+                assert!(builtin(name).is_some(), "add {name} to BUILTINS");
+            }
+        }
+    }
+
+    #[test]
     fn builtin_scenarios_parse_and_have_a_purpose() {
         for (name, text) in BUILTINS {
             let scenario = Scenario::parse(text).unwrap_or_else(|error| panic!("{name}: {error}"));

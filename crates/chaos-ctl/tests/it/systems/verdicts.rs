@@ -161,11 +161,11 @@ fn search_without_a_violation_says_what_it_has_not_tested() {
         "their turn",
     ];
     assert_output(&printed, &untested, &[]);
-    assert_output(
-        &printed,
-        &["power-loss-all 1 0 ", "PASS star no violation in 1 run; 36 of 37 scenarios did not run"],
-        &[],
-    );
+    let all = test_support::root().join("configs/scenarios").read_dir().unwrap().count();
+    let others = all - 1;
+    let verdict =
+        format!("PASS star no violation in 1 run; {others} of {all} scenarios did not run");
+    assert_output(&printed, &["power-loss-all 1 0 ", &verdict], &[]);
 }
 
 #[test]
