@@ -1,7 +1,7 @@
 //! Tests of the protocol. Every file in `tests/scripts` is a script. `script.rs` runs it against
 //! the cluster in `cluster.rs`, in which nothing happens by itself. To accept new output, run the
 //! tests with `UPDATE_GOLDENFILES=1`, and read the difference. Commit it only if you can explain
-//! every line.
+//! every line. Cargo does not notice a new script until you `touch` this file.
 
 #![cfg(test)]
 
