@@ -96,6 +96,8 @@ impl Modules {
                 let path = format!("{module}::{name}");
                 if let Some((_, items)) = &item.content {
                     self.add_items(&path, file, items);
+                } else {
+                    assert!(file_of(&path).exists(), "the test cannot find the file of {path}");
                 }
                 let is_shown = is_shown(&item.vis, &item.attrs);
                 vec![Binding { name, is_shown, meaning: Meaning::Module { path } }]
