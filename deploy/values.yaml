@@ -1,5 +1,5 @@
 # docs/guides/helm.md describes the chart. The name of the release is the name of the cluster and of its objects.
-image: raft:0.1.3
+image: raft:0.1.4
 imagePullSecrets: []
 
 # The number of nodes, from 1 to 9.

@@ -20,7 +20,7 @@ use crate::program;
 /// ```
 ///
 /// The program has the command line, the allocator and the limit of open files of `raft-server`, and the name and
-/// the version from its own `Cargo.toml`. `bank --version` prints `bank 0.3.0 (raft-server 0.1.3)`. Each node reports
+/// the version from its own `Cargo.toml`. `bank --version` prints `bank 0.3.0 (raft-server 0.1.4)`. Each node reports
 /// this version in its status and in the metric `raft_build_info`.
 ///
 /// The macro declares the global allocator. A program with its own allocator or its own `main` calls the function

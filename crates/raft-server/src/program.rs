@@ -20,7 +20,7 @@ pub(crate) fn name() -> &'static str {
     OTHER.get().map_or(OWN_NAME, |(name, _)| name)
 }
 
-/// The version of another program includes that of this crate: `0.3.0 (raft-server 0.1.3)`.
+/// The version of another program includes that of this crate: `0.3.0 (raft-server 0.1.4)`.
 pub(crate) fn version() -> &'static str {
     OTHER.get().map_or(OWN_VERSION, |(_, version)| version)
 }
