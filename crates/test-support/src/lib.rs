@@ -1,14 +1,33 @@
-//! Internal: what the tests of several crates share.
+//! Internal: the test harness.
+//!
+//! Linking this crate gives a test binary a clean environment, its number of threads, and a timeout
+//! for each test. A binary that needs nothing else has `use test_support as _`.
 
 #![expect(clippy::unwrap_used, reason = "only tests use this crate")]
 
+mod capabilities;
+#[cfg(feature = "cluster")]
+mod cluster;
+mod permit;
+mod process;
 mod programs;
 mod servers;
+mod startup;
+mod wait;
+mod watchdog;
 
 use std::path::{Path, PathBuf};
 
-pub use programs::{built, chromium, example, installed, skip, works};
-pub use servers::{Node, cluster_yaml, free_ports, server};
+pub use capabilities::{
+    can_chown, chromium, chromium_flags, has_ipv6, has_python, installed, skip, works,
+};
+#[cfg(feature = "cluster")]
+pub use cluster::{Cluster, connect, is_gone};
+pub use permit::Permit;
+pub use process::{KillOnDrop, finish, output, processes_in, signal, text};
+pub use programs::{built, example};
+pub use servers::{cluster_yaml, free_ports, server};
+pub use wait::{Attempt, TIME_LIMIT, until, wait_for, within};
 
 /// The root of the workspace.
 pub fn root() -> PathBuf {
@@ -28,4 +47,8 @@ pub fn console_commands(page: &str) -> Vec<String> {
 /// The code blocks of one language in a page of the manual.
 pub fn code_blocks<'a>(page: &'a str, language: &str) -> Vec<&'a str> {
     page.split("```").filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n')).collect()
+}
+
+fn cores() -> usize {
+    std::thread::available_parallelism().map_or(1, usize::from)
 }

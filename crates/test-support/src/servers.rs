@@ -3,26 +3,15 @@
 use std::fmt::Write as _;
 use std::net::TcpListener;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicU16, Ordering};
 
 use crate::built;
 
-/// The process of a node. It is killed when this value is dropped.
-pub struct Node(pub Child);
-
-impl Drop for Node {
-    fn drop(&mut self) {
-        drop(self.0.kill());
-        drop(self.0.wait());
-    }
-}
-
-/// Returns the command that runs a node, without the environment variables of the test.
+/// Returns the command that runs a node.
 pub fn server(config: &Path, id: u64) -> Command {
     let mut command = Command::new(built("raft-server"));
     command.arg("--id").arg(id.to_string()).arg("--config").arg(config);
-    command.env_remove("RUST_LOG").env_remove("RAFT_CONFIG");
     command.stdin(Stdio::null()).stdout(Stdio::null());
     command
 }

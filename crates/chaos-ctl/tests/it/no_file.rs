@@ -9,7 +9,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use nix::sys::signal::Signal;
 use raft_api::cluster::ClusterSpec;
-use test_support::{Node, built};
+use test_support::{KillOnDrop, built};
 
 use super::test_dir::{finish, signal, text, wait_for};
 
@@ -45,10 +45,10 @@ fn refused(dir: &Path, line: &str) -> String {
 }
 
 /// Starts a program in the foreground, and waits until its output contains `ready`.
-fn start(dir: &Path, line: &str, ready: &str) -> (Node, String) {
+fn start(dir: &Path, line: &str, ready: &str) -> (KillOnDrop, String) {
     let log = fs::File::create(dir.join("log")).unwrap();
     let child = command(dir, line).stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
-    let mut node = Node(child);
+    let mut node = KillOnDrop(child);
     let log = wait_for(ready, || {
         let log = fs::read_to_string(dir.join("log")).unwrap();
         assert!(node.0.try_wait().unwrap().is_none(), "{line}: {log}");
@@ -57,7 +57,7 @@ fn start(dir: &Path, line: &str, ready: &str) -> (Node, String) {
     (node, log)
 }
 
-fn stop(mut node: Node) {
+fn stop(mut node: KillOnDrop) {
     signal(&node.0, Signal::SIGTERM);
     assert!(node.0.wait().unwrap().success());
 }

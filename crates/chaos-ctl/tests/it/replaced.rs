@@ -4,7 +4,7 @@ use std::fs;
 use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
-use test_support::{Node, built, server};
+use test_support::{KillOnDrop, built, server};
 
 use super::data_wiped::wiped;
 use super::test_dir::{TestDir, text, wait_for};
@@ -42,13 +42,13 @@ fn member_with_a_lost_disk_stays_a_member() {
     assert_eq!(test_dir.run(&["down"]).status.code(), Some(0));
 }
 
-fn start(test_dir: &TestDir, file: &str, id: u64, more: &[&str]) -> Node {
-    Node(server(&test_dir.path(file), id).args(more).stderr(Stdio::null()).spawn().unwrap())
+fn start(test_dir: &TestDir, file: &str, id: u64, more: &[&str]) -> KillOnDrop {
+    KillOnDrop(server(&test_dir.path(file), id).args(more).stderr(Stdio::null()).spawn().unwrap())
 }
 
 /// A cluster whose members have been replaced. `cluster.yaml` names n1 to n3, which still run. The
 /// members are n4 to n6. `new.yaml` names all six.
-fn replaced() -> (TestDir, Vec<Node>) {
+fn replaced() -> (TestDir, Vec<KillOnDrop>) {
     let test_dir = TestDir::new();
     let others = TestDir::new();
     let nodes = |test_dir: &TestDir| {

@@ -13,7 +13,7 @@ use tokio::net::TcpStream;
 use crate::support::{LINK, ends, eventually, hears, hears_nothing, is_refused, listen, within};
 
 /// This variable tells the program to act as the target. Its value is the address.
-const BE_TARGET: &str = "CHAOS_NET_TEST_TARGET";
+const BE_TARGET: &str = "TEST_ECHO_ADDRESS";
 
 /// If the process is killed, its connections and its port close, and clients of the link see both
 /// at once. When it starts again, the link opens again. While it is suspended, connections are

@@ -8,7 +8,7 @@ use raft_client::{KeepAlive, Keys, Kv, Mirror, Op, StoreError, Txn};
 use test_support::{code_blocks, example, installed};
 use tokio::sync::watch;
 
-use crate::server_cluster::{Node, ServerCluster};
+use crate::server_cluster::{KillOnDrop, ServerCluster};
 
 const PAGE: &str = include_str!("../../../../docs/guides/applications.md");
 
@@ -87,7 +87,7 @@ async fn second_worker_continues_after_the_first() {
     for job in ["a", "b"] {
         let mut command = Command::new(&program);
         command.args(&kv.client().options().endpoints).stdout(Stdio::piped());
-        let mut worker = Node(command.spawn().unwrap());
+        let mut worker = KillOnDrop(command.spawn().unwrap());
         let line = BufReader::new(worker.0.stdout.take().unwrap()).lines().next().unwrap().unwrap();
         tokens.push(line.rsplit(' ').next().unwrap().parse::<i64>().unwrap());
         kv.put(format!("jobs/{job}"), "text").await.unwrap();

@@ -13,7 +13,7 @@ use raft_client::{Client, Options};
 use serde_json::Value;
 
 use crate::fake::Fakes;
-use crate::server_cluster::{Node, ServerCluster, built, cluster_yaml, free_ports, server};
+use crate::server_cluster::{KillOnDrop, ServerCluster, built, cluster_yaml, free_ports, server};
 
 pub(crate) fn text(bytes: &[u8]) -> String {
     String::from_utf8(bytes.to_vec()).unwrap()
@@ -110,11 +110,11 @@ fn restore(real: &ServerCluster, backup: &Path, config: &Path) -> Output {
 }
 
 /// Starts a cluster from the backup, and returns its node and its keys.
-fn restored(real: &ServerCluster, backup: &Path, ports: &[u16]) -> (Node, Vec<String>) {
+fn restored(real: &ServerCluster, backup: &Path, ports: &[u16]) -> (KillOnDrop, Vec<String>) {
     let config = new_file(real, ports);
     let done = restore(real, backup, &config);
     assert_eq!(done.status.code(), Some(0), "{}", text(&done.stderr));
-    let node = Node(server(&config, 4).stderr(Stdio::null()).spawn().unwrap());
+    let node = KillOnDrop(server(&config, 4).stderr(Stdio::null()).spawn().unwrap());
     let range = run_at_new(real, &["--timeout", "1m", "range"]);
     assert_eq!(range.status.code(), Some(0), "{}", text(&range.stderr));
     let keys = text(&range.stdout);

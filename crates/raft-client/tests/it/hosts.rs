@@ -12,13 +12,13 @@ use std::time::{Duration, Instant};
 
 use nix::unistd::{Uid, getpid};
 use tempfile::TempDir;
-use test_support::{Node, built, skip};
+use test_support::{KillOnDrop, built, skip};
 
 /// The namespaces. They are removed when this value is dropped.
 struct Hosts {
     dir: TempDir,
     /// The running nodes, by their hosts. They end before their namespaces are removed.
-    nodes: BTreeMap<usize, Node>,
+    nodes: BTreeMap<usize, KillOnDrop>,
     names: Vec<String>,
 }
 
@@ -112,7 +112,7 @@ impl Hosts {
         let log = File::create(self.dir.path().join(format!("n{host}.log"))).unwrap();
         let mut command = self.command(host, &built("raft-server"));
         let node = command.env("RAFT_ID", id.to_string()).stderr(log).spawn().unwrap();
-        self.nodes.insert(host, Node(node));
+        self.nodes.insert(host, KillOnDrop(node));
     }
 
     /// Runs raft-client on its own host.

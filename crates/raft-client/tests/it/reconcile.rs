@@ -14,14 +14,14 @@ use raft_client::{Client, MemberRole, Options};
 use tempfile::TempDir;
 use tokio::time::{sleep, timeout};
 
-use crate::server_cluster::{Node, cluster_yaml, free_ports, server};
+use crate::server_cluster::{KillOnDrop, cluster_yaml, free_ports, server};
 
 /// The exit code of a command that has waited in vain.
 const TIMED_OUT: i32 = 124;
 
 /// Up to five nodes. The file `N.yaml` lists the first N of them.
 struct Joiners {
-    nodes: BTreeMap<u64, Node>,
+    nodes: BTreeMap<u64, KillOnDrop>,
     ports: Vec<u16>,
     dir: TempDir,
     _reservations: Vec<TcpListener>,
@@ -59,7 +59,7 @@ impl Joiners {
     fn start_with(&mut self, id: u64, file: &str, options: &[&str]) {
         let log = File::create(self.dir.path().join(format!("n{id}.log"))).unwrap();
         let mut server = server(&self.dir.path().join(file), id);
-        self.nodes.insert(id, Node(server.args(options).stderr(log).spawn().unwrap()));
+        self.nodes.insert(id, KillOnDrop(server.args(options).stderr(log).spawn().unwrap()));
     }
 
     /// Kills the node, and deletes its data directory.
@@ -92,9 +92,9 @@ impl Joiners {
     }
 
     /// Starts a command. Its messages go to `messages`.
-    fn spawn(&self, line: &str) -> Node {
+    fn spawn(&self, line: &str) -> KillOnDrop {
         let log = File::create(self.dir.path().join("messages")).unwrap();
-        Node(self.command(line).stderr(log).spawn().unwrap())
+        KillOnDrop(self.command(line).stderr(log).spawn().unwrap())
     }
 
     fn messages(&self) -> String {
@@ -102,7 +102,7 @@ impl Joiners {
     }
 
     /// Starts a command, and returns when it says that it waits for this reason.
-    async fn waiting(&self, line: &str, reason: &str) -> Node {
+    async fn waiting(&self, line: &str, reason: &str) -> KillOnDrop {
         let mut command = self.spawn(line);
         until(reason, async || {
             assert_eq!(command.0.try_wait().unwrap(), None, "{}", self.messages());
@@ -292,7 +292,9 @@ async fn can_stop_waits_for_a_majority_and_lets_one_of_two_nodes_go() {
     assert_eq!(mistyped.status.code(), Some(2), "{mistyped:?}");
     let reason = "down, behind or about to stop: n3";
     let mut commands = [
-        Node(joiners.command("-f 3.yaml health --can-stop").env("RAFT_ID", "1").spawn().unwrap()),
+        KillOnDrop(
+            joiners.command("-f 3.yaml health --can-stop").env("RAFT_ID", "1").spawn().unwrap(),
+        ),
         joiners.waiting("-f 3.yaml health --can-stop 2", reason).await,
     ];
     assert_eq!(commands[0].0.try_wait().unwrap(), None);

@@ -12,12 +12,12 @@ use raft_api::cluster::ClusterSpec;
 use raft_client::{Client, Keys, Options};
 use tempfile::TempDir;
 
-pub(crate) use test_support::{Node, built, cluster_yaml, free_ports, server};
+pub(crate) use test_support::{KillOnDrop, built, cluster_yaml, free_ports, server};
 
 /// A cluster of three nodes.
 pub(crate) struct ServerCluster {
     pub(crate) dir: TempDir,
-    nodes: [Option<Node>; 3],
+    nodes: [Option<KillOnDrop>; 3],
     _reservations: Vec<TcpListener>,
 }
 
@@ -41,7 +41,7 @@ impl ServerCluster {
         let log = self.dir.path().join(format!("n{id}.log"));
         let log = File::options().create(true).append(true).open(log).unwrap();
         let mut server = server(&self.dir.path().join("cluster.yaml"), id as u64);
-        self.nodes[id - 1] = Some(Node(server.stderr(log).spawn().unwrap()));
+        self.nodes[id - 1] = Some(KillOnDrop(server.stderr(log).spawn().unwrap()));
     }
 
     /// Starts a cluster of another server program.
@@ -52,7 +52,7 @@ impl ServerCluster {
             server.current_dir(real.dir.path()).env_remove("RUST_LOG").stdin(Stdio::null());
             server.args(["--id", &format!("{id}"), "--config", "cluster.yaml"]);
             let log = File::create(real.dir.path().join(format!("n{id}.log"))).unwrap();
-            *node = Some(Node(server.stdout(Stdio::null()).stderr(log).spawn().unwrap()));
+            *node = Some(KillOnDrop(server.stdout(Stdio::null()).stderr(log).spawn().unwrap()));
         }
         real
     }

@@ -8,7 +8,7 @@ use std::process::Command;
 /// The allowed imports: for each crate, the crates of the workspace among its normal dependencies.
 #[rustfmt::skip]
 const IMPORTS: [(&str, &[&str]); 22] = [
-    ("test-support", &[]),
+    ("test-support", &["raft-api"]),
     ("raft-core", &[]),
     ("raft-console", &[]),
     ("raft-kv", &[]),

@@ -17,7 +17,7 @@ use tonic::Code;
 use tonic::transport::{Channel, Endpoint};
 
 pub(crate) use test_support::server;
-use test_support::{Node, cluster_yaml, free_ports};
+use test_support::{KillOnDrop, cluster_yaml, free_ports};
 
 /// The time limit for every wait. It is long enough for a machine that is busy with other work.
 pub(crate) const TIME_LIMIT: Duration = Duration::from_mins(1);
@@ -29,7 +29,7 @@ pub(crate) struct Cluster {
     ports: Vec<u16>,
     /// The number of initial members. They always know a leader when there is one.
     founders: usize,
-    nodes: Vec<Option<Node>>,
+    nodes: Vec<Option<KillOnDrop>>,
     /// Reserves the ports, so that other test processes do not use them.
     reservations: Vec<TcpListener>,
 }
@@ -164,7 +164,7 @@ impl Cluster {
 
     /// Starts a node with this command, and writes its log to `stderr`.
     pub(crate) fn run_with_stderr(&mut self, id: u64, mut command: Command, stderr: Stdio) {
-        self.nodes[index_of(id)] = Some(Node(command.stderr(stderr).spawn().unwrap()));
+        self.nodes[index_of(id)] = Some(KillOnDrop(command.stderr(stderr).spawn().unwrap()));
     }
 
     /// Starts a node that writes a recording.

@@ -1,0 +1,307 @@
+//! A cluster of real processes in a temporary directory.
+
+mod commands;
+mod grpc;
+
+use std::fs::{self, File};
+use std::net::TcpListener;
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitStatus, Stdio};
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use tempfile::TempDir;
+
+pub use self::grpc::{connect, is_gone};
+use crate::process::{kill_all, pid_of};
+use crate::{KillOnDrop, cluster_yaml, free_ports, processes_in, server, until, wait_for};
+
+/// With the default of 300 ms, a busy machine would depose leaders. The followers of a killed
+/// leader do not wait for this timeout. A test about timing sets its own.
+const ELECTION_TIMEOUT: &str = "election_timeout: 1000-1300ms";
+
+/// With the default size, each cluster would write 200 MB of zeros, and stall the syncs of others.
+const SEGMENT: &str = "segment: 1MiB";
+
+/// A test that fails shows this many lines of each node's log.
+const LINES_SHOWN: usize = 20;
+
+/// A cluster file, a directory for the data, and the running nodes. The nodes are killed when this
+/// value is dropped. The directory is kept if the test fails.
+pub struct Cluster {
+    /// The directory with the cluster file, the logs and the data.
+    pub dir: TempDir,
+    ports: Vec<u16>,
+    /// The number of initial members. They always know a leader when there is one.
+    founders: usize,
+    nodes: Vec<Option<KillOnDrop>>,
+    /// Reserves the ports, so that other test processes do not use them.
+    reservations: Vec<TcpListener>,
+}
+
+impl Drop for Cluster {
+    #[expect(clippy::print_stdout, reason = "libtest shows it with the failure")]
+    fn drop(&mut self) {
+        // The nodes must exit before their directory is removed.
+        self.nodes.fill_with(|| None);
+        if !std::thread::panicking() {
+            return;
+        }
+        kill_all(processes_in(self.dir.path()).into_iter().map(|(pid, _)| pid));
+        for id in self.ids().filter(|&id| self.log_path(id).exists()) {
+            println!("log of n{id}:\n{}", excerpt(&self.log(id)));
+        }
+        self.dir.disable_cleanup(true);
+        println!("the files of the test are in {}", self.dir.path().display());
+    }
+}
+
+/// The lines of a log from its first panic on, or else its last lines.
+fn excerpt(log: &str) -> String {
+    let lines: Vec<&str> = log.lines().collect();
+    let panic = lines.iter().position(|line| line.contains("panicked"));
+    let from = panic.unwrap_or(lines.len().saturating_sub(LINES_SHOWN));
+    lines[from..lines.len().min(from + LINES_SHOWN)].join("\n")
+}
+
+/// Files and addresses.
+impl Cluster {
+    /// Creates a cluster of the nodes 1 to `size` without starting them.
+    pub fn new(size: usize) -> Self {
+        Self::with(size, "")
+    }
+
+    /// Creates a cluster, and starts its nodes. Does not wait until they serve.
+    pub fn started(size: usize) -> Self {
+        let mut cluster = Self::new(size);
+        cluster.start_all();
+        cluster
+    }
+
+    /// Creates a cluster with additional lines in its cluster file. See [`Cluster::yaml`].
+    pub fn with(size: usize, more: &str) -> Self {
+        let dir = tempfile::tempdir().unwrap();
+        let (ports, reservations) = free_ports(3 * size);
+        let nodes = (0..size).map(|_| None).collect();
+        let cluster = Self { dir, ports, founders: size, nodes, reservations };
+        fs::write(cluster.config(), cluster.yaml("test", more)).unwrap();
+        cluster
+    }
+
+    /// Creates a cluster of the nodes 1 to `size`, and prepares further nodes that join later. A
+    /// separate cluster file contains all nodes.
+    pub fn with_newcomers(size: usize, newcomers: usize) -> Self {
+        let mut cluster = Self::new(size + newcomers);
+        cluster.founders = size;
+        fs::rename(cluster.config(), cluster.newcomers_config()).unwrap();
+        fs::write(cluster.config(), cluster.yaml_of_first(size, "test", "")).unwrap();
+        cluster
+    }
+
+    /// Creates a cluster of three nodes for `chaos-ctl` to start. It keeps its data in `.raft/test`.
+    pub fn supervised() -> Self {
+        let mut cluster = Self::new(3);
+        // `chaos-ctl` would take the test for a process that uses the ports.
+        cluster.release_ports();
+        let nodes = cluster_yaml("test", &cluster.ports);
+        let runner = "runner: {ready_timeout: 50s, stop: {grace: 500ms}}";
+        let yaml =
+            format!("{nodes}raft: {{{ELECTION_TIMEOUT}}}\nstorage: {{{SEGMENT}}}\n{runner}\n");
+        fs::write(cluster.config(), yaml).unwrap();
+        cluster
+    }
+
+    /// Gives up the reserved ports, for a node that listens on all addresses of the machine.
+    pub fn release_ports(&mut self) {
+        self.reservations.clear();
+    }
+
+    /// Returns the text of a cluster file for all nodes. Indented lines at the start of `more`
+    /// continue the section `storage`. A section `raft` must have the form `raft: {…}`.
+    pub fn yaml(&self, name: &str, more: &str) -> String {
+        self.yaml_of_first(self.nodes.len(), name, more)
+    }
+
+    /// Like [`Cluster::yaml`], for the nodes 1 to `count`.
+    pub fn yaml_of_first(&self, count: usize, name: &str, more: &str) -> String {
+        let nodes = cluster_yaml(name, &self.ports[..3 * count]);
+        let yaml = format!("{nodes}storage:\n  dir: data/n{{id}}\n  {SEGMENT}\n{more}");
+        if more.contains("election_timeout") {
+            yaml
+        } else if more.contains("raft: {") {
+            yaml.replace("raft: {", &format!("raft: {{{ELECTION_TIMEOUT}, "))
+        } else {
+            yaml.replacen("nodes:", &format!("raft: {{{ELECTION_TIMEOUT}}}\nnodes:"), 1)
+        }
+    }
+
+    /// The ids of all nodes, whether they run or not.
+    pub fn ids(&self) -> impl Iterator<Item = u64> + use<> {
+        1..=u64::try_from(self.nodes.len()).unwrap()
+    }
+
+    /// A path in the cluster's directory.
+    pub fn path(&self, name: &str) -> PathBuf {
+        self.dir.path().join(name)
+    }
+
+    /// The path of the cluster file.
+    pub fn config(&self) -> PathBuf {
+        self.path("cluster.yaml")
+    }
+
+    fn newcomers_config(&self) -> PathBuf {
+        self.path("all.yaml")
+    }
+
+    /// The data directory of a node.
+    pub fn data_dir(&self, id: u64) -> PathBuf {
+        self.path(&format!("data/n{id}"))
+    }
+
+    /// The directory to which [`Cluster::start_recorded`] writes.
+    pub fn recordings(&self) -> PathBuf {
+        self.path("recordings")
+    }
+
+    /// What all processes of a node have written to standard error.
+    pub fn log(&self, id: u64) -> String {
+        fs::read_to_string(self.log_path(id)).unwrap_or_default()
+    }
+
+    /// Empties the log of a node.
+    pub fn clear_log(&self, id: u64) {
+        fs::write(self.log_path(id), "").unwrap();
+    }
+
+    fn log_path(&self, id: u64) -> PathBuf {
+        self.path(&format!("n{id}.log"))
+    }
+
+    /// The address of a node's peer port.
+    pub fn peer_address(&self, id: u64) -> String {
+        format!("127.0.0.1:{}", self.ports[3 * index_of(id)])
+    }
+
+    /// The address of a node's client port.
+    pub fn client_address(&self, id: u64) -> String {
+        format!("127.0.0.1:{}", self.ports[3 * index_of(id) + 1])
+    }
+
+    /// The address of a node's HTTP port.
+    pub fn http_address(&self, id: u64) -> String {
+        format!("127.0.0.1:{}", self.ports[3 * index_of(id) + 2])
+    }
+}
+
+/// Processes. No method that starts a node waits until the node serves.
+impl Cluster {
+    /// Starts a node.
+    pub fn start(&mut self, id: u64) {
+        self.start_from(id, &self.config());
+    }
+
+    /// Starts all nodes.
+    pub fn start_all(&mut self) {
+        for id in self.ids() {
+            self.start(id);
+        }
+    }
+
+    /// Starts a node with another cluster file.
+    pub fn start_from(&mut self, id: u64, config: &Path) {
+        self.run(id, server(config, id));
+    }
+
+    /// Starts a joining node with the cluster file that contains the newcomers.
+    pub fn join(&mut self, id: u64) {
+        self.join_from(id, &self.newcomers_config());
+    }
+
+    /// Starts a joining node with the usual cluster file.
+    pub fn start_joining(&mut self, id: u64) {
+        self.founders = 0;
+        self.join_from(id, &self.config());
+    }
+
+    /// Starts a joining node with another cluster file.
+    pub fn join_from(&mut self, id: u64, config: &Path) {
+        let mut command = server(config, id);
+        command.arg("--join");
+        self.run(id, command);
+    }
+
+    /// Starts a node that writes a recording.
+    pub fn start_recorded(&mut self, id: u64) {
+        let mut command = server(&self.config(), id);
+        command.arg("--record").arg(self.recordings());
+        self.run(id, command);
+    }
+
+    /// Starts a node with this limit of open files.
+    pub fn start_with_descriptors(&mut self, id: u64, count: u32) {
+        let server = server(&self.config(), id);
+        let mut shell = Command::new("bash");
+        shell.arg("-c").arg(format!("ulimit -n {count} && exec \"$@\"")).arg("bash");
+        shell.arg(server.get_program()).args(server.get_args());
+        shell.stdin(Stdio::null()).stdout(Stdio::null());
+        self.run(id, shell);
+    }
+
+    /// Starts a node with this command.
+    pub fn run(&mut self, id: u64, mut command: Command) {
+        // Only node 2 gets connection threads, so that each test with several nodes covers both
+        // ways to serve connections.
+        if id == 2 {
+            command.env("RAFT_CONNECTION_THREADS", "2");
+        }
+        let log = File::options().create(true).append(true).open(self.log_path(id)).unwrap();
+        self.run_with_stderr(id, command, log.into());
+    }
+
+    /// Starts a node with this command, and writes its log to `stderr`.
+    pub fn run_with_stderr(&mut self, id: u64, mut command: Command, stderr: Stdio) {
+        self.nodes[index_of(id)] = Some(KillOnDrop(command.stderr(stderr).spawn().unwrap()));
+    }
+
+    /// The nodes that the test has started, and has not killed or stopped since.
+    pub fn running(&self) -> impl Iterator<Item = u64> {
+        self.ids().filter(|&id| self.nodes[index_of(id)].is_some())
+    }
+
+    /// Kills a node with SIGKILL, and waits until it has exited.
+    pub fn kill(&mut self, id: u64) {
+        self.nodes[index_of(id)] = None;
+    }
+
+    /// Stops a node with SIGTERM, and waits until it has exited.
+    pub fn stop(&mut self, id: u64) {
+        self.signal(id, Signal::SIGTERM);
+        wait_for(&format!("n{id} to exit"), || self.has_ended(id));
+        self.nodes[index_of(id)] = None;
+    }
+
+    /// Sends a signal to a node.
+    pub fn signal(&self, id: u64, signal: Signal) {
+        kill(self.pid(id), signal).unwrap();
+    }
+
+    /// The process id of a node.
+    pub fn pid(&self, id: u64) -> Pid {
+        pid_of(&self.nodes[index_of(id)].as_ref().unwrap().0)
+    }
+
+    /// Waits until a node exits without being killed.
+    pub async fn ended(&mut self, id: u64) -> ExitStatus {
+        until(&format!("n{id} to exit"), async || self.has_ended(id)).await
+    }
+
+    /// Returns the exit status of a node, or `None` if it still runs.
+    pub fn has_ended(&mut self, id: u64) -> Option<ExitStatus> {
+        self.nodes[index_of(id)].as_mut().unwrap().0.try_wait().unwrap()
+    }
+}
+
+fn index_of(id: u64) -> usize {
+    usize::try_from(id).unwrap() - 1
+}

@@ -1,0 +1,68 @@
+//! Prepares every test binary that links this crate, so that its tests do not depend on the user's
+//! environment or on the size of the machine.
+//!
+//! libtest has no hook for this, so the code runs as a constructor, before `main`.
+
+#![expect(unsafe_code, reason = "a constructor that changes the environment")]
+
+use std::env;
+
+use nix::sys::resource::{Resource, getrlimit, setrlimit};
+
+use crate::{cores, watchdog};
+
+/// Variables with which a user may have configured the binaries under test, or their connections.
+const USER_SETTINGS: [&str; 8] =
+    ["RAFT_", "CHAOS_", "ETCD_", "ETCDCTL_", "RUST_LOG", "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"];
+
+/// The variables among them that configure the tests.
+const TEST_SETTINGS: [&str; 6] = [
+    "RAFT_CONNECTION_THREADS",
+    "RAFT_ETCD_SEEDS",
+    "RAFT_JSON_SEEDS",
+    "RAFT_MUTANT",
+    "RAFT_TEST_NO_SKIP",
+    watchdog::TIMEOUT_VARIABLE,
+];
+
+/// Most tests wait for processes and timeouts, so one thread per core would leave the machine idle.
+const THREADS_PER_CORE: usize = 5;
+
+/// All tests of a binary share its file descriptors, of which it may have only 1024.
+const THREADS_MAX: usize = 16;
+
+// SAFETY: `prepare` has the signature of a constructor, and needs nothing that `main` initializes.
+#[used]
+#[unsafe(link_section = ".init_array")]
+static PREPARE: extern "C" fn() = prepare;
+
+extern "C" fn prepare() {
+    for (name, _) in env::vars_os() {
+        if is_user_setting(&name.to_string_lossy().to_uppercase()) {
+            // SAFETY: The process has no other thread yet.
+            unsafe { env::remove_var(name) };
+        }
+    }
+
+    let defaults = [
+        ("RUST_TEST_THREADS", (THREADS_PER_CORE * cores()).min(THREADS_MAX)),
+        // By default, a node chooses this number from the cores and the memory.
+        ("RAFT_CONNECTION_THREADS", 0),
+    ];
+    for (name, value) in defaults {
+        if env::var_os(name).is_none() {
+            // SAFETY: The process has no other thread yet.
+            unsafe { env::set_var(name, value.to_string()) };
+        }
+    }
+
+    // An embedded server raises this limit too. No test may depend on whether one has run before.
+    let (_, hard) = getrlimit(Resource::RLIMIT_NOFILE).unwrap();
+    setrlimit(Resource::RLIMIT_NOFILE, hard, hard).unwrap_or_default();
+
+    watchdog::start();
+}
+
+fn is_user_setting(name: &str) -> bool {
+    USER_SETTINGS.iter().any(|prefix| name.starts_with(prefix)) && !TEST_SETTINGS.contains(&name)
+}
