@@ -4,12 +4,13 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use chaos_net::{HELD_MAX, Link, Shape};
+use test_support::{until, within};
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 use tokio::runtime::Handle;
 use tokio::time::timeout;
 
-use crate::support::{LINK, Lab, ends, eventually, is_refused, is_reset, says, within};
+use crate::support::{LINK, Lab, ends, is_refused, is_reset, says};
 
 /// If the receiver never reads, the sender has to wait, because a link buffers a limited number of
 /// bytes.
@@ -38,7 +39,7 @@ async fn small_chunks_are_bounded() {
     for round in 1..10_000 {
         client.write_all(b"x").await.unwrap();
         if round < 4096 {
-            eventually("taken", || lab.counters().bytes_held_now == round).await;
+            until("taken", async || lab.counters().bytes_held_now == round).await;
         }
     }
     assert_eq!(lab.counters().bytes_held_now, 4096);
@@ -63,7 +64,7 @@ fn sockets(proxy: SocketAddr, target: SocketAddr) -> usize {
 #[tokio::test]
 async fn ended_connections_leave_no_task_or_socket() {
     let lab = Lab::new().await;
-    eventually("settled", || sockets(lab.proxy, lab.target) == 2).await; // The port and the idle connection to the target.
+    until("settled", async || sockets(lab.proxy, lab.target) == 2).await; // The port and the idle connection to the target.
     let tasks = Handle::current().metrics().num_alive_tasks();
     assert_eq!(tasks, 1);
     for round in 0..1000 {
@@ -78,13 +79,13 @@ async fn ended_connections_leave_no_task_or_socket() {
             }
         }
     }
-    eventually("over", || Handle::current().metrics().num_alive_tasks() == tasks).await;
-    eventually("gone", || sockets(lab.proxy, lab.target) == 2).await;
+    until("over", async || Handle::current().metrics().num_alive_tasks() == tasks).await;
+    until("gone", async || sockets(lab.proxy, lab.target) == 2).await;
     let counters = lab.counters();
     assert_eq!((counters.connections, counters.connections_now), (1000, 0));
     lab.net.shutdown().await;
     assert_eq!(Handle::current().metrics().num_alive_tasks(), 0);
-    eventually("gone as well", || sockets(lab.proxy, lab.target) == 0).await;
+    until("gone as well", async || sockets(lab.proxy, lab.target) == 0).await;
 }
 
 /// When a net ends, it resets open connections, even if the link hangs, and frees the port. This
@@ -96,7 +97,7 @@ async fn shutdown_resets_connections_and_frees_the_port() {
         let (mut client, mut target) = lab.connect().await;
         lab.shape(shape).await;
         let mut late = within(TcpStream::connect(lab.proxy)).await.unwrap();
-        eventually("accepted", || lab.counters().connections == 2).await;
+        until("accepted", async || lab.counters().connections == 2).await;
         let Lab { net, proxy, .. } = lab;
         match way {
             0 => net.shutdown().await,
@@ -115,7 +116,7 @@ async fn shutdown_resets_connections_and_frees_the_port() {
             }
         }
         assert!(is_refused(proxy).await);
-        eventually("over", || Handle::current().metrics().num_alive_tasks() == 0).await;
+        until("over", async || Handle::current().metrics().num_alive_tasks() == 0).await;
         drop(std::net::TcpListener::bind(proxy).unwrap());
     }
 }

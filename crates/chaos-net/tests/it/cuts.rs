@@ -2,10 +2,11 @@
 //! the counters show both.
 
 use chaos_net::{Cut, Shape, Side};
+use test_support::{until, within};
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 
-use crate::support::{Lab, eventually, hears, hears_nothing, is_refused, is_reset, says, within};
+use crate::support::{Lab, hears, hears_nothing, is_refused, is_reset, says};
 
 /// A clear link carries both directions and counts correctly.
 #[tokio::test]
@@ -29,7 +30,7 @@ async fn a_hanging_link_holds_and_delivers() {
     lab.shape(Shape::hang()).await;
     client.write_all(b"towards").await.unwrap();
     target.write_all(b"back").await.unwrap();
-    eventually("held", || lab.counters().bytes_held_now == 11).await;
+    until("held", async || lab.counters().bytes_held_now == 11).await;
     hears_nothing(&mut client).await;
     hears_nothing(&mut target).await;
     lab.shape(Shape::clear()).await;
@@ -68,11 +69,11 @@ async fn new_connections_hang() {
     waiting_client.write_all(b"hello, are you there?").await.unwrap();
     let mut hasty = within(TcpStream::connect(lab.proxy)).await.unwrap();
     hasty.write_all(b"hello and goodbye").await.unwrap();
-    eventually("both held", || lab.counters().bytes_held_now == 21 + 17).await;
+    until("both held", async || lab.counters().bytes_held_now == 21 + 17).await;
     assert_eq!(lab.counters().connections_hung, 2);
     hears_nothing(&mut waiting_client).await;
     drop(hasty);
-    eventually("one is gone", || lab.counters().bytes_discarded == 17).await;
+    until("one is gone", async || lab.counters().bytes_discarded == 17).await;
     lab.shape(Shape::clear()).await;
     let mut target = lab.accept().await;
     hears(&mut target, b", are you there?").await;
@@ -105,7 +106,7 @@ async fn bytes_lost_in_a_reset_are_counted() {
     let (mut client, target) = lab.connect().await;
     lab.shape(Shape::hang()).await;
     client.write_all(b"lost").await.unwrap();
-    eventually("held", || lab.counters().bytes_held_now == 4).await;
+    until("held", async || lab.counters().bytes_held_now == 4).await;
     drop(target);
     lab.shape(Shape::refuse()).await;
     is_reset(&mut client).await;
@@ -143,7 +144,7 @@ async fn cut_replaces_another_cut() {
     lab.shape(Shape::hang()).await;
     let mut client = within(TcpStream::connect(lab.proxy)).await.unwrap();
     client.write_all(b"hello").await.unwrap();
-    eventually("it is seen", || lab.counters().connections == 1).await;
+    until("it is seen", async || lab.counters().connections == 1).await;
     lab.shape(Shape { cut: Cut::Refuse, ..Shape::default() }).await;
     is_reset(&mut client).await;
     assert!(is_refused(lab.proxy).await);

@@ -3,23 +3,22 @@
 use std::time::Duration;
 
 use chaos_net::{Net, NetError, Shape};
+use test_support::{until, within};
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-use crate::support::{
-    LINK, Lab, ends, eventually, hears, hears_nothing, is_refused, is_reset, listen, says, within,
-};
+use crate::support::{LINK, Lab, ends, hears, hears_nothing, is_refused, is_reset, listen, says};
 
 /// A link refuses connections while its target is down, and accepts them when the target does.
 #[tokio::test]
 async fn a_link_to_nobody_refuses() {
     let mut lab = Lab::new().await;
     lab.down();
-    eventually("refused", || !lab.net.status(LINK).unwrap().open).await;
+    until("refused", async || !lab.net.status(LINK).unwrap().open).await;
     assert!(is_refused(lab.proxy).await);
     lab.up();
-    eventually("open", || lab.net.status(LINK).unwrap().open).await;
+    until("open", async || lab.net.status(LINK).unwrap().open).await;
     let (mut client, mut target) = lab.connect().await;
     says(&mut client, &mut target, b"there you are").await;
     let counters = lab.counters();
@@ -37,7 +36,7 @@ async fn a_link_may_come_before_its_target() {
     let taken = net.add(chaos_net::Link::new(2, 1), Some(proxy), free).await;
     assert!(matches!(taken, Err(NetError::Listen { .. })));
     let _target = listen(free);
-    eventually("open", || net.status(LINK).unwrap().open).await;
+    until("open", async || net.status(LINK).unwrap().open).await;
     within(TcpStream::connect(proxy)).await.unwrap();
 }
 
@@ -56,7 +55,7 @@ async fn the_port_closes_before_the_connection_does() {
         assert_eq!(ends(&mut client).await.is_err(), reset);
         assert!(is_refused(lab.proxy).await);
         lab.up();
-        eventually("open", || lab.net.status(LINK).unwrap().open).await;
+        until("open", async || lab.net.status(LINK).unwrap().open).await;
     }
     assert_eq!(lab.counters().closures_mirrored, 50);
 }
@@ -89,7 +88,7 @@ async fn half_closes_stay_half() {
         second.shutdown().await.unwrap();
         assert_eq!(ends(&mut first).await.unwrap(), b"");
     }
-    eventually("over", || lab.counters().connections_now == 0).await;
+    until("over", async || lab.counters().connections_now == 0).await;
     assert_eq!(lab.counters().closes_mirrored, 4);
     assert_eq!(lab.counters().resets_mirrored, 0);
 }
@@ -118,7 +117,7 @@ async fn a_reset_overtakes_what_nobody_reads() {
     assert_eq!(lab.counters().bytes_held_now, chaos_net::HELD_MAX as u64);
     client.set_zero_linger().unwrap();
     drop(client);
-    eventually("over", || lab.counters().connections_now == 0).await;
+    until("over", async || lab.counters().connections_now == 0).await;
     assert_eq!(lab.counters().bytes_discarded, chaos_net::HELD_MAX as u64);
     ends(&mut target).await.unwrap_err();
 }
@@ -143,7 +142,7 @@ async fn a_cut_hides_the_target() {
     lab.shape(Shape::hang()).await;
     lab.down();
     drop(target);
-    eventually("seen", || !lab.net.status(LINK).unwrap().target_accepts).await;
+    until("seen", async || !lab.net.status(LINK).unwrap().target_accepts).await;
     hears_nothing(&mut client).await;
     let mut late = within(TcpStream::connect(lab.proxy)).await.unwrap();
     late.write_all(b"hello").await.unwrap();
@@ -193,17 +192,17 @@ async fn taken_port_is_reported_and_reopened() {
     let mut lab = Lab::new().await;
     lab.down();
     let status = || lab.net.status(LINK).unwrap();
-    eventually("refused", || status().counters.refusals_seen == 1).await;
+    until("refused", async || status().counters.refusals_seen == 1).await;
     let thief = listen(lab.proxy);
     lab.listener = Some(listen(lab.target));
     let status = || lab.net.status(LINK).unwrap();
-    eventually("told", || status().counters.errors > 0).await;
+    until("told", async || status().counters.errors > 0).await;
     assert!(!status().open);
     assert!(status().trouble.unwrap().starts_with("could not open 127.0.0.1:"));
     let hung = lab.net.shape(LINK, Shape::hang()).await;
     assert!(matches!(hung, Err(NetError::Shut { link: LINK, .. })), "{hung:?}");
     drop(thief);
-    eventually("open", || status().open).await;
+    until("open", async || status().open).await;
     lab.shape(Shape::clear()).await;
     let (mut client, mut target) = lab.connect().await;
     says(&mut client, &mut target, b"mine").await;

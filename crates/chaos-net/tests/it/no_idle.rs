@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use chaos_net::{Net, Shape, Side};
+use test_support::{until, within};
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-use crate::support::{Lab, ends, eventually, hears, is_refused, is_reset, says, within};
+use crate::support::{Lab, ends, hears, is_refused, is_reset, says};
 
 async fn lab() -> Lab {
     Lab::of(Net::without_idle_connections(7)).await
@@ -72,7 +73,7 @@ async fn new_connection_reaches_the_target_only_after_the_hang() {
         lab.shape(Shape::hang().only(side)).await;
         let mut client = TcpStream::connect(lab.proxy).await.unwrap();
         client.write_all(b"early").await.unwrap();
-        eventually("it hangs", || lab.counters().connections_hung == 1).await;
+        until("it hangs", async || lab.counters().connections_hung == 1).await;
         gets_no_connection(&lab).await;
         lab.shape(Shape::clear()).await;
         hears(&mut next_connection(&lab).await, b"early").await;

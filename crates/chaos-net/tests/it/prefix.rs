@@ -15,6 +15,7 @@ use std::time::Duration;
 use chaos_net::{Cut, Shape, Side, Stall};
 use rand::rngs::ChaCha8Rng;
 use rand::{RngExt, SeedableRng};
+use test_support::within;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
@@ -22,7 +23,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use crate::support::{Lab, within};
+use crate::support::Lab;
 
 /// The bytes that one end of a connection sent and received.
 #[derive(Clone, Copy, Debug)]

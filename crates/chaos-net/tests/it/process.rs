@@ -7,10 +7,11 @@ use std::{env, fs};
 
 use chaos_net::Net;
 use rustix::process::{Pid, Signal, kill_process};
+use test_support::{until, within};
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 
-use crate::support::{LINK, ends, eventually, hears, hears_nothing, is_refused, listen, within};
+use crate::support::{LINK, ends, hears, hears_nothing, is_refused, listen};
 
 /// This variable tells the program to act as the target. Its value is the address.
 const BE_TARGET: &str = "TEST_ECHO_ADDRESS";
@@ -30,12 +31,12 @@ async fn a_process_is_seen_through_its_link() {
     for round in 0..10 {
         assert!(is_refused(proxy).await);
         let process = Target::start(target);
-        eventually("open", || net.status(LINK).unwrap().open).await;
+        until("open", async || net.status(LINK).unwrap().open).await;
         let mut client = within(TcpStream::connect(proxy)).await.unwrap();
         echoes(&mut client, b"ping").await;
 
         process.signal(Signal::STOP);
-        eventually("suspended", || process.is_suspended()).await;
+        until("suspended", async || process.is_suspended()).await;
         client.write_all(b"ping").await.unwrap();
         hears_nothing(&mut client).await;
         let mut late = within(TcpStream::connect(proxy)).await.unwrap();

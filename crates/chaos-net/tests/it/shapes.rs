@@ -4,10 +4,11 @@ use std::num::NonZeroU64;
 use std::time::Duration;
 
 use chaos_net::{Hold, Shape, Side, Stall};
+use test_support::until;
 use tokio::io::AsyncWriteExt;
 use tokio::time::Instant;
 
-use crate::support::{Lab, ends, eventually, hears, hears_nothing, is_reset, says};
+use crate::support::{Lab, ends, hears, hears_nothing, is_reset, says};
 
 /// A delay applies to each chosen direction in full, and leaves the other direction alone.
 #[tokio::test]
@@ -49,7 +50,7 @@ async fn less_delay_counts_at_once() {
     lab.shape(Shape::late(Duration::from_hours(1), Duration::ZERO)).await;
     client.write_all(b"in an hour").await.unwrap();
     client.shutdown().await.unwrap();
-    eventually("held", || lab.counters().bytes_held_now == 10).await;
+    until("held", async || lab.counters().bytes_held_now == 10).await;
     hears_nothing(&mut target).await;
     lab.shape(Shape::clear()).await;
     assert_eq!(ends(&mut target).await.unwrap(), b"in an hour");
@@ -70,7 +71,7 @@ async fn some_connections_are_held_back_while_the_others_flow() {
     }
 
     let since = || lab.counters().since(&before);
-    eventually("each byte is held or passed on", || {
+    until("each byte is held or passed on", async || {
         since().chunks_stalled + since().bytes_towards == 40
     })
     .await;
@@ -114,7 +115,7 @@ async fn repeated_loss_ends_the_connection() {
     let counters = lab.counters();
     assert_eq!((counters.resets_by_loss, counters.chunks_lost), (1, 6));
     other_target.write_all(b"pong").await.unwrap();
-    eventually("lost", || lab.counters().chunks_lost == 12).await;
+    until("lost", async || lab.counters().chunks_lost == 12).await;
     lab.shape(Shape::clear()).await;
     hears(&mut other, b"pong").await;
 }
@@ -161,5 +162,5 @@ async fn resets_come_by_chance() {
         let mut client = tokio::net::TcpStream::connect(lab.proxy).await.unwrap();
         is_reset(&mut client).await;
     }
-    eventually("counted", || lab.counters().resets_by_chance == 10).await;
+    until("counted", async || lab.counters().resets_by_chance == 10).await;
 }

@@ -5,12 +5,13 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 
 use chaos_net::{Link, Net, Shape};
+use test_support::{until, within};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;
 
-use crate::support::{ends, eventually, is_refused, is_reset, listen, within};
+use crate::support::{ends, is_refused, is_reset, listen};
 
 /// Nodes 1 and 2 dial node 3 at the same port.
 struct SharedPort {
@@ -30,7 +31,7 @@ impl SharedPort {
         let net = Net::new(7);
         let proxy = net.add_shared(&BTreeSet::from([1, 2]), 3, target, who).await.unwrap();
         let port = Self { net, proxy, target, known };
-        eventually("open", || !port.is_closed()).await;
+        until("open", async || !port.is_closed()).await;
         (port, listener)
     }
 
@@ -95,7 +96,7 @@ async fn each_dialler_meets_its_own_link() {
     port.net.shape(Link::new(1, 3), Shape::hang()).await.unwrap();
     let mut late = port.dial(1).await;
     let held = || port.net.counters(Link::new(1, 3)).unwrap().connections_hung;
-    eventually("hung", || held() == 1).await;
+    until("hung", async || held() == 1).await;
     port.net.heal().await.unwrap();
     within(late.read_exact(&mut heard)).await.unwrap();
     assert_eq!((heard, port.carried(1)), ([1], 2));
@@ -115,9 +116,9 @@ async fn strangers_are_reset() {
 async fn shared_port_is_open_while_its_target_is() {
     let (port, listener) = SharedPort::new().await;
     drop(listener);
-    eventually("closed", || port.is_closed()).await;
+    until("closed", async || port.is_closed()).await;
     let listener = listen(port.target);
-    eventually("open again", || !port.is_closed()).await;
+    until("open again", async || !port.is_closed()).await;
     let mut open = port.dial(1).await;
     port.net.shutdown().await;
     drop(ends(&mut open).await); // Closed or reset.

@@ -1,21 +1,18 @@
 //! A net with a link to a target that tests can stop and start.
 
 use std::cell::RefCell;
-use std::future::Future;
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use chaos_net::{Counters, Link, Net, Shape};
+use test_support::within;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{sleep, timeout};
 
 /// The link of these tests.
 pub(crate) const LINK: Link = Link { from: 1, to: 2 };
-
-/// Timeout for any event in a test.
-const TIME_LIMIT: Duration = Duration::from_secs(20);
 
 /// A net with a link to a target.
 pub(crate) struct Lab {
@@ -74,7 +71,10 @@ impl Lab {
             }
         };
         let stream = within(accepted).await;
-        self.idle.borrow_mut().extend(idle);
+        let mut kept = self.idle.borrow_mut();
+        kept.extend(idle);
+        // The link replaces its idle connection whenever it probes the target, and resets the old one.
+        kept.retain(|stream| stream.peer_addr().is_ok());
         stream
     }
 
@@ -109,20 +109,6 @@ pub(crate) fn listen(address: SocketAddr) -> TcpListener {
     socket.set_reuseaddr(true).unwrap();
     socket.bind(address).unwrap();
     socket.listen(1024).unwrap()
-}
-
-/// Waits for a result, and fails if it takes too long.
-pub(crate) async fn within<T>(future: impl Future<Output = T>) -> T {
-    timeout(TIME_LIMIT, future).await.expect("it has to come")
-}
-
-/// Waits until a condition is true.
-pub(crate) async fn eventually(what: &str, so: impl Fn() -> bool) {
-    let begin = Instant::now();
-    while !so() {
-        assert!(begin.elapsed() < TIME_LIMIT, "never came about: {what}");
-        sleep(Duration::from_millis(1)).await;
-    }
 }
 
 /// Sends bytes from one end and checks that the other end receives them.

@@ -5,6 +5,7 @@ use std::process::Command;
 use std::sync::LazyLock;
 
 use lin_check::{History, Operation};
+use test_support::{has_python, output, text};
 
 pub(crate) fn history(operations: &[Operation]) -> History {
     let mut history = History::new();
@@ -18,17 +19,15 @@ pub(crate) fn history(operations: &[Operation]) -> History {
 /// command.
 pub(crate) fn script(dir: &Path) -> Option<Command> {
     // `python3` can be the script of a version manager, which takes longer than Python itself.
-    static PYTHON: LazyLock<Option<String>> = LazyLock::new(|| {
+    static PYTHON: LazyLock<String> = LazyLock::new(|| {
         let mut python = Command::new("python3");
-        let output = python.args(["-c", "import sys; print(sys.executable, end='')"]).output();
-        String::from_utf8(output.ok().filter(|it| it.status.success())?.stdout).ok()
+        text(&output(python.args(["-c", "import sys; print(sys.executable, end='')"])).stdout)
     });
-    let Some(python) = &*PYTHON else {
-        test_support::skip("python3 is not installed");
+    if !has_python() {
         return None;
-    };
+    }
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scripts/verify_certificate.py");
-    let mut command = Command::new(python);
+    let mut command = Command::new(&*PYTHON);
     command.arg(script).current_dir(dir);
     Some(command)
 }

@@ -5,10 +5,10 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use raft_client::{KeepAlive, Keys, Kv, Mirror, Op, StoreError, Txn};
-use test_support::{code_blocks, example, installed};
+use test_support::{Cluster, KillOnDrop, code_blocks, example, installed};
 use tokio::sync::watch;
 
-use crate::server_cluster::{KillOnDrop, ServerCluster};
+use crate::library::library_client;
 
 const PAGE: &str = include_str!("../../../../docs/guides/applications.md");
 
@@ -51,8 +51,8 @@ async fn examples_in_rust_work() {
         let function = &example[example.find("async fn").unwrap()..];
         assert!(include_str!("applications.rs").contains(function), "{function}");
     }
-    let real = ServerCluster::start();
-    let kv = real.library().await.kv();
+    let real = Cluster::started(3);
+    let kv = library_client(&real).await.kv();
     kv.put("config/old", "1").await.unwrap();
     let (applied, mut config) = watch::channel(Vec::new());
     let change = async {
@@ -80,8 +80,8 @@ async fn examples_in_rust_work() {
 #[tokio::test]
 async fn second_worker_continues_after_the_first() {
     let program = example("worker");
-    let real = ServerCluster::start();
-    let kv = real.library().await.kv();
+    let real = Cluster::started(3);
+    let kv = library_client(&real).await.kv();
     let mut done = kv.mirror(Keys::prefix("done/")).await.unwrap();
     let mut tokens = Vec::new();
     for job in ["a", "b"] {
@@ -101,8 +101,8 @@ async fn second_worker_continues_after_the_first() {
 /// The commands print what the page shows. Those in the background must run until the end.
 #[tokio::test]
 async fn examples_in_the_shell_work() {
-    let real = ServerCluster::start();
-    let address = real.library().await.options().endpoints[0].clone();
+    let real = Cluster::started(3);
+    let address = library_client(&real).await.options().endpoints[0].clone();
     let has_etcdctl = installed("etcdctl").is_some();
     // A child that has not started its program yet can lose a SIGTERM in the shell's handler.
     let mut script = vec!["set -e; trap 'kill -KILL $started; wait' EXIT".to_owned()];

@@ -11,9 +11,9 @@ use std::time::Duration;
 use raft_api::pb;
 use raft_client::{Client, Options};
 use serde_json::Value;
+use test_support::{Cluster, KillOnDrop, built, cluster_yaml, free_ports, server, wait_for};
 
 use crate::fake::Fakes;
-use crate::server_cluster::{KillOnDrop, ServerCluster, built, cluster_yaml, free_ports, server};
 
 pub(crate) fn text(bytes: &[u8]) -> String {
     String::from_utf8(bytes.to_vec()).unwrap()
@@ -35,8 +35,8 @@ struct Load {
 }
 
 impl Load {
-    fn start(real: &ServerCluster) -> Self {
-        let config = fs::read_to_string(real.dir.path().join("cluster.yaml")).unwrap();
+    fn start(real: &Cluster) -> Self {
+        let config = fs::read_to_string(real.config()).unwrap();
         let clients = config.split("client: ").skip(1).map(|rest| rest.split(',').next().unwrap());
         let options = Options {
             operation_timeout: Duration::from_mins(1),
@@ -66,11 +66,10 @@ impl Load {
 
     /// Waits until this number of writes is acknowledged.
     fn reach(&self, count: u64) {
-        let (_kept, pause) = std::sync::mpsc::channel::<()>();
-        while self.written() < count {
+        wait_for(&format!("{count} writes"), || {
             assert!(!self.thread.as_ref().unwrap().is_finished(), "a write has failed");
-            pause.recv_timeout(Duration::from_millis(5)).unwrap_err();
-        }
+            self.written() >= count
+        });
     }
 }
 
@@ -87,30 +86,29 @@ fn key(number: u64) -> String {
 }
 
 /// Writes a cluster file with another name, which contains only node 4.
-pub(crate) fn new_file(real: &ServerCluster, ports: &[u16]) -> PathBuf {
-    let path = real.dir.path().join("new.yaml");
+pub(crate) fn new_file(real: &Cluster, ports: &[u16]) -> PathBuf {
+    let path = real.path("new.yaml");
     let yaml = cluster_yaml("next", ports).replace("{id: 1,", "{id: 4,");
     fs::write(&path, yaml + "storage: {dir: 'next/n{id}', segment: 1MiB}\n").unwrap();
     path
 }
 
 /// Runs the client with the cluster file of the restored cluster.
-fn run_at_new(real: &ServerCluster, arguments: &[&str]) -> Output {
+fn run_at_new(real: &Cluster, arguments: &[&str]) -> Output {
     let mut client = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
     client.current_dir(real.dir.path()).args(["-f", "new.yaml"]).args(arguments);
-    client.env_remove("RAFT_ENDPOINTS").env_remove("RAFT_CONFIG").env_remove("RAFT_OUTPUT");
     client.output().unwrap()
 }
 
-fn restore(real: &ServerCluster, backup: &Path, config: &Path) -> Output {
+fn restore(real: &Cluster, backup: &Path, config: &Path) -> Output {
     let mut command = Command::new(built("raft-server"));
     command.arg("restore").arg(backup).args(["--id", "4", "--config"]).arg(config);
-    command.env_remove("RUST_LOG").env_remove("RAFT_CONFIG").current_dir(real.dir.path());
+    command.current_dir(real.dir.path());
     command.output().unwrap()
 }
 
 /// Starts a cluster from the backup, and returns its node and its keys.
-fn restored(real: &ServerCluster, backup: &Path, ports: &[u16]) -> (KillOnDrop, Vec<String>) {
+fn restored(real: &Cluster, backup: &Path, ports: &[u16]) -> (KillOnDrop, Vec<String>) {
     let config = new_file(real, ports);
     let done = restore(real, backup, &config);
     assert_eq!(done.status.code(), Some(0), "{}", text(&done.stderr));
@@ -125,21 +123,21 @@ fn restored(real: &ServerCluster, backup: &Path, ports: &[u16]) -> (KillOnDrop, 
 /// has every write that was acknowledged before the command, without gaps.
 #[test]
 fn every_acknowledged_write_is_in_the_backup() {
-    let mut real = ServerCluster::start();
+    let mut real = Cluster::started(3);
     let load = Load::start(&real);
     load.reach(200);
-    fs::create_dir(real.dir.path().join("backups")).unwrap();
+    fs::create_dir(real.path("backups")).unwrap();
     let mut backups = Vec::new();
     for round in 0..4 {
         let written = load.written();
         let mut command = real.client(&["backup", "backups", "--keep", "3", "-o", "json"]);
         let command = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
         if round == 1 {
-            let leader = real.run(&["get-leader", "-o", "json"]);
+            let leader = real.run_client(&["get-leader", "-o", "json"]);
             let leader: Value = serde_json::from_slice(&leader.stdout).unwrap();
-            let leader = usize::try_from(leader["node"].as_u64().unwrap()).unwrap();
+            let leader = leader["node"].as_u64().unwrap();
             real.kill(leader);
-            real.start_node(leader);
+            real.start(leader);
         }
         let output = command.wait_with_output().unwrap();
         assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
@@ -155,7 +153,7 @@ fn every_acknowledged_write_is_in_the_backup() {
         load.reach(written + 100);
     }
     drop(load);
-    assert_eq!(names(&real.dir.path().join("backups")).len(), 3);
+    assert_eq!(names(&real.path("backups")).len(), 3);
     assert!(!backups[0].1.exists(), "the oldest is deleted");
 
     let (ports, _reservations) = free_ports(3);
@@ -164,24 +162,24 @@ fn every_acknowledged_write_is_in_the_backup() {
         assert!(*written <= keys.len() as u64, "{written} writes, {} keys", keys.len());
         assert!((0..).zip(&keys).all(|(number, found)| *found == key(number)), "there is a gap");
         drop(node);
-        fs::remove_dir_all(real.dir.path().join("next")).unwrap();
+        fs::remove_dir_all(real.path("next")).unwrap();
     }
 }
 
 /// The old cluster does not accept a restored node as a new member. The restored node stays alone.
 #[test]
 fn the_old_cluster_refuses_a_restored_node() {
-    let real = ServerCluster::start();
-    assert!(real.run(&["--timeout", "1m", "put", "k", "v"]).status.success());
-    let backup = real.dir.path().join("a.backup");
-    let output = real.run(&["backup", "a.backup"]);
+    let real = Cluster::started(3);
+    assert!(real.run_client(&["--timeout", "1m", "put", "k", "v"]).status.success());
+    let backup = real.path("a.backup");
+    let output = real.run_client(&["backup", "a.backup"]);
     assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
     assert!(text(&output.stdout).starts_with("a.backup has all writes up to entry "));
     let (ports, _reservations) = free_ports(3);
     let (_node, keys) = restored(&real, &backup, &ports);
     assert_eq!(keys, ["k"]);
     let member = format!("4=127.0.0.1:{}", ports[0]);
-    let added = real.run(&["--timeout", "3s", "set-config", "--add", &member]);
+    let added = real.run_client(&["--timeout", "3s", "set-config", "--add", &member]);
     assert_ne!(added.status.code(), Some(0), "{}", text(&added.stdout));
     let alone = run_at_new(&real, &["get-config", "-o", "json"]);
     let alone: Value = serde_json::from_slice(&alone.stdout).unwrap();
@@ -191,16 +189,15 @@ fn the_old_cluster_refuses_a_restored_node() {
 /// The disk of the client is full. The command says so, and leaves no file.
 #[test]
 fn a_full_disk_leaves_no_file() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     let value = "v".repeat(200_000);
-    assert!(real.run(&["--timeout", "1m", "put", "k", &value[..100_000]]).status.success());
-    assert!(real.run(&["put", "l", &value[..100_000]]).status.success());
-    fs::create_dir(real.dir.path().join("backups")).unwrap();
+    assert!(real.run_client(&["--timeout", "1m", "put", "k", &value[..100_000]]).status.success());
+    assert!(real.run_client(&["put", "l", &value[..100_000]]).status.success());
+    fs::create_dir(real.path("backups")).unwrap();
     for place in ["backups", "backups/one"] {
         let client = real.client(&["backup", place]);
         let mut limited = Command::new("sh");
         limited.args(["-c", "trap '' XFSZ; ulimit -f 64; exec \"$@\"", "sh"]);
-        limited.env_remove("RAFT_ENDPOINTS").env_remove("RAFT_CONFIG").env_remove("RAFT_OUTPUT");
         limited.arg(client.get_program()).args(client.get_args()).current_dir(real.dir.path());
         let output = limited.output().unwrap();
         let printed = text(&output.stderr);
@@ -209,7 +206,7 @@ fn a_full_disk_leaves_no_file() {
             printed.contains("could not write the backup to") && printed.contains("too large"),
             "{printed}"
         );
-        assert_eq!(names(&real.dir.path().join("backups")), [] as [&str; 0]);
+        assert_eq!(names(&real.path("backups")), [] as [&str; 0]);
     }
 }
 
@@ -232,7 +229,6 @@ fn backup_from(backups: Vec<Vec<pb::BackupResponse>>) -> (Output, Vec<String>, S
     let dir = tempfile::tempdir().unwrap();
     let mut client = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
     client.args(["--endpoints", &fakes.addrs().join(","), "backup", "file"]).current_dir(&dir);
-    client.env_remove("RAFT_ENDPOINTS").env_remove("RAFT_CONFIG").env_remove("RAFT_OUTPUT");
     let output = client.output().unwrap();
     let content = fs::read_to_string(dir.path().join("file")).unwrap_or_default();
     (output, names(dir.path()), content)

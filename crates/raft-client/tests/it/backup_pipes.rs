@@ -6,15 +6,14 @@ use std::process::{Command, Stdio};
 
 use rustix::fs::{CWD, Mode, mkfifoat};
 use rustix::pty::{OpenptFlags, openpt};
+use test_support::{Cluster, built, free_ports};
 
 use crate::backup::{names, new_file, parts, text};
 use crate::fake::Fakes;
-use crate::server_cluster::{ServerCluster, built, free_ports};
 
 fn backup(fakes: &Fakes, dir: &Path, place: &str) -> Command {
     let mut client = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
     client.args(["--endpoints", &fakes.addr(1), "backup", place]).current_dir(dir);
-    client.env_remove("RAFT_CERT").env_remove("RAFT_CONFIG").env_remove("RAFT_OUTPUT");
     client
 }
 
@@ -76,9 +75,11 @@ fn a_broken_transfer_leaves_an_incomplete_stream() {
 /// `restore` and `inspect` read a pipe, and accept only the whole backup.
 #[test]
 fn only_a_whole_backup_is_restored_from_a_pipe() {
-    let real = ServerCluster::start();
-    assert!(real.run(&["--timeout", "1m", "put", "k", &"v".repeat(100_000)]).status.success());
-    let whole = real.run(&["backup", "-"]).stdout;
+    let real = Cluster::started(3);
+    assert!(
+        real.run_client(&["--timeout", "1m", "put", "k", &"v".repeat(100_000)]).status.success()
+    );
+    let whole = real.run_client(&["backup", "-"]).stdout;
     let (ports, _reservations) = free_ports(3);
     new_file(&real, &ports);
     let server = |arguments: &[&str], input: &[u8]| {
@@ -103,7 +104,7 @@ fn only_a_whole_backup_is_restored_from_a_pipe() {
     assert!(server(&["inspect", "-"], &whole).status.success());
     let output = server(&restore("/dev/stdin"), &whole);
     assert!(text(&output.stdout).contains("1 item,"), "{output:?}");
-    for dir in [real.dir.path().to_owned(), real.dir.path().join("next/n4")] {
+    for dir in [real.dir.path().to_owned(), real.path("next/n4")] {
         assert!(names(&dir).iter().all(|name| !name.starts_with("backup-")), "{:?}", names(&dir));
     }
 }

@@ -7,17 +7,18 @@ use std::process::{Child, Command, Output, Stdio};
 use std::time::Duration;
 
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
+use nix::sys::signal::Signal;
 use raft_api::pb;
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
 use serde_json::{Value, json};
+use test_support::{Cluster, signal, until, wait_for};
 
 use crate::schema;
-use crate::server_cluster::ServerCluster;
 
 /// Runs a benchmark and returns its JSON output.
-fn bench(real: &ServerCluster, arguments: &[&str]) -> Value {
+fn bench(real: &Cluster, arguments: &[&str]) -> Value {
     let all = [&["bench", "--wait", "1m", "-o", "json"][..], arguments].concat();
-    let output = real.run(&all);
+    let output = real.run_client(&all);
     let printed = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{:?}: {printed}", output.status);
     serde_json::from_slice(&output.stdout).unwrap()
@@ -25,17 +26,16 @@ fn bench(real: &ServerCluster, arguments: &[&str]) -> Value {
 
 /// The status of the leader, after it has applied all its log entries.
 #[tokio::main(flavor = "current_thread")]
-async fn leader(real: &ServerCluster) -> pb::StatusResponse {
-    let status = real.run(&["get-leader"]);
+async fn leader(real: &Cluster) -> pb::StatusResponse {
+    let status = real.run_client(&["get-leader"]);
     let printed = String::from_utf8(status.stdout).unwrap();
     let addr = printed.split_whitespace().find(|word| word.contains(':')).unwrap();
     let mut api = ManagementRpcClient::connect(format!("http://{addr}")).await.unwrap();
-    loop {
+    until("the leader to apply its log", async || {
         let status = api.status(pb::StatusRequest::default()).await.unwrap().into_inner();
-        if status.applied_index == status.last_index {
-            return status;
-        }
-    }
+        (status.applied_index == status.last_index).then_some(status)
+    })
+    .await
 }
 
 /// Whether a line on standard error reports progress. With `-o json`, all lines there are JSON
@@ -53,7 +53,7 @@ fn number(json: &Value, path: &str) -> u64 {
 /// are no other entries.
 #[test]
 fn writes_are_as_many_as_the_servers_have_applied() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     bench(&real, &["-n", "1", "--no-files"]);
     for pipeline in ["1", "20"] {
         let before = leader(&real);
@@ -104,11 +104,11 @@ fn percentiles_of_history(path: &Path, kind: &str, stalls: &[Value]) -> (Vec<u64
 /// the three digits of the histograms and by the rounding to microseconds.
 #[test]
 fn percentiles_are_those_of_the_history() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     let out = ["--out", "run", "--history", "history.jsonl"];
     let report =
         bench(&real, &[&["-c", "5", "-n", "3000", "--mix", "put=2,get=1"], &out[..]].concat());
-    let history = real.dir.path().join("history.jsonl");
+    let history = real.path("history.jsonl");
     let ops = report["ops"].as_array().unwrap();
     assert_eq!(ops.len(), 2);
     for op in ops {
@@ -122,12 +122,12 @@ fn percentiles_are_those_of_the_history() {
             let bound = theirs / 1000 / 1000 + 1;
             assert!(ours.abs_diff(theirs / 1000) <= bound, "{kind} {name}: {ours} us, {theirs} ns");
         }
-        let hgrm = real.dir.path().join("run").join(format!("{kind}.hgrm"));
+        let hgrm = real.path("run").join(format!("{kind}.hgrm"));
         let hgrm = std::fs::read_to_string(hgrm).unwrap();
         let count = hgrm.lines().find_map(|line| line.split("Total count    =").nth(1)).unwrap();
         assert_eq!(count.trim().trim_end_matches(']'), nanos.len().to_string());
     }
-    let csv = std::fs::read_to_string(real.dir.path().join("run/intervals.csv")).unwrap();
+    let csv = std::fs::read_to_string(real.path("run/intervals.csv")).unwrap();
     let done: u64 = csv
         .lines()
         .skip(1)
@@ -141,9 +141,9 @@ fn percentiles_are_those_of_the_history() {
 /// the failover, and every acknowledged write was applied exactly once.
 #[test]
 fn a_pipelined_run_survives_its_leader() {
-    let mut real = ServerCluster::start();
+    let mut real = Cluster::started(3);
     bench(&real, &["-n", "1", "--no-files"]);
-    let leader = usize::try_from(leader(&real).node_id).unwrap();
+    let leader = leader(&real).node_id;
     let load = ["-c", "2", "--pipeline", "20", "--until-faults", "1", "-z", "1m", "--verify"];
     let mut command = real.client(&[&["bench", "-o", "json", "--no-files"][..], &load].concat());
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
@@ -154,31 +154,25 @@ fn a_pipelined_run_survives_its_leader() {
     let output = child.wait_with_output().unwrap();
     assert_eq!(output.status.code(), Some(0), "{}", String::from_utf8_lossy(&output.stdout));
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
-    assert_eq!(number(&report, "/failovers/0/leader_before"), leader as u64);
+    assert_eq!(number(&report, "/failovers/0/leader_before"), leader);
     assert_eq!((number(&report, "/failed"), number(&report, "/unknown")), (0, 0));
     assert_eq!((number(&report, "/verify/lost"), number(&report, "/verify/applied_twice")), (0, 0));
     assert!(number(&report, "/ok") <= number(&report, "/verify/checked"));
 }
 
-/// Sends a signal, given by its name.
-fn signal(child: &Child, name: &str) {
-    let pid = child.id().to_string();
-    assert!(Command::new("kill").args(["-s", name, &pid]).status().unwrap().success());
-}
-
 /// A pause of the benchmark must not be reported as an outage of the cluster.
 #[test]
 fn a_bench_that_was_stopped_says_so() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     let load = ["bench", "--wait", "1m", "-z", "5s", "-w", "0s", "-t", "9s", "--no-files"];
     let mut command = real.client(&[&load[..], &["-o", "json"]].concat());
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
     assert!(progress.any(|line| is_progress(&line)), "it makes progress");
-    signal(&child, "STOP");
+    signal(&child, Signal::SIGSTOP);
     let (_kept, pause) = std::sync::mpsc::channel::<()>();
     pause.recv_timeout(Duration::from_millis(1500)).unwrap_err();
-    signal(&child, "CONT");
+    signal(&child, Signal::SIGCONT);
     progress.for_each(drop);
     let output = child.wait_with_output().unwrap();
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
@@ -201,7 +195,7 @@ fn full_pipe() -> (PipeReader, PipeWriter) {
 /// The load does not wait for a reader of its messages. A signal ends the wait for a reader of the report.
 #[test]
 fn a_reader_that_stands_still_does_not_hold_up_the_load() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     let (_reader, writer) = full_pipe();
     let load = ["bench", "--wait", "1m", "-n", "50", "--no-files"];
     let output = real.client(&load).stderr(writer).output().unwrap();
@@ -213,11 +207,8 @@ fn a_reader_that_stands_still_does_not_hold_up_the_load() {
     let load = ["bench", "--wait", "1m", "-n", "50", "--out", "files"];
     let mut child = real.client(&load).stdout(writer).stderr(Stdio::null()).spawn().unwrap();
     // The bench saves the report before it prints the report.
-    let (_kept, pause) = std::sync::mpsc::channel::<()>();
-    while !real.dir.path().join("files/bench.json").exists() {
-        pause.recv_timeout(Duration::from_millis(10)).unwrap_err();
-    }
-    signal(&child, "TERM");
+    wait_for("the report", || real.path("files/bench.json").exists());
+    signal(&child, Signal::SIGTERM);
     assert_eq!(child.wait().unwrap().code(), Some(130));
 }
 
@@ -225,7 +216,7 @@ fn a_reader_that_stands_still_does_not_hold_up_the_load() {
 /// output.
 #[test]
 fn the_file_is_as_its_schema_says() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/bench.schema.json");
     let schema: Value = serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap();
     let wrong = |json: &Value| schema::faults(&schema, json);
@@ -238,7 +229,7 @@ fn the_file_is_as_its_schema_says() {
         let printed = bench(&real, &[&["-c", "3", "-n", "300", "--out", "run"], load].concat());
         assert_eq!(wrong(&printed), [""; 0]);
         assert!(!load.contains(&"--interval") || printed["variation"]["op/s"].is_array());
-        let file = std::fs::read_to_string(real.dir.path().join("run/bench.json")).unwrap();
+        let file = std::fs::read_to_string(real.path("run/bench.json")).unwrap();
         assert_eq!(serde_json::from_str::<Value>(&file).unwrap(), printed);
     }
     let printed = bench(&real, &["-n", "10", "--no-files"]);
@@ -269,15 +260,15 @@ fn a_screen_needs_a_terminal() {
 }
 
 /// Runs a benchmark, and returns its exit code, its report and its standard error.
-fn report(real: &ServerCluster, arguments: &[&str]) -> (Option<i32>, String, String) {
-    let output = real.run(&[&["bench", "--wait", "1m"][..], arguments].concat());
+fn report(real: &Cluster, arguments: &[&str]) -> (Option<i32>, String, String) {
+    let output = real.run_client(&[&["bench", "--wait", "1m"][..], arguments].concat());
     let text = |bytes| String::from_utf8(bytes).unwrap();
     (output.status.code(), text(output.stdout), text(output.stderr))
 }
 
 #[test]
 fn run_that_cannot_be_saved_or_compared_is_refused() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     let dir = tempfile::tempdir().unwrap();
     let out = |name: &str| dir.path().join(name).display().to_string();
     // A file with the name of the wanted directory.
@@ -309,7 +300,7 @@ fn run_that_cannot_be_saved_or_compared_is_refused() {
 
 #[test]
 fn dropped_operations_fail_the_run() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     let load = ["-c", "1", "-z", "1s", "-r", "200k", "--op-deadline", "20ms", "--no-files"];
     let expecting = [&load[..], &["--expect", "errors<0.1%"]].concat();
     let (code, stdout_text, printed) = report(&real, &expecting);
@@ -322,11 +313,11 @@ fn dropped_operations_fail_the_run() {
 /// all others exactly, and it ends on time or after a signal.
 #[test]
 fn a_rate_out_of_reach_shows_what_the_cluster_can_do() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     let load = ["bench", "--wait", "1m", "-c", "4", "-w", "0s", "-r", "10m", "--no-files"];
     for arrivals in ["constant", "poisson"] {
         let more = ["-o", "json", "-z", "2s", "--arrivals", arrivals];
-        let output = real.run(&[&load[..], &more].concat());
+        let output = real.run_client(&[&load[..], &more].concat());
         assert_eq!(output.status.code(), Some(4), "{}", String::from_utf8_lossy(&output.stderr));
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
         assert!(number(&report, "/ok") > 50, "{report}");
@@ -334,14 +325,14 @@ fn a_rate_out_of_reach_shows_what_the_cluster_can_do() {
         let wrong = all.iter().sum::<u64>().abs_diff(20_000_000);
         assert!(wrong <= if arrivals == "constant" { 0 } else { 50_000 }, "{all:?}");
     }
-    for name in ["INT", "TERM"] {
+    for name in [Signal::SIGINT, Signal::SIGTERM] {
         let mut command = real.client(&[&load[..], &["-z", "1h"]].concat());
         let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
         let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
         assert!(progress.any(|line| line.starts_with("after ")), "it makes progress");
         signal(&child, name);
         progress.for_each(drop);
-        assert_eq!(child.wait().unwrap().code(), Some(130), "SIG{name}");
+        assert_eq!(child.wait().unwrap().code(), Some(130), "{name}");
     }
 }
 
@@ -349,9 +340,9 @@ fn a_rate_out_of_reach_shows_what_the_cluster_can_do() {
 /// the run sends nothing.
 #[test]
 fn every_run_is_kept_or_not_begun() {
-    let real = ServerCluster::start();
-    std::fs::create_dir_all(real.dir.path().join(".raft/real/logs")).unwrap();
-    let runs = real.dir.path().join(".raft/real/bench");
+    let real = Cluster::started(3);
+    std::fs::create_dir_all(real.path(".raft/test/logs")).unwrap();
+    let runs = real.path(".raft/test/bench");
     let load = ["bench", "--wait", "1m", "-n", "20", "-c", "2"];
     let start = |_| real.client(&load).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
     let benches: Vec<Child> = (0..4).map(start).collect();
@@ -378,16 +369,16 @@ fn every_run_is_kept_or_not_begun() {
 /// HdrHistogram's own log processor ignores lines with a tag unless its user asks for this tag.
 #[test]
 fn a_log_of_histograms_has_no_tags() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     assert_eq!(report(&real, &["-n", "20", "--out", "run"]).0, Some(0));
-    let log = std::fs::read_to_string(real.dir.path().join("run/put.hlog")).unwrap();
+    let log = std::fs::read_to_string(real.path("run/put.hlog")).unwrap();
     let lines: Vec<&str> = log.lines().filter(|line| !line.starts_with(['#', '"'])).collect();
     assert!(!lines.is_empty() && lines.iter().all(|line| line.starts_with("0.")), "{log}");
 }
 
 #[test]
 fn a_history_is_of_every_operation() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("ops.jsonl");
     let file = path.display().to_string();
@@ -408,14 +399,14 @@ fn a_history_is_of_every_operation() {
 /// The report accepts all ways to choose the output format, like the other commands.
 #[test]
 fn the_form_of_the_report_is_chosen_as_everywhere() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     let load = ["bench", "--wait", "1m", "-n", "5", "--no-files"];
     let is_json = |output: Output| {
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         serde_json::from_slice::<Value>(&output.stdout).is_ok()
     };
-    assert!(is_json(real.run(&[&["-o", "json"], &load[..]].concat())));
-    assert!(is_json(real.run(&[&load[..], &["-o", "json"]].concat())));
+    assert!(is_json(real.run_client(&[&["-o", "json"], &load[..]].concat())));
+    assert!(is_json(real.run_client(&[&load[..], &["-o", "json"]].concat())));
     assert!(is_json(real.client(&load).env("RAFT_OUTPUT", "json").output().unwrap()));
     assert!(!is_json(real.client(&load).env("RAFT_OUTPUT", "table").output().unwrap()));
 }
@@ -424,13 +415,13 @@ fn the_form_of_the_report_is_chosen_as_everywhere() {
 /// such a run uses puts.
 #[test]
 fn a_run_is_verified_and_written_down() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     let both = ["-n", "300", "-c", "3", "--verify", "--history", "ops.jsonl", "--no-files"];
     for mix in [&[][..], &["--mix", "put=1,get=2,cas=1"]] {
         let report = bench(&real, &[&both[..], mix].concat());
         assert_eq!((number(&report, "/ok"), number(&report, "/verify/lost")), (300, 0));
         assert!(number(&report, "/verify/checked") > 0);
-        let lines = File::open(real.dir.path().join("ops.jsonl")).unwrap();
+        let lines = File::open(real.path("ops.jsonl")).unwrap();
         let history = lin_check::History::read(BufReader::new(lines)).unwrap();
         assert_eq!(history.operations().len(), 300);
         let judgement = lin_check::judge(&history, lin_check::Budget::default());
@@ -444,8 +435,8 @@ fn a_run_is_verified_and_written_down() {
 /// A run replaces the files of an older run in the same directory, and keeps all other files.
 #[test]
 fn a_directory_holds_one_run() {
-    let real = ServerCluster::start();
-    let out = real.dir.path().join("out");
+    let real = Cluster::started(3);
+    let out = real.path("out");
     let load = ["-n", "20", "--out", "out"];
     assert_eq!(report(&real, &[&load[..], &["--mix", "put,get"]].concat()).0, Some(0));
     std::fs::write(out.join("notes"), "mine").unwrap();
@@ -469,7 +460,7 @@ fn a_directory_holds_one_run() {
 /// the saved runs.
 #[test]
 fn runs_are_found_by_their_names() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     let (code, _, printed) = report(&real, &["-n", "5", "--against", "nothere"]);
     assert_eq!(code, Some(2));
     let nothing =
@@ -479,17 +470,18 @@ fn runs_are_found_by_their_names() {
         let (code, _, printed) = report(&real, &["-n", "50", "--save", name, "--out", name]);
         assert_eq!(code, Some(0), "{printed}");
     }
-    std::fs::rename(real.dir.path().join("old"), real.dir.path().join("moved")).unwrap();
+    std::fs::rename(real.path("old"), real.path("moved")).unwrap();
     let (code, _, printed) = report(&real, &["-n", "5", "--against", "nothere"]);
     assert_eq!(code, Some(2));
     assert!(printed.ends_with("hint: the saved runs are: new, old\n"), "{printed}");
     // Each pair is the same run, so the speed of the machine does not decide the exit code.
     for runs in [["new", "new"], ["moved", "old"]] {
-        let compared = real.run(&[&["bench", "compare", "--noise", "900%"], &runs[..]].concat());
+        let compared =
+            real.run_client(&[&["bench", "compare", "--noise", "900%"], &runs[..]].concat());
         assert_eq!(compared.status.code(), Some(0));
         assert!(compared.stdout.starts_with(b"  "), "a table");
         let compared = [&["-o", "json", "bench", "compare"], &runs[..]].concat();
-        let found: Value = serde_json::from_slice(&real.run(&compared).stdout).unwrap();
+        let found: Value = serde_json::from_slice(&real.run_client(&compared).stdout).unwrap();
         assert_eq!(found["schema"], "raft-bench-compare/1");
         assert_eq!(found["rows"][0]["name"], "op/s");
         assert_eq!(found["noise"], chaos_files::statistics::NOISE);
@@ -499,13 +491,13 @@ fn runs_are_found_by_their_names() {
 /// An interrupted run cannot serve as a reference for other runs.
 #[test]
 fn an_interrupted_run_is_not_saved() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     let load = ["bench", "--wait", "1m", "-z", "1m", "-w", "0s", "--no-files", "--save", "half"];
     let mut command = real.client(&load);
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
     assert!(progress.any(|line| line.starts_with("after ")), "it makes progress");
-    signal(&child, "INT");
+    signal(&child, Signal::SIGINT);
     progress.for_each(drop);
     let output = child.wait_with_output().unwrap();
     assert_eq!(output.status.code(), Some(130));
@@ -534,13 +526,13 @@ fn a_full_disk_is_found_before_the_run() {
 /// The exit code must not say that the client sent nothing.
 #[test]
 fn a_run_whose_files_cannot_be_written_at_its_end_has_sent_its_load() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     let load = ["bench", "--wait", "1m", "-z", "3s", "-w", "0s", "--out", "run"];
     let mut command = real.client(&load);
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
     assert!(progress.any(|line| line.starts_with("after ")), "it makes progress");
-    std::fs::write(real.dir.path().join("run"), "a file is in the way").unwrap();
+    std::fs::write(real.path("run"), "a file is in the way").unwrap();
     progress.for_each(drop);
     let output = child.wait_with_output().unwrap();
     let stdout_text = String::from_utf8(output.stdout).unwrap();
@@ -550,12 +542,12 @@ fn a_run_whose_files_cannot_be_written_at_its_end_has_sent_its_load() {
 
 #[test]
 fn a_range_that_was_cut_short_says_so() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     for key in ["a", "b"] {
-        assert!(real.run(&["put", key, "1"]).status.success());
+        assert!(real.run_client(&["put", key, "1"]).status.success());
     }
     let complete = |limit: &str| {
-        let found = real.run(&["-o", "json", "range", "--limit", limit]);
+        let found = real.run_client(&["-o", "json", "range", "--limit", limit]);
         let found: Value = serde_json::from_slice(&found.stdout).unwrap();
         found["complete"].as_bool().unwrap()
     };
@@ -566,10 +558,10 @@ fn a_range_that_was_cut_short_says_so() {
 /// The JSON output names every expectation, and whether the run has met it.
 #[test]
 fn an_expectation_that_is_not_kept_is_an_object() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     let expect = ["--expect", "ops>1000000000", "--expect", "unavail<1h"];
     let load = ["bench", "-o", "json", "--wait", "1m", "-n", "50", "--no-files"];
-    let output = real.run(&[&load[..], &expect].concat());
+    let output = real.run_client(&[&load[..], &expect].concat());
     assert_eq!(output.status.code(), Some(6));
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     let kept: Vec<_> = [0, 1].map(|it| report["expectations"][it]["kept"].clone()).into();

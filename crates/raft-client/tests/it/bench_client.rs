@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
-use std::time::{Duration, Instant};
 
 use lin_check::History;
 use serde_json::Value;
 use tempfile::TempDir;
+use test_support::{has_python, wait_for};
 
 use crate::command_line::{run, stderr, stdout};
 use crate::fake::{Act, Fakes};
@@ -63,21 +63,15 @@ impl Store {
             stat.is_ok_and(|stat| !stat.contains(") Z "))
         };
         assert!(!self.hanging().is_empty());
-        wait_until(|| !self.hanging().iter().any(runs));
-    }
-}
-
-#[expect(clippy::disallowed_methods, reason = "it waits for a condition with a deadline")]
-fn wait_until(condition: impl Fn() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(30);
-    while !condition() {
-        assert!(Instant::now() < deadline, "the condition was not met in time");
-        std::thread::sleep(Duration::from_millis(10));
+        wait_for("the clients to exit", || !self.hanging().iter().any(runs));
     }
 }
 
 #[test]
 fn history_of_clients_is_linearizable_and_ends_with_all_keys() {
+    if !has_python() {
+        return;
+    }
     let store = Store::new();
     let load = "-c 3 -n 300 --mix put,get,cas --keys 4 --history h --final-reads";
     let report = store.report(&["", "refuse", ""], load, 4);
@@ -101,6 +95,9 @@ fn history_of_clients_is_linearizable_and_ends_with_all_keys() {
 
 #[test]
 fn report_of_clients_names_no_leader() {
+    if !has_python() {
+        return;
+    }
     let output = Store::new().bench(&[""], "-c 1 -n 20 --details --outages-from 1ms --write-once");
     let report = stdout(&output);
     assert!(report.contains("\nverify 20 acknowledged writes: 0 lost\n"), "{report}");
@@ -111,6 +108,9 @@ fn report_of_clients_names_no_leader() {
 
 #[test]
 fn wrong_client_is_a_usage_error_with_cause_and_hint() {
+    if !has_python() {
+        return;
+    }
     let crash = Store::new().bench(&["crash"], "--json -c 1 -z 1m -w 0s --write-once");
     let chatter = run(&["bench", "--json", "--client", "echo connecting; cat"]);
     let missing = run(&["bench", "--json", "--client", "echo no module >&2"]);
@@ -128,6 +128,9 @@ fn wrong_client_is_a_usage_error_with_cause_and_hint() {
 
 #[test]
 fn system_that_refuses_everything_is_not_ready() {
+    if !has_python() {
+        return;
+    }
     let output = Store::new().bench(&["refuse"], "-c 1 --wait 100ms");
     assert_eq!(output.status.code(), Some(3));
     assert!(stderr(&output).contains("no client answered `ok` in 100ms: not the leader"));
@@ -135,6 +138,9 @@ fn system_that_refuses_everything_is_not_ready() {
 
 #[test]
 fn flags_that_do_not_fit_clients_are_refused() {
+    if !has_python() {
+        return;
+    }
     for (flags, error) in [
         ("--pipeline 2", "cannot be used with"),
         ("--endpoints 127.0.0.1:1", "--client cannot be used with --config, --endpoints"),
@@ -154,6 +160,9 @@ fn flags_that_do_not_fit_clients_are_refused() {
 /// A third of the 60 operations belongs to the reader.
 #[test]
 fn reader_keeps_its_share_while_all_writers_hang() {
+    if !has_python() {
+        return;
+    }
     let store = Store::new();
     let load = "-c 3 --readers 1 -r 120 -z 500ms -w 0s --client-log log";
     let report = store.report(&["hang"], load, 4);
@@ -166,10 +175,13 @@ fn reader_keeps_its_share_while_all_writers_hang() {
 
 #[test]
 fn hanging_client_does_not_survive_a_killed_bench() {
+    if !has_python() {
+        return;
+    }
     let store = Store::new();
     let mut command = store.command(&["hang"], "-c 1 --client-log log");
     let mut bench = command.stderr(Stdio::null()).spawn().unwrap();
-    wait_until(|| !store.hanging().is_empty());
+    wait_for("the clients to hang", || !store.hanging().is_empty());
     bench.kill().unwrap();
     bench.wait().unwrap();
     store.clients_end();
@@ -178,10 +190,13 @@ fn hanging_client_does_not_survive_a_killed_bench() {
 /// Each write hangs, so the rate needs more than the ten processes of the start.
 #[test]
 fn a_rate_starts_further_processes_when_all_are_busy() {
+    if !has_python() {
+        return;
+    }
     let store = Store::new();
     let mut command = store.command(&["hang"], "--rate 50 -z 1m -w 0s --client-log log");
     let mut bench = command.stderr(Stdio::null()).spawn().unwrap();
-    wait_until(|| store.hanging().iter().collect::<BTreeSet<_>>().len() > 12);
+    wait_for("the clients to hang", || store.hanging().iter().collect::<BTreeSet<_>>().len() > 12);
     bench.kill().unwrap();
     bench.wait().unwrap();
     store.clients_end();
@@ -189,6 +204,9 @@ fn a_rate_starts_further_processes_when_all_are_busy() {
 
 #[test]
 fn write_once_names_the_lost_key() {
+    if !has_python() {
+        return;
+    }
     let report = Store::new().report(&["lose"], "-c 1 -n 20 --write-once", 5);
     let verify = &report["verify"];
     assert_eq!((&verify["checked"], &verify["lost"]), (&20.into(), &1.into()));
@@ -205,6 +223,9 @@ fn write_once_names_the_lost_key() {
 /// Of 20 operations, 3 are deletions, so 14 keys remain.
 #[test]
 fn deleted_key_must_stay_absent() {
+    if !has_python() {
+        return;
+    }
     let load = "-c 1 -n 20 --write-once --deletions --final-reads";
     let verify = &Store::new().report(&[""], load, 0)["verify"];
     assert_eq!((&verify["checked"], &verify["lost"]), (&17.into(), &0.into()));
@@ -215,6 +236,9 @@ fn deleted_key_must_stay_absent() {
 
 #[test]
 fn key_that_only_some_nodes_miss_is_not_lost() {
+    if !has_python() {
+        return;
+    }
     let nodes = ["empty", "refuse", "empty", ""];
     let report = Store::new().report(&nodes, "-c 1 -n 20 --write-once", 0);
     assert_eq!((&report["verify"]["checked"], &report["verify"]["lost"]), (&20.into(), &0.into()));
@@ -225,6 +249,9 @@ fn key_that_only_some_nodes_miss_is_not_lost() {
 
 #[test]
 fn unreadable_key_is_neither_present_nor_lost() {
+    if !has_python() {
+        return;
+    }
     let report = Store::new().report(&["unreadable"], "-c 1 -n 20 --write-once --wait 600ms", 10);
     let why = report["verify"]["error"].as_str().unwrap();
     assert!(why.starts_with("20 of 20 keys could not be read: "), "{why}");
@@ -232,6 +259,9 @@ fn unreadable_key_is_neither_present_nor_lost() {
 
 #[test]
 fn write_once_finds_a_loss_with_the_built_in_client() {
+    if !has_python() {
+        return;
+    }
     let fakes = Fakes::start(1);
     fakes.script(1, Some(Act::Lose));
     let output = run(&["--endpoints", &fakes.addr(1), "bench", "-n", "200", "--write-once"]);
@@ -242,6 +272,9 @@ fn write_once_finds_a_loss_with_the_built_in_client() {
 /// All runs use the same list, so the later runs also meet the values of the earlier runs.
 #[test]
 fn final_lists_show_lost_and_repeated_values() {
+    if !has_python() {
+        return;
+    }
     let store = Store::new();
     for (behaviour, code, lost, twice) in [("lose", 5, 1, 0), ("repeat", 5, 0, 1), ("", 0, 0, 0)] {
         let report = store.report(&[behaviour, ""], "-c 1 -n 20 --append --history h", code);

@@ -4,6 +4,7 @@ use std::io::{BufRead as _, BufReader};
 use std::process::Output;
 use std::time::Duration;
 
+use nix::sys::signal::Signal;
 use raft_api::pb::Refusal;
 use raft_client::Options;
 use raft_client::bench::{Bench, Kind, Mix, Plan, Reads, Shape, Sizes, System};
@@ -320,7 +321,7 @@ fn tiny_deadlines_are_for_writes_only() {
 /// A closed terminal ends the run with a report, like Ctrl-C.
 #[test]
 fn signals_end_a_bench_with_a_report() {
-    for signal in ["-HUP", "-INT", "-TERM"] {
+    for signal in [Signal::SIGHUP, Signal::SIGINT, Signal::SIGTERM] {
         let fakes = Fakes::start(1);
         // The test may run under `nohup`, and then the program would ignore SIGHUP.
         let bench = std::process::Command::new("env")
@@ -333,8 +334,7 @@ fn signals_end_a_bench_with_a_report() {
             .unwrap();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         runtime.block_on(fakes.writes_reach(3));
-        let process = bench.id().to_string();
-        std::process::Command::new("kill").args([signal, &process]).status().unwrap();
+        test_support::signal(&bench, signal);
         let output = bench.wait_with_output().unwrap();
         assert_eq!(output.status.code(), Some(130), "{signal}: {}", stderr(&output));
         assert!(stdout(&output).contains("the run was interrupted"), "{signal}");

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use serde_json::Value;
+use test_support::Cluster;
 
 use crate::command_line::{run, stdout};
 use crate::fake::{Act, Fakes};
-use crate::server_cluster::ServerCluster;
+use crate::tls::run_certs;
 use crate::tls::text;
 
 fn report(fakes: &Fakes, arguments: &str) -> Value {
@@ -66,14 +67,14 @@ fn gets_that_find_nothing_get_a_warning_whose_advice_works() {
 
 #[test]
 fn a_user_without_rights_meets_no_limit_and_learns_the_keys() {
-    let mut real = ServerCluster::prepared();
-    real.certs(&["web"]);
-    let file = real.dir.path().join("cluster.yaml");
+    let mut real = Cluster::new(3);
+    run_certs(&real, &["web"]);
+    let file = real.config();
     let rules = "access: {admin: all, web: {write: [web/]}}\n";
     fs::write(&file, fs::read_to_string(&file).unwrap() + rules).unwrap();
-    (1..=3).for_each(|id| real.start_node(id));
+    real.start_all();
     let load = ["-z", "1h", "-w", "0s", "--rate", "50", "--wait", "1m", "--expect", "unavail<1h"];
-    let output = real.run(&[&["--cert", "certs/web.pem", "bench"][..], &load].concat());
+    let output = real.run_client(&[&["--cert", "certs/web.pem", "bench"][..], &load].concat());
     let report = text(&output);
     assert_eq!(output.status.code(), Some(6), "{report}");
     for part in ["no rights for the keys that begin with", "NOT MET: no write succeeded"] {

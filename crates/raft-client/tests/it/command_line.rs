@@ -13,8 +13,6 @@ pub(crate) fn run(arguments: &[&str]) -> Output {
         .unwrap()
         .args(arguments)
         .current_dir(anywhere.path())
-        .env_remove("RAFT_ENDPOINTS")
-        .env_remove("RAFT_CONFIG")
         .output()
         .unwrap()
 }
@@ -277,7 +275,6 @@ fn a_cluster_file_can_be_a_pipe() {
     ] {
         let mut shell = std::process::Command::new("timeout");
         shell.args(["60", "bash", "-c", &script]).arg(&program).current_dir(dir.path());
-        shell.env_remove("RAFT_CONFIG").env_remove("RAFT_ENDPOINTS");
         let output = shell.output().unwrap();
         assert_eq!((output.status.code(), stderr(&output)), (Some(0), ""), "{script}");
         assert!(stdout(&output).contains("+ n4   voter             127.0.0.1:7004"), "{output:?}");

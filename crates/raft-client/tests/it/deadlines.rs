@@ -6,6 +6,7 @@ use std::time::Duration;
 use raft_client::{
     Client, ClientError, Consistency, MembershipChange, Options, TransferError, edited,
 };
+use test_support::until;
 use tokio::time::timeout;
 
 use crate::fake::{Fakes, mute, nobody};
@@ -87,7 +88,7 @@ async fn a_silent_node_is_always_named() {
 async fn a_change_without_a_leader_ends() {
     let mut fakes = Fakes::start(1);
     let client = client(&fakes.addr(1));
-    let base = client.configuration().await.unwrap();
+    let base = until("the configuration", async || client.configuration().await).await;
     let target = edited(&base, &[]).unwrap();
     let change = MembershipChange::new(base, target).unwrap();
     fakes.kill(1);

@@ -7,10 +7,12 @@ use chaos_net::{Link, Net, Shape};
 use raft_api::ClusterSpec;
 use raft_api::pb::Refusal;
 use raft_client::{Client, Consistency, Options};
+use test_support::Cluster;
 
 use crate::fake::{Act, Fakes};
 use crate::relay::hide;
-use crate::server_cluster::ServerCluster;
+use crate::tls::run_certs;
+use crate::tls::run_until;
 use crate::tls::text;
 
 const ROUND_TRIP: Duration = Duration::from_millis(340);
@@ -66,9 +68,9 @@ async fn a_near_follower_does_not_hide_a_distant_leader() {
 /// The program needs no options for a distant cluster with TLS.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_program_works_at_a_distance() {
-    let mut real = ServerCluster::prepared();
+    let mut real = Cluster::new(3);
     let net = Net::without_idle_connections(0);
-    let path = real.dir.path().join("cluster.yaml");
+    let path = real.config();
     let mut yaml = fs::read_to_string(&path).unwrap();
     for node in ClusterSpec::load(&path).unwrap().nodes {
         let own = &node.client;
@@ -78,8 +80,8 @@ async fn the_program_works_at_a_distance() {
         yaml = yaml.replace(&format!("client: {own}"), &moved);
     }
     fs::write(&path, yaml).unwrap();
-    real.certs(&[]);
-    (1..=3).for_each(|id| real.start_node(id));
-    real.until(&["put", "key", "value"], |output| output.status.success());
-    real.until(&["status"], |output| text(output).contains("3/3 up"));
+    run_certs(&real, &[]);
+    real.start_all();
+    run_until(&real, &["put", "key", "value"], |output| output.status.success());
+    run_until(&real, &["status"], |output| text(output).contains("3/3 up"));
 }

@@ -13,6 +13,7 @@ use bytes::Bytes;
 use raft_api::pb::etcd as wire;
 use serde_json::Value;
 use tempfile::TempDir;
+use test_support::installed;
 use tokio::runtime::Runtime;
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::{Code, Request, Response, Status};
@@ -367,11 +368,11 @@ impl Etcd {
     /// Returns `None` if etcd is not installed.
     fn start() -> Option<Self> {
         let dir = tempfile::tempdir().unwrap();
-        let (ports, _reservations) = crate::server_cluster::free_ports(2);
+        let (ports, _reservations) = test_support::free_ports(2);
         let url = |port: u16| format!("http://127.0.0.1:{port}");
         let client_url = url(ports[0]);
         let peer_url = url(ports[1]);
-        let mut etcd = Command::new("etcd");
+        let mut etcd = Command::new(installed("etcd")?);
         etcd.arg("--data-dir").arg(dir.path()).arg("--initial-cluster");
         etcd.arg(format!("default={peer_url}"));
         for (option, url) in [
@@ -383,7 +384,7 @@ impl Etcd {
             etcd.arg(option).arg(url);
         }
         etcd.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-        let child = etcd.spawn().ok()?;
+        let child = etcd.spawn().unwrap();
         Some(Self { child, addr: format!("127.0.0.1:{}", ports[0]), _dir: dir })
     }
 }
@@ -395,8 +396,7 @@ impl Drop for Etcd {
     }
 }
 
-/// The real etcd uses revisions in the same way as the test server. Without an installed etcd, this
-/// test checks nothing.
+/// The real etcd uses revisions in the same way as the test server.
 #[test]
 fn the_real_etcd_is_proven_linearizable_by_its_revisions() {
     let Some(etcd) = Etcd::start() else { return };
@@ -407,9 +407,10 @@ fn the_real_etcd_is_proven_linearizable_by_its_revisions() {
     assert_eq!(judgement.refusal, None);
 }
 
-/// The real etcd gives its status only to root. Without an installed etcd, this test checks nothing.
+/// The real etcd gives its status only to root.
 #[test]
 fn the_real_etcd_serves_a_user_who_is_not_root() {
+    let Some(etcdctl) = installed("etcdctl") else { return };
     let Some(etcd) = Etcd::start() else { return };
     for command in [
         "user add root:secret",
@@ -420,7 +421,7 @@ fn the_real_etcd_serves_a_user_who_is_not_root() {
         "user grant-role alice bench",
         "auth enable",
     ] {
-        let mut etcdctl = Command::new("etcdctl");
+        let mut etcdctl = Command::new(&etcdctl);
         etcdctl.args([
             "--endpoints",
             &etcd.addr,

@@ -3,21 +3,22 @@
 use std::process::Output;
 
 use serde_json::Value;
+use test_support::Cluster;
 
-use crate::server_cluster::ServerCluster;
+use crate::tls::run_certs;
 use crate::tls::text;
 use crate::users::with_root;
 
-fn bench(real: &ServerCluster, node: usize, arguments: &str) -> Output {
+fn bench(real: &Cluster, node: u64, arguments: &str) -> Output {
     let addr = real.client_address(node);
     let bench = ["--endpoints", &addr, "bench", "--system", "etcd", "-n", "20", "-t", "30s"];
     let arguments: Vec<&str> = arguments.split_whitespace().collect();
-    real.run(&[&bench[..], &["--wait", "1m"], &arguments].concat())
+    real.run_client(&[&bench[..], &["--wait", "1m"], &arguments].concat())
 }
 
 #[test]
 fn a_follower_names_the_leader_and_shows_no_failover() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     let mut forwarded = 0;
     for node in 1..=3 {
         let output = bench(&real, node, "--json");
@@ -35,20 +36,20 @@ fn a_follower_names_the_leader_and_shows_no_failover() {
 
 #[test]
 fn members_of_two_clusters_are_refused() {
-    let clusters = [ServerCluster::start(), ServerCluster::start()];
+    let clusters = [Cluster::started(3), Cluster::started(3)];
     for cluster in &clusters {
         assert!(bench(cluster, 1, "").status.success());
     }
     let both = clusters.each_ref().map(|cluster| cluster.client_address(1)).join(",");
-    let output = clusters[0].run(&["--endpoints", &both, "bench", "--system", "etcd"]);
+    let output = clusters[0].run_client(&["--endpoints", &both, "bench", "--system", "etcd"]);
     assert!(text(&output).contains("name only members of one cluster"), "{}", text(&output));
 }
 
 #[test]
 fn tls_works_and_its_absence_is_named() {
-    let mut real = ServerCluster::prepared();
-    real.certs(&[]);
-    (1..=3).for_each(|id| real.start_node(id));
+    let mut real = Cluster::new(3);
+    run_certs(&real, &[]);
+    real.start_all();
     let output = bench(&real, 1, "--cert certs/admin.pem --clean");
     assert!(output.status.success(), "{}", text(&output));
     assert!(text(&output).contains("deleted the keys of this run"), "{}", text(&output));
@@ -72,9 +73,9 @@ fn a_user_logs_in_and_a_wrong_password_is_named() {
 
 #[test]
 fn a_saved_run_on_etcd_is_compared_with_this_store() {
-    let real = ServerCluster::start();
+    let real = Cluster::started(3);
     let output = bench(&real, 1, "--save etcd");
     assert!(output.status.success(), "{}", text(&output));
-    let output = real.run(&["bench", "--wait", "1m", "-n", "20", "--against", "etcd"]);
+    let output = real.run_client(&["bench", "--wait", "1m", "-n", "20", "--against", "etcd"]);
     assert!(text(&output).contains(" etcd        raft    change\n"), "{}", text(&output));
 }

@@ -13,6 +13,7 @@ use std::time::Duration;
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_server::ClusterRpcServer;
 use raft_api::pb::management_rpc_server::ManagementRpcServer;
+use test_support::until;
 use tokio::net::TcpSocket;
 use tokio::runtime::Runtime;
 use tokio_stream::wrappers::TcpListenerStream;
@@ -129,10 +130,7 @@ impl Fakes {
 
     /// Waits until this number of writes has reached the nodes.
     pub(crate) async fn writes_reach(&self, count: usize) {
-        let mut polls = tokio::time::interval(Duration::from_millis(2));
-        while self.world().writes.len() < count {
-            polls.tick().await;
-        }
+        until("the writes", async || self.world().writes.len() >= count).await;
     }
 
     pub(crate) fn elect(&self, leader: u64) {

@@ -2,9 +2,9 @@
 
 use assert_cmd::Command;
 use raft_api::pb::DiskSpace;
+use test_support::Cluster;
 
 use crate::fake::Fakes;
-use crate::server_cluster::ServerCluster;
 
 /// Returns the exit code, and the output after the table.
 fn status(fakes: &Fakes) -> (i32, String) {
@@ -219,23 +219,23 @@ fn a_node_that_is_no_member_any_more_is_not_missed() {
 /// entries of its log are committed.
 #[test]
 fn a_node_that_has_applied_nothing_does_not_call_a_key_unset() {
-    let mut real = ServerCluster::start();
-    let put = real.run(&["--timeout", "30s", "put", "k", "v"]);
+    let mut real = Cluster::started(3);
+    let put = real.run_client(&["--timeout", "30s", "put", "k", "v"]);
     assert!(put.status.success(), "{put:?}");
     (1..=3).for_each(|id| real.kill(id));
-    real.start_node(1);
+    real.start(1);
     let up = |printed: &str| printed.contains("1/3 up");
-    let status = || String::from_utf8(real.run(&["status"]).stdout).unwrap();
+    let status = || String::from_utf8(real.run_client(&["status"]).stdout).unwrap();
     let printed = std::iter::repeat_with(status).find(|printed| up(printed)).unwrap();
     assert!(
         printed.contains("\nn1 has applied nothing since its start, and answers no reads"),
         "{printed}"
     );
-    let get = real.run(&["--timeout", "2s", "get", "--stale", "k"]);
+    let get = real.run_client(&["--timeout", "2s", "get", "--stale", "k"]);
     let printed = String::from_utf8(get.stderr).unwrap();
     assert!(!matches!(get.status.code(), Some(0 | 7)), "{printed}");
     assert!(printed.contains("n1 has applied nothing since its start"), "{printed}");
-    real.start_node(2);
-    let get = real.run(&["--timeout", "30s", "get", "--stale", "k"]);
+    real.start(2);
+    let get = real.run_client(&["--timeout", "30s", "get", "--stale", "k"]);
     assert_eq!(get.stdout, b"v", "{get:?}");
 }

@@ -8,11 +8,10 @@ use std::fs::File;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
 
-use nix::unistd::{Uid, getpid};
+use nix::unistd::getpid;
 use tempfile::TempDir;
-use test_support::{KillOnDrop, built, skip};
+use test_support::{KillOnDrop, built, skip, wait_for};
 
 /// The namespaces. They are removed when this value is dropped.
 struct Hosts {
@@ -47,9 +46,6 @@ impl Hosts {
     /// Returns the reason if this machine does not allow namespaces.
     fn create() -> Result<Self, String> {
         static CLUSTERS: AtomicUsize = AtomicUsize::new(0);
-        if !Uid::effective().is_root() {
-            return Err("only root can create network namespaces".to_owned());
-        }
         let number = CLUSTERS.fetch_add(1, Ordering::Relaxed);
         let names = (SWITCH..=CLIENT).map(|host| format!("raft-test-{}-{number}-{host}", getpid()));
         let dir = tempfile::tempdir().unwrap();
@@ -97,9 +93,6 @@ impl Hosts {
         let mut command = Command::new("ip");
         command.args(["netns", "exec", &self.names[host], "sh", "-c", mounts, &host.to_string()]);
         command.arg(program).args(["--config", "cluster.yaml"]);
-        for variable in ["RUST_LOG", "RAFT_CONFIG", "RAFT_ENDPOINTS", "RAFT_OUTPUT"] {
-            command.env_remove(variable);
-        }
         command.current_dir(self.dir.path()).stdin(Stdio::null()).stdout(Stdio::null());
         command
     }
@@ -124,24 +117,20 @@ impl Hosts {
     /// Runs raft-client, which must succeed, and returns its output.
     fn succeed(&self, arguments: &[&str]) -> String {
         let output = self.client(arguments);
-        assert!(output.status.success(), "{arguments:?}: {output:?}\n{}", self.logs());
+        assert!(output.status.success(), "{arguments:?}: {output:?}");
         String::from_utf8(output.stdout).unwrap()
     }
 
     /// Waits until all nodes run, have caught up and know the leader.
     fn until_healthy(&self) {
-        let deadline = Instant::now() + Duration::from_mins(1);
-        loop {
+        wait_for("a healthy cluster", || {
             let status = self.client(&["status"]);
-            if status.status.success() {
-                return;
-            }
-            assert!(Instant::now() < deadline, "{status:?}\n{}", self.logs());
-        }
+            if status.status.success() { Ok(()) } else { Err(status) }
+        });
     }
 
     fn log(&self, host: usize) -> String {
-        std::fs::read_to_string(self.dir.path().join(format!("n{host}.log"))).unwrap()
+        std::fs::read_to_string(self.dir.path().join(format!("n{host}.log"))).unwrap_or_default()
     }
 
     fn logs(&self) -> String {
@@ -157,6 +146,9 @@ impl Hosts {
 impl Drop for Hosts {
     fn drop(&mut self) {
         self.nodes.clear();
+        if std::thread::panicking() {
+            println!("{}", self.logs());
+        }
         for name in &self.names {
             drop(ip(&["netns", "del", name]));
         }
@@ -171,7 +163,7 @@ fn ip(arguments: &[&str]) -> Result<(), String> {
     if output.status.success() {
         Ok(())
     } else {
-        Err(format!("ip {}: {printed}", arguments.join(" ")))
+        Err(format!("ip {}: {}", arguments.join(" "), printed.trim()))
     }
 }
 

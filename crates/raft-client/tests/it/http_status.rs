@@ -5,8 +5,7 @@ use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 
 use serde_json::Value;
-
-use crate::server_cluster::ServerCluster;
+use test_support::Cluster;
 
 /// Reads `/status` at this address.
 fn page(address: &str) -> Value {
@@ -21,11 +20,11 @@ fn page(address: &str) -> Value {
 /// know. Programs can read either of them.
 #[test]
 fn the_status_page_has_the_fields_of_the_client() {
-    let real = ServerCluster::start();
-    assert!(real.run(&["--timeout", "50s", "put", "key", "value"]).status.success());
-    let output = real.run(&["status", "-o", "json"]);
+    let real = Cluster::started(3);
+    assert!(real.run_client(&["--timeout", "50s", "put", "key", "value"]).status.success());
+    let output = real.run_client(&["status", "-o", "json"]);
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
-    let file = std::fs::read_to_string(real.dir.path().join("cluster.yaml")).unwrap();
+    let file = std::fs::read_to_string(real.config()).unwrap();
     let addresses = file.split("http: ").skip(1).map(|rest| rest.split('}').next().unwrap());
     let nodes = report["nodes"].as_array().unwrap();
     assert_eq!(nodes.len(), 3);

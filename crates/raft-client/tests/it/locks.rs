@@ -4,27 +4,24 @@ use std::io::{BufRead as _, BufReader, Read as _};
 use std::process::{Child, ChildStdout, Stdio};
 use std::time::{Duration, Instant};
 
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
+use nix::sys::signal::Signal;
 use raft_client::{Client, Keys, Op, Txn};
+use test_support::{Cluster, signal, until};
 use tokio::time::sleep;
 
-use crate::server_cluster::ServerCluster;
+use crate::library::library_client;
 
 /// So long that only a release can free a lock during a test.
 const LONG: Duration = Duration::from_hours(1);
 
 async fn until_queue_has(client: &Client, keys: u64) {
-    let began = Instant::now();
-    while client.count(Keys::prefix("job/")).await.unwrap() != keys {
-        assert!(began.elapsed() < Duration::from_secs(30), "the queue never had {keys} keys");
-        sleep(Duration::from_millis(5)).await;
-    }
+    let has_keys = async || client.count(Keys::prefix("job/")).await.unwrap() == keys;
+    until(&format!("{keys} keys in the queue"), has_keys).await;
 }
 
 /// Starts a script under the lock, and waits for its first line. The output ends when all its processes
 /// have ended.
-fn hold(real: &ServerCluster, ttl: &str, script: &str) -> (Child, BufReader<ChildStdout>) {
+fn hold(real: &Cluster, ttl: &str, script: &str) -> (Child, BufReader<ChildStdout>) {
     let mut command =
         real.client(&["--timeout", "2s", "lock", "job", "--ttl", ttl, "--", "sh", "-c", script]);
     let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
@@ -33,14 +30,10 @@ fn hold(real: &ServerCluster, ttl: &str, script: &str) -> (Child, BufReader<Chil
     (child, output)
 }
 
-fn signal(child: &Child, signal: Signal) {
-    kill(Pid::from_raw(child.id().cast_signed()), signal).unwrap();
-}
-
 #[tokio::test]
 async fn lock_over_ordinary_keys_is_refused() {
-    let real = ServerCluster::start();
-    let client = real.library().await;
+    let real = Cluster::started(3);
+    let client = library_client(&real).await;
     client.put("job/mode".into(), "fast".into()).await.unwrap();
     let errors = [client.lock("job", LONG).await.err(), client.elected("job").await.err()];
     assert!(errors.iter().all(|it| it.as_ref().unwrap().to_string().contains("`job/mode`")));
@@ -49,8 +42,8 @@ async fn lock_over_ordinary_keys_is_refused() {
 
 #[tokio::test]
 async fn lock_passes_to_the_next_contender_with_a_higher_token() {
-    let mut real = ServerCluster::start();
-    let client = real.library().await;
+    let mut real = Cluster::started(3);
+    let client = library_client(&real).await;
     let first = client.lock("job", LONG).await.unwrap();
     // A contender that gives up leaves the queue.
     tokio::select! {
@@ -62,7 +55,7 @@ async fn lock_passes_to_the_next_contender_with_a_higher_token() {
     let old_write = Txn::new().when(first.held()).then(Op::put("k", ""));
     let release = async {
         until_queue_has(&client, 2).await;
-        real.kill(client.get_leader().await.unwrap().node.try_into().unwrap());
+        real.kill(client.get_leader().await.unwrap().node);
         assert!(client.txn(old_write.clone()).await.unwrap().value.succeeded);
         first.unlock().await.unwrap();
     };
@@ -79,8 +72,8 @@ async fn lock_passes_to_the_next_contender_with_a_higher_token() {
 
 #[tokio::test]
 async fn lock_command_passes_on_signals_and_the_exit_code() {
-    let real = ServerCluster::start();
-    let client = real.library().await;
+    let real = Cluster::started(3);
+    let client = library_client(&real).await;
     let script =
         "trap 'echo first >> order; exit 42' TERM; echo $RAFT_LOCK_REVISION; sleep 600 & wait";
     let (mut first, _output) = hold(&real, "1h", script);
@@ -95,7 +88,7 @@ async fn lock_command_passes_on_signals_and_the_exit_code() {
     assert_eq!(interrupted.wait().unwrap().code(), Some(130));
     signal(&first, Signal::SIGTERM);
     assert_eq!([first.wait(), second.wait()].map(|it| it.unwrap().code()), [Some(42), Some(137)]);
-    assert_eq!(std::fs::read_to_string(real.dir.path().join("order")).unwrap(), "first\nsecond\n");
+    assert_eq!(std::fs::read_to_string(real.path("order")).unwrap(), "first\nsecond\n");
     assert_eq!(client.leases().await, Ok(Vec::new()));
 
     let (mut killed, mut output) = hold(&real, "1h", "echo; exec sleep 600");
@@ -107,12 +100,12 @@ async fn lock_command_passes_on_signals_and_the_exit_code() {
 /// The processes ignore SIGTERM, and one of them is an orphan in a session of its own.
 #[tokio::test]
 async fn holder_without_a_majority_ends_its_command_before_the_lease() {
-    let mut real = ServerCluster::start();
-    let leader = real.library().await.get_leader().await.unwrap().node;
+    let mut real = Cluster::started(3);
+    let leader = library_client(&real).await.get_leader().await.unwrap().node;
     let (mut holder, mut output) =
         hold(&real, "4s", "trap '' TERM; (setsid sleep 600 &); echo; sleep 600");
     for follower in (1..=3).filter(|&node| node != leader) {
-        real.kill(follower.try_into().unwrap());
+        real.kill(follower);
     }
     let cut_off = Instant::now();
     let children = format!("/proc/{0}/task/{0}/children", holder.id());

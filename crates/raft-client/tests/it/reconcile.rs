@@ -1,9 +1,8 @@
 //! `set-config --reconcile` with its variants, and `health --can-stop`, against real servers that all run
 //! with `--join`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs::{self, File};
-use std::net::TcpListener;
 use std::process::{Command, Output, Stdio};
 use std::time::Duration;
 
@@ -11,32 +10,26 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use raft_api::pb::FoundRequest;
 use raft_client::{Client, MemberRole, Options};
-use tempfile::TempDir;
-use tokio::time::{sleep, timeout};
-
-use crate::server_cluster::{KillOnDrop, cluster_yaml, free_ports, server};
+use test_support::{Cluster, KillOnDrop, finish, output, server, until};
 
 /// The exit code of a command that has waited in vain.
 const TIMED_OUT: i32 = 124;
 
 /// Up to five nodes. The file `N.yaml` lists the first N of them.
 struct Joiners {
-    nodes: BTreeMap<u64, KillOnDrop>,
-    ports: Vec<u16>,
-    dir: TempDir,
-    _reservations: Vec<TcpListener>,
+    cluster: Cluster,
 }
 
 impl Joiners {
     fn start(ids: &[u64]) -> Self {
-        let dir = tempfile::tempdir().unwrap();
-        let (ports, reservations) = free_ports(15);
+        let cluster = Cluster::new(5);
+        // The commands must find their nodes without the default cluster file.
+        fs::remove_file(cluster.config()).unwrap();
         for count in [1, 3, 5] {
-            let yaml = cluster_yaml("joiners", &ports[..3 * count]);
-            let yaml = yaml + "storage: {dir: 'n{id}', segment: 1MiB}\n";
-            fs::write(dir.path().join(format!("{count}.yaml")), yaml).unwrap();
+            let yaml = cluster.yaml_of_first(count, "joiners", "");
+            fs::write(cluster.path(&format!("{count}.yaml")), yaml).unwrap();
         }
-        let mut joiners = Self { nodes: BTreeMap::new(), ports, dir, _reservations: reservations };
+        let mut joiners = Self { cluster };
         for &id in ids {
             joiners.start_node(id);
         }
@@ -57,21 +50,28 @@ impl Joiners {
     }
 
     fn start_with(&mut self, id: u64, file: &str, options: &[&str]) {
-        let log = File::create(self.dir.path().join(format!("n{id}.log"))).unwrap();
-        let mut server = server(&self.dir.path().join(file), id);
-        self.nodes.insert(id, KillOnDrop(server.args(options).stderr(log).spawn().unwrap()));
+        let mut server = server(&self.cluster.path(file), id);
+        server.args(options);
+        self.cluster.clear_log(id);
+        self.cluster.run(id, server);
+    }
+
+    fn kill(&mut self, ids: &[u64]) {
+        for &id in ids {
+            self.cluster.kill(id);
+        }
     }
 
     /// Kills the node, and deletes its data directory.
     fn wipe(&mut self, id: u64) {
-        self.nodes.remove(&id);
-        fs::remove_dir_all(self.dir.path().join(format!("n{id}"))).unwrap();
+        self.cluster.kill(id);
+        fs::remove_dir_all(self.cluster.data_dir(id)).unwrap();
     }
 
     fn command(&self, line: &str) -> Command {
         let mut client = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
         client
-            .current_dir(self.dir.path())
+            .current_dir(&self.cluster.dir)
             .args(line.split(' '))
             .env_clear()
             .env("RAFT_TIMEOUT", "60s");
@@ -80,7 +80,7 @@ impl Joiners {
     }
 
     fn succeeds(&self, line: &str) -> String {
-        let output = self.command(line).output().unwrap();
+        let output = output(&mut self.command(line));
         assert!(output.status.success(), "{line}: {output:?}");
         String::from_utf8(output.stdout).unwrap()
     }
@@ -88,17 +88,17 @@ impl Joiners {
     /// Runs the commands at the same time.
     fn at_once<const N: usize>(&self, lines: [&str; N]) -> [Output; N] {
         let children = lines.map(|line| self.command(line).spawn().unwrap());
-        children.map(|child| child.wait_with_output().unwrap())
+        children.map(finish)
     }
 
     /// Starts a command. Its messages go to `messages`.
     fn spawn(&self, line: &str) -> KillOnDrop {
-        let log = File::create(self.dir.path().join("messages")).unwrap();
+        let log = File::create(self.cluster.path("messages")).unwrap();
         KillOnDrop(self.command(line).stderr(log).spawn().unwrap())
     }
 
     fn messages(&self) -> String {
-        fs::read_to_string(self.dir.path().join("messages")).unwrap()
+        fs::read_to_string(self.cluster.path("messages")).unwrap()
     }
 
     /// Starts a command, and returns when it says that it waits for this reason.
@@ -113,11 +113,11 @@ impl Joiners {
     }
 
     fn addr(&self, id: u64) -> String {
-        format!("127.0.0.1:{}", self.ports[3 * usize::try_from(id).unwrap() - 2])
+        self.cluster.client_address(id)
     }
 
     fn client(&self) -> Client {
-        Client::new(Options::new(self.nodes.keys().map(|&id| self.addr(id))))
+        Client::new(Options::new(self.cluster.running().map(|id| self.addr(id))))
     }
 
     async fn voters(&self) -> Vec<u64> {
@@ -126,23 +126,8 @@ impl Joiners {
     }
 
     async fn identity(&self, id: u64) -> raft_client::NodeIdentity {
-        let mut found = None;
-        until("an answer", async || {
-            found = self.client().identity(&self.addr(id)).await.ok();
-            found.is_some()
-        })
-        .await;
-        found.unwrap()
+        until("a response", async || self.client().identity(&self.addr(id)).await).await
     }
-}
-
-async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
-    let waiting = async {
-        while !holds().await {
-            sleep(Duration::from_millis(20)).await;
-        }
-    };
-    timeout(Duration::from_mins(1), waiting).await.expect(what);
 }
 
 #[tokio::test]
@@ -164,7 +149,7 @@ async fn founding_needs_all_nodes_and_happens_once() {
     assert!(clusters.len() == 1 && !clusters.contains(&0), "{clusters:?}");
     assert_eq!(joiners.voters().await, [1, 2, 3]);
     assert_eq!(joiners.succeeds(FOUND), "nothing to do\n");
-    let log = fs::read_to_string(joiners.dir.path().join("n1.log")).unwrap();
+    let log = fs::read_to_string(joiners.cluster.path("n1.log")).unwrap();
     assert!(!log.contains("is a copy"), "{log}");
 }
 
@@ -210,7 +195,7 @@ async fn lost_majority_is_neither_replaced_nor_founded_again() {
     assert_eq!(joiners.identity(3).await.members.len(), 3);
     assert_eq!(joiners.succeeds("set-config --file 3.yaml --shrink"), "nothing to do\n");
 
-    joiners.nodes.clear();
+    joiners.kill(&[1, 2, 3]);
     for id in 1..=3 {
         joiners.wipe(id);
         joiners.start_node(id);
@@ -227,7 +212,7 @@ async fn members_grow_and_shrink_with_old_data_directories() {
     joiners.start_node(5);
     let grow = "set-config --file 5.yaml --reconcile --wait";
     assert_eq!(joiners.succeeds(grow), "the members are n1, n2, n3, n4, n5\n");
-    joiners.nodes.retain(|id, _| *id <= 3);
+    joiners.kill(&[4, 5]);
     assert_eq!(
         joiners.succeeds("set-config --file 3.yaml --shrink"),
         "the members are n1, n2, n3\n"
@@ -240,7 +225,7 @@ async fn members_grow_and_shrink_with_old_data_directories() {
         assert!(output.status.success(), "{output:?}");
     }
     assert_eq!(joiners.voters().await, [1, 2, 3, 4, 5]);
-    joiners.nodes.retain(|id, _| *id >= 3);
+    joiners.kill(&[1, 2]);
     assert_eq!(joiners.succeeds("-f 5.yaml get key -o raw").trim(), "value");
 }
 
@@ -250,7 +235,7 @@ async fn watch_replaces_an_empty_member_and_undoes_no_removal() {
     joiners.wipe(2);
     joiners.start_node(2);
     assert!(joiners.succeeds("-f 3.yaml set-config --file 3.yaml").ends_with("nothing to do\n"));
-    fs::copy(joiners.dir.path().join("3.yaml"), joiners.dir.path().join("watched.yaml")).unwrap();
+    fs::copy(joiners.cluster.path("3.yaml"), joiners.cluster.path("watched.yaml")).unwrap();
     let mut watch = joiners.spawn("set-config --file watched.yaml --watch");
     until("the replacement", async || joiners.messages().contains("gave n2 a vote")).await;
     joiners.succeeds("set-config --file 1.yaml --shrink");
@@ -264,13 +249,13 @@ async fn watch_replaces_an_empty_member_and_undoes_no_removal() {
 #[tokio::test]
 async fn node_of_another_cluster_is_not_added() {
     let mut joiners = Joiners::start(&[]);
-    let three = fs::read_to_string(joiners.dir.path().join("3.yaml")).unwrap();
+    let three = fs::read_to_string(joiners.cluster.path("3.yaml")).unwrap();
     let without = |ids: &[u64]| {
         let is_kept = |line: &&str| !ids.iter().any(|id| line.contains(&format!("{{id: {id},")));
         three.lines().filter(is_kept).collect::<Vec<_>>().join("\n")
     };
     for (file, others, ids) in [("two.yaml", &[3][..], &[1, 2][..]), ("own.yaml", &[1, 2], &[3])] {
-        fs::write(joiners.dir.path().join(file), without(others)).unwrap();
+        fs::write(joiners.cluster.path(file), without(others)).unwrap();
         for &id in ids {
             joiners.start_with(id, file, &[]);
         }
@@ -286,7 +271,7 @@ async fn node_of_another_cluster_is_not_added() {
 #[tokio::test]
 async fn can_stop_waits_for_a_majority_and_lets_one_of_two_nodes_go() {
     let mut joiners = Joiners::founded();
-    joiners.nodes.remove(&3);
+    joiners.cluster.kill(3);
     assert!(joiners.succeeds("-f 3.yaml health --can-stop 3").starts_with("n3 can stop"));
     let [mistyped] = joiners.at_once(["-f 3.yaml health --can-stop 67"]);
     assert_eq!(mistyped.status.code(), Some(2), "{mistyped:?}");
@@ -310,8 +295,8 @@ async fn can_stop_waits_for_a_majority_and_lets_one_of_two_nodes_go() {
 #[tokio::test]
 async fn can_stop_needs_the_answer_of_a_node_and_a_hook_outlasts_its_errors() {
     let mut joiners = Joiners::founded();
-    let file = joiners.dir.path().join("3.yaml");
-    let copy = joiners.dir.path().join("copy.yaml");
+    let file = joiners.cluster.path("3.yaml");
+    let copy = joiners.cluster.path("copy.yaml");
     let settings = fs::read_to_string(file).unwrap();
     fs::write(&copy, settings.clone() + "etcd: {operation_max: 200}\n").unwrap();
     let line = "-f copy.yaml health --can-stop 1 --allow-shutdown";
@@ -321,7 +306,7 @@ async fn can_stop_needs_the_answer_of_a_node_and_a_hook_outlasts_its_errors() {
     assert!(hook.0.wait().unwrap().success(), "{}", joiners.messages());
 
     // For the command, n1 and n2 could as well be a majority that it cannot reach.
-    joiners.nodes.retain(|&id, _| id == 3);
+    joiners.kill(&[1, 2]);
     let [silent, leaderless] = joiners.at_once([
         "-f 3.yaml health --can-stop 2 --allow-shutdown --timeout 8s",
         "-f 3.yaml health --can-stop 3",

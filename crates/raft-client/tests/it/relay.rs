@@ -3,12 +3,11 @@
 use std::time::Duration;
 
 use raft_client::{Client, ClientError, Consistency, Options};
+use test_support::TIME_LIMIT;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
 use crate::fake::{Act, Fakes, mute, nobody};
-
-const TIME_LIMIT: Duration = Duration::from_mins(1);
 
 fn options(endpoint: String) -> Options {
     Options { operation_timeout: TIME_LIMIT, ..Options::new([endpoint]) }

@@ -5,14 +5,11 @@ use std::io::{Read as _, Write as _};
 use std::os::fd::OwnedFd;
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{Receiver, sync_channel};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use rustix::termios::{LocalModes, Winsize, tcgetattr, tcsetwinsize};
-
-use crate::server_cluster::ServerCluster;
-
-const TIME_LIMIT: Duration = Duration::from_secs(20);
+use test_support::{Cluster, TIME_LIMIT};
 
 /// A pseudoterminal that runs a program.
 struct Terminal {
@@ -25,7 +22,7 @@ struct Terminal {
 }
 
 impl Terminal {
-    fn start(real: &ServerCluster, arguments: &[&str], [columns, rows]: [u16; 2]) -> Self {
+    fn start(real: &Cluster, arguments: &[&str], [columns, rows]: [u16; 2]) -> Self {
         let outside = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
         grantpt(&outside).unwrap();
         unlockpt(&outside).unwrap();
@@ -38,7 +35,7 @@ impl Terminal {
         // keys can send signals.
         let mut command = Command::new("setsid");
         command.args(["--ctty", "--wait"]).arg(client.get_program()).args(client.get_args());
-        command.current_dir(real.dir.path()).env_remove("RAFT_ENDPOINTS");
+        command.current_dir(real.dir.path());
         let end = || Stdio::from(inside.try_clone().unwrap());
         command.stdin(end()).stdout(end()).stderr(end());
         let child = command.spawn().unwrap();
@@ -90,8 +87,8 @@ impl Drop for Terminal {
 /// terminal has its old settings.
 #[test]
 fn a_key_ends_the_run_and_the_terminal_is_as_before() {
-    let real = ServerCluster::start();
-    assert!(real.run(&["bench", "--wait", "1m", "-n", "1", "--no-files"]).status.success());
+    let real = Cluster::started(3);
+    assert!(real.run_client(&["bench", "--wait", "1m", "-n", "1", "--no-files"]).status.success());
     for (key, size) in [(&b"xq"[..], [40, 10]), (b"\x03", [80, 24])] {
         let load = ["bench", "--tui", "-z", "10m", "-w", "0s", "-c", "2", "--no-files"];
         let mut terminal = Terminal::start(&real, &load, size);

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use assert_cmd::Command;
 use raft_api::pb::{MemberRole as Wire, Refusal};
+use test_support::{until, wait_for};
 
 use crate::fake::{Fakes, World, nobody};
 use crate::membership::three_and_one;
@@ -18,7 +19,7 @@ fn run_at(endpoints: &str, arguments: &[&str]) -> (i32, String, String) {
     let anywhere = tempfile::tempdir().unwrap();
     let mut command = Command::cargo_bin("raft-client").unwrap();
     command.args(["--endpoints", endpoints]).args(arguments).current_dir(anywhere.path());
-    let output = command.env_remove("RAFT_CONFIG").output().unwrap();
+    let output = command.output().unwrap();
     let text = |bytes| String::from_utf8(bytes).unwrap();
     (output.status.code().unwrap(), text(output.stdout), text(output.stderr))
 }
@@ -248,10 +249,7 @@ fn the_table_after_a_change_has_a_leader_who_is_a_member() {
     let (code, out, err) = std::thread::scope(|scope| {
         let changing = scope.spawn(|| run(&fakes, &["set-config", "--remove", "1"]));
         runtime.block_on(async {
-            let mut polls = tokio::time::interval(Duration::from_millis(2));
-            while fakes.world().changes.is_empty() {
-                polls.tick().await;
-            }
+            until("a change", async || !fakes.world().changes.is_empty()).await;
             // The client must first see the removed node as leader.
             tokio::time::sleep(Duration::from_millis(100)).await;
         });
@@ -308,12 +306,12 @@ fn set_config_timeout_exits_124() {
 /// start it.
 #[test]
 fn a_silent_newcomer_is_named_when_time_is_up() {
-    let real = crate::server_cluster::ServerCluster::start();
-    assert!(real.run(&["get-leader", "--wait", "30s"]).status.success());
-    let (ports, _reservations) = crate::server_cluster::free_ports(1);
+    let real = test_support::Cluster::started(3);
+    assert!(real.run_client(&["get-leader", "--wait", "30s"]).status.success());
+    let (ports, _reservations) = test_support::free_ports(1);
     let port = ports[0];
     let add = format!("4=127.0.0.1:{port}");
-    let output = real.run(&["--timeout", "1500ms", "set-config", "--add", &add]);
+    let output = real.run_client(&["--timeout", "1500ms", "set-config", "--add", &add]);
     let message = String::from_utf8(output.stderr).unwrap();
     assert_eq!(output.status.code(), Some(124), "{message}");
     let (_, hint) = message.split_once("\nhint: ").unwrap();
@@ -325,24 +323,23 @@ fn a_silent_newcomer_is_named_when_time_is_up() {
 /// lost their data directories and founded a new cluster, n3 has the only copy of the old data.
 #[test]
 fn removing_a_silent_node_warns_if_it_may_have_the_only_copy() {
-    let mut real = crate::server_cluster::ServerCluster::start();
-    let remove = |real: &crate::server_cluster::ServerCluster, more: &[&str]| {
+    let mut real = test_support::Cluster::started(3);
+    let remove = |real: &test_support::Cluster, more: &[&str]| {
         let command = ["--timeout", "30s", "set-config", "--remove", "3"];
-        let output = real.run(&[&command[..], more].concat());
+        let output = real.run_client(&[&command[..], more].concat());
         (output.status.code(), String::from_utf8(output.stderr).unwrap())
     };
-    let is_ready =
-        |real: &crate::server_cluster::ServerCluster| real.run(&["status"]).status.success();
-    while !is_ready(&real) {}
+    let is_ready = |real: &test_support::Cluster| real.run_client(&["status"]).status.success();
+    wait_for("a healthy cluster", || is_ready(&real));
     real.kill(3);
     assert_eq!(remove(&real, &["--dry-run"]), (Some(0), String::new()), "a node has failed");
 
     for id in [1, 2] {
         real.kill(id);
-        std::fs::remove_dir_all(real.dir.path().join(format!("n{id}"))).unwrap();
-        real.start_node(id);
+        std::fs::remove_dir_all(real.data_dir(id)).unwrap();
+        real.start(id);
     }
-    assert!(real.run(&["--timeout", "30s", "put", "k", "v"]).status.success());
+    assert!(real.run_client(&["--timeout", "30s", "put", "k", "v"]).status.success());
     let (code, message) = remove(&real, &[]);
     assert_eq!(code, Some(0), "{message}");
     assert!(

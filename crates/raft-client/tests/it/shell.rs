@@ -3,6 +3,8 @@
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 
 use assert_cmd::Command;
+use nix::sys::signal::Signal;
+use test_support::signal;
 
 use crate::command_line::{stderr, stdout};
 use crate::fake::{Fakes, nobody};
@@ -26,8 +28,7 @@ fn shell_distinguishes_interrupted_reads_and_writes() {
         let mut printed = BufReader::new(shell.stderr.take().unwrap());
         let mut all = String::new();
         assert!(printed.read_line(&mut all).unwrap() > 0, "it asks");
-        let process = shell.id().to_string();
-        std::process::Command::new("kill").args(["-INT", &process]).status().unwrap();
+        signal(&shell, Signal::SIGINT);
         printed.read_to_string(&mut all).unwrap();
         assert!(all.ends_with(expected), "{line}: {all}");
         assert_eq!(shell.wait().unwrap().code(), Some(130));

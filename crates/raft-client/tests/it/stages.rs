@@ -3,8 +3,7 @@
 use std::process::Stdio;
 
 use serde_json::Value;
-
-use crate::server_cluster::ServerCluster;
+use test_support::{Cluster, KillOnDrop, wait_for};
 
 /// The stages of a node for which there are measurements.
 fn measured(node: &Value) -> Vec<&str> {
@@ -17,22 +16,18 @@ fn measured(node: &Value) -> Vec<&str> {
 /// the total is the sum of the parts. Without load, there are no measurements.
 #[test]
 fn stages_show_the_time_of_each_step() {
-    let real = ServerCluster::start();
-    assert!(real.run(&["bench", "--wait", "1m", "-n", "1", "--no-files"]).status.success());
+    let real = Cluster::started(3);
+    assert!(real.run_client(&["bench", "--wait", "1m", "-n", "1", "--no-files"]).status.success());
     let mut load = real.client(&["bench", "-c", "1", "-z", "10m", "--no-files"]);
-    let mut load = load.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
-    let report = loop {
-        let output = real.run(&["status", "--stages", "--for", "300ms", "-o", "json"]);
+    let mut load = KillOnDrop(load.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
+    let report = wait_for("the load to start", || {
+        let output = real.run_client(&["status", "--stages", "--for", "300ms", "-o", "json"]);
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
-        // The load does not start immediately.
-        if !report["write"].is_null() {
-            break report;
-        }
-        assert!(load.try_wait().unwrap().is_none(), "the load has ended: {report}");
-    };
+        assert!(load.0.try_wait().unwrap().is_none(), "the load has ended: {report}");
+        (!report["write"].is_null()).then_some(report)
+    });
     let text = wait_for_output(&real, "medians of a write at n");
-    load.kill().unwrap();
-    load.wait().unwrap();
+    drop(load);
 
     assert_eq!(report["schema"], "raft-stages/1");
     assert_eq!(report["window_ms"], 300);
@@ -63,8 +58,10 @@ fn stages_show_the_time_of_each_step() {
 
 /// Repeats the command until its output contains these words, because the load starts and ends at
 /// an unknown time.
-fn wait_for_output(real: &ServerCluster, words: &str) -> String {
-    let run = || real.run(&["status", "--stages", "--for", "300ms"]).stdout;
-    let all = (0..100).map(|_| String::from_utf8(run()).unwrap());
-    all.into_iter().find(|text| text.contains(words)).expect("it is said at last")
+fn wait_for_output(real: &Cluster, words: &str) -> String {
+    wait_for(words, || {
+        let shown =
+            test_support::text(&real.run_client(&["status", "--stages", "--for", "300ms"]).stdout);
+        if shown.contains(words) { Ok(shown) } else { Err(shown) }
+    })
 }

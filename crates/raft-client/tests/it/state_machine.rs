@@ -2,12 +2,21 @@
 //! `raft-server`.
 
 use serde_json::Value;
-use test_support::example;
+use test_support::{Cluster, example};
 
-use crate::server_cluster::ServerCluster;
+/// Starts three nodes of the example `counter`.
+fn counter_cluster() -> Cluster {
+    let mut cluster = Cluster::new(3);
+    for id in cluster.ids() {
+        let mut node = std::process::Command::new(example("counter"));
+        node.args(["--id", &id.to_string(), "--config"]).arg(cluster.config());
+        cluster.run(id, node);
+    }
+    cluster
+}
 
 /// The exit code, standard output and standard error.
-fn run(real: &ServerCluster, arguments: &[&str]) -> (i32, String, String) {
+fn run(real: &Cluster, arguments: &[&str]) -> (i32, String, String) {
     let output = real.client(&["--timeout", "30s"]).args(arguments).output().unwrap();
     let text = |bytes| String::from_utf8(bytes).unwrap();
     (output.status.code().unwrap(), text(output.stdout), text(output.stderr))
@@ -15,7 +24,7 @@ fn run(real: &ServerCluster, arguments: &[&str]) -> (i32, String, String) {
 
 #[test]
 fn the_counter_returns_its_results_and_its_reasons() {
-    let real = ServerCluster::of_program(&example("counter"));
+    let real = counter_cluster();
     let printed = |result: &str| (0, result.to_owned(), String::new());
     assert_eq!(run(&real, &["propose", "--raw", "add 5"]), printed("5"));
     assert_eq!(run(&real, &["propose", "--raw", "add -2"]), printed("3"));
@@ -30,7 +39,7 @@ fn the_counter_returns_its_results_and_its_reasons() {
     assert_eq!(run(&real, &["query", "smallest"]), refused("query", why));
     assert_eq!(run(&real, &["query", "smallest", "--stale"]), refused("query", why));
 
-    std::fs::write(real.dir.path().join("large"), vec![b'1'; 5 << 20]).unwrap();
+    std::fs::write(real.path("large"), vec![b'1'; 5 << 20]).unwrap();
     let (code, _, error) = run(&real, &["propose", "--raw", "@large"]);
     assert_eq!(code, 4, "{error}");
     assert!(error.contains("`raft.command_max`") && !error.contains("key"), "{error}");
@@ -39,7 +48,7 @@ fn the_counter_returns_its_results_and_its_reasons() {
 
 #[test]
 fn each_command_of_the_store_names_the_other_state_machine() {
-    let real = ServerCluster::of_program(&example("counter"));
+    let real = counter_cluster();
     let commands = [
         "put k v",
         "put k v --lease 1",

@@ -10,12 +10,12 @@ use nix::unistd::Pid;
 use raft_client::{
     Client, Condition, Consistency, Event, KeyValue, Keys, Op, Read, StoreError, Txn,
 };
-use tokio::time::sleep;
+use test_support::{Cluster, until};
 
-use crate::server_cluster::ServerCluster;
+use crate::library::library_client;
 
-async fn leader(client: &Client) -> usize {
-    client.put("probe".into(), "".into()).await.unwrap().receipt.leader.try_into().unwrap()
+async fn leader(client: &Client) -> u64 {
+    client.put("probe".into(), "".into()).await.unwrap().receipt.leader
 }
 
 async fn write_pairs(client: Client, count: usize) {
@@ -34,18 +34,18 @@ fn two_puts(events: &[Event]) -> (&KeyValue, &KeyValue) {
 async fn watch_and_transactions_survive_killed_nodes() {
     const WRITERS: usize = 4;
     const WRITES: usize = 25;
-    let mut real = ServerCluster::start();
-    let client = real.library().await;
+    let mut real = Cluster::started(3);
+    let client = library_client(&real).await;
     let mut watch = client.watch(Keys::prefix("w/")).await.unwrap();
     let mut versions = 0;
     let mut revision = 0;
-    for node in 1..=3 {
+    for (round, node) in (1..).zip(real.ids()) {
         let mut writers = tokio::task::JoinSet::new();
         for client in vec![client.clone(); WRITERS] {
             writers.spawn(write_pairs(client, WRITES));
         }
         let mut victim = Some(node);
-        while versions < i64::try_from(node * WRITERS * WRITES).unwrap() {
+        while versions < i64::try_from(round * WRITERS * WRITES).unwrap() {
             for pair in watch.next().await.unwrap().chunks(2) {
                 let (a, b) = two_puts(pair);
                 versions += 1;
@@ -58,15 +58,15 @@ async fn watch_and_transactions_survive_killed_nodes() {
             }
         }
         writers.join_all().await;
-        real.start_node(node);
+        real.start(node);
     }
     assert_eq!(client.read(Keys::one("w/a")).await.unwrap().pairs[0].version, versions);
 }
 
 #[tokio::test]
 async fn transaction_that_is_repeated_at_the_next_leader_is_applied_once() {
-    let mut real = ServerCluster::start();
-    let client = real.library().await;
+    let mut real = Cluster::started(3);
+    let client = library_client(&real).await;
     let leader = leader(&client).await;
     let txn = Txn::new().when(Condition::missing("owner")).then(Op::put("owner", "me"));
     let session = client.session_state().await.unwrap();
@@ -82,8 +82,8 @@ async fn transaction_that_is_repeated_at_the_next_leader_is_applied_once() {
 /// The reads begin in a shared stream. The large results together exceed the memory for its answers.
 #[tokio::test]
 async fn concurrent_reads_get_their_own_values() {
-    let real = ServerCluster::start();
-    let client = real.library().await;
+    let real = Cluster::started(3);
+    let client = library_client(&real).await;
     let value = |key: u8| vec![key; if key == 0 { 512 << 10 } else { 10 }];
     for key in 0..3 {
         client.put(vec![key].into(), value(key).into()).await.unwrap();
@@ -98,8 +98,8 @@ async fn concurrent_reads_get_their_own_values() {
 /// The large values do not fit into one message, so the client must also find the size of the pages.
 #[tokio::test]
 async fn pages_are_from_one_revision() {
-    let real = ServerCluster::start();
-    let client = real.library().await;
+    let real = Cluster::started(3);
+    let client = library_client(&real).await;
     let small = (0..1500).map(|key| Op::put(format!("k/{key:04}"), "old"));
     client.txn(small.fold(Txn::new(), Txn::then)).await.unwrap();
     let mut pages = client.read_pages(Keys::prefix("k/"));
@@ -121,8 +121,8 @@ async fn pages_are_from_one_revision() {
 
 #[tokio::test]
 async fn compacted_revision_is_a_typed_error() {
-    let real = ServerCluster::start();
-    let client = real.library().await;
+    let real = Cluster::started(3);
+    let client = library_client(&real).await;
     for written in join_all((0..4).map(|_| client.put("k".into(), "".into()))).await {
         written.unwrap();
     }
@@ -143,13 +143,18 @@ async fn compacted_revision_is_a_typed_error() {
 /// Compares the output of each command with tests/screens/store.txt.
 #[tokio::test]
 async fn commands_for_keys_print_their_results_and_errors() {
-    let real = ServerCluster::start();
-    let lease =
-        real.library().await.grant_lease(Duration::from_hours(1)).await.unwrap().id.to_string();
+    let real = Cluster::started(3);
+    let lease = library_client(&real)
+        .await
+        .grant_lease(Duration::from_hours(1))
+        .await
+        .unwrap()
+        .id
+        .to_string();
     let mut transcript = String::new();
     for line in include_str!("../screens/store.txt").lines().filter(|line| line.starts_with("$ ")) {
         let words = shell_words::split(&line[2..].replace("LEASE", &lease)).unwrap();
-        let output = real.run(&words[1..].iter().map(String::as_str).collect::<Vec<_>>());
+        let output = real.run_client(&words[1..].iter().map(String::as_str).collect::<Vec<_>>());
         let mut printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
         if let Ok(serde_json::Value::Object(mut fields)) = serde_json::from_str(&printed) {
             // These fields depend on the election and on the time.
@@ -173,8 +178,8 @@ async fn commands_for_keys_print_their_results_and_errors() {
 
 #[tokio::test]
 async fn bench_cleans_only_its_own_keys() {
-    let real = ServerCluster::start();
-    let client = real.library().await;
+    let real = Cluster::started(3);
+    let client = library_client(&real).await;
     let endpoints = client.options().endpoints.join(",");
     // The first key has the form of the bench's keys, and lies among those that it reads.
     let others = ["bench/0000009999", "bench/other"];
@@ -190,7 +195,7 @@ async fn bench_cleans_only_its_own_keys() {
     ];
     for load in loads {
         let before = client.read(Keys::all()).await.unwrap().revision;
-        let output = real.run(&[&bench[..], &["-n", "40"], load].concat());
+        let output = real.run_client(&[&bench[..], &["-n", "40"], load].concat());
         assert!(output.status.success(), "{output:?}");
         assert!(before < client.read(Keys::all()).await.unwrap().revision);
         assert!(left().await.eq(others), "{load:?}");
@@ -198,10 +203,11 @@ async fn bench_cleans_only_its_own_keys() {
     for phase in ["--duration", "--warmup"] {
         let mut command = real.client(&[&bench[..], &["--rate", "100", phase, "1m"]].concat());
         let mut running = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
-        while left().await.len() == others.len() {
+        until("the bench to write", async || {
             assert_eq!(running.try_wait().unwrap(), None);
-            sleep(Duration::from_millis(10)).await;
-        }
+            left().await.len() != others.len()
+        })
+        .await;
         kill(Pid::from_raw(running.id().cast_signed()), Signal::SIGINT).unwrap();
         assert_eq!(running.wait().unwrap().code(), Some(130));
         assert!(left().await.eq(others), "{phase}");

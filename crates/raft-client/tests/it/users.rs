@@ -2,18 +2,20 @@
 
 use std::fs;
 
-use crate::server_cluster::ServerCluster;
+use test_support::Cluster;
+
+use crate::tls::run_until;
 use crate::tls::text;
 
 /// Starts a cluster whose file for the password of root has this content.
-pub(crate) fn with_root(content: &str) -> ServerCluster {
-    let mut real = ServerCluster::prepared();
-    let file = real.dir.path().join("cluster.yaml");
+pub(crate) fn with_root(content: &str) -> Cluster {
+    let mut real = Cluster::new(3);
+    let file = real.config();
     let auth = "auth: {root_password_file: root.txt, bcrypt_cost: 4}\n";
     fs::write(&file, fs::read_to_string(&file).unwrap() + auth).unwrap();
-    fs::write(real.dir.path().join("root.txt"), content).unwrap();
-    (1..=3).for_each(|id| real.start_node(id));
-    real.until(&["put", "a", "1"], |output| text(output).contains("--user"));
+    fs::write(real.path("root.txt"), content).unwrap();
+    real.start_all();
+    run_until(&real, &["put", "a", "1"], |output| text(output).contains("--user"));
     real
 }
 
@@ -21,10 +23,11 @@ pub(crate) fn with_root(content: &str) -> ServerCluster {
 fn a_space_around_the_password_gets_a_warning() {
     let real = with_root("secret \r\n");
     let warning = "root.txt begins or ends with a space";
-    let output = real.run(&["--user", "root", "--password-file", "root.txt", "put", "a", "2"]);
+    let output =
+        real.run_client(&["--user", "root", "--password-file", "root.txt", "put", "a", "2"]);
     assert!(output.status.success() && text(&output).contains(warning), "{}", text(&output));
-    let log = || fs::read_to_string(real.dir.path().join("n1.log")).unwrap();
-    real.until(&["status"], |_| log().contains(warning));
+    let log = || fs::read_to_string(real.path("n1.log")).unwrap();
+    run_until(&real, &["status"], |_| log().contains(warning));
 }
 
 #[test]

@@ -10,6 +10,7 @@ use prost::Message as _;
 use raft_rpc::client::{self, Channel};
 use raft_rpc::server::{self, Handler, Responder};
 use raft_rpc::{BidiStream, Disconnected, KeepAlive, StreamHandler};
+use test_support::{until, within};
 use tokio::io::DuplexStream;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
@@ -250,8 +251,7 @@ impl Rig {
 
     pub(crate) async fn until_ended(&self) {
         let mut server = self.server.lock().await;
-        let ended = tokio::time::timeout(Duration::from_secs(10), server.join_next()).await;
-        ended.expect("it ends").expect("it was there").expect("it ends well");
+        within(server.join_next()).await.expect("it was there").expect("it ends well");
     }
 
     pub(crate) async fn until_held(&self, count: usize) {
@@ -268,12 +268,6 @@ impl Rig {
     }
 
     async fn until(&self, is_so: impl Fn(&[Held]) -> bool) {
-        for _ in 0..1000 {
-            if is_so(&self.handler.held.lock().expect("nothing panics while it holds this")) {
-                return;
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-        panic!("it did not come about in 10 s");
+        until("the calls in the server", async || is_so(&self.handler.held.lock().unwrap())).await;
     }
 }

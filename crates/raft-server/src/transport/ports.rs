@@ -275,6 +275,9 @@ mod tests {
     /// address.
     #[tokio::test]
     async fn a_port_is_open_at_all_addresses_of_a_name() {
+        if !test_support::has_ipv6() {
+            return;
+        }
         for hosts in [&["127.0.0.1", "127.0.0.2", "[::1]"][..], &["0.0.0.0", "[::]"]] {
             let wanted = addresses(free_port(), hosts);
             let BoundSockets { sockets, taken: None } = bind_all(wanted.clone()).unwrap() else {

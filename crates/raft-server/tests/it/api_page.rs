@@ -2,9 +2,7 @@
 
 use std::process::Command;
 
-use test_support::{code_blocks, console_commands, installed, root, works};
-
-use crate::support::Cluster;
+use test_support::{Cluster, code_blocks, console_commands, installed, root, works};
 
 /// Returns the page's code blocks of one language, with the addresses of this cluster.
 fn blocks(language: &str, cluster: &Cluster) -> Vec<String> {

@@ -3,11 +3,10 @@
 use nix::sys::signal::Signal;
 use raft_api::pb;
 use raft_api::pb::kv_client::KvClient;
+use test_support::{Cluster, until};
 use tokio_util::sync::CancellationToken;
 use tonic::Code;
 use tonic::transport::Channel;
-
-use crate::support::{Cluster, until};
 
 fn put(key: &str, value: &str) -> raft_kv::Command {
     raft_kv::Command::Put { key: key.to_owned().into(), value: value.to_owned().into() }
@@ -116,13 +115,11 @@ async fn suspended_leader_steps_down() {
     cluster.signal(asleep, Signal::SIGSTOP);
 
     let awake = cluster.ids().find(|&id| id != asleep).unwrap();
-    let mut management = cluster.management(awake).await;
-    let mut next = 0;
-    while next == 0 || next == asleep {
-        let leader = management.get_leader(pb::GetLeaderRequest {}).await.unwrap();
-        next = leader.into_inner().leader_id;
-        tokio::time::sleep(std::time::Duration::from_millis(20)).await;
-    }
+    let next = until("another leader", async || {
+        let leader = cluster.leader_by(awake).await;
+        (leader != 0 && leader != asleep).then_some(leader)
+    })
+    .await;
     let put = pb::PutRequest { key: "key".into(), value: "new".into(), session: None };
     let done = cluster.kv(next).await.put(put).await.unwrap().into_inner();
     assert!(done.header.unwrap().success);
@@ -141,7 +138,7 @@ async fn suspended_leader_steps_down() {
 /// same state.
 #[tokio::test]
 async fn follower_catches_up_by_snapshot() {
-    let low = "raft:\n  snapshot: {entries: 50, trailing: 10}\n";
+    let low = "raft: {snapshot: {entries: 50, trailing: 10}}\n";
     let mut cluster = Cluster::with(3, low);
     cluster.start_all();
     let leader = cluster.leader().await;

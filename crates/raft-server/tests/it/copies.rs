@@ -7,10 +7,9 @@ use std::time::Duration;
 
 use raft_api::pb;
 use raft_api::pb::MemberRole::Voter;
+use test_support::{Cluster, server, until};
 use tokio::net::TcpListener;
 use tokio::time::timeout;
-
-use crate::support::{Cluster, server, until};
 
 /// Creates a cluster with the same name at other addresses, with copies of these nodes' data
 /// directories.

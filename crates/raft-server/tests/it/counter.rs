@@ -7,18 +7,16 @@ use std::process::{Command, Stdio};
 
 use nix::sys::signal::Signal;
 use raft_api::pb;
-use test_support::example;
+use test_support::{Cluster, example, server, until};
 use tonic::Code;
 
 use crate::scrape::Scrape;
-use crate::support::{Cluster, server, until};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 fn node(cluster: &Cluster, id: u64) -> Command {
     let mut command = Command::new(example("counter"));
     command.arg("--id").arg(id.to_string()).arg("--config").arg(cluster.config());
-    command.env_remove("RUST_LOG").env_remove("RAFT_CONFIG");
     command.stdin(Stdio::null()).stdout(Stdio::null());
     command
 }

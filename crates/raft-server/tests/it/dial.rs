@@ -6,10 +6,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use assert_cmd::Command;
 use raft_api::pb;
+use test_support::{Cluster, server, until};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
-
-use crate::support::{Cluster, server, until};
 
 /// A proxy that forwards and counts connections until it is dropped.
 struct Relay {
@@ -104,7 +103,7 @@ fn dial_invalid_option_is_refused() {
         for option in options {
             command.args(["--dial", option]);
         }
-        let output = command.timeout(crate::support::TIME_LIMIT).output().unwrap();
+        let output = command.timeout(test_support::TIME_LIMIT).output().unwrap();
         let stderr = String::from_utf8(output.stderr).unwrap();
         assert_eq!(output.status.code(), Some(2), "{stderr}");
         assert!(stderr.contains(why), "{stderr}");

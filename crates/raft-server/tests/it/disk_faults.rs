@@ -4,15 +4,11 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Duration;
 
 use prost::Message as _;
 use raft_api::pb;
-use test_support::works;
-use tokio::time::{Instant, sleep};
+use test_support::{Cluster, is_gone, server, until, works};
 use tonic::transport::Endpoint;
-
-use crate::support::{Cluster, TIME_LIMIT, is_gone, server, until};
 
 /// A small file system. It is unmounted when this value is dropped.
 struct SmallDisk(PathBuf);
@@ -64,7 +60,6 @@ fn injected(cluster: &Cluster, id: u64, injection: &str) -> Option<Command> {
     let mut command = Command::new("strace");
     command.args(&options).args(["-e", &format!("inject={injection}")]);
     command.arg(program.get_program()).args(program.get_args());
-    command.env_remove("RUST_LOG").env_remove("RAFT_CONFIG");
     command.stdin(std::process::Stdio::null()).stdout(std::process::Stdio::null());
     Some(command)
 }
@@ -213,21 +208,21 @@ async fn full_disk_transfers_leadership() {
 
 /// Waits until all nodes have applied the same entries, and compares their states.
 async fn agree(cluster: &Cluster) {
-    let deadline = Instant::now() + TIME_LIMIT;
-    loop {
-        let mut all = Vec::new();
+    let replicas = until("all nodes to apply the same entries", async || {
+        let mut replicas = Vec::new();
         for id in cluster.ids() {
             let status = cluster.status(id).await;
-            all.push((status.applied_index, status.state_hash));
+            replicas.push((status.applied_index, status.state_hash));
         }
-        let (first_index, first_hash) = all[0];
-        if all.iter().all(|&(index, _)| index == first_index) {
-            assert!(all.iter().all(|&(_, hash)| hash == first_hash), "replicas differ: {all:?}");
-            return;
+        let (first_index, _) = replicas[0];
+        if replicas.iter().all(|&(index, _)| index == first_index) {
+            Ok(replicas)
+        } else {
+            Err(replicas)
         }
-        assert!(Instant::now() < deadline, "{all:?}");
-        sleep(Duration::from_millis(50)).await;
-    }
+    })
+    .await;
+    assert!(replicas.iter().all(|&state| state == replicas[0]), "replicas differ: {replicas:?}");
 }
 
 /// After a failed write or sync, the node acknowledges nothing and the process exits. The other
@@ -248,7 +243,7 @@ async fn an_error_of_the_disk_ends_the_process_without_an_acknowledgement() {
         cluster.leader().await;
         let mut written = 0;
         while !cluster.log(1).contains("; exiting") {
-            cluster.put_anywhere(&format!("key {written}")).await;
+            put_anywhere(&cluster, &format!("key {written}")).await;
             written += 1;
             assert!(written < 5_000, "{call} never failed:\n{}", cluster.log(1));
         }
@@ -311,7 +306,7 @@ async fn a_read_error_is_refused_at_the_start() {
         let injection = format!("pread64:error=EIO:when={when}");
         let command = injected(&cluster, 1, &injection).expect("it was there before");
         cluster.run(1, command);
-        let status = cluster.ended_or_ready(1).await;
+        let status = ended_or_ready(&mut cluster, 1).await;
         let log = cluster.log(1);
         cluster.clear_log(1);
         if status == Some(2) && log.contains("could not read ") {
@@ -353,43 +348,35 @@ fn a_read_only_disk_is_refused_at_the_start() {
     assert!(stderr.contains("Read-only file system") && stderr.contains("hint: "), "{stderr}");
 }
 
-impl Cluster {
-    /// Sets a key through any available node, while nodes stop and start.
-    async fn put_anywhere(&self, key: &str) {
-        let deadline = Instant::now() + TIME_LIMIT;
-        loop {
-            for id in self.ids() {
-                if self.put_if_there(id, key).await {
-                    return;
-                }
+/// Sets a key through any available node, while nodes stop and start.
+async fn put_anywhere(cluster: &Cluster, key: &str) {
+    until("a node to accept a put", async || {
+        for id in cluster.ids() {
+            if put_if_there(cluster, id, key).await {
+                return true;
             }
-            assert!(Instant::now() < deadline, "{}", self.log(2));
         }
-    }
+        false
+    })
+    .await;
+}
 
-    /// Sends a write to a node that may not run.
-    async fn put_if_there(&self, id: u64, key: &str) -> bool {
-        let endpoint = Endpoint::from_shared(format!("http://{}", self.client_address(id)));
-        let Ok(channel) = endpoint.unwrap().connect().await else { return false };
-        let key = key.to_owned().into();
-        let value = vec![7; 10].into();
-        let request = pb::PutRequest { key, value, session: None };
-        let answer = pb::kv_client::KvClient::new(channel).put(request).await;
-        answer.is_ok_and(|answer| answer.into_inner().header.unwrap().success)
-    }
+/// Sends a write to a node that may not run.
+async fn put_if_there(cluster: &Cluster, id: u64, key: &str) -> bool {
+    let endpoint = Endpoint::from_shared(format!("http://{}", cluster.client_address(id)));
+    let Ok(channel) = endpoint.unwrap().connect().await else { return false };
+    let key = key.to_owned().into();
+    let value = vec![7; 10].into();
+    let request = pb::PutRequest { key, value, session: None };
+    let answer = pb::kv_client::KvClient::new(channel).put(request).await;
+    answer.is_ok_and(|answer| answer.into_inner().header.unwrap().success)
+}
 
-    /// Returns the exit code of a node that failed to start, or `None` if it started.
-    async fn ended_or_ready(&mut self, id: u64) -> Option<i32> {
-        let deadline = Instant::now() + TIME_LIMIT;
-        loop {
-            if let Some(status) = self.has_ended(id) {
-                return status.code();
-            }
-            if self.log(id).contains("ready") {
-                return None;
-            }
-            assert!(Instant::now() < deadline, "{}", self.log(id));
-            sleep(Duration::from_millis(10)).await;
-        }
-    }
+/// Returns the exit code of a node that failed to start, or `None` if it started.
+async fn ended_or_ready(cluster: &mut Cluster, id: u64) -> Option<i32> {
+    until("the node to exit or to serve", async || {
+        cluster.has_ended(id).is_some() || cluster.log(id).contains("ready")
+    })
+    .await;
+    cluster.has_ended(id)?.code()
 }

@@ -6,8 +6,7 @@ use std::sync::Arc;
 use raft_api::pb;
 use raft_core::{Compact, Persist};
 use raft_replica::{Disk, Identity, RealDisk, SnapshotStore, Wal};
-
-use crate::support::{Cluster, until};
+use test_support::{Cluster, until};
 
 /// After this number of writes, the leader has certainly published the hash of its state. The
 /// writes come from several clients.

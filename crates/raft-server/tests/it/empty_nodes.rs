@@ -4,13 +4,13 @@ use std::process::Command;
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
+use test_support::{Cluster, connect, server, until};
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
 
 use crate::http::get;
 use crate::scrape::Scrape;
-use crate::support::{Cluster, connect, server, until};
 
 const IGNORED: &str = "the node has lost data, and counts for no majority";
 
@@ -123,7 +123,7 @@ async fn no_node_starts_after_a_failed_restore() {
         let mut cluster = Cluster::new(nodes);
         for _attempt in 0..2 {
             let mut restore = Command::new(env!("CARGO_BIN_EXE_raft-server"));
-            restore.current_dir(cluster.dir.path()).env_remove("RAFT_CONFIG");
+            restore.current_dir(cluster.dir.path());
             let failed = restore.args(["restore", backup, "--id", "1"]).output().unwrap();
             assert_eq!(failed.status.code(), Some(2));
             assert!(!String::from_utf8(failed.stderr).unwrap().contains("IDENTITY"));

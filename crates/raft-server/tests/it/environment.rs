@@ -6,13 +6,12 @@ use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::process::{Command, Stdio};
 
 use nix::sys::signal::Signal;
-
-use crate::support::{Cluster, TIME_LIMIT, until};
+use test_support::{Cluster, TIME_LIMIT, until};
 
 /// The program with a cluster file and without `--id`.
 fn program(cluster: &Cluster, id: &str) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));
-    command.arg("--config").arg(cluster.config()).env("RAFT_ID", id).env_remove("RUST_LOG");
+    command.arg("--config").arg(cluster.config()).env("RAFT_ID", id);
     command.stdin(Stdio::null()).stdout(Stdio::null());
     command
 }

@@ -13,6 +13,7 @@ use hyper::client::conn::http1::{SendRequest, handshake};
 use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
 use serde_json::{Value, json};
+use test_support::{Cluster, TIME_LIMIT, connect, until};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
@@ -23,7 +24,6 @@ use tower::ServiceExt as _;
 
 use crate::api_page::run;
 use crate::scrape::Scrape;
-use crate::support::{Cluster, TIME_LIMIT, connect, until};
 use crate::{rights, tls};
 
 /// A single connection.

@@ -18,6 +18,7 @@ use raft_api::etcd::{
     AuthenticateRequest, Compare, HashKvRequest, MemberListRequest, MoveLeaderRequest, PutRequest,
     PutResponse, RangeRequest, RangeResponse, RequestOp, StatusRequest, TxnRequest,
 };
+use test_support::{Cluster, TIME_LIMIT, connect, until};
 use tokio::sync::oneshot;
 use tonic::client::Grpc;
 use tonic::transport::Channel;
@@ -25,7 +26,6 @@ use tonic::{Code, Request, Status};
 use tonic_prost::ProstCodec;
 
 use crate::scrape::Scrape;
-use crate::support::{Cluster, TIME_LIMIT, connect, until};
 
 const MIB: usize = 1 << 20;
 
@@ -391,7 +391,7 @@ async fn stopping_node_answers_its_open_calls() {
 
 #[tokio::test]
 async fn old_cluster_names_the_upgrade() {
-    let mut cluster = Cluster::founded_at_level_1();
+    let mut cluster = crate::upgrade::founded_at_level_1();
     cluster.start_all();
     for id in cluster.ids() {
         let mut kv = kv(&cluster, id).await;

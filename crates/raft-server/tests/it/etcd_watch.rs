@@ -8,13 +8,13 @@ use raft_api::etcd::watch_request::RequestUnion;
 use raft_api::etcd::{
     CompactionRequest, PutRequest, WatchCreateRequest, WatchRequest, WatchResponse,
 };
+use test_support::{Cluster, TIME_LIMIT, connect, until};
 use tokio::time::timeout;
 use tonic::transport::Channel;
 use tonic::{Code, Request, Status, Streaming};
 
 use crate::rights::{dial, edit, started};
 use crate::scrape::Scrape;
-use crate::support::{Cluster, TIME_LIMIT, connect, until};
 use crate::tls;
 use crate::unread::peak_memory;
 

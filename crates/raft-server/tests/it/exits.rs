@@ -6,9 +6,9 @@ use nix::sys::signal::Signal;
 use raft_api::pb;
 use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit};
 use serde_json::{Value, json};
+use test_support::{Cluster, server, until};
 
 use crate::fault_injection::{control, with_simulated_disk};
-use crate::support::{Cluster, server, until};
 
 /// Starts node 1 with a file for the cause of its exit, and without log lines.
 fn start_reporting(cluster: &mut Cluster, mut command: Command) {

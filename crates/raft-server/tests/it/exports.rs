@@ -16,8 +16,7 @@ use raft_server::data::{
 use raft_server::{
     Bytes, CancellationToken, KvStore, NodeId, RecoveryError, ServerBuilder, ServerError,
 };
-
-use crate::support::{Cluster, until};
+use test_support::{Cluster, until};
 
 const ID: NodeId = NodeId(1);
 

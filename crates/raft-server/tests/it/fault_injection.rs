@@ -11,11 +11,10 @@ use nix::sys::signal::Signal;
 use raft_api::pb;
 use raft_api::pb::kv_client::KvClient;
 use serde_json::{Value, json};
+use test_support::{Cluster, is_gone, server, until};
 use tokio::task::JoinSet;
 use tonic::Code;
 use tonic::transport::Channel;
-
-use crate::support::{Cluster, is_gone, server, until};
 
 /// Returns the directory with the control files of a node.
 fn control_dir(cluster: &Cluster, id: u64) -> PathBuf {

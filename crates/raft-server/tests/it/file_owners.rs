@@ -6,16 +6,17 @@ use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::Command;
 
+use test_support::{Cluster, can_chown};
+
 use crate::inspect::all_files;
-use crate::support::Cluster;
 use crate::tls::{certs, logged};
 
 /// The user and the group of the service. The machine has no name for them.
 const SERVICE: u32 = 4321;
 
-/// Returns a cluster of one node, whose directory `data` belongs to the service. `None` unless root runs the test.
+/// Returns a cluster of one node, whose directory `data` belongs to the service.
 fn cluster_of_service() -> Option<Cluster> {
-    if !nix::unistd::geteuid().is_root() {
+    if !can_chown() {
         return None;
     }
     let cluster = Cluster::new(1);

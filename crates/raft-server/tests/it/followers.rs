@@ -8,11 +8,10 @@ use nix::sys::signal::Signal;
 use prost::Message as _;
 use raft_api::pb;
 use raft_api::pb::kv_client::KvClient;
+use test_support::{Cluster, until};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tonic::transport::Channel;
-
-use crate::support::{Cluster, until};
 
 const COUNTERS: usize = 8;
 

@@ -4,13 +4,13 @@ use nix::sys::signal::Signal;
 use raft_api::pb;
 use raft_sdk::health::{Problem, replication_problems};
 use serde_json::json;
+use test_support::{Cluster, TIME_LIMIT, until};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use crate::fault_injection::{await_control, control, with_simulated_disk};
 use crate::http::{answers, get};
 use crate::scrape::Scrape;
-use crate::support::{Cluster, TIME_LIMIT, until};
 
 const STALLED: &str = "the disk has stalled";
 

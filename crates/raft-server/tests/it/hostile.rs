@@ -4,6 +4,7 @@ use raft_api::cluster::ClusterSpec;
 use raft_api::pb;
 use raft_api::pb::kv_client::KvClient;
 use raft_replica::LEVEL_MAX;
+use test_support::{Cluster, Permit, TIME_LIMIT, connect};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -13,8 +14,6 @@ use tonic::codegen::http::uri::PathAndQuery;
 use tonic::transport::Channel;
 use tonic::{IntoStreamingRequest as _, Streaming};
 use tonic_prost::ProstCodec;
-
-use crate::support::{Cluster, TIME_LIMIT, connect};
 
 /// A frame that also announces the formats and the rules that the sender supports, like the
 /// first frame of a stream.
@@ -135,6 +134,7 @@ async fn peer_refusals_are_logged_rarely() {
 /// A client opens more silent connections than the node has file descriptors, on both ports.
 #[tokio::test]
 async fn silent_connections_do_not_stop_a_node() {
+    let _permit = Permit::many_sockets();
     let mut cluster = Cluster::new(1);
     cluster.start_with_descriptors(1, 128);
     cluster.put("key", b"value").await;
@@ -143,7 +143,7 @@ async fn silent_connections_do_not_stop_a_node() {
     assert!(kv.get(get).await.unwrap().into_inner().header.unwrap().success);
     let mut silent = Vec::new();
     for address in [cluster.client_address(1), cluster.peer_address(1)] {
-        for _ in 0..300 {
+        for _ in 0..200 {
             silent.push(TcpStream::connect(&address).await.unwrap());
         }
     }

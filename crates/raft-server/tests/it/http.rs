@@ -7,11 +7,11 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 use raft_api::pb;
 use serde_json::json;
+use test_support::{Cluster, Permit, until};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use crate::fault_injection::{await_control, control, with_simulated_disk};
-use crate::support::{Cluster, until};
 
 /// Sends this request unchanged. Returns the status code and the body, or `None` if the node does
 /// not listen.
@@ -147,6 +147,7 @@ async fn other_requests_are_refused() {
     assert!(send(&cluster, 1, "nonsense\r\n\r\n").is_none_or(|(code, _)| code == 400));
     // Idle connections do not delay a health check. Otherwise the check would wait 5 s, their time
     // limit, for every 32 of them.
+    let _permit = Permit::many_sockets();
     let silent: Vec<_> =
         (0..400).map(|_| TcpStream::connect(cluster.http_address(1)).unwrap()).collect();
     let began = std::time::Instant::now();

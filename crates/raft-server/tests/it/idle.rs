@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::support::Cluster;
+use test_support::Cluster;
 
 /// The CPU time of a process in all its threads.
 fn cpu(cluster: &Cluster, id: u64) -> Duration {

@@ -12,11 +12,10 @@ use raft_api::etcd::{
     CampaignRequest, LeaderRequest, LeaseGrantRequest, LeaseKeepAliveRequest, LeaseLeasesRequest,
     LeaseRevokeRequest, LeaseTimeToLiveRequest, LockRequest, PutRequest, UnlockRequest,
 };
+use test_support::{Cluster, TIME_LIMIT, connect, until};
 use tokio::time::{Instant, sleep, timeout};
 use tonic::transport::Channel;
 use tonic::{Code, Request, Status};
-
-use crate::support::{Cluster, TIME_LIMIT, connect, until};
 
 /// Starts three nodes. Returns their ids and connections, with the leader first.
 async fn started(more: &str) -> (Cluster, [u64; 3], [Channel; 3]) {

@@ -17,9 +17,7 @@ use std::process::{Command, Stdio};
 
 use raft_api::etcd::RangeRequest;
 use raft_api::etcd::kv_client::KvClient;
-use test_support::installed;
-
-use crate::support::{Cluster, connect, until};
+use test_support::{Cluster, connect, installed, until};
 
 fn raft_server() -> &'static Path {
     Path::new(env!("CARGO_BIN_EXE_raft-server"))
@@ -29,7 +27,7 @@ fn raft_server() -> &'static Path {
 /// its id.
 fn restarted_member(program: &Path, cluster: &Cluster, id: u64) -> Command {
     let mut command = Command::new(program);
-    command.env_clear().stdin(Stdio::null()).stdout(Stdio::null());
+    command.stdin(Stdio::null()).stdout(Stdio::null());
     command.args(["--name", &format!("m{id}"), "--data-dir"]).arg(cluster.data_dir(id));
     command.arg(format!("--listen-peer-urls=http://{}", cluster.peer_address(id)));
     for flag in ["listen", "advertise"] {

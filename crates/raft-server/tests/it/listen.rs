@@ -1,8 +1,7 @@
 //! `cluster.listen`: a node listens at another address than the address that others use.
 
+use test_support::{Cluster, has_ipv6, server, until};
 use tokio::net::TcpStream;
-
-use crate::support::{Cluster, server, until};
 
 /// Creates a cluster of one node that listens at this host.
 fn listening_at(host: &str) -> Cluster {
@@ -18,6 +17,9 @@ fn listening_at(host: &str) -> Cluster {
 #[tokio::test]
 async fn all_ports_of_a_node_move() {
     for (host, there) in [("127.0.0.3", "127.0.0.3"), ("::1", "[::1]")] {
+        if host == "::1" && !has_ipv6() {
+            continue;
+        }
         let mut cluster = listening_at(host);
         cluster.start(1);
         let peer = cluster.peer_address(1);

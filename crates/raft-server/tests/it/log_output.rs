@@ -6,8 +6,7 @@ use std::process::Stdio;
 
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
 use nix::sys::signal::Signal;
-
-use crate::support::{Cluster, server};
+use test_support::{Cluster, server};
 
 /// Starts a node with this stderr, writes and reads, and stops it cleanly. Does this twice.
 async fn serves_with(stderr: impl Fn() -> Stdio) {

@@ -56,7 +56,6 @@ mod snapshot;
 mod stages;
 mod start;
 mod stream;
-mod support;
 mod tls;
 mod trace;
 mod typed;

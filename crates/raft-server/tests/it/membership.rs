@@ -8,63 +8,46 @@ use std::time::Duration;
 use nix::sys::signal::Signal;
 use raft_api::pb;
 use raft_api::pb::MemberRole::{Learner, Voter};
+use test_support::{Cluster, TIME_LIMIT, connect, server, until};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{sleep, timeout};
 use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
 
-use crate::support::{Cluster, TIME_LIMIT, connect, server, until};
+/// Requests a configuration again and again until the leader accepts it.
+async fn reconfigure(cluster: &Cluster, members: Vec<pb::Member>) -> pb::SetConfigurationResponse {
+    until("the leader to accept the configuration", async || {
+        let answer = try_reconfigure(cluster, members.clone(), Vec::new()).await;
+        if answer.header.as_ref().unwrap().success { Ok(answer) } else { Err(answer) }
+    })
+    .await
+}
 
-impl Cluster {
-    pub(crate) fn member(&self, id: u64, role: pb::MemberRole) -> pb::Member {
-        pb::Member {
-            id,
-            peer_addr: self.peer_address(id),
-            client_addr: self.client_address(id),
-            role: role.into(),
-            ..pb::Member::default()
-        }
-    }
+async fn try_reconfigure(
+    cluster: &Cluster,
+    members: Vec<pb::Member>,
+    expected: Vec<pb::Member>,
+) -> pb::SetConfigurationResponse {
+    let leader = cluster.leader().await;
+    let request = pb::SetConfigurationRequest { members, expected, force: false };
+    let mut management = cluster.management(leader).await;
+    management.set_configuration(request).await.unwrap().into_inner()
+}
 
-    /// Requests a configuration again and again until the leader accepts it.
-    async fn reconfigure(&self, members: Vec<pb::Member>) -> pb::SetConfigurationResponse {
-        let deadline = Instant::now() + TIME_LIMIT;
-        loop {
-            let answer = self.try_reconfigure(members.clone(), Vec::new()).await;
-            if answer.header.as_ref().unwrap().success {
-                return answer;
-            }
-            assert!(Instant::now() < deadline, "{answer:?}");
-            sleep(Duration::from_millis(50)).await;
-        }
-    }
+/// Returns the time of the last line in the node's log that contains this text.
+fn logged_at(cluster: &Cluster, id: u64, what: &str) -> String {
+    let log = cluster.log(id);
+    let line = log.lines().rfind(|line| line.contains(what));
+    let time = line.and_then(|line| line.split_whitespace().next());
+    time.unwrap_or_else(|| panic!("no line has `{what}`:\n{log}")).to_owned()
+}
 
-    async fn try_reconfigure(
-        &self,
-        members: Vec<pb::Member>,
-        expected: Vec<pb::Member>,
-    ) -> pb::SetConfigurationResponse {
-        let leader = self.leader().await;
-        let request = pb::SetConfigurationRequest { members, expected, force: false };
-        let mut management = self.management(leader).await;
-        management.set_configuration(request).await.unwrap().into_inner()
-    }
-
-    /// Returns the time of the last line in the node's log that contains this text.
-    fn logged_at(&self, id: u64, what: &str) -> String {
-        let log = self.log(id);
-        let line = log.lines().rfind(|line| line.contains(what));
-        let time = line.and_then(|line| line.split_whitespace().next());
-        time.unwrap_or_else(|| panic!("no line has `{what}`:\n{log}")).to_owned()
-    }
-
-    async fn caught_up(&self, id: u64) {
-        let leader = self.leader().await;
-        let index = self.status(leader).await.commit_index;
-        until("a node to catch up", async || index <= self.status(id).await.applied_index).await;
-    }
+async fn caught_up(cluster: &Cluster, id: u64) {
+    let leader = cluster.leader().await;
+    let index = cluster.status(leader).await.commit_index;
+    until("a node to catch up", async || index <= cluster.status(id).await.applied_index).await;
 }
 
 fn ids(members: &[pb::Member]) -> Vec<(u64, pb::MemberRole)> {
@@ -92,11 +75,11 @@ async fn every_founder_is_replaced() {
     assert_eq!(changes.message().await.unwrap().unwrap().status(), ServingStatus::Serving);
 
     let voters = |ids: &[u64]| ids.iter().map(|&id| cluster.member(id, Voter)).collect::<Vec<_>>();
-    let answer = cluster.reconfigure(voters(&[1, 2, 3])).await;
+    let answer = reconfigure(&cluster, voters(&[1, 2, 3])).await;
     assert_eq!(ids(&answer.members), [(1, Voter), (2, Voter), (3, Voter)]);
     assert!(!answer.joint);
-    cluster.caught_up(2).await;
-    cluster.caught_up(3).await;
+    caught_up(&cluster, 2).await;
+    caught_up(&cluster, 3).await;
 
     // The leader removes itself, and another node becomes leader.
     let request = pb::SetConfigurationRequest {
@@ -150,8 +133,8 @@ async fn a_node_that_joined_starts_again_by_itself() {
     cluster.start(1);
     cluster.put("key", b"value").await;
     cluster.join(2);
-    cluster.reconfigure(vec![cluster.member(1, Voter), cluster.member(2, Voter)]).await;
-    cluster.caught_up(2).await;
+    reconfigure(&cluster, vec![cluster.member(1, Voter), cluster.member(2, Voter)]).await;
+    caught_up(&cluster, 2).await;
     cluster.kill(2);
     cluster.start(2);
     cluster.put("key", b"other").await;
@@ -187,11 +170,11 @@ async fn bad_changes_are_refused() {
         (voters(&[1, 2]), voters(&[1, 2]), pb::Refusal::MembershipChanged),
     ];
     for (members, expected, refusal) in cases {
-        let answer = cluster.try_reconfigure(members.clone(), expected).await;
+        let answer = try_reconfigure(&cluster, members.clone(), expected).await;
         assert_eq!(answer.header.unwrap().refusal(), refusal, "{members:?}");
     }
     // n4 does not run, so it cannot catch up and remains a learner.
-    let answer = cluster.try_reconfigure(voters(&[1, 2, 3, 4]), voters(&[1, 2, 3])).await;
+    let answer = try_reconfigure(&cluster, voters(&[1, 2, 3, 4]), voters(&[1, 2, 3])).await;
     assert_eq!(answer.header.unwrap().refusal(), pb::Refusal::MembershipBehind);
     assert_eq!(ids(&answer.members), [(1, Voter), (2, Voter), (3, Voter), (4, Learner)]);
     // A majority of the two requested voters needs both, and one of them is down.
@@ -204,7 +187,7 @@ async fn bad_changes_are_refused() {
     })
     .await;
     let two = [leader, followers[0]].map(|id| cluster.member(id, Voter)).to_vec();
-    let answer = cluster.try_reconfigure(two, vec![]).await;
+    let answer = try_reconfigure(&cluster, two, vec![]).await;
     assert_eq!(answer.header.unwrap().refusal(), pb::Refusal::MembershipUnreachable);
     cluster.put("other", b"value").await;
 }
@@ -217,8 +200,8 @@ async fn a_learner_reads_and_does_not_lead() {
     cluster.put("key", b"value").await;
     cluster.join(2);
     let members = vec![cluster.member(1, Voter), cluster.member(2, Learner)];
-    cluster.reconfigure(members).await;
-    cluster.caught_up(2).await;
+    reconfigure(&cluster, members).await;
+    caught_up(&cluster, 2).await;
     let get = pb::GetRequest { key: "key".into(), consistency: 0 };
     let read = cluster.kv(2).await.get(get).await.unwrap().into_inner();
     assert_eq!(read.header.unwrap().node_id, 2);
@@ -289,9 +272,9 @@ async fn stopping_leader_waits_for_a_majority() {
     cluster.signal(leader, Signal::SIGTERM);
     cluster.start(away);
     assert!(cluster.ended(leader).await.success());
-    let handed_over = cluster.logged_at(leader, "transferring leadership");
+    let handed_over = logged_at(&cluster, leader, "transferring leadership");
     // The log of this node contains the lines of both runs.
-    assert!(cluster.logged_at(away, " ready ") < handed_over, "{}", cluster.log(leader));
+    assert!(logged_at(&cluster, away, " ready ") < handed_over, "{}", cluster.log(leader));
     cluster.kill(leader);
     cluster.put("key", b"other").await;
 }
@@ -342,14 +325,14 @@ async fn a_replaced_disk_comes_back_as_a_new_member() {
     let voters = |cluster: &Cluster, ids: &[u64]| {
         ids.iter().map(|&id| cluster.member(id, Voter)).collect::<Vec<_>>()
     };
-    cluster.reconfigure(voters(&cluster, &others)).await;
+    reconfigure(&cluster, voters(&cluster, &others)).await;
     cluster.start_joining(lost);
-    cluster.reconfigure(voters(&cluster, &[1, 2, 3])).await;
-    cluster.caught_up(lost).await;
+    reconfigure(&cluster, voters(&cluster, &[1, 2, 3])).await;
+    caught_up(&cluster, lost).await;
     assert!(!cluster.log(leader).contains("another data directory"), "{}", cluster.log(leader));
 
     let term = cluster.status(leader).await.term;
-    cluster.reconfigure(voters(&cluster, &others)).await;
+    reconfigure(&cluster, voters(&cluster, &others)).await;
     until("the removed one to be told", async || cluster.status(lost).await.removed).await;
     sleep(Duration::from_secs(1)).await;
     cluster.put("key", b"other").await;
@@ -379,7 +362,7 @@ async fn a_removed_node_is_not_dialled_any_more() {
     until("a call to the stopped member", async || calls.load(Ordering::Relaxed) > 0).await;
 
     let members = [leader, other].map(|id| cluster.member(id, Voter));
-    cluster.reconfigure(members.into()).await;
+    reconfigure(&cluster, members.into()).await;
     cluster.kill(other);
     cluster.start(other);
     cluster.put("key", b"value").await;
@@ -401,11 +384,11 @@ async fn adding_a_silent_node_can_be_repeated() {
     cluster.start(1);
     cluster.put("key", b"value").await;
     let nowhere = pb::Member { peer_addr: "127.0.0.1:1".to_owned(), ..cluster.member(2, Voter) };
-    let answer = cluster.try_reconfigure(vec![cluster.member(1, Voter), nowhere], vec![]).await;
+    let answer = try_reconfigure(&cluster, vec![cluster.member(1, Voter), nowhere], vec![]).await;
     assert_eq!(answer.header.unwrap().refusal(), pb::Refusal::MembershipBehind);
     cluster.join(2);
     let both = vec![cluster.member(1, Voter), cluster.member(2, Voter)];
-    let answer = cluster.try_reconfigure(both, vec![]).await;
+    let answer = try_reconfigure(&cluster, both, vec![]).await;
     assert!(answer.header.as_ref().unwrap().success, "{answer:?}");
     assert_eq!(ids(&answer.members), [(1, Voter), (2, Voter)]);
     assert_eq!(answer.members[1].peer_addr, cluster.peer_address(2));
@@ -443,7 +426,7 @@ async fn empty_node_that_has_founded_alone_stops_for_its_former_peer() {
     cluster.put("key", b"value").await;
     cluster.join(2);
     let both = vec![cluster.member(1, Voter), cluster.member(2, Voter)];
-    assert!(cluster.try_reconfigure(both, vec![]).await.header.unwrap().success);
+    assert!(try_reconfigure(&cluster, both, vec![]).await.header.unwrap().success);
     cluster.kill(1);
     std::fs::remove_dir_all(cluster.data_dir(1)).unwrap();
     cluster.start(1);

@@ -4,15 +4,7 @@ use bytes::Bytes;
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_kv::Command;
-
-use crate::support::{Cluster, connect};
-
-impl Cluster {
-    pub(crate) async fn memory(&self, id: u64) -> pb::GetMemoryResponse {
-        let mut client = ClusterRpcClient::new(connect(&self.client_address(id)).await);
-        client.get_memory(pb::GetMemoryRequest {}).await.expect("the node answers").into_inner()
-    }
-}
+use test_support::{Cluster, connect};
 
 /// Over the quota, the leader refuses writes with the reason, and accepts deletions. Afterwards, it
 /// accepts other writes again. The answer to `GetMemory` contains the limits and the size of the data.

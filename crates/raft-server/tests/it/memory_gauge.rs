@@ -5,12 +5,12 @@ use bytes::{BufMut as _, Bytes};
 use raft_api::etcd::kv_client::KvClient;
 use raft_api::etcd::request_op::Request as Op;
 use raft_api::etcd::{DeleteRangeRequest, PutRequest, RequestOp, TxnRequest};
+use test_support::{Cluster, TIME_LIMIT, connect, until};
 use tokio::net::TcpStream;
-use tokio::time::{Instant, timeout};
+use tokio::time::timeout;
 use tonic::codegen::http::{Request, Version};
 use tonic::transport::Channel;
 
-use crate::support::{Cluster, TIME_LIMIT, connect};
 use crate::unread::peak_memory;
 
 async fn started() -> Cluster {
@@ -61,14 +61,12 @@ async fn node_closes_connections_that_fill_its_memory() {
 async fn write(kv: &mut KvClient<Channel>, ops: impl Iterator<Item = Op>) -> bool {
     let success = ops.map(|op| RequestOp { request: Some(op) }).collect();
     let txn = TxnRequest { success, ..TxnRequest::default() };
-    let deadline = Instant::now() + TIME_LIMIT;
-    loop {
-        match kv.txn(txn.clone()).await {
-            Ok(_) => return true,
-            Err(status) if status.message().ends_with("database space exceeded") => return false,
-            Err(status) => assert!(Instant::now() < deadline, "{status}"),
-        }
-    }
+    until("free memory", async || match kv.txn(txn.clone()).await {
+        Ok(_) => Ok(true),
+        Err(status) if status.message().ends_with("database space exceeded") => Ok(false),
+        Err(status) => Err(status),
+    })
+    .await
 }
 
 /// Each round fills the quota with values of one size, and deletes 15 of every 16. The allocator

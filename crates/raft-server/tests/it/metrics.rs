@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use raft_api::pb;
 use raft_kv::Command;
 use serde_json::Value;
+use test_support::{Cluster, until};
 
 use crate::http::get;
 use crate::scrape::Scrape;
-use crate::support::{Cluster, until};
 
 const WRITES: u64 = 50;
 

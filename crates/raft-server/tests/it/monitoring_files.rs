@@ -9,12 +9,10 @@ use std::process::{Command, Stdio};
 use raft_api::etcd::PutRequest;
 use raft_api::etcd::kv_client::KvClient;
 use serde_json::{Value, json};
-use test_support::root;
-use test_support::{code_blocks, installed};
+use test_support::{Cluster, code_blocks, connect, installed, root, until};
 
 use crate::api_page::run;
 use crate::scrape::{LabelSet, Scrape, parse_series};
-use crate::support::{Cluster, connect, until};
 
 fn promtool(arguments: &[&str]) -> Command {
     let mut command = Command::new("promtool");

@@ -5,10 +5,10 @@ use std::process::Command;
 
 use raft_api::pb;
 use serde_json::json;
+use test_support::{Cluster, server, until};
 
 use crate::fault_injection::{await_control, control, ledger, lost, with_simulated_disk};
 use crate::inspect;
-use crate::support::{Cluster, server, until};
 
 /// Returns the command with a deliberate bug.
 fn with_bug(mut command: Command, name: &str) -> Command {

@@ -7,11 +7,10 @@ use raft_api::pb;
 use raft_api::pb::kv_client::KvClient;
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
 use raft_rpc::tls::Credentials;
+use test_support::{Cluster, until};
 use tokio::net::TcpStream;
 use tonic::Code;
 use tonic::transport::{Channel, Endpoint};
-
-use crate::support::{Cluster, until};
 
 async fn connect(cluster: &Cluster, client: &str, id: u64) -> Channel {
     let pem = std::fs::read(cluster.dir.path().join(format!("certs/{client}.pem"))).unwrap();

@@ -10,9 +10,8 @@ use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_api::{ClusterConfig, pb};
 use raft_core::NodeId;
 use raft_server::{Invalid, KvImage, KvStore, Options, StateMachine};
+use test_support::{Cluster, connect, until};
 use tokio_util::sync::CancellationToken;
-
-use crate::support::{Cluster, connect, until};
 
 /// Counts its commands, and panics at the command `fail`.
 #[derive(Default)]

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use raft_api::pb;
 use serde_json::json;
+use test_support::{Cluster, until};
 
 use crate::fault_injection::{await_control, control, ledger, with_simulated_disk};
-use crate::support::{Cluster, until};
 
 const VALUE_BYTES: usize = 5_000;
 

@@ -5,8 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
 use nix::sys::signal::Signal;
-
-use crate::support::{Cluster, until};
+use test_support::{Cluster, until};
 
 fn replay(file: &Path, more: &[&str]) -> Output {
     let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));
@@ -126,7 +125,7 @@ async fn replay_detects_a_changed_recording() {
 fn subcommands_keep_the_options_of_a_node() {
     let server = |args: &[&str]| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));
-        command.env_remove("RAFT_CONFIG").args(args).output().unwrap()
+        command.args(args).output().unwrap()
     };
     let help = text(&server(&["--help"]).stdout);
     for word in ["--id <N>", "--record <DIR>", "replay", "--config"] {

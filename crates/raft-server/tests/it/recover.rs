@@ -8,13 +8,12 @@ use std::process::{Command, Output};
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use raft_api::pb;
+use test_support::{Cluster, can_chown, until};
 
 use crate::inspect::{all_files, json};
-use crate::support::{Cluster, server, until};
 
 fn recover(dir: &Path, config: &Path, more: &[&str]) -> Output {
     let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));
-    command.env_remove("RUST_LOG").env_remove("RAFT_CONFIG");
     command.arg("recover").arg(dir).arg("--config").arg(config).args(more).output().unwrap()
 }
 
@@ -133,7 +132,6 @@ fn recover_with_small_files(dir: &Path, config: &Path, signal: bool) -> Output {
     let script = if signal { script.to_owned() } else { format!("trap '' XFSZ; {script}") };
     let mut command = Command::new("sh");
     command.args(["-c", &script, "sh", env!("CARGO_BIN_EXE_raft-server"), "recover"]);
-    command.env_remove("RUST_LOG").env_remove("RAFT_CONFIG");
     command.arg(dir).arg("--config").arg(config).arg(YES).output().unwrap()
 }
 
@@ -193,7 +191,7 @@ async fn the_new_directory_has_the_owner_of_the_old_one() {
     cluster.put("key", b"value").await;
     cluster.kill(1);
     let old = cluster.data_dir(1);
-    if nix::unistd::geteuid().is_root() {
+    if can_chown() {
         std::os::unix::fs::chown(&old, Some(4321), Some(4322)).unwrap();
     }
     std::fs::set_permissions(&old, Permissions::from_mode(0o755)).unwrap();
@@ -258,8 +256,8 @@ async fn grow(cluster: &mut Cluster, survivor: u64, keys: u64) {
     let all = cluster.dir.path().join("all.yaml");
     std::fs::write(&all, cluster.yaml("next", "")).unwrap();
     for id in [2, 3] {
-        cluster.join_at(id, &all);
-        cluster.add(survivor, id).await;
+        cluster.join_from(id, &all);
+        add(cluster, survivor, id).await;
     }
     for id in [2, 3] {
         until("a new node to have it all", async || cluster.status(id).await.keys == keys).await;
@@ -314,43 +312,17 @@ fn repath(value: &serde_json::Value, from: &Path, to: &Path) -> serde_json::Valu
     serde_json::from_str(&text).unwrap()
 }
 
-impl Cluster {
-    /// Starts a node with another cluster file.
-    fn start_from(&mut self, id: u64, config: &Path) {
-        self.run(id, server(config, id));
-    }
-
-    fn join_at(&mut self, id: u64, config: &Path) {
-        let mut command = server(config, id);
-        command.arg("--join");
-        self.run(id, command);
-    }
-
-    /// Returns the leader that a node knows.
-    async fn leader_by(&self, id: u64) -> u64 {
-        let mut management = self.management(id).await;
-        let answer = management.get_leader(pb::GetLeaderRequest {}).await.unwrap();
-        answer.into_inner().leader_id
-    }
-
-    /// Adds a node that waits to join as a voter.
-    async fn add(&self, leader: u64, id: u64) {
-        let mut management = self.management(leader).await;
-        let now = management.get_configuration(pb::GetConfigurationRequest {}).await.unwrap();
-        let mut members = now.into_inner().members;
-        members.push(pb::Member {
-            id,
-            peer_addr: self.peer_address(id),
-            client_addr: self.client_address(id),
-            role: pb::MemberRole::Voter.into(),
-            ..pb::Member::default()
-        });
-        until("a node to be added", async || {
-            let members = members.clone();
-            let request = pb::SetConfigurationRequest { members, expected: vec![], force: false };
-            let answer = management.clone().set_configuration(request).await;
-            answer.is_ok_and(|answer| answer.into_inner().header.unwrap().success)
-        })
-        .await;
-    }
+/// Adds a node that waits to join as a voter.
+async fn add(cluster: &Cluster, leader: u64, id: u64) {
+    let mut management = cluster.management(leader).await;
+    let now = management.get_configuration(pb::GetConfigurationRequest {}).await.unwrap();
+    let mut members = now.into_inner().members;
+    members.push(cluster.member(id, pb::MemberRole::Voter));
+    until("a node to be added", async || {
+        let members = members.clone();
+        let request = pb::SetConfigurationRequest { members, expected: vec![], force: false };
+        let answer = management.clone().set_configuration(request).await;
+        answer.is_ok_and(|answer| answer.into_inner().header.unwrap().success)
+    })
+    .await;
 }

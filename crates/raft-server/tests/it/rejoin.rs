@@ -4,8 +4,7 @@ use std::process::Command;
 
 use raft_api::pb;
 use raft_api::pb::MemberRole::{self, Voter};
-
-use crate::support::{Cluster, until};
+use test_support::{Cluster, until};
 
 /// A node restarts with an empty data directory and does not know that it lost data. Its log then
 /// contains the command that makes it a member again: it is removed and added.
@@ -27,8 +26,8 @@ async fn lost_disk_rejoins_with_the_logged_commands() {
     assert!(cluster.log(3).contains(&command), "{}", cluster.log(3));
 
     // These two changes are what `--reconcile` does. The node keeps running meanwhile.
-    cluster.set_members(&[(1, Voter), (2, Voter)]).await;
-    cluster.set_members(&[(1, Voter), (2, Voter), (3, Voter)]).await;
+    set_members(&cluster, &[(1, Voter), (2, Voter)]).await;
+    set_members(&cluster, &[(1, Voter), (2, Voter), (3, Voter)]).await;
 
     // The node takes part in decisions: without it there would be no majority.
     let leader = cluster.leader().await;
@@ -89,7 +88,7 @@ async fn damaged_disk_gets_rejoin_commands() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("key", b"value").await;
-    let hint = cluster.hint_for_a_missing_log().await;
+    let hint = hint_for_a_missing_log(&mut cluster).await;
     let dir = cluster.data_dir(1);
     let config = cluster.config();
     for command in [
@@ -107,43 +106,33 @@ async fn a_damaged_disk_of_a_single_member_needs_a_backup() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     cluster.put("key", b"value").await;
-    let hint = cluster.hint_for_a_missing_log().await;
+    let hint = hint_for_a_missing_log(&mut cluster).await;
     assert!(hint.contains("from a backup with `raft-server restore`"), "{hint}");
     assert!(!hint.contains("set-config") && !hint.contains("majority"), "{hint}");
 }
 
-impl Cluster {
-    /// Removes the log of node 1. Returns the hint with which the node then refuses to start.
-    async fn hint_for_a_missing_log(&mut self) -> String {
-        self.kill(1);
-        std::fs::remove_file(self.data_dir(1).join("wal/0000000000000001.log")).unwrap();
-        self.start(1);
-        assert_eq!(self.ended(1).await.code(), Some(2));
-        let log = self.log(1);
-        log.lines().find(|line| line.starts_with("hint: restore the file")).unwrap().to_owned()
-    }
+/// Removes the log of node 1. Returns the hint with which the node then refuses to start.
+async fn hint_for_a_missing_log(cluster: &mut Cluster) -> String {
+    cluster.kill(1);
+    std::fs::remove_file(cluster.data_dir(1).join("wal/0000000000000001.log")).unwrap();
+    cluster.start(1);
+    assert_eq!(cluster.ended(1).await.code(), Some(2));
+    let log = cluster.log(1);
+    log.lines().find(|line| line.starts_with("hint: restore the file")).unwrap().to_owned()
+}
 
-    /// Makes the leader adopt this configuration.
-    async fn set_members(&self, members: &[(u64, MemberRole)]) {
-        let member = |&(id, role): &(u64, MemberRole)| pb::Member {
-            id,
-            peer_addr: self.peer_address(id),
-            client_addr: self.client_address(id),
-            role: role.into(),
-            ..pb::Member::default()
-        };
-        let members: Vec<_> = members.iter().map(member).collect();
-        until("the configuration", async || {
-            let mut done = false;
-            for id in [1, 2] {
-                let members = members.clone();
-                let request =
-                    pb::SetConfigurationRequest { members, expected: vec![], force: false };
-                let answer = self.management(id).await.set_configuration(request).await;
-                done |= answer.is_ok_and(|answer| answer.into_inner().header.unwrap().success);
-            }
-            done
-        })
-        .await;
-    }
+/// Makes the leader adopt this configuration.
+async fn set_members(cluster: &Cluster, members: &[(u64, MemberRole)]) {
+    let members: Vec<_> = members.iter().map(|&(id, role)| cluster.member(id, role)).collect();
+    until("the configuration", async || {
+        let mut done = false;
+        for id in [1, 2] {
+            let members = members.clone();
+            let request = pb::SetConfigurationRequest { members, expected: vec![], force: false };
+            let answer = cluster.management(id).await.set_configuration(request).await;
+            done |= answer.is_ok_and(|answer| answer.into_inner().header.unwrap().success);
+        }
+        done
+    })
+    .await;
 }

@@ -6,11 +6,10 @@ use raft_api::pb;
 use raft_api::pb::kv_client::KvClient;
 use raft_kv::{Answer, Command, Query, Reply};
 use raft_rpc::{KeepAlive, client};
+use test_support::{Cluster, TIME_LIMIT, connect, until};
 use tonic::codec::CompressionEncoding;
 use tonic::codegen::http::uri::Authority;
 use tonic::{Code, Request, Status};
-
-use crate::support::{Cluster, TIME_LIMIT, connect, until};
 
 fn put(key: &str, value: Vec<u8>) -> bytes::Bytes {
     Command::Put { key: key.to_owned().into(), value: value.into() }.encode()

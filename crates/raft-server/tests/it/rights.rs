@@ -18,6 +18,7 @@ use raft_kv::request::{Request as StoreRequest, Revoke};
 use raft_kv::{Command, Query};
 use raft_rpc::tls::{Credentials, TlsStream};
 use raft_server::{KvStore, ServerBuilder, ServerError};
+use test_support::{Cluster, TIME_LIMIT, server, until};
 use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
@@ -30,7 +31,6 @@ use tonic::transport::Channel;
 use tonic::{Code, Request, Status};
 use tonic_prost::ProstCodec;
 
-use crate::support::{Cluster, TIME_LIMIT, server, until};
 use crate::tls::{certs, channel, logged};
 
 const RIGHTS: &str =

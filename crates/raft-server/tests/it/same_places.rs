@@ -4,8 +4,9 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::{Command, Output};
 
+use test_support::{Cluster, until};
+
 use crate::inspect::{all_files, json};
-use crate::support::{Cluster, until};
 
 /// A snapshot of an older cluster, which serves as a backup.
 fn backup() -> String {
@@ -16,7 +17,7 @@ fn backup() -> String {
 
 fn run(cluster: &Cluster, arguments: &[&str]) -> Output {
     let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));
-    command.current_dir(&cluster.dir).env_remove("RAFT_CONFIG");
+    command.current_dir(&cluster.dir);
     command.args(arguments).output().unwrap()
 }
 

@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use test_support::{Cluster, until};
+
 use crate::http::get;
-use crate::support::{Cluster, until};
 
 /// The labels of a sample.
 pub(crate) type LabelSet = BTreeMap<String, String>;

@@ -1,17 +1,15 @@
 //! A cluster with a single node.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use raft_api::pb;
 use raft_api::pb::kv_client::KvClient;
 use raft_api::pb::kv_server;
+use test_support::{Cluster, is_gone, until};
 use tokio::task::JoinSet;
 use tonic::transport::Channel;
 use tonic_reflection::pb::v1 as reflection;
-
-use crate::support::{Cluster, is_gone};
 
 /// Tests every method of the typed key-value service.
 #[tokio::test]
@@ -65,7 +63,7 @@ async fn single_node_keeps_acknowledged_writes_over_a_kill() {
     for writer in 0..8 {
         writers.spawn(write_until_gone(cluster.kv(1).await, writer));
     }
-    tokio::time::sleep(Duration::from_millis(500)).await;
+    until("some writes", async || cluster.status(1).await.commit_index > 200).await;
     cluster.kill(1);
     let acknowledged: Vec<_> = writers.join_all().await.concat();
     assert!(!acknowledged.is_empty());
@@ -127,7 +125,7 @@ async fn single_node_reports_its_health() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     assert_eq!(cluster.leader().await, 1);
-    let channel = crate::support::connect(&cluster.client_address(1)).await;
+    let channel = test_support::connect(&cluster.client_address(1)).await;
     let mut health = tonic_health::pb::health_client::HealthClient::new(channel.clone());
     for service in ["", "raft.Leader", "raft.v1.Kv", "raft.v1.ManagementRpc"] {
         let check = tonic_health::pb::HealthCheckRequest { service: service.to_owned() };

@@ -8,10 +8,9 @@ use std::process::{Child, ChildStderr, Command, Stdio};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use raft_api::pb;
-use test_support::{installed, skip};
+use test_support::{Cluster, installed, skip, until};
 
 use crate::http::answers;
-use crate::support::{Cluster, until};
 
 /// Delays every sync of a running process until this value is dropped.
 struct SlowDisk {

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
+use test_support::{Cluster, until};
 use tokio::time::sleep;
-
-use crate::support::{Cluster, until};
 
 /// The number of values of one mebibyte. Their transfer takes long enough to be interrupted.
 const VALUES: u64 = 48;

@@ -7,9 +7,8 @@ use hdrhistogram::Histogram;
 use hdrhistogram::serialization::Deserializer;
 use raft_api::pb;
 use raft_kv::Command;
+use test_support::{Cluster, until};
 use tokio_stream::iter;
-
-use crate::support::{Cluster, until};
 
 const WRITES: usize = 200;
 

@@ -9,13 +9,12 @@ use std::path::Path;
 
 use assert_cmd::Command;
 use raft_replica::ReadOnlyDisk;
-
-use crate::support::{Cluster, server, until};
+use test_support::{Cluster, server, until};
 
 /// Runs the program, which must fail to start. Returns the error and the hint.
 fn refused(config: &Path, id: u64) -> (String, String) {
     let mut command = Command::from_std(server(config, id));
-    let output = command.timeout(crate::support::TIME_LIMIT).output().unwrap();
+    let output = command.timeout(test_support::TIME_LIMIT).output().unwrap();
     let stderr = String::from_utf8(output.stderr).unwrap();
     assert_eq!(output.status.code(), Some(2), "{stderr}");
     let printed: Vec<_> = stderr.lines().filter(|line| !line.contains("INFO")).collect();
@@ -99,7 +98,7 @@ fn start_named_file_missing() {
 fn start_without_a_file() {
     let dir = tempfile::tempdir().unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));
-    let output = command.args(["--id", "1"]).current_dir(&dir).env_remove("RAFT_CONFIG").output();
+    let output = command.args(["--id", "1"]).current_dir(&dir).output();
     let output = output.unwrap();
     assert_eq!(output.status.code(), Some(2));
     assert_eq!(

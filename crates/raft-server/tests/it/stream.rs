@@ -3,14 +3,13 @@
 use nix::sys::signal::Signal;
 use raft_api::pb;
 use raft_kv::{Answer, Command, Query, Reply};
+use test_support::{Cluster, TIME_LIMIT, connect};
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::client::Grpc;
 use tonic::{Request, Status, Streaming};
 use tonic_prost::ProstCodec;
-
-use crate::support::{Cluster, TIME_LIMIT, connect};
 
 /// More writes than a node accepts at the same time.
 const MANY: u64 = 10_000;

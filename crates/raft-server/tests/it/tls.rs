@@ -6,6 +6,7 @@ use hyper_util::rt::TokioIo;
 use nix::sys::signal::Signal;
 use raft_rpc::tls::{Credentials, TlsError, TlsStream};
 use rcgen::{CertificateParams, Issuer, KeyPair};
+use test_support::{Cluster, until};
 use time::{Duration, OffsetDateTime};
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
@@ -14,7 +15,6 @@ use tonic::transport::{Channel, Endpoint};
 use crate::hostile::{Frame, frame, stream};
 use crate::http::get;
 use crate::scrape::Scrape;
-use crate::support::{Cluster, until};
 
 pub(crate) fn certs(cluster: &Cluster, arguments: &[&str]) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));

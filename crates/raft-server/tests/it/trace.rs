@@ -2,8 +2,7 @@
 
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_api::pb::{GetMessageTraceRequest, GetTraceRequest, GetTraceResponse, TraceMessage};
-
-use crate::support::{Cluster, connect, until};
+use test_support::{Cluster, connect, until};
 
 async fn trace(cluster: &Cluster, id: u64) -> GetTraceResponse {
     let mut client = ClusterRpcClient::new(connect(&cluster.client_address(id)).await);

@@ -8,11 +8,10 @@ use h2::client::{ResponseFuture, SendRequest};
 use prost::Message;
 use raft_api::pb;
 use raft_kv::{Command, Query};
+use test_support::{Cluster, TIME_LIMIT};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tonic::codegen::http::{Request, Version};
-
-use crate::support::{Cluster, TIME_LIMIT};
 
 /// The number of calls of each kind. The responses to all calls together have 480 MiB.
 const CALLS: usize = 160;

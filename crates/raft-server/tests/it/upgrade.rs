@@ -9,88 +9,79 @@ use raft_core::{Incarnation, NodeId};
 use raft_kv::messages::LeaseGrantRequest;
 use raft_kv::request::{Request, StoreError};
 use raft_replica::{Identity, LEVEL_MAX, RealDisk};
+use test_support::{Cluster, connect, until};
 
 use crate::hostile::{Frame, frame, send_frames};
-use crate::support::{Cluster, connect, until};
 
-impl Cluster {
-    pub(crate) async fn identity(&self, id: u64) -> pb::GetIdentityResponse {
-        let mut client = ClusterRpcClient::new(connect(&self.client_address(id)).await);
-        client.get_identity(pb::GetIdentityRequest {}).await.unwrap().into_inner()
+/// Creates three nodes with new data directories in the format of the first version.
+pub(crate) fn founded_at_level_1() -> Cluster {
+    let cluster = Cluster::new(3);
+    let config = ClusterSpec::load(&cluster.config()).unwrap();
+    for id in cluster.ids() {
+        let identity = Identity {
+            cluster_name: config.name.clone(),
+            cluster: config.cluster_id(),
+            node: NodeId(id),
+            incarnation: incarnation_of(id),
+            bootstrap: config.membership(),
+        };
+        identity.create(&RealDisk, &cluster.data_dir(id), config.storage.segment_bytes).unwrap();
     }
+    cluster
+}
 
-    /// Creates three nodes with new data directories in the format of the first version.
-    pub(crate) fn founded_at_level_1() -> Self {
-        let cluster = Self::new(3);
-        let config = ClusterSpec::load(&cluster.config()).unwrap();
-        for id in cluster.ids() {
-            let identity = Identity {
-                cluster_name: config.name.clone(),
-                cluster: config.cluster_id(),
-                node: NodeId(id),
-                incarnation: incarnation_of(id),
-                bootstrap: config.membership(),
-            };
-            identity
-                .create(&RealDisk, &cluster.data_dir(id), config.storage.segment_bytes)
-                .unwrap();
-        }
-        cluster
+/// Waits until every node reports that the cluster uses this level, and returns the cluster's
+/// id.
+async fn reaches(cluster: &Cluster, level: u32) -> u64 {
+    let mut ids = Vec::new();
+    for id in cluster.ids() {
+        until("a node to use the level", async || {
+            let identity = cluster.identity(id).await;
+            identity.level == level && (identity.cluster_id != 0) == (level > 1)
+        })
+        .await;
+        ids.push(cluster.identity(id).await.cluster_id);
     }
+    assert!(ids.iter().all(|&id| id == ids[0]), "{ids:x?}");
+    ids[0]
+}
 
-    /// Waits until every node reports that the cluster uses this level, and returns the cluster's
-    /// id.
-    async fn reaches(&self, level: u32) -> u64 {
-        let mut ids = Vec::new();
-        for id in self.ids() {
-            until("a node to use the level", async || {
-                let identity = self.identity(id).await;
-                identity.level == level && (identity.cluster_id != 0) == (level > 1)
-            })
-            .await;
-            ids.push(self.identity(id).await.cluster_id);
-        }
-        assert!(ids.iter().all(|&id| id == ids[0]), "{ids:x?}");
-        ids[0]
-    }
+async fn request_upgrade(cluster: &Cluster, id: u64) -> pb::UpgradeResponse {
+    let mut client = ClusterRpcClient::new(connect(&cluster.client_address(id)).await);
+    client.upgrade(pb::UpgradeRequest {}).await.unwrap().into_inner()
+}
 
-    async fn upgrade(&self, id: u64) -> pb::UpgradeResponse {
-        let mut client = ClusterRpcClient::new(connect(&self.client_address(id)).await);
-        client.upgrade(pb::UpgradeRequest {}).await.unwrap().into_inner()
-    }
+/// Returns the leader's reason for refusing an upgrade.
+async fn refusal_to_upgrade(cluster: &Cluster) -> String {
+    let leader = cluster.leader().await;
+    let answer = request_upgrade(cluster, leader).await;
+    let header = answer.header.unwrap();
+    assert_eq!((answer.level, header.refusal()), (1, pb::Refusal::Invalid), "{header:?}");
+    header.message
+}
 
-    /// Returns the leader's reason for refusing an upgrade.
-    async fn refusal_to_upgrade(&self) -> String {
-        let leader = self.leader().await;
-        let answer = self.upgrade(leader).await;
-        let header = answer.header.unwrap();
-        assert_eq!((answer.level, header.refusal()), (1, pb::Refusal::Invalid), "{header:?}");
-        header.message
-    }
+/// Sends a node a command that needs version 2 of the rules.
+async fn grant_at(cluster: &Cluster, id: u64) -> pb::ProposeResponse {
+    let data = Request::Grant(LeaseGrantRequest { ttl: 600, id: 1 }).encode();
+    let request = pb::ProposeRequest { data, session: None };
+    cluster.management(id).await.propose(request).await.unwrap().into_inner()
+}
 
-    /// Sends a node a command that needs version 2 of the rules.
-    async fn grant_at(&self, id: u64) -> pb::ProposeResponse {
-        let data = Request::Grant(LeaseGrantRequest { ttl: 600, id: 1 }).encode();
-        let request = pb::ProposeRequest { data, session: None };
-        self.management(id).await.propose(request).await.unwrap().into_inner()
-    }
+async fn open_session(cluster: &Cluster) -> u64 {
+    let mut management = cluster.management(cluster.leader().await).await;
+    let answer = management.open_session(pb::OpenSessionRequest {}).await.unwrap();
+    answer.into_inner().session_id
+}
 
-    async fn open_session(&self) -> u64 {
-        let mut management = self.management(self.leader().await).await;
-        let answer = management.open_session(pb::OpenSessionRequest {}).await.unwrap();
-        answer.into_inner().session_id
-    }
-
-    /// Makes the first write of a session, or repeats it. Returns whether it was a repetition.
-    async fn append_once(&self, session: u64) -> bool {
-        let command = raft_kv::Command::Append { key: "once".into(), data: "x".into() };
-        let session = Some(pb::Session { id: session, sequence: 1, first_outstanding: 1 });
-        let request = pb::ProposeRequest { data: command.encode(), session };
-        let mut management = self.management(self.leader().await).await;
-        let answer = management.propose(request).await.unwrap().into_inner();
-        assert!(answer.success, "{answer:?}");
-        answer.duplicate
-    }
+/// Makes the first write of a session, or repeats it. Returns whether it was a repetition.
+async fn append_once(cluster: &Cluster, session: u64) -> bool {
+    let command = raft_kv::Command::Append { key: "once".into(), data: "x".into() };
+    let session = Some(pb::Session { id: session, sequence: 1, first_outstanding: 1 });
+    let request = pb::ProposeRequest { data: command.encode(), session };
+    let mut management = cluster.management(cluster.leader().await).await;
+    let answer = management.propose(request).await.unwrap().into_inner();
+    assert!(answer.success, "{answer:?}");
+    answer.duplicate
 }
 
 fn incarnation_of(id: u64) -> Incarnation {
@@ -105,14 +96,14 @@ async fn a_new_cluster_has_an_id_of_its_own() {
     let mut two = Cluster::new(1);
     one.start_all();
     two.start_all();
-    let id = one.reaches(LEVEL_MAX).await;
-    let other = two.reaches(LEVEL_MAX).await;
+    let id = reaches(&one, LEVEL_MAX).await;
+    let other = reaches(&two, LEVEL_MAX).await;
     assert_ne!(id, other, "they have the same name");
     for id in one.ids() {
         one.kill(id);
     }
     one.start_all();
-    assert_eq!(one.reaches(LEVEL_MAX).await, id);
+    assert_eq!(reaches(&one, LEVEL_MAX).await, id);
 }
 
 /// Requests that wait for the first leader reach it before it has applied the entry with the rules.
@@ -122,7 +113,7 @@ async fn a_new_cluster_never_asks_for_an_upgrade() {
     cluster.start_all();
     let ask = async |id| {
         until("an answer of the leader", async || {
-            let answer = cluster.grant_at(id).await;
+            let answer = grant_at(&cluster, id).await;
             let refusal = answer.refusal();
             assert!(answer.success || refusal == pb::Refusal::NotLeader, "{answer:?}");
             answer.success || answer.leader_id != 0
@@ -137,13 +128,13 @@ async fn a_new_cluster_never_asks_for_an_upgrade() {
 /// keeps its data and sessions, and gets a random id that it keeps after a restart.
 #[tokio::test]
 async fn an_old_cluster_is_upgraded_under_load() {
-    let mut cluster = Cluster::founded_at_level_1();
+    let mut cluster = founded_at_level_1();
     cluster.start_all();
-    assert_eq!(cluster.reaches(1).await, 0);
-    let old_session = cluster.open_session().await;
+    assert_eq!(reaches(&cluster, 1).await, 0);
+    let old_session = open_session(&cluster).await;
     assert!(old_session < 100, "{old_session} is not the index of an entry");
-    assert!(!cluster.append_once(old_session).await);
-    let refused = cluster.grant_at(cluster.leader().await).await;
+    assert!(!append_once(&cluster, old_session).await);
+    let refused = grant_at(&cluster, cluster.leader().await).await;
     assert_eq!(refused.refusal(), pb::Refusal::Invalid);
     assert!(refused.message.contains(&StoreError::NotUpgraded.to_string()), "{refused:?}");
 
@@ -159,13 +150,13 @@ async fn an_old_cluster_is_upgraded_under_load() {
         until("some writes", async || written.load(Ordering::Relaxed) >= 20).await;
         let leader = cluster.leader().await;
         let follower = cluster.ids().find(|&id| id != leader).unwrap();
-        let header = cluster.upgrade(follower).await.header.unwrap();
+        let header = request_upgrade(&cluster, follower).await.header.unwrap();
         assert_eq!((header.refusal(), header.leader_id), (pb::Refusal::NotLeader, leader));
-        let answer = cluster.upgrade(leader).await;
+        let answer = request_upgrade(&cluster, leader).await;
         assert!(answer.header.as_ref().unwrap().success, "{answer:?}");
         assert_eq!((answer.level_before, answer.level), (1, LEVEL_MAX));
         assert_eq!((answer.rules_before, answer.rules), (1, raft_kv::RULES_MAX));
-        assert!(cluster.grant_at(leader).await.success);
+        assert!(grant_at(&cluster, leader).await.success);
         let before = written.load(Ordering::Relaxed);
         until("more writes", async || before + 20 <= written.load(Ordering::Relaxed)).await;
     };
@@ -173,8 +164,8 @@ async fn an_old_cluster_is_upgraded_under_load() {
         () = load => unreachable!("it never ends"),
         () = upgrade => (),
     }
-    let cluster_id = cluster.reaches(LEVEL_MAX).await;
-    let second_upgrade = cluster.upgrade(cluster.leader().await).await;
+    let cluster_id = reaches(&cluster, LEVEL_MAX).await;
+    let second_upgrade = request_upgrade(&cluster, cluster.leader().await).await;
     assert!(second_upgrade.header.unwrap().success, "a repetition does no harm");
     assert_eq!((second_upgrade.level_before, second_upgrade.level), (LEVEL_MAX, LEVEL_MAX));
 
@@ -182,9 +173,9 @@ async fn an_old_cluster_is_upgraded_under_load() {
         cluster.kill(id);
     }
     cluster.start_all();
-    assert_eq!(cluster.reaches(LEVEL_MAX).await, cluster_id);
-    assert!(cluster.append_once(old_session).await, "sessions outlive an upgrade");
-    let new_session = cluster.open_session().await;
+    assert_eq!(reaches(&cluster, LEVEL_MAX).await, cluster_id);
+    assert!(append_once(&cluster, old_session).await, "sessions outlive an upgrade");
+    let new_session = open_session(&cluster).await;
     assert!(u64::from(u32::MAX) < new_session, "{new_session} can be guessed");
     for number in 0..written.load(Ordering::Relaxed) {
         let value = cluster.get(&format!("key {number}")).await;
@@ -196,11 +187,11 @@ async fn an_old_cluster_is_upgraded_under_load() {
 /// the upgrade, a node with an older program is refused with a message that says what to do.
 #[tokio::test]
 async fn a_node_with_an_older_program_is_named_and_then_refused() {
-    let mut cluster = Cluster::founded_at_level_1();
+    let mut cluster = founded_at_level_1();
     cluster.start(1);
     cluster.start(2);
     let silent = "n3 has not been heard from, so its program may be an older one";
-    assert_eq!(cluster.refusal_to_upgrade().await, silent);
+    assert_eq!(refusal_to_upgrade(&cluster).await, silent);
 
     let incarnation = incarnation_of(3).0;
     let first_frame = Frame { from: 3, incarnation, level: 0, ..frame(&cluster) };
@@ -208,15 +199,15 @@ async fn a_node_with_an_older_program_is_named_and_then_refused() {
     for id in [1, 2] {
         assert_eq!(send_frames(&cluster, id, as_older_program(id)).await.1, None, "it is a member");
     }
-    assert_eq!(cluster.refusal_to_upgrade().await, "n3 runs an older program");
+    assert_eq!(refusal_to_upgrade(&cluster).await, "n3 runs an older program");
 
     cluster.start(3);
     until("the cluster to be upgraded", async || {
         let leader = cluster.leader().await;
-        cluster.upgrade(leader).await.header.unwrap().success
+        request_upgrade(&cluster, leader).await.header.unwrap().success
     })
     .await;
-    cluster.reaches(LEVEL_MAX).await;
+    reaches(&cluster, LEVEL_MAX).await;
     cluster.kill(3);
     let (_, last) = send_frames(&cluster, 1, as_older_program(1)).await;
     let refusal =
@@ -231,7 +222,7 @@ async fn a_node_with_an_older_program_is_named_and_then_refused() {
 async fn a_node_without_a_leader_names_its_cluster() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
-    let id = cluster.reaches(LEVEL_MAX).await;
+    let id = reaches(&cluster, LEVEL_MAX).await;
     for node in cluster.ids() {
         cluster.kill(node);
     }

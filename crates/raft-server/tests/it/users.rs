@@ -15,13 +15,12 @@ use prost::Message;
 use raft_api::etcd::permission::Type;
 use raft_api::etcd::watch_request::RequestUnion;
 use raft_api::etcd::{self, Permission, WatchResponse};
+use test_support::{Cluster, connect, until};
 use tokio::sync::mpsc;
 use tonic::client::Grpc;
 use tonic::transport::Channel;
 use tonic::{Code, Request, Status, Streaming};
 use tonic_prost::ProstCodec;
-
-use crate::support::{Cluster, connect, until};
 
 const ROOT_PASSWORD: &str = "r00t-s3cr3t";
 const PASSWORD: &str = "w3b-s3cr3t";

@@ -6,13 +6,13 @@ use raft_api::etcd::kv_client::KvClient;
 use raft_api::etcd::{PutRequest, RangeRequest};
 use raft_api::pb;
 use serde_json::json;
+use test_support::{Cluster, TIME_LIMIT, connect, until};
 use tokio::task::JoinSet;
 use tonic::transport::Channel;
 use tonic::{Request, Status};
 
 use crate::fault_injection::{await_control, control, with_simulated_disk};
 use crate::scrape::Scrape;
-use crate::support::{Cluster, TIME_LIMIT, connect, until};
 
 /// Three nodes whose disks can hang, after a write at each of them.
 struct Members {

@@ -2,9 +2,9 @@
 
 use std::fs;
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
 
 use serde_json::Value;
+use test_support::wait_for;
 
 use super::{CLIENT, Hosts};
 
@@ -17,15 +17,6 @@ impl Hosts {
     fn misdirect_client(&self, address: Option<&str>) {
         let names = address.map(|address| format!("{address} n1 n2 n3\n")).unwrap_or_default();
         fs::write(self.dir.path().join(format!("hosts-{CLIENT}")), names).unwrap();
-    }
-
-    fn until(&self, what: &str, condition: impl Fn() -> bool) {
-        let deadline = Instant::now() + Duration::from_mins(1);
-        let (_kept, pause) = std::sync::mpsc::channel::<()>();
-        while !condition() {
-            assert!(Instant::now() < deadline, "waited in vain for {what}\n{}", self.logs());
-            pause.recv_timeout(Duration::from_millis(20)).unwrap_err();
-        }
     }
 
     fn has_logged(&self, host: usize, words: &str) -> bool {
@@ -59,7 +50,7 @@ fn one_reachable_node_is_enough() {
     bench.args([&endpoint, "bench", "--verify", "-c", "4", "-n", "400", "--rate", "400"]);
     let bench = bench.args(["--op-deadline", "1m"]).stdout(Stdio::piped()).stderr(Stdio::piped());
     let bench = bench.spawn().unwrap();
-    hosts.until("the load", || before + 50 < commit(&hosts));
+    wait_for("the load", || before + 50 < commit(&hosts));
     hosts.nodes.remove(&leader);
     let bench = bench.wait_with_output().unwrap();
     assert!(bench.status.success(), "{bench:?}");
@@ -79,7 +70,7 @@ fn a_rolling_restart_does_not_wait_for_dns() {
         for other in (1..=3).filter(|&other| other != id) {
             let file = hosts.dir.path().join(format!("data-{other}/PEERS"));
             let new = format!("\"10.77.0.1{id}\"");
-            hosts.until("the new address", || {
+            wait_for("the new address", || {
                 fs::read_to_string(&file).is_ok_and(|it| it.contains(&new))
             });
         }
@@ -107,14 +98,14 @@ fn a_copy_is_not_dialled_at_its_own_address() {
         }
         hosts.start_on(CLIENT, 1);
         if !is_first_start {
-            hosts.until("the twin", || {
+            wait_for("the twin", || {
                 hosts.has_logged(CLIENT, "another process with this node's id")
             });
             hosts.nodes.remove(&1);
         }
         for peer in [2, 3] {
             let count = || hosts.log(peer).matches("may run on a copy").count();
-            hosts.until("the refusal", || usize::from(!is_first_start) < count());
+            wait_for("the refusal", || usize::from(!is_first_start) < count());
             assert!(!hosts.has_logged(peer, "does not answer at its name"), "{}", hosts.log(peer));
         }
     }

@@ -393,7 +393,7 @@ mod tests {
     #[test]
     fn a_new_directory_belongs_to_the_owner_of_the_one_above() {
         let root = tempfile::tempdir().unwrap();
-        if nix::unistd::geteuid().is_root() {
+        if test_support::can_chown() {
             lchown(root.path(), Some(4321), Some(4322)).unwrap();
         }
         let owner = fs::metadata(root.path()).unwrap().uid();

@@ -4,12 +4,12 @@ use rand::rngs::ChaCha8Rng;
 use rand::seq::IndexedRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
 use serde_json::Value;
+use test_support::{Cluster, TIME_LIMIT};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use super::{HttpClient, key, post, started};
-use crate::support::{Cluster, TIME_LIMIT};
 
 /// Calls that end by themselves.
 const REQUESTS: [(&str, &str); 10] = [

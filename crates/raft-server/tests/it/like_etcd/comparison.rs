@@ -16,13 +16,13 @@ use raft_api::etcd::{
     LeaseTimeToLiveRequest, PutRequest, RequestOp, ResponseHeader, TxnRequest, WatchCreateRequest,
     WatchRequest, WatchResponse,
 };
+use test_support::{TIME_LIMIT, connect};
 use tokio::time::timeout;
 use tonic::transport::Channel;
 use tonic::{Status, Streaming};
 
 use super::requests::{Call, Generator, KEYS, OPERATIONS_MAX, REQUEST_BYTES_MAX};
 use super::{installed, raft_server, start};
-use crate::support::{TIME_LIMIT, connect};
 
 const ROUNDS: usize = 6;
 const CALLS_PER_ROUND: usize = 200;

@@ -5,12 +5,12 @@ use std::process::Stdio;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use test_support::{Cluster, TIME_LIMIT, until};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::process::{Child, Command};
 use tokio::time::timeout;
 
 use super::{installed, raft_server, start};
-use crate::support::{Cluster, TIME_LIMIT, until};
 
 struct Etcdctl {
     program: PathBuf,

@@ -5,9 +5,9 @@ use std::process::{Command, Stdio};
 use raft_api::etcd::cluster_client::ClusterClient;
 use raft_api::etcd::kv_client::KvClient;
 use raft_api::etcd::{MemberListRequest, PutRequest, RangeRequest};
+use test_support::{Cluster, connect, until};
 
 use super::{installed, member, raft_server, restarted_member, start};
-use crate::support::{Cluster, connect, until};
 
 /// The names and the URLs of all members, as one of them lists them.
 async fn members(cluster: &Cluster, id: u64) -> Vec<String> {

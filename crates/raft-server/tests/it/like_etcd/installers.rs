@@ -4,9 +4,9 @@ use std::fs;
 use std::process::{Command, Stdio};
 
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
+use test_support::{Cluster, until};
 
 use super::{installed, raft_server};
-use crate::support::{Cluster, until};
 
 const PLAIN: &str = "--listen-client-urls http://CLIENT --advertise-client-urls http://CLIENT \
                      --listen-peer-urls http://PEER";

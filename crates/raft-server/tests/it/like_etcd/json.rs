@@ -1,10 +1,10 @@
 //! Sends the same JSON requests to this server and to a real etcd, and compares the answers.
 
 use serde_json::{Value, json};
+use test_support::Cluster;
 
 use super::{installed, raft_server, start};
 use crate::etcd_json::HttpClient;
-use crate::support::Cluster;
 
 /// Removes the numbers that differ between clusters, and a field that depends on the version of etcd.
 fn comparable(mut answer: Value) -> Value {

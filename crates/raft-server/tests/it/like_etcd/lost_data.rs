@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use raft_api::etcd::kv_client::KvClient;
 use raft_api::etcd::{PutRequest, RangeRequest};
+use test_support::{Cluster, connect, until};
 
 use super::members::{add, await_removal, await_voters, join};
 use super::{raft_server, restarted_member};
-use crate::support::{Cluster, connect, until};
 
 const CLAIM: &str = "another cluster with the same name has this node as its member";
 

@@ -13,13 +13,13 @@ use raft_api::etcd::{
     MemberUpdateRequest, PutRequest, RangeRequest,
 };
 use raft_api::{ClusterSpec, pb};
+use test_support::{Cluster, connect, until};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tonic::transport::Channel;
 use tonic::{Code, Status};
 
 use super::{member, raft_server, restarted_member, start};
-use crate::support::{Cluster, connect, until};
 
 const NOT_IN_SYNC: &str =
     "etcdserver: can only promote a learner member which is in sync with leader";
@@ -228,8 +228,11 @@ async fn names_and_urls_survive_set_config_snapshots_and_a_move() {
     let mut cluster = Cluster::with_newcomers(1, 3);
     let file =
         std::fs::read_to_string(cluster.config()).unwrap().replace("id: 1,", "id: 1, name: m1,");
-    std::fs::write(cluster.config(), file + "\nraft: {snapshot: {entries: 8, trailing: 0}}")
-        .unwrap();
+    std::fs::write(
+        cluster.config(),
+        file.replace("raft: {", "raft: {snapshot: {entries: 8, trailing: 0}, "),
+    )
+    .unwrap();
     cluster.start(1);
     await_voters(&cluster, 1, &[1]).await;
     let (id, command) = add(&cluster, 1, 2, true).await.unwrap();

@@ -4,10 +4,11 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use test_support::{Cluster, until};
+
 use super::lost_data::{get, put};
 use super::members::{await_voters, join};
 use super::{installed, member, raft_server, restarted_member, start};
-use crate::support::{Cluster, until};
 
 /// Three members that all have the value `old`.
 async fn written() -> Cluster {

@@ -12,9 +12,9 @@ use raft_api::etcd::{
     CompactionRequest, DeleteRangeRequest, KeyValue, LeaseGrantRequest, LeaseLeasesRequest,
     LeaseTimeToLiveRequest, PutRequest, RangeRequest, RequestOp, TxnRequest,
 };
+use test_support::{Cluster, connect, until};
 
 use super::{installed, raft_server};
-use crate::support::{Cluster, connect, until};
 
 const PAGE: &str = include_str!("../../../../../docs/guides/replace-etcd.md");
 const UNIT: &str = include_str!("../../../../../deploy/raft-etcd.service");
@@ -203,7 +203,7 @@ async fn procedure_of_the_manual_moves_keys_revisions_and_leases_there_and_back(
 /// Runs a shell command in a directory. `$0` is the program.
 fn shell(dir: &Path, script: &str) -> (Option<i32>, String) {
     let mut shell = Command::new("sh");
-    shell.args(["-c", script]).arg(raft_server()).current_dir(dir).env_remove("RAFT_CONFIG");
+    shell.args(["-c", script]).arg(raft_server()).current_dir(dir);
     let Output { status, stdout, stderr } = shell.stdin(Stdio::null()).output().unwrap();
     (status.code(), String::from_utf8([stdout, stderr].concat()).unwrap())
 }

@@ -10,6 +10,7 @@ use raft_rpc::tls::hosts::{Protocols, host_of};
 use raft_rpc::tls::{Credentials, TlsError, TlsStream};
 use rcgen::ExtendedKeyUsagePurpose::{self, ClientAuth, ServerAuth};
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
+use test_support::{Cluster, connect, server, until};
 use tokio::net::TcpStream;
 use tonic::client::Grpc;
 use tonic::codegen::http::uri::PathAndQuery;
@@ -18,7 +19,6 @@ use tonic::{Code, Request, Status};
 use tonic_prost::ProstCodec;
 
 use super::raft_server;
-use crate::support::{Cluster, connect, server, until};
 use crate::tls::{channel, logged};
 
 const BOTH: &[ExtendedKeyUsagePurpose] = &[ServerAuth, ClientAuth];

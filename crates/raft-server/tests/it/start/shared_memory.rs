@@ -5,8 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 use tempfile::{TempDir, tempdir, tempdir_in};
-
-use crate::support::{Cluster, TIME_LIMIT, server};
+use test_support::{Cluster, TIME_LIMIT, server};
 
 /// A cluster of one node, the directory below `/dev/shm`, and the command that starts the node.
 struct Setup {

@@ -1,10 +1,10 @@
 //! The library's logins, and users that certificates name.
 
 use raft_sdk::{Client, FaultCause, Keys, Login, Options, StoreError};
+use test_support::TIME_LIMIT;
 
 use super::*;
 use crate::rights::{dial, edit};
-use crate::support::TIME_LIMIT;
 use crate::tls::{certs, channel, logged};
 
 fn client(cluster: &Cluster, login: Option<Login>) -> Client {

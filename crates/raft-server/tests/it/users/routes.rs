@@ -193,7 +193,7 @@ async fn watcher_and_lease_show_no_key_beyond_the_grants() {
 async fn no_log_backup_recording_or_metric_contains_a_password_or_a_token() {
     let mut cluster = Cluster::with(1, AUTH);
     fs::write(cluster.dir.path().join("root.txt"), ROOT_PASSWORD).unwrap();
-    let mut command = crate::support::server(&cluster.config(), 1);
+    let mut command = test_support::server(&cluster.config(), 1);
     command.env("RUST_LOG", "trace").arg("--record").arg(cluster.recordings());
     cluster.run(1, command);
     let root = set_up(&cluster).await;

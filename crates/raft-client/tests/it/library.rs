@@ -1,0 +1,14 @@
+//! Connects the client library to a cluster of real servers.
+
+use raft_api::cluster::ClusterSpec;
+use raft_client::{Client, Keys, Options};
+use test_support::{Cluster, TIME_LIMIT};
+
+/// A client with a long timeout. Returns when the cluster serves requests.
+pub(crate) async fn library_client(cluster: &Cluster) -> Client {
+    let spec = ClusterSpec::load(&cluster.config()).unwrap();
+    let options = Options::new(spec.nodes.iter().map(|node| &node.client));
+    let client = Client::new(Options { operation_timeout: TIME_LIMIT, ..options });
+    client.count(Keys::all()).await.unwrap();
+    client
+}
