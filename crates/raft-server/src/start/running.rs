@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
+use futures_util::future::BoxFuture;
 use raft_api::cluster::NodeConfig;
 use raft_core::{Message, NodeId};
 use raft_etcd::Backend;
@@ -17,7 +18,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::disk_threads::{DiskThreads, Queues};
+use super::disk_threads::DiskThreads;
 use super::preflight::token_key;
 use super::{ServerBuilder, rejoin_commands};
 use crate::driver::{Counters, Driver, HealthQuery, Inbox, Outputs};
@@ -67,23 +68,28 @@ pub(super) struct OpenedNode<S: StateMachine> {
     pub(super) clock: Clock,
 }
 
-/// A started node.
-pub(super) struct Running<S: StateMachine> {
+/// Publishes the driver's initial state, and returns its task, which ends after the cancellation.
+type StartDriver = Box<dyn FnOnce(CancellationToken) -> BoxFuture<'static, ()> + Send>;
+
+/// A started node. The type of its state machine is erased, so that this crate compiles the services
+/// and the network once, and not every binary again.
+pub(super) struct Running {
     pub(super) context: ServiceContext,
     network: Network,
     peers: Peers,
-    driver: Driver<S>,
+    start_driver: StartDriver,
     /// The driver stops these services when the node no longer serves clients.
     services: ClientServices,
-    queues: Queues<S>,
+    /// Dropping this value closes the queues of the disk threads.
+    queues: Box<dyn Send>,
     /// See [`DiskThreads::returned_lock`].
     returned_lock: oneshot::Receiver<Box<dyn DirLock>>,
 }
 
-impl<S: StateMachine> Running<S> {
+impl Running {
     /// Starts the threads for the disk, and connects all parts. The driver and the network begin to
     /// work in [`Running::until_stopped`].
-    pub(super) fn start(
+    pub(super) fn start<S: StateMachine>(
         options: &ServerBuilder,
         OpenedNode { node, me, opened, budget, clock }: OpenedNode<S>,
         lifecycle: Arc<Lifecycle>,
@@ -151,8 +157,10 @@ impl<S: StateMachine> Running<S> {
             context,
             network,
             peers,
-            driver: Driver::new(replica, inbox, outputs, clock, counters, rejoin, leave),
-            queues: disk.queues,
+            start_driver: erase(Driver::new(
+                replica, inbox, outputs, clock, counters, rejoin, leave,
+            )),
+            queues: Box::new(disk.queues),
             returned_lock: disk.returned_lock,
         })
     }
@@ -174,13 +182,24 @@ impl<S: StateMachine> Running<S> {
     /// calls that wait for locks, the driver, the log, the connections of clients, and the
     /// connections of peers. The peers come last, because open writes still need their
     /// acknowledgements.
-    pub(super) async fn until_stopped(
+    pub(super) fn until_stopped(
+        self,
+        ports: OpenPorts,
+        pages: PageQueries,
+        stop: CancellationToken,
+    ) -> BoxFuture<'static, Result<(), ServerError>> {
+        // The crate that polls an unboxed future has to compile it.
+        Box::pin(self.serve(ports, pages, stop))
+    }
+
+    async fn serve(
         self,
         ports: OpenPorts,
         pages: PageQueries,
         stop: CancellationToken,
     ) -> Result<(), ServerError> {
-        self.driver.publish_start();
+        let driver_stop = CancellationToken::new();
+        let driver_task = (self.start_driver)(driver_stop.clone());
         let node = self.context.node.id;
         let command_bytes_max = self.context.handle.command_bytes_max();
         let Network { inbound, dialing, copies } = self.network;
@@ -209,13 +228,9 @@ impl<S: StateMachine> Running<S> {
         network.spawn(Arc::clone(&budget).follow_limit(node));
         network.spawn(async move { budget.gauge.follow_releases().await });
 
-        let driver_stop = CancellationToken::new();
-        network.spawn(withdrawn.map({
-            let driver_stop = driver_stop.clone();
-            move |()| driver_stop.cancel()
-        }));
+        network.spawn(withdrawn.map(move |()| driver_stop.cancel()));
         let mut driver = JoinSet::new();
-        driver.spawn(catch_panic(with_batched_wakeups(Box::pin(self.driver.run(driver_stop)))));
+        driver.spawn(catch_panic(with_batched_wakeups(driver_task)));
 
         // Only a runtime that shuts down cancels the task.
         let ended = driver.join_next().await.and_then(Result::ok).unwrap_or(Ok(()));
@@ -242,6 +257,13 @@ impl<S: StateMachine> Running<S> {
         );
         ended
     }
+}
+
+fn erase<S: StateMachine>(driver: Driver<S>) -> StartDriver {
+    Box::new(move |stop| {
+        driver.publish_start();
+        Box::pin(driver.run(stop))
+    })
 }
 
 /// Creates the network. Also returns the driver's receivers for messages from peers, and for peers
