@@ -12,8 +12,17 @@ use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use crate::{cores, watchdog};
 
 /// Variables with which a user may have configured the binaries under test, or their connections.
-const USER_SETTINGS: [&str; 8] =
-    ["RAFT_", "CHAOS_", "ETCD_", "ETCDCTL_", "RUST_LOG", "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"];
+const USER_SETTINGS: [&str; 9] = [
+    "RAFT_",
+    "MALLOC_CONF",
+    "CHAOS_",
+    "ETCD_",
+    "ETCDCTL_",
+    "RUST_LOG",
+    "HTTP_PROXY",
+    "HTTPS_PROXY",
+    "ALL_PROXY",
+];
 
 /// The variables among them that configure the tests.
 const TEST_SETTINGS: [&str; 6] = [
@@ -48,6 +57,8 @@ extern "C" fn prepare() {
         ("RUST_TEST_THREADS", (THREADS_PER_CORE * cores()).min(THREADS_MAX)),
         // By default, a node chooses this number from the cores and the memory.
         ("RAFT_CONNECTION_THREADS", 0),
+        // For the nodes whose cluster file does not come from the harness.
+        ("RAFT_TEST_SMALL_SEGMENTS", 1),
     ];
     for (name, value) in defaults {
         if env::var_os(name).is_none() {

@@ -127,7 +127,7 @@ fn new_cluster(config: &ClusterSpec, member: &NodeConfig) -> NewCluster {
         name: config.name.clone(),
         contact: member.contact().encode(),
         incarnation: Incarnation(rand::random()),
-        segment_bytes: config.storage.segment_bytes,
+        segment_bytes: crate::config::segment_bytes(config),
     }
 }
 

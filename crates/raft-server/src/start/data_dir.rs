@@ -65,7 +65,7 @@ pub(super) fn open<S: StateMachine + Default>(
         bootstrap: if *joins { Membership::default() } else { config.membership() },
         fresh_incarnation,
         core,
-        segment_bytes: config.storage.segment_bytes,
+        segment_bytes: crate::config::segment_bytes(config),
         snapshot_entries: raft.snapshot_entries,
         snapshot_bytes: raft.snapshot_bytes,
         session_ttl_ms: SESSION_TTL_MS,

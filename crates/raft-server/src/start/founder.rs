@@ -21,7 +21,7 @@ pub(super) fn prepare_directory(
         Membership { seats: [(node.id, seat)].into(), ..Membership::of_voters([node.id]) };
     // An error is ignored: with an outdated `ORIGIN`, the next start only warns of a copy.
     drop(origin::forget(&node.data_dir));
-    if !set_initial_members(disk, &node.data_dir, members, config.storage.segment_bytes)? {
+    if !set_initial_members(disk, &node.data_dir, members, crate::config::segment_bytes(config))? {
         tracing::warn!(node = %node.id, "founding no cluster, because this node has heard of one");
     }
     Ok(())

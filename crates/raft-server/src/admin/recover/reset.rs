@@ -33,7 +33,7 @@ pub(crate) fn reset(
         bootstrap: Membership::default(),
     };
     let fill = |into: &Path| {
-        let created = waiting.create(&RealDisk, into, config.storage.segment_bytes);
+        let created = waiting.create(&RealDisk, into, crate::config::segment_bytes(config));
         created.map_err(|error| RecoveryError::from(ForceNewClusterError::from(error)))
     };
     let dir = &node.data_dir;

@@ -66,7 +66,7 @@ async fn link_with_the_name_etcd_reads_variables_and_listens_at_all_urls() {
     let [first, second] = [1, 2].map(|id| cluster.client_address(id));
     let by_name = first.replace("127.0.0.1", "localhost");
     let mut command = Command::new(link);
-    command.env_clear().current_dir(cluster.dir.path()).stdin(Stdio::null());
+    command.current_dir(cluster.dir.path()).stdin(Stdio::null());
     command.env("ETCD_NAME", "m1").env("ETCD_SNAPSHOT_COUNT", "5");
     command.env("ETCD_LISTEN_PEER_URLS", format!("http://{}", cluster.peer_address(1)));
     command.env("ETCD_LISTEN_METRICS_URLS", format!("http://{}", cluster.http_address(1)));

@@ -117,14 +117,11 @@ async fn member_takes_a_write_with_each_real_configuration() {
         let (variables, flags): (Vec<_>, Vec<_>) =
             settings.split(' ').partition(|it| it.starts_with("ETCD_"));
         let mut member = Command::new(raft_server());
-        member.env_clear().envs(variables.iter().filter_map(|it| it.split_once('=')));
+        member.envs(variables.iter().filter_map(|it| it.split_once('=')));
         member.args(flags).current_dir(&dir).stdin(Stdio::null());
         cluster.run(1, member);
         let mut put = Command::new(&etcdctl);
-        put.env_clear()
-            .current_dir(&dir)
-            .args(["put", "k", "v", "--endpoints"])
-            .args(endpoint.split(' '));
+        put.current_dir(&dir).args(["put", "k", "v", "--endpoints"]).args(endpoint.split(' '));
         if endpoint.starts_with("https") {
             put.args(["--cacert=ca.crt", "--cert=own.pem", "--key=own.pem"]);
         }

@@ -88,7 +88,7 @@ async fn recover_takes_the_directory_of_a_member() {
     succeed(Command::new(raft_server()).arg("inspect").arg(cluster.data_dir(2)));
     let recover = || {
         let mut command = Command::new(raft_server());
-        command.env_clear().arg("recover").arg(cluster.data_dir(2)).arg("--accept-data-loss");
+        command.arg("recover").arg(cluster.data_dir(2)).arg("--accept-data-loss");
         command
     };
     let printed = succeed(recover().args(["--name", "m1", "--data-dir"]).arg(cluster.data_dir(1)));
@@ -128,7 +128,7 @@ async fn late_initial_member_joins_without_the_token() {
 fn save_and_lose(cluster: &mut Cluster, etcdctl: &Path) -> std::path::PathBuf {
     let file = cluster.dir.path().join("snapshot.db");
     let mut save = Command::new(etcdctl);
-    save.env_clear().args(["--endpoints", &cluster.client_address(1), "snapshot", "save"]);
+    save.args(["--endpoints", &cluster.client_address(1), "snapshot", "save"]);
     succeed(save.arg(&file));
     lose(cluster, &[1, 2, 3]);
     file
@@ -144,7 +144,7 @@ async fn members_take_over_the_directories_that_etcdutl_has_restored() {
     let list = cluster.ids().map(|id| format!("m{id}={}", url(id))).collect::<Vec<_>>().join(",");
     for id in cluster.ids() {
         let mut restore = Command::new(&utility);
-        restore.env_clear().args(["snapshot", "restore", "--name", &format!("m{id}")]).arg(&file);
+        restore.args(["snapshot", "restore", "--name", &format!("m{id}")]).arg(&file);
         restore.args(["--initial-cluster", &list, "--initial-advertise-peer-urls", &url(id)]);
         succeed(restore.arg("--data-dir").arg(cluster.data_dir(id)));
     }
@@ -198,10 +198,7 @@ async fn directory_in_which_etcd_has_run_needs_restore() {
     );
     for (id, source, value) in [(2, dir, "new"), (3, file.with_extension("db.gz"), "old")] {
         let mut restore = Command::new(raft_server());
-        restore
-            .env_clear()
-            .args(["restore", "--mark-compacted", "--bump-revision", "1000"])
-            .arg(source);
+        restore.args(["restore", "--mark-compacted", "--bump-revision", "1000"]).arg(source);
         restore.arg(format!("--skip-hash-check={}", id == 2));
         succeed(restore.arg("--data-dir").arg(cluster.data_dir(id)));
         cluster.run(id, restarted_member(raft_server(), &cluster, id));

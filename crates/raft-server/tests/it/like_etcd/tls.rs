@@ -87,7 +87,7 @@ fn member(cluster: &Cluster, id: u64, more: &str) -> Command {
         cluster.client_address(id)
     );
     let mut command = Command::new(raft_server());
-    command.env_clear().current_dir(cluster.dir.path()).stdin(Stdio::null()).stdout(Stdio::null());
+    command.current_dir(cluster.dir.path()).stdin(Stdio::null()).stdout(Stdio::null());
     command.args(line.split_whitespace());
     command
 }
