@@ -12,6 +12,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tempfile::TempDir;
 
+use self::grpc::LeaderClient;
 pub use self::grpc::{connect, is_gone};
 use crate::process::{kill_all, pid_of};
 use crate::{KillOnDrop, cluster_yaml, free_ports, processes_in, server, until, wait_for};
@@ -37,6 +38,7 @@ pub struct Cluster {
     nodes: Vec<Option<KillOnDrop>>,
     /// Reserves the ports, so that other test processes do not use them.
     reservations: Vec<TcpListener>,
+    leader_client: LeaderClient,
 }
 
 impl Drop for Cluster {
@@ -83,7 +85,14 @@ impl Cluster {
         let dir = tempfile::tempdir().unwrap();
         let (ports, reservations) = free_ports(3 * size);
         let nodes = (0..size).map(|_| None).collect();
-        let cluster = Self { dir, ports, founders: size, nodes, reservations };
+        let cluster = Self {
+            dir,
+            ports,
+            founders: size,
+            nodes,
+            reservations,
+            leader_client: LeaderClient::default(),
+        };
         fs::write(cluster.config(), cluster.yaml("test", more)).unwrap();
         cluster
     }
@@ -261,6 +270,7 @@ impl Cluster {
 
     /// Starts a node with this command, and writes its log to `stderr`.
     pub fn run_with_stderr(&mut self, id: u64, mut command: Command, stderr: Stdio) {
+        self.leader_client.take();
         self.nodes[index_of(id)] = Some(KillOnDrop(command.stderr(stderr).spawn().unwrap()));
     }
 
@@ -271,6 +281,7 @@ impl Cluster {
 
     /// Kills a node with SIGKILL, and waits until it has exited.
     pub fn kill(&mut self, id: u64) {
+        self.leader_client.take();
         self.nodes[index_of(id)] = None;
     }
 
@@ -283,6 +294,7 @@ impl Cluster {
 
     /// Sends a signal to a node.
     pub fn signal(&self, id: u64, signal: Signal) {
+        self.leader_client.take();
         kill(self.pid(id), signal).unwrap();
     }
 

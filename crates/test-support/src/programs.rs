@@ -1,36 +1,48 @@
 //! Finds the binaries of this workspace.
 
+use std::collections::BTreeMap;
 use std::env;
 use std::path::PathBuf;
 use std::process::Command;
-use std::sync::LazyLock;
+use std::sync::{Arc, Mutex, OnceLock};
 
 use crate::watchdog;
 
-/// The path of a program of this workspace. Builds the program first if it may be out of date.
+/// The path of a binary of this workspace. Builds it first if it may be out of date.
 pub fn built(name: &str) -> PathBuf {
-    // Cargo builds the programs of the tested package, but no others.
-    let is_own = env::var_os("CARGO_PKG_NAME").is_some_and(|package| package == name);
-    if is_own { build_dir().join(name) } else { UP_TO_DATE.join(name) }
+    // Cargo builds the binaries of the tested package, but no others.
+    if env::var_os("CARGO_PKG_NAME").is_none_or(|package| package != name) {
+        build_once("");
+    }
+    build_dir().join(name)
 }
 
 /// Like [`built`], for an example.
 pub fn example(name: &str) -> PathBuf {
-    UP_TO_DATE.join("examples").join(name)
+    build_once(&format!("--example {name}"));
+    build_dir().join("examples").join(name)
 }
 
 fn build_dir() -> PathBuf {
     env::current_exe().unwrap().ancestors().nth(2).unwrap().to_owned()
 }
 
-/// The build directory. The first use builds the workspace, with the same targets as
-/// `cargo test --workspace`. With other targets, cargo would compile many crates again.
-static UP_TO_DATE: LazyLock<PathBuf> = LazyLock::new(|| {
+fn build_once(targets: &str) {
+    // A build must not block the tests that need other targets.
+    static BUILDS: Mutex<BTreeMap<String, Arc<OnceLock<()>>>> = Mutex::new(BTreeMap::new());
+    let once = Arc::clone(BUILDS.lock().unwrap().entry(targets.to_owned()).or_default());
+    once.get_or_init(|| build(targets));
+}
+
+/// Builds the workspace and these further targets.
+fn build(targets: &str) {
     let _paused = watchdog::PAUSE.lock();
     let dir = build_dir();
     let profile = dir.file_name().filter(|name| *name != "debug").unwrap_or("test".as_ref());
     let mut cargo = Command::new(env!("CARGO"));
-    cargo.args("build --quiet --locked --workspace --bins --examples --tests".split(' '));
+    cargo.args(["build", "--quiet", "--locked", "--workspace"]);
+    // With other targets than `cargo test` has, cargo would compile many dependencies again.
+    cargo.args(["--bins", "--tests"]).args(targets.split_whitespace());
     cargo.arg("--profile").arg(profile).arg("--target-dir").arg(dir.parent().unwrap());
     // Cargo sets these variables for the test. A build script that reads them would run again.
     for (name, _) in env::vars_os() {
@@ -39,6 +51,5 @@ static UP_TO_DATE: LazyLock<PathBuf> = LazyLock::new(|| {
             cargo.env_remove(name);
         }
     }
-    assert!(cargo.current_dir(crate::root()).status().unwrap().success(), "the programs compile");
-    dir
-});
+    assert!(cargo.current_dir(crate::root()).status().unwrap().success(), "the workspace compiles");
+}

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 pub const TIME_LIMIT: Duration = Duration::from_mins(1);
 
 const POLL_INTERVAL_MIN: Duration = Duration::from_millis(1);
-const POLL_INTERVAL_MAX: Duration = Duration::from_millis(100);
+const POLL_INTERVAL_MAX: Duration = Duration::from_millis(50);
 
 /// The result of one attempt. `true`, `Some` and `Ok` end the wait. A timeout reports the last
 /// `Err`.

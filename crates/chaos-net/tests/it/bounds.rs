@@ -38,9 +38,13 @@ async fn small_chunks_are_bounded() {
     lab.shape(Shape::hang()).await;
     for round in 1..10_000 {
         client.write_all(b"x").await.unwrap();
-        if round < 4096 {
-            until("taken", async || lab.counters().bytes_held_now == round).await;
-        }
+        // A timer tick for each chunk would add up to many seconds.
+        let taken = async {
+            while lab.counters().bytes_held_now < round.min(4096) {
+                tokio::task::yield_now().await;
+            }
+        };
+        within(taken).await;
     }
     assert_eq!(lab.counters().bytes_held_now, 4096);
 }

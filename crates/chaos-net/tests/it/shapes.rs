@@ -102,6 +102,7 @@ async fn losses_cost_time() {
 
 /// If a chunk is lost again and again, the connection ends, unless the link is healed before.
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn repeated_loss_ends_the_connection() {
     let lab = Lab::new().await;
     let (mut client, mut target) = lab.connect().await;

@@ -150,18 +150,16 @@ async fn a_snapshot_without_space_is_reported() {
     }
     assert!(!cluster.memory(1).await.snapshot_needs_space);
     disk.fill();
-    until("a snapshot without space", async || {
-        cluster.put("small", b"value").await;
+    let needs_space_after_writes = async || {
+        for _ in 0..20 {
+            cluster.put("small", b"value").await;
+        }
         cluster.memory(1).await.snapshot_needs_space
-    })
-    .await;
+    };
+    until("a snapshot without space", needs_space_after_writes).await;
     assert_eq!(cluster.status(1).await.disk_space(), pb::DiskSpace::Enough);
     disk.free();
-    until("a snapshot", async || {
-        cluster.put("small", b"value").await;
-        !cluster.memory(1).await.snapshot_needs_space
-    })
-    .await;
+    until("a snapshot", async || !needs_space_after_writes().await).await;
     assert_ne!(cluster.status(1).await.snapshot_index, 0);
 }
 

@@ -1,16 +1,33 @@
 //! Calls the nodes of a cluster through plain gRPC, without the client library.
 
+use std::sync::Mutex;
+
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_api::pb::kv_client::KvClient;
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
-use tonic::Code;
 use tonic::transport::{Channel, Endpoint};
+use tonic::{Code, Status};
 
 use super::{Cluster, index_of};
 use crate::until;
 
 const MESSAGE_BYTES_MAX: usize = 64 << 20;
+
+/// The client of the last successful put or get. Finding the leader takes a connection to every
+/// node, which costs much more than the request. A test that starts or signals a node discards it.
+#[derive(Default)]
+pub(super) struct LeaderClient(Mutex<Option<KvClient<Channel>>>);
+
+impl LeaderClient {
+    pub(super) fn take(&self) -> Option<KvClient<Channel>> {
+        self.0.lock().unwrap().take()
+    }
+
+    fn keep(&self, client: KvClient<Channel>) {
+        *self.0.lock().unwrap() = Some(client);
+    }
+}
 
 impl Cluster {
     /// Connects to a node's management service.
@@ -88,21 +105,45 @@ impl Cluster {
             value: value.to_vec().into(),
             session: None,
         };
-        let put = async || match self.kv(self.leader().await).await.put(request.clone()).await {
-            Ok(response) if response.get_ref().header.as_ref().unwrap().success => Ok(()),
-            failure => Err(failure),
+        let put = async |kv: &mut KvClient<Channel>| {
+            let response = kv.put(request.clone()).await?.into_inner();
+            check_header(response.header)
         };
-        Box::pin(until("a put to succeed", put)).await;
+        Box::pin(self.on_leader("a put to succeed", put)).await;
     }
 
     /// Reads a key. Retries on the next leader after an election.
     pub async fn get(&self, key: &str) -> Option<Vec<u8>> {
         let request = pb::GetRequest { key: key.to_owned().into(), consistency: 0 };
-        let get = async || match self.kv(self.leader().await).await.get(request.clone()).await {
-            Ok(response) if response.get_ref().header.as_ref().unwrap().success => Ok(response),
-            failure => Err(failure),
+        let get = async |kv: &mut KvClient<Channel>| {
+            let response = kv.get(request.clone()).await?.into_inner();
+            check_header(response.header)?;
+            Ok(response.value.map(Vec::from))
         };
-        Box::pin(until("a get to succeed", get)).await.into_inner().value.map(Vec::from)
+        Box::pin(self.on_leader("a get to succeed", get)).await
+    }
+
+    /// Retries a call until it succeeds, and finds the leader again after each failure.
+    async fn on_leader<T>(
+        &self,
+        what: &str,
+        call: impl AsyncFn(&mut KvClient<Channel>) -> Result<T, Status>,
+    ) -> T {
+        until(what, async || {
+            let mut client = match self.leader_client.take() {
+                Some(client) => client,
+                None => self.kv(self.leader().await).await,
+            };
+            call(&mut client).await.inspect(|_| self.leader_client.keep(client))
+        })
+        .await
+    }
+}
+
+fn check_header(header: Option<pb::Header>) -> Result<(), Status> {
+    match header {
+        Some(header) if header.success => Ok(()),
+        refusal => Err(Status::aborted(format!("{refusal:?}"))),
     }
 }
 
@@ -113,6 +154,6 @@ pub async fn connect(address: &str) -> Channel {
 }
 
 /// Whether the error means that the node could not be reached.
-pub fn is_gone(status: &tonic::Status) -> bool {
+pub fn is_gone(status: &Status) -> bool {
     matches!(status.code(), Code::Unavailable | Code::Unknown | Code::Cancelled)
 }
