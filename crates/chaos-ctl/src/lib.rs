@@ -19,4 +19,7 @@ mod supervisor;
 mod system;
 mod verdict;
 
+#[cfg(test)]
+use test_support as _;
+
 pub use raft_api::NodeId;

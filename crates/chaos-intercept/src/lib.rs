@@ -20,6 +20,9 @@ mod launch;
 mod processes;
 mod sys;
 
+#[cfg(test)]
+use test_support as _;
+
 use std::process::ExitCode;
 
 pub use args::Launcher;

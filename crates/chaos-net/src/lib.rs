@@ -59,6 +59,9 @@ mod shared_port;
 mod target;
 mod throttle;
 
+#[cfg(test)]
+use test_support as _;
+
 pub use counters::Counters;
 pub use flow::HELD_MAX;
 #[doc(hidden)]

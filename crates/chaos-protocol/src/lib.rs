@@ -15,5 +15,8 @@ mod client;
 mod process;
 mod protocol;
 
+#[cfg(test)]
+use test_support as _;
+
 pub use client::{ANSWER_TIMEOUT, Client};
 pub use protocol::{Answer, ClientError, Reply, Request, Status};

@@ -1,5 +1,5 @@
 //! The code generated from `proto/`. After a change there,
-//! `UPDATE_GOLDENFILES=1 cargo test --workspace generated` writes it again.
+//! `UPDATE_GOLDENFILES=1 cargo codegen` writes it again.
 
 #![expect(
     missing_docs,

@@ -15,6 +15,9 @@ mod report;
 mod run;
 mod target;
 
+#[cfg(test)]
+use test_support as _;
+
 pub use chaos_files::load_report::{
     Cluster, GapSummary, Latency, Service, Stall, Verification, VerifyResult,
 };

@@ -2,6 +2,9 @@
 
 mod cli;
 
+#[cfg(test)]
+use test_support as _;
+
 use std::process::ExitCode;
 
 /// The allocator must be fast, so that the load generator uses little CPU time beside the measured

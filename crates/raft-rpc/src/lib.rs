@@ -36,6 +36,9 @@ mod timeout;
 #[cfg(feature = "tls")]
 pub mod tls;
 
+#[cfg(test)]
+use test_support as _;
+
 pub use body::{Disconnected, Incoming};
 pub use frame::put;
 pub use keepalive::KeepAlive;

@@ -65,6 +65,9 @@ mod transfer;
 #[cfg(feature = "typed")]
 mod typed;
 
+#[cfg(test)]
+use test_support as _;
+
 pub use bytes::Bytes;
 pub use call::{Call, ReadCall};
 pub use cause::FaultCause;

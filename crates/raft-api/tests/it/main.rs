@@ -6,7 +6,6 @@ mod access;
 mod cluster;
 mod convert;
 mod etcd;
-mod generated;
 mod growable;
 #[path = "generated/released.rs"]
 mod released;

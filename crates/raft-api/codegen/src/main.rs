@@ -1,5 +1,5 @@
-//! The files in `generated/` must be what the files in `proto/` compile to. They are checked in, so
-//! that a build of the programs needs no Protobuf compiler.
+//! Checks that the files in `generated/` are what the files in `proto/` compile to, or rewrites them
+//! if `UPDATE_GOLDENFILES` is 1. They are checked in, so that a build needs no Protobuf compiler.
 
 use std::fs;
 use std::path::Path;
@@ -34,7 +34,7 @@ impl ServiceGenerator for Services {
 /// Whether a release up to 31fa00e9 has this message or enum. These releases let programs list all
 /// fields and variants, so their types must stay exhaustive.
 fn is_exhaustive(name: &str) -> bool {
-    let all_releases = include_str!("generated/released.rs");
+    let all_releases = include_str!("../../tests/it/generated/released.rs");
     let (earlier, rest) = all_releases.split_once("of release 31fa00e").unwrap();
     let last = rest.split("of release").next().unwrap();
     let import = format!("use raft_api::pb::{name} as _;");
@@ -96,16 +96,15 @@ fn compare(fresh: &Path, checked_in: &Path) {
         assert!(
             std::env::var_os("UPDATE_GOLDENFILES").is_some_and(|value| value == "1"),
             "{} does not match proto/; \
-             `UPDATE_GOLDENFILES=1 cargo test --workspace generated` writes it again",
+             `UPDATE_GOLDENFILES=1 cargo codegen` writes it again",
             path.display()
         );
         fs::write(path, wanted).unwrap();
     }
 }
 
-#[test]
-fn the_generated_code_is_current() {
-    let package = Path::new(env!("CARGO_MANIFEST_DIR"));
+fn main() {
+    let package = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     let proto = package.join("../../proto");
     let [own, store, etcd] = [(); 3].map(|()| tempfile::tempdir().unwrap());
     generate(&proto, own.path());
