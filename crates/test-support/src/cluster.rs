@@ -17,9 +17,9 @@ pub use self::grpc::{connect, is_gone};
 use crate::process::{kill_all, pid_of};
 use crate::{KillOnDrop, cluster_yaml, free_ports, processes_in, server, until, wait_for};
 
-/// With the default of 300 ms, a busy machine would depose leaders. The followers of a killed
-/// leader do not wait for this timeout. A test about timing sets its own.
-const ELECTION_TIMEOUT: &str = "election_timeout: 1000-1300ms";
+/// With the default timeout of 300 ms, a busy machine would depose leaders. The followers of a
+/// killed leader do not wait for it. A test about timing sets its own.
+const TIMING: &str = "heartbeat: 100ms, election_timeout: 1000-1300ms";
 
 /// With the default size, each cluster would write 200 MB of zeros, and stall the syncs of others.
 const SEGMENT: &str = "segment: 1MiB";
@@ -114,8 +114,7 @@ impl Cluster {
         cluster.release_ports();
         let nodes = cluster_yaml("test", &cluster.ports);
         let runner = "runner: {ready_timeout: 50s, stop: {grace: 500ms}}";
-        let yaml =
-            format!("{nodes}raft: {{{ELECTION_TIMEOUT}}}\nstorage: {{{SEGMENT}}}\n{runner}\n");
+        let yaml = format!("{nodes}raft: {{{TIMING}}}\nstorage: {{{SEGMENT}}}\n{runner}\n");
         fs::write(cluster.config(), yaml).unwrap();
         cluster
     }
@@ -138,9 +137,9 @@ impl Cluster {
         if more.contains("election_timeout") {
             yaml
         } else if more.contains("raft: {") {
-            yaml.replace("raft: {", &format!("raft: {{{ELECTION_TIMEOUT}, "))
+            yaml.replace("raft: {", &format!("raft: {{{TIMING}, "))
         } else {
-            yaml.replacen("nodes:", &format!("raft: {{{ELECTION_TIMEOUT}}}\nnodes:"), 1)
+            yaml.replacen("nodes:", &format!("raft: {{{TIMING}}}\nnodes:"), 1)
         }
     }
 

@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use raft_client::{KeepAlive, Keys, Kv, Mirror, Op, StoreError, Txn};
-use test_support::{Cluster, KillOnDrop, code_blocks, example, installed};
+use test_support::{Cluster, KillOnDrop, code_blocks, example, installed, within};
 use tokio::sync::watch;
 
 use crate::library::library_client;
@@ -91,7 +91,7 @@ async fn second_worker_continues_after_the_first() {
         let line = BufReader::new(worker.0.stdout.take().unwrap()).lines().next().unwrap().unwrap();
         tokens.push(line.rsplit(' ').next().unwrap().parse::<i64>().unwrap());
         kv.put(format!("jobs/{job}"), "text").await.unwrap();
-        tokio::time::timeout(Duration::from_secs(30), done.changed()).await.unwrap().unwrap();
+        within(done.changed()).await.unwrap();
         assert_eq!(done.get(format!("done/{job}")).unwrap(), "TEXT");
     }
     assert!(tokens[0] < tokens[1], "{tokens:?}");

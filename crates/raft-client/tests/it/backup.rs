@@ -11,7 +11,9 @@ use std::time::Duration;
 use raft_api::pb;
 use raft_client::{Client, Options};
 use serde_json::Value;
-use test_support::{Cluster, KillOnDrop, built, cluster_yaml, free_ports, server, wait_for};
+use test_support::{
+    Cluster, KillOnDrop, Permit, built, cluster_yaml, free_ports, server, wait_for,
+};
 
 use crate::fake::Fakes;
 
@@ -124,6 +126,7 @@ fn restored(real: &Cluster, backup: &Path, ports: &[u16]) -> (KillOnDrop, Vec<St
 #[test]
 fn every_acknowledged_write_is_in_the_backup() {
     let mut real = Cluster::started(3);
+    let _permit = Permit::load();
     let load = Load::start(&real);
     load.reach(200);
     fs::create_dir(real.path("backups")).unwrap();

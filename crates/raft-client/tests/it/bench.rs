@@ -11,7 +11,7 @@ use nix::sys::signal::Signal;
 use raft_api::pb;
 use raft_api::pb::management_rpc_client::ManagementRpcClient;
 use serde_json::{Value, json};
-use test_support::{Cluster, signal, until, wait_for};
+use test_support::{Cluster, Permit, signal, until, wait_for};
 
 use crate::schema;
 
@@ -49,11 +49,12 @@ fn number(json: &Value, path: &str) -> u64 {
     json.pointer(path).and_then(Value::as_u64).unwrap_or_else(|| panic!("{path} in {json}"))
 }
 
-/// Each write and each opened session adds an entry to the log, and so does each new leader. There
-/// are no other entries.
+/// Each write and each opened session adds an entry to the log, and so does each new leader. A
+/// retry may add one too. There are no other entries.
 #[test]
 fn writes_are_as_many_as_the_servers_have_applied() {
     let real = Cluster::started(3);
+    let _permit = Permit::load();
     bench(&real, &["-n", "1", "--no-files"]);
     for pipeline in ["1", "20"] {
         let before = leader(&real);
@@ -66,7 +67,8 @@ fn writes_are_as_many_as_the_servers_have_applied() {
         let sessions = after.sessions - before.sessions;
         let applied = after.applied_index - before.applied_index - sessions;
         let elections = after.term - before.term;
-        assert!((2000..=2000 + elections).contains(&applied), "{applied} applied");
+        let retries = number(&report, "/retries");
+        assert!((2000..=2000 + elections + retries).contains(&applied), "{applied} applied");
         assert_eq!(number(&report, "/load/pipeline").to_string(), pipeline);
     }
 }
@@ -105,6 +107,7 @@ fn percentiles_of_history(path: &Path, kind: &str, stalls: &[Value]) -> (Vec<u64
 #[test]
 fn percentiles_are_those_of_the_history() {
     let real = Cluster::started(3);
+    let _permit = Permit::load();
     let out = ["--out", "run", "--history", "history.jsonl"];
     let report =
         bench(&real, &[&["-c", "5", "-n", "3000", "--mix", "put=2,get=1"], &out[..]].concat());
@@ -142,6 +145,7 @@ fn percentiles_are_those_of_the_history() {
 #[test]
 fn a_pipelined_run_survives_its_leader() {
     let mut real = Cluster::started(3);
+    let _permit = Permit::load();
     bench(&real, &["-n", "1", "--no-files"]);
     let leader = leader(&real).node_id;
     let load = ["-c", "2", "--pipeline", "20", "--until-faults", "1", "-z", "1m", "--verify"];
@@ -164,6 +168,7 @@ fn a_pipelined_run_survives_its_leader() {
 #[test]
 fn a_bench_that_was_stopped_says_so() {
     let real = Cluster::started(3);
+    let _permit = Permit::load();
     let load = ["bench", "--wait", "1m", "-z", "5s", "-w", "0s", "-t", "9s", "--no-files"];
     let mut command = real.client(&[&load[..], &["-o", "json"]].concat());
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
@@ -217,6 +222,7 @@ fn a_reader_that_stands_still_does_not_hold_up_the_load() {
 #[test]
 fn the_file_is_as_its_schema_says() {
     let real = Cluster::started(3);
+    let _permit = Permit::load();
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/bench.schema.json");
     let schema: Value = serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap();
     let wrong = |json: &Value| schema::faults(&schema, json);
@@ -314,6 +320,7 @@ fn dropped_operations_fail_the_run() {
 #[test]
 fn a_rate_out_of_reach_shows_what_the_cluster_can_do() {
     let real = Cluster::started(3);
+    let _permit = Permit::load();
     let load = ["bench", "--wait", "1m", "-c", "4", "-w", "0s", "-r", "10m", "--no-files"];
     for arrivals in ["constant", "poisson"] {
         let more = ["-o", "json", "-z", "2s", "--arrivals", arrivals];
@@ -416,6 +423,7 @@ fn the_form_of_the_report_is_chosen_as_everywhere() {
 #[test]
 fn a_run_is_verified_and_written_down() {
     let real = Cluster::started(3);
+    let _permit = Permit::load();
     let both = ["-n", "300", "-c", "3", "--verify", "--history", "ops.jsonl", "--no-files"];
     for mix in [&[][..], &["--mix", "put=1,get=2,cas=1"]] {
         let report = bench(&real, &[&both[..], mix].concat());

@@ -3,13 +3,14 @@
 use std::process::{Command, Output, Stdio};
 
 use super::Cluster;
-use crate::{built, output};
+use crate::{TIME_LIMIT, built, output};
 
 impl Cluster {
     /// The command `raft-client -f cluster.yaml ARGS…`.
     pub fn client(&self, args: &[&str]) -> Command {
         let mut client = Command::new(built("raft-client"));
         client.current_dir(&self.dir).args(["-f", "cluster.yaml"]).args(args).stdin(Stdio::null());
+        client.env("RAFT_TIMEOUT", client_timeout());
         client
     }
 
@@ -48,7 +49,12 @@ impl Cluster {
         let path = format!("{binaries}:{}", std::env::var("PATH").unwrap());
         let mut bash = Command::new("bash");
         bash.current_dir(&self.dir).args(["-c", script]).env_clear().env("PATH", path);
-        bash.stdin(Stdio::null());
+        bash.env("RAFT_TIMEOUT", client_timeout()).stdin(Stdio::null());
         bash
     }
+}
+
+/// On a busy machine, a cluster may need longer to start than the client waits by default.
+fn client_timeout() -> String {
+    format!("{}s", TIME_LIMIT.as_secs())
 }
