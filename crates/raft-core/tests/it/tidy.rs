@@ -180,6 +180,24 @@ fn no_manifest_turns_off_tests_that_exist() {
     }
 }
 
+/// The tests build with debug assertions only where the root manifest asks for them.
+#[test]
+fn no_debug_assertion_is_compiled_out() {
+    let manifest = std::fs::read_to_string(root().join("Cargo.toml")).expect("a manifest");
+    for (name, _) in IMPORTS {
+        let is_enabled = manifest
+            .lines()
+            .any(|line| line.starts_with(name) && line.contains("debug-assertions = true"));
+        for path in sources(&root().join("crates").join(name).join("src")) {
+            let source = std::fs::read_to_string(&path).expect("readable");
+            assert!(
+                is_enabled || !source.contains("debug_assert"),
+                "{name} needs `debug-assertions` in [profile.dev.package]"
+            );
+        }
+    }
+}
+
 pub(super) fn sources(dir: &Path) -> Vec<PathBuf> {
     files(dir).into_iter().filter(|path| path.extension() == Some("rs".as_ref())).collect()
 }
