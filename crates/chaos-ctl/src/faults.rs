@@ -22,6 +22,7 @@ mod effect;
 mod guards;
 mod links;
 mod list;
+pub(crate) mod machine;
 mod manual;
 mod manual_numbers;
 mod membership;

@@ -29,6 +29,7 @@ use crate::dashboard::Feed;
 use crate::events::{Format, HumanMicros, micros, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
+use crate::faults::machine::MachineLimits;
 use crate::output::TextWidth;
 use crate::plan::{Plan, Scenario};
 use crate::process::run_dir::{Lock, check_space};
@@ -53,6 +54,8 @@ pub(crate) struct Run {
     pub(crate) config: Option<(ClusterSpec, bool)>,
     /// The system under test.
     pub(crate) system: SystemFile,
+    /// The faults that this machine cannot inject into the system.
+    pub(crate) machine: MachineLimits,
     /// Whether all connections use TLS.
     pub(crate) tls: bool,
     /// The path of the server program. `None` if the user gave no path.
@@ -108,6 +111,7 @@ impl Run {
     pub(crate) fn silent(
         scenario: Scenario,
         system: SystemFile,
+        machine: MachineLimits,
         bin: Option<PathBuf>,
         dir: PathBuf,
     ) -> Self {
@@ -117,6 +121,7 @@ impl Run {
             dir,
             config: None,
             system,
+            machine,
             tls: false,
             bin,
             env: Vec::new(),
@@ -305,6 +310,11 @@ impl Run {
             load: system.adapter().benches(&system.file, &self.scenario.load, nodes).text,
         };
         let text = opening.text(TextWidth::of_stdout());
+        if self.scenario.steps().any(|step| self.machine.cannot_take(step).is_some()) {
+            for warning in self.machine.warnings(TextWidth::of_stdout()) {
+                supervisor.journal().say(&warning);
+            }
+        }
         supervisor.journal().say(&text);
     }
 }

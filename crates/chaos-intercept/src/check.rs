@@ -1,47 +1,108 @@
-//! Checks whether this machine lets a launcher intercept calls.
+//! Probes which faults a launcher can inject on this machine. Each probe runs a real launcher, and
+//! its error says what the machine lacks.
 
 use std::ffi::OsString;
-use std::io;
+use std::fs::{self, File};
+use std::io::{self, Write as _};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 use std::process::{Command, ExitCode};
 use std::time::Duration;
 
-use crate::Launcher;
+use tempfile::TempDir;
 
-/// The first argument of the command that the check runs.
+use crate::{Disk, Launcher};
+
+/// The first arguments of the commands that the probes run.
 pub(crate) const CONNECT: &str = "__connect";
+pub(crate) const WRITE: &str = "__write";
 
 const CONNECT_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// Redirects a real connection through a launcher. That needs the filter, the memory of a child
-/// process and `pidfd_getfd`. The error says what the machine forbids.
-pub fn check(chaos_ctl: &Path) -> Result<(), String> {
-    let tried = try_redirect(chaos_ctl);
-    tried.map_err(|error| format!("could not try a launcher, {}: {error}", chaos_ctl.display()))?
+/// The file that [`write()`] creates, and its durable content.
+const FILE: &str = "log";
+const SYNCED: &[u8] = b"synced";
+
+/// Redirects a connection. That needs the filter, the memory of a child process and `pidfd_getfd`.
+pub fn check_links(chaos_ctl: &Path) -> Result<(), String> {
+    let listen = || {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+        listener.set_nonblocking(true)?;
+        Ok((listener.local_addr()?, listener))
+    };
+    let failed = |error: io::Error| format!("could not listen on loopback: {error}");
+    let (target, _real) = listen().map_err(failed)?;
+    let (address, proxy) = listen().map_err(failed)?;
+    let launcher = Launcher { redirects: [(target.port(), address)].into(), disk: None };
+    run(chaos_ctl, &launcher, CONNECT, target.to_string().into())?;
+    proxy.accept().map(drop).map_err(|error| format!("a connection was not redirected: {error}"))
 }
 
-/// The outer error means that the check could not run. The inner error is its negative result.
-fn try_redirect(chaos_ctl: &Path) -> io::Result<Result<(), String>> {
-    let listen = || TcpListener::bind((Ipv4Addr::LOCALHOST, 0));
-    let real = listen()?;
-    let proxy = listen()?;
-    let target = real.local_addr()?;
-    let launcher =
-        Launcher { redirects: [(target.port(), proxy.local_addr()?)].into(), disk: None };
-    let command = [chaos_ctl.into(), CONNECT.into(), target.to_string().into()];
-    let output = Command::new(chaos_ctl).args(launcher.args(&command)).output()?;
-    proxy.set_nonblocking(true)?;
-    if output.status.success() && proxy.accept().is_ok() {
-        return Ok(Ok(()));
+/// Intercepts a sync in a temporary directory in `dir`. That is enough to slow syncs down.
+pub fn check_syncs(chaos_ctl: &Path, dir: &Path) -> Result<(), String> {
+    written_disk(chaos_ctl, dir).map(drop)
+}
+
+/// Simulates a power loss in a temporary directory in `dir`. If that works, all disk faults do.
+pub fn check_disks(chaos_ctl: &Path, dir: &Path) -> Result<(), String> {
+    let (disk, _root) = written_disk(chaos_ctl, dir)?;
+    let place = dir.display();
+    disk.lose_power(None).map_err(|error| format!("in {place}, {error}"))?;
+    if fs::read(disk.data.join(FILE)).is_ok_and(|content| content == SYNCED) {
+        return Ok(());
     }
-    Ok(Err(match String::from_utf8_lossy(&output.stderr).lines().next() {
-        Some(line) => line.strip_prefix("error: ").unwrap_or(line).to_owned(),
-        None => format!("a launcher did not redirect a connection ({})", output.status),
-    }))
+    Err(format!("in {place}, a simulated power loss did not leave exactly the synced data"))
 }
 
-/// The command that the check runs.
+/// Runs [`write()`] on a new simulated disk.
+fn written_disk(chaos_ctl: &Path, dir: &Path) -> Result<(Disk, TempDir), String> {
+    let failed = |error: io::Error| format!("could not write to {}: {error}", dir.display());
+    let root = TempDir::with_prefix_in(".chaos-ctl-probe-", dir).map_err(failed)?;
+    let disk = Disk {
+        data: root.path().join("data"),
+        dir: root.path().join("disk"),
+        strict_names: false,
+        keeps_new_files: false,
+    };
+    fs::create_dir(&disk.data).map_err(failed)?;
+    let launcher = Launcher { disk: Some(disk.clone()), ..Launcher::default() };
+    run(chaos_ctl, &launcher, WRITE, disk.data.clone().into())?;
+    Ok((disk, root))
+}
+
+/// Runs the command of a probe below a launcher.
+fn run(chaos_ctl: &Path, launcher: &Launcher, name: &str, arg: OsString) -> Result<(), String> {
+    let output = Command::new(chaos_ctl)
+        .args(launcher.args(&[chaos_ctl.into(), name.into(), arg]))
+        .output()
+        .map_err(|error| format!("could not start {}: {error}", chaos_ctl.display()))?;
+    if output.status.success() {
+        return Ok(());
+    }
+    Err(match String::from_utf8_lossy(&output.stderr).lines().next() {
+        Some(line) => line.strip_prefix("error: ").unwrap_or(line).to_owned(),
+        None => format!("a launcher failed ({})", output.status),
+    })
+}
+
+/// The command that probes disks: it leaves synced and unsynced data, and opens a file with
+/// `O_DSYNC`.
+pub(crate) fn write(dir: Option<OsString>) -> Result<ExitCode, String> {
+    let write_in = |dir: &Path| {
+        let mut file = File::create(dir.join(FILE))?;
+        file.write_all(SYNCED)?;
+        file.sync_data()?;
+        file.write_all(b"unsynced")?;
+        let synchronous = dir.join("synchronous");
+        File::options().write(true).create_new(true).custom_flags(libc::O_DSYNC).open(synchronous)
+    };
+    write_in(dir.ok_or("the directory is missing")?.as_ref())
+        .map(|_file| ExitCode::SUCCESS)
+        .map_err(|error| format!("a write to a simulated disk failed: {error}"))
+}
+
+/// The command that probes links.
 pub(crate) fn connect(address: Option<OsString>) -> Result<ExitCode, String> {
     let address = address.and_then(|address| address.to_str()?.parse::<SocketAddr>().ok());
     TcpStream::connect_timeout(&address.ok_or("the address is invalid")?, CONNECT_TIME_MAX)

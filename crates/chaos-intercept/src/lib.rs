@@ -26,7 +26,7 @@ use test_support as _;
 use std::process::ExitCode;
 
 pub use args::Launcher;
-pub use check::check;
+pub use check::{check_disks, check_links, check_syncs};
 pub use disk::{Disk, Lost, PowerLossError};
 pub use processes::signal;
 
@@ -47,6 +47,7 @@ pub fn run_if_launcher() -> Option<ExitCode> {
             None => Err("the arguments of the launcher are invalid".to_owned()),
         },
         check::CONNECT => check::connect(args.next()),
+        check::WRITE => check::write(args.next()),
         _ => return None,
     };
     Some(ended.unwrap_or_else(|error| {

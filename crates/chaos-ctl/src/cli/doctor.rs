@@ -14,6 +14,7 @@ use super::cluster_args::ClusterArgs;
 use crate::events::{HumanMicros, micros};
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::capabilities::faketime;
+use crate::faults::machine::MachineLimits;
 use crate::output::{Output, TextWidth};
 use crate::process::procfs;
 use crate::process::programs;
@@ -84,14 +85,18 @@ fn shown(findings: &[Finding], width: TextWidth) -> String {
 
 fn examine(config: Option<&ClusterSpec>) -> Vec<Finding> {
     let found = |about, (verdict, text)| Finding { about, verdict, text };
+    let dir = match config {
+        Some(config) => RunDir::of(config).dir().to_owned(),
+        None => std::env::current_dir().unwrap_or_default().join(".raft"),
+    };
     vec![
         found("programs", programs(config)),
         found("ports", ports(config)),
         found("open files", open_files()),
         found("cores", cores()),
-        found("disk", disk(config)),
+        found("disk", disk(&dir)),
         found("clocks", clocks()),
-        found("seccomp", seccomp()),
+        found("seccomp", seccomp(&dir)),
     ]
 }
 
@@ -150,10 +155,7 @@ fn cores() -> (CheckStatus, String) {
     }
 }
 
-fn disk(config: Option<&ClusterSpec>) -> (CheckStatus, String) {
-    let dir = config.map(|config| RunDir::of(config).dir().to_owned());
-    let here = std::env::current_dir().unwrap_or_default();
-    let dir = dir.unwrap_or_else(|| here.join(".raft"));
+fn disk(dir: &Path) -> (CheckStatus, String) {
     let Some(there) = dir.ancestors().find(|dir| dir.is_dir()) else {
         return (Bad, format!("{} cannot be accessed", dir.display()));
     };
@@ -217,18 +219,13 @@ fn clocks() -> (CheckStatus, String) {
     }
 }
 
-fn seccomp() -> (CheckStatus, String) {
-    let program =
-        std::env::current_exe().map_err(|error| format!("chaos-ctl is not found: {error}"));
-    match program.and_then(|program| chaos_intercept::check(&program)) {
-        Ok(()) => (Good, "faults of links and disks work for other systems too".to_owned()),
-        Err(why) => (
-            Less,
-            format!(
-                "{why}; so other systems get kills and pauses, but no partition, link fault, \
-                 power loss or fault of syncs"
-            ),
-        ),
+fn seccomp(dir: &Path) -> (CheckStatus, String) {
+    match MachineLimits::of_launcher(dir).map(|limits| limits.lines()) {
+        Ok(lines) if lines.is_empty() => {
+            (Good, "link and disk faults work for other systems too".to_owned())
+        }
+        Ok(lines) => (Less, format!("other systems get {}", lines.join("; "))),
+        Err(failure) => (Less, failure.error),
     }
 }
 

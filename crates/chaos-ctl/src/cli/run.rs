@@ -15,6 +15,7 @@ use super::system_args::{self, name_and_value};
 use crate::dashboard::{Dashboard, PageAddress, RunKind};
 use crate::events::Format;
 use crate::exit::{Failure, ProgramExit};
+use crate::faults::machine::MachineLimits;
 use crate::output::{Output, TextWidth, own_name};
 use crate::plan::{BUILTINS, Scenario, builtin};
 use crate::scenario;
@@ -362,6 +363,7 @@ impl RunArgs {
         let mut run = scenario::Run {
             scenario,
             seed,
+            machine: MachineLimits::probe(&system, &dir)?,
             dir,
             config,
             bin: self.bin.or_else(|| system.other_server()),
@@ -463,6 +465,7 @@ impl ReplayArgs {
         let mut run = scenario::Run {
             scenario,
             seed,
+            machine: MachineLimits::probe(&system, &dir)?,
             dir,
             config: None,
             bin: self.bin.or_else(|| system.other_server()),

@@ -9,6 +9,7 @@ use raft_console::units::HumanDuration;
 use super::run::{system_help, usual_dir};
 use crate::events::Format;
 use crate::exit::{Failure, ProgramExit};
+use crate::faults::machine::MachineLimits;
 use crate::output::{Output, own_name};
 use crate::plan::BUILTINS;
 use crate::scenario::search::Search;
@@ -39,8 +40,9 @@ impl CheckSystemArgs {
     pub(super) async fn run(self) -> Result<ProgramExit, Failure> {
         let system = SystemFile::load(&self.system, &self.set)?;
         let dir = self.dir.unwrap_or_else(|| format!(".raft/run-check-{}", system.name).into());
-        let run =
-            scenario::Run::silent(check_system::scenario(&system), system, self.bin.clone(), dir);
+        let machine = MachineLimits::probe(&system, &dir)?;
+        let scenario = check_system::scenario(&system);
+        let run = scenario::Run::silent(scenario, system, machine, self.bin.clone(), dir);
         let verdict = Box::pin(run.check_system()).await?;
         let options = options_text(&self.system, &self.set, self.bin.as_deref());
         Output::stdout().line(&format!("\nnext     {} search{options}", own_name()));

@@ -170,7 +170,9 @@ impl FaultInjector {
     ) -> Result<Option<Undo>, Failure> {
         if let Some(why) = self.why_impossible(&draw.fault) {
             draw.fault.kind().name().clone_into(&mut record.what);
-            record.is_blocked = self.capabilities.forbidden.as_ref() == Some(&why);
+            // libfaketime is optional: a scenario that depends on it says so in `needs`.
+            record.is_blocked = draw.fault.needs() != Requirement::Clock
+                && self.capabilities.machine.cannot(&draw.fault) == Some(&why);
             self.skip(record, why);
             return Ok(None);
         }
@@ -209,18 +211,15 @@ impl FaultInjector {
 
     /// Why this run cannot inject the fault. `None` if it can.
     fn why_impossible(&self, fault: &Fault) -> Option<String> {
-        if let Some(why) = self.capabilities.system.file.adapter().cannot(fault) {
+        let of_system = self.capabilities.system.file.adapter().cannot(fault);
+        if let Some(why) = of_system.or(self.capabilities.machine.cannot(fault)) {
             return Some(why.to_owned());
         }
         match fault.needs() {
-            Requirement::Net | Requirement::Disk if self.capabilities.forbidden.is_some() => {
-                self.capabilities.forbidden.clone()
-            }
             Requirement::Net => self.capabilities.nets.is_empty().then(|| "no proxies".to_owned()),
             Requirement::Disk if self.capabilities.disks.is_some() => None,
             Requirement::Disk => Some("no laboratory disks".to_owned()),
-            Requirement::Clock => self.capabilities.missing.get("clock").cloned(),
-            Requirement::Log | Requirement::None => None,
+            Requirement::Clock | Requirement::Log | Requirement::None => None,
         }
     }
 

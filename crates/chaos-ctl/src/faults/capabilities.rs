@@ -11,13 +11,17 @@ use chaos_intercept::Disk;
 use chaos_net::Net;
 use raft_api::cluster::ClusterSpec;
 
+use super::machine::MachineLimits;
 use super::simulated_disks::SimulatedDisks;
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::plan::{Requirement, Scenario};
 use crate::supervisor::cluster::ExtraLaunchOptions;
 use crate::system::adapter::Injection;
-use crate::system::{System, node_of, own_program};
+use crate::system::{System, node_of};
+
+pub(super) const NO_FAKETIME: &str =
+    "libfaketime is not installed here (Debian: apt-get install libfaketime)";
 
 /// The prepared means of injecting faults.
 #[derive(Debug, Default)]
@@ -35,9 +39,8 @@ pub(crate) struct Capabilities {
     pub(crate) clocks: Option<PathBuf>,
     /// Why some kinds of faults are not possible.
     pub(crate) missing: BTreeMap<&'static str, String>,
-    /// Why this machine cannot intercept the connections and syncs of the nodes, if the scenario
-    /// needs that.
-    pub(crate) forbidden: Option<String>,
+    /// The faults that this machine cannot inject.
+    pub(super) machine: MachineLimits,
     /// The additional arguments and environment of each node.
     pub(crate) extra: BTreeMap<NodeId, ExtraLaunchOptions>,
     /// The system under test.
@@ -54,8 +57,9 @@ impl Capabilities {
         seed: u64,
         dir: &Path,
         system: System,
+        machine: MachineLimits,
     ) -> Result<Self, Failure> {
-        let mut capabilities = Self { system, ..Self::default() };
+        let mut capabilities = Self { machine, system, ..Self::default() };
         let ids: BTreeSet<u64> = (1..=u64::from(ids)).collect();
         if capabilities.system.adapter().injection() == Injection::Launcher {
             capabilities.add_interception(scenario, &ids, seed, dir).await?;
@@ -140,15 +144,8 @@ impl Capabilities {
         dir: &Path,
     ) -> Result<(), Failure> {
         self.is_intercepted = true;
-        let needs_net = scenario.requires(Requirement::Net);
-        let needs_disk = scenario.requires(Requirement::Disk);
-        if !needs_net && !needs_disk {
-            return Ok(());
-        }
-        self.forbidden = chaos_intercept::check(&own_program()?).err();
-        if self.forbidden.is_some() {
-            return Ok(());
-        }
+        let needs_net = scenario.requires(Requirement::Net) && self.machine.links.is_none();
+        let needs_disk = scenario.requires(Requirement::Disk) && self.machine.syncs.is_none();
         let proxied_ports = if needs_net { self.system.file.ports.names.len() } else { 0 };
         for port in 0..proxied_ports {
             let net = Net::without_idle_connections(seed.wrapping_add(port as u64));
@@ -191,8 +188,7 @@ impl Capabilities {
 
     fn add_clocks(&mut self, dir: &Path, ids: &BTreeSet<u64>) -> Result<(), Failure> {
         let Some(library) = faketime() else {
-            let why = "libfaketime is not installed here (Debian: apt-get install libfaketime)";
-            self.missing.insert("clock", why.to_owned());
+            self.missing.insert("clock", NO_FAKETIME.to_owned());
             return Ok(());
         };
         let failed = |error: std::io::Error| {

@@ -19,6 +19,7 @@ use super::start::StartError;
 use super::{EndedRun, Run};
 use crate::events::counted;
 use crate::exit::{Failure, ProgramExit, headline};
+use crate::faults::machine::MachineLimits;
 use crate::output::{Output, TextWidth, own_name};
 use crate::plan::{Fault, Requirement, Scenario};
 use crate::process::signals::Signals;
@@ -51,6 +52,7 @@ pub(crate) struct Search {
 /// A search that has begun.
 struct RunningSearch {
     search: Search,
+    machine: MachineLimits,
     begun: Instant,
     table: Table,
     findings: Findings,
@@ -64,7 +66,8 @@ struct RunningSearch {
 impl Search {
     pub(crate) async fn run(self) -> Result<ProgramExit, Failure> {
         let mut signals = Signals::listen().context("could not listen for signals")?;
-        let (scenarios, table) = order::suitable(&self.system, &self.skipped, self.seed);
+        let machine = MachineLimits::probe(&self.system, &self.dir)?;
+        let (scenarios, table) = order::suitable(&self.system, &machine, &self.skipped, self.seed);
         let count = counted(scenarios.len(), "scenario");
         let lasts = HumanDuration(self.lasts);
         let opening = format!(
@@ -73,6 +76,7 @@ impl Search {
         );
         let mut running = RunningSearch {
             search: self,
+            machine,
             begun: Instant::now(),
             table,
             findings: Findings::default(),
@@ -81,6 +85,9 @@ impl Search {
             has_tried_strict_renames: false,
             refuses_disk_filter: false,
         };
+        for warning in running.machine.warnings(running.width) {
+            running.say(&warning);
+        }
         running.say(&opening);
         let mut order = order::order(&scenarios);
         while !running.is_over() && !signals.has_arrived() {
@@ -204,7 +211,8 @@ impl RunningSearch {
         // A replay would use the run's copy of the system file, without the user's repair.
         let file = quoted(&dir.join("scenario.yaml").to_string_lossy());
         let repro = format!("{} run {file}{options}", own_name());
-        Run { repro, ..Run::silent(scenario.clone(), system.clone(), bin.clone(), dir) }
+        let machine = self.machine.clone();
+        Run { repro, ..Run::silent(scenario.clone(), system.clone(), machine, bin.clone(), dir) }
     }
 
     fn note(&mut self, EndedRun { results, dir, .. }: &EndedRun, is_strict: bool) {

@@ -88,8 +88,10 @@ impl Run {
 
         let mut system = System::new(self.system.clone(), &config, self.bin.as_deref())?;
         system.snapshot_entries = self.scenario.snapshot.0;
+        let machine = self.machine.clone();
         let mut capabilities =
-            Capabilities::prepare(prepared_for, &config, ids, self.seed, &dir, system).await?;
+            Capabilities::prepare(prepared_for, &config, ids, self.seed, &dir, system, machine)
+                .await?;
         for id in 1..=u64::from(ids) {
             let extra = capabilities.extra.entry(NodeId(id)).or_default();
             extra.env.extend(self.env.iter().cloned());

@@ -3,7 +3,7 @@
 use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 
-use chaos_intercept::{Launcher, check};
+use chaos_intercept::{Launcher, check_links};
 use seccompiler::{BpfProgram, SeccompAction, SeccompFilter};
 
 use crate::node::{Node, PROGRAM};
@@ -135,14 +135,14 @@ fn check_without(call: libc::c_long, errno: i32) -> String {
         let filter =
             SeccompFilter::new(rules, SeccompAction::Allow, fails, arch.try_into().unwrap());
         seccompiler::apply_filter(&BpfProgram::try_from(filter.unwrap()).unwrap()).unwrap();
-        check(Path::new(PROGRAM))
+        check_links(Path::new(PROGRAM))
     });
     checked.join().unwrap().unwrap_err()
 }
 
 #[test]
 fn check_names_what_the_machine_forbids() {
-    assert_eq!(check(Path::new(PROGRAM)), Ok(()));
+    assert_eq!(check_links(Path::new(PROGRAM)), Ok(()));
     for (call, errno, expected) in [
         (libc::SYS_pidfd_getfd, libc::EPERM, "this machine forbids pidfd_getfd, as Docker does"),
         (libc::SYS_seccomp, libc::EINVAL, "the seccomp filter needs Linux 5.19"),

@@ -8,6 +8,7 @@ use rand::rngs::ChaCha8Rng;
 use rand::seq::{IndexedRandom as _, SliceRandom as _};
 
 use super::table::Table;
+use crate::faults::machine::MachineLimits;
 use crate::plan::{BUILTINS, Expect, Fault, MaxDown, Requirement, Scenario, Step, Target, builtin};
 use crate::system::{Promise, SystemFile, fit_load};
 
@@ -41,10 +42,11 @@ const SIZES: [u16; 4] = [3, 3, 4, 5];
 
 const SKIPPED: &str = "--skip names it, or its fault";
 
-/// The scenarios that suit a system, the most promising first, and a table that names the others. `skipped` has names
-/// of scenarios and of faults.
+/// The scenarios that suit a system and this machine, the most promising first, and a table that
+/// names the others. `skipped` has names of scenarios and of faults.
 pub(super) fn suitable(
     system: &SystemFile,
+    machine: &MachineLimits,
     skipped: &[String],
     seed: u64,
 ) -> (Vec<Scenario>, Table) {
@@ -59,7 +61,7 @@ pub(super) fn suitable(
     let mut scenarios = Vec::new();
     let mut table = Table::new(system);
     for name in FIRST.into_iter().chain(next).chain(others) {
-        match short_form(builtin(name).expect("a test finds them all"), system, skipped) {
+        match short_form(builtin(name).expect("a test finds them all"), system, machine, skipped) {
             Ok(scenario) => scenarios.push(scenario),
             Err(why) => table.leave_out(name, why),
         }
@@ -67,12 +69,13 @@ pub(super) fn suitable(
     (scenarios, table)
 }
 
-/// Shortens a scenario, and fits it to a system. The error says why it does not suit the system.
-fn short_form(
+/// Shortens a scenario, and fits it to a system. The error says why it cannot run.
+fn short_form<'a>(
     mut scenario: Scenario,
     system: &SystemFile,
+    machine: &'a MachineLimits,
     skipped: &[String],
-) -> Result<Scenario, &'static str> {
+) -> Result<Scenario, &'a str> {
     if skipped.contains(&scenario.name) {
         return Err(SKIPPED);
     }
@@ -107,13 +110,14 @@ fn short_form(
         system.cannot_take(step).or(system.adapter().cannot_search(&step.fault, nodes))
     };
 
-    // Drop the random steps that the system cannot take, unless the scenario needs them.
+    // Drop the random steps that cannot run, unless the scenario needs them.
     let needed = &scenario.needs.faults;
     if let Some(random) = &mut scenario.random {
         let is_needed = |step: &Step| {
             needed.is_empty() || step.sequence().any(|it| needed.contains(&it.fault.kind()))
         };
-        random.faults.retain(|step| is_needed(step) || cannot_take(step).is_none());
+        let can_run = |step: &Step| cannot_take(step).or(machine.cannot_take(step)).is_none();
+        random.faults.retain(|step| is_needed(step) || can_run(step));
     }
     if let Some(why) = scenario.steps().find_map(cannot_take) {
         return Err(why);
@@ -130,6 +134,9 @@ fn short_form(
     let lacks_peers = scenario.nodes < 3 && needs_peers;
     if lacks_peers || scenario.check_changed().is_err() {
         return Err("the system has fewer than three nodes");
+    }
+    if let Some(why) = scenario.steps().find_map(|step| machine.cannot_take(step)) {
+        return Err(why);
     }
 
     shorten(&mut scenario);
@@ -198,7 +205,7 @@ mod tests {
     fn names_with(more: &str, skipped: &[&str], seed: u64) -> Vec<String> {
         let system = system_with(more);
         let skipped: Vec<String> = skipped.iter().map(ToString::to_string).collect();
-        let (scenarios, _) = suitable(&system, &skipped, seed);
+        let (scenarios, _) = suitable(&system, &MachineLimits::default(), &skipped, seed);
         order(&scenarios).take(200).map(|it| it.name.clone()).collect()
     }
 
@@ -208,12 +215,15 @@ mod tests {
 
     #[test]
     fn every_scenario_suits_our_server() {
-        assert_eq!(suitable(&SystemFile::default(), &[], 1).0.len(), BUILTINS.len());
+        assert_eq!(
+            suitable(&SystemFile::default(), &MachineLimits::default(), &[], 1).0.len(),
+            BUILTINS.len()
+        );
     }
 
     #[test]
     fn each_run_with_random_faults_has_a_time_budget() {
-        let (scenarios, _) = suitable(&SystemFile::default(), &[], 1);
+        let (scenarios, _) = suitable(&SystemFile::default(), &MachineLimits::default(), &[], 1);
         for scenario in scenarios.iter().filter(|it| it.random.is_some()) {
             let lengths = scenario.faults().filter_map(Fault::lasts).map(DurationRange::max);
             let longest = lengths.chain([scenario.duration.unwrap().0]).max();
@@ -259,6 +269,24 @@ mod tests {
     fn a_system_without_durability_keeps_a_majority_running() {
         let order = names_with("promises: [linearizable]", &[], 1);
         assert_eq!(has(&order, ["power-loss", "kill-all", "kill-leader"]), [false, false, true]);
+    }
+
+    #[test]
+    fn only_scenarios_that_the_machine_cannot_run_are_left_out() {
+        let why = || Some("forbidden".to_owned());
+        let none = MachineLimits::default;
+        for (machine, left_out, kept) in [
+            (MachineLimits { links: why(), ..none() }, "isolate-leader", "power-loss"),
+            (MachineLimits { power_losses: why(), ..none() }, "power-loss", "paused-disks"),
+            (MachineLimits { syncs: why(), ..none() }, "paused-disks", "isolate-leader"),
+            (MachineLimits { clocks: why(), ..none() }, "clock-jumps", "kill-leader"),
+        ] {
+            let (scenarios, table) = suitable(&SystemFile::default(), &machine, &[], 1);
+            assert_eq!(table.json()["not_tested"][left_out], "forbidden", "{left_out}");
+            assert!(scenarios.iter().any(|scenario| scenario.name == kept), "{kept}");
+            let mut faults = scenarios.iter().flat_map(Scenario::faults);
+            assert!(faults.all(|fault| machine.cannot(fault).is_none()), "{machine:?}");
+        }
     }
 
     #[test]

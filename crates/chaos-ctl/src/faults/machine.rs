@@ -1,0 +1,85 @@
+//! Finds out which faults this machine cannot inject, before a run or a search is planned.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use chaos_intercept::{check_disks, check_links, check_syncs};
+
+use super::capabilities::{NO_FAKETIME, faketime};
+use crate::exit::Failure;
+use crate::output::TextWidth;
+use crate::plan::{Fault, Requirement, Step, Trigger};
+use crate::system::adapter::Injection;
+use crate::system::{SystemFile, own_program};
+
+/// For each group of faults, why this machine cannot inject it. The default has no limits.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct MachineLimits {
+    pub(crate) links: Option<String>,
+    /// If syncs cannot be intercepted, `power_losses` has a reason too.
+    pub(crate) syncs: Option<String>,
+    pub(crate) power_losses: Option<String>,
+    pub(crate) clocks: Option<String>,
+}
+
+impl MachineLimits {
+    /// The limits for a system whose data will be in `dir`, which need not exist yet.
+    pub(crate) fn probe(system: &SystemFile, dir: &Path) -> Result<Self, Failure> {
+        if system.adapter().injection() == Injection::Launcher {
+            return Self::of_launcher(dir);
+        }
+        let clocks = faketime().is_none().then(|| NO_FAKETIME.to_owned());
+        Ok(Self { clocks, ..Self::default() })
+    }
+
+    /// The limits for all systems whose nodes run below a launcher.
+    pub(crate) fn of_launcher(dir: &Path) -> Result<Self, Failure> {
+        let program = own_program()?;
+        let dir = std::path::absolute(dir).map_err(anyhow::Error::from)?;
+        let dir = dir.ancestors().find(|dir| dir.is_dir()).unwrap_or(&dir);
+        let power_losses = check_disks(&program, dir).err();
+        let syncs = power_losses.as_ref().and_then(|_| check_syncs(&program, dir).err());
+        Ok(Self { links: check_links(&program).err(), syncs, power_losses, clocks: None })
+    }
+
+    /// Why this machine cannot inject a fault. `None` if it can.
+    pub(crate) fn cannot(&self, fault: &Fault) -> Option<&str> {
+        match fault.needs() {
+            Requirement::Net => self.links.as_deref(),
+            Requirement::Disk if matches!(fault, Fault::SlowDisk(_)) => self.syncs.as_deref(),
+            // Below a launcher, a disk error ends with a power loss.
+            Requirement::Disk => self.power_losses.as_deref(),
+            Requirement::Clock => self.clocks.as_deref(),
+            Requirement::Log | Requirement::None => None,
+        }
+    }
+
+    /// Why this machine cannot run a step or its sequence as planned. `None` if it can.
+    pub(crate) fn cannot_take(&self, step: &Step) -> Option<&str> {
+        step.sequence().find_map(|step| {
+            let awaits_sync = step.after == Some(Trigger::Sync);
+            self.cannot(&step.fault).or(self.syncs.as_deref().filter(|_| awaits_sync))
+        })
+    }
+
+    /// The paragraphs that precede the output of a run or a search.
+    pub(crate) fn warnings(&self, width: TextWidth) -> Vec<String> {
+        self.lines().iter().map(|line| width.fold(&format!("warning: {line}"), 9) + "\n").collect()
+    }
+
+    /// One line for each reason: `no partitions, no link faults: REASON`.
+    pub(crate) fn lines(&self) -> Vec<String> {
+        let mut by_reason = BTreeMap::<&str, Vec<&str>>::new();
+        for (faults, why) in [
+            ("no partitions, no link faults", &self.links),
+            ("no power losses, no disk errors", &self.power_losses),
+            ("no slow disks", &self.syncs),
+            ("no clock faults", &self.clocks),
+        ] {
+            if let Some(why) = why {
+                by_reason.entry(why).or_default().push(faults);
+            }
+        }
+        by_reason.iter().map(|(why, faults)| format!("{}: {why}", faults.join(", "))).collect()
+    }
+}
