@@ -5,6 +5,7 @@
 //! JSON, and its answer is another line. A connection may carry several commands, one after the
 //! other.
 
+pub(crate) mod private_socket;
 mod socket;
 
 use std::fmt;
@@ -15,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::exit::{Failure, ProgramExit};
 use crate::plan::{Percent, Target};
 
-pub(crate) use socket::{CommandSocket, PendingCommand, ask, listen_privately};
+pub(crate) use socket::{CommandSocket, PendingCommand, ask};
 
 /// A command.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

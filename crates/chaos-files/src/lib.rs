@@ -19,6 +19,7 @@ pub mod outage;
 pub mod progress;
 pub mod results;
 pub mod sentences;
+pub mod socket;
 pub mod states;
 pub mod statistics;
 pub mod step;

@@ -1,11 +1,6 @@
 //! The socket on which the supervisor accepts commands.
 
-use std::fs::{self, File, Permissions};
 use std::io;
-use std::os::fd::AsRawFd as _;
-use std::os::unix::fs::{FileTypeExt as _, PermissionsExt as _};
-use std::os::unix::net::UnixStream as Probe;
-use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
@@ -14,9 +9,10 @@ use futures_util::{FutureExt as _, StreamExt as _};
 use tokio::io::{
     AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, Interest, Ready,
 };
-use tokio::net::{UnixListener, UnixStream};
+use tokio::net::UnixStream;
 use tokio::time::{Instant, sleep, timeout};
 
+use super::private_socket::{PrivateListener, SocketGuard, connect};
 use super::{Answer, ControlCommand};
 use crate::exit::{Failure, ProgramExit};
 use crate::process::procfs::Stat;
@@ -38,8 +34,8 @@ const STOPPED_MAX: Duration = Duration::from_secs(3);
 /// Accepts commands on the socket.
 #[derive(Debug)]
 pub(crate) struct CommandSocket {
-    listener: UnixListener,
-    path: PathBuf,
+    listener: PrivateListener,
+    _guard: SocketGuard,
     reading: FuturesUnordered<BoxFuture<'static, Option<(String, Connection)>>>,
 }
 
@@ -66,9 +62,8 @@ impl CommandSocket {
     /// Listens in the run directory of a cluster. The caller must hold the lock of the directory. A
     /// socket that an earlier supervisor left is removed.
     pub(crate) fn listen(run_dir: &RunDir) -> io::Result<Self> {
-        let path = run_dir.socket();
-        let listener = listen_privately(&path)?;
-        Ok(Self { listener, path, reading: FuturesUnordered::new() })
+        let (listener, guard) = PrivateListener::bind(&run_dir.socket())?;
+        Ok(Self { listener, _guard: guard, reading: FuturesUnordered::new() })
     }
 
     /// Waits for the next command. The future may be dropped and called again.
@@ -77,7 +72,7 @@ impl CommandSocket {
             let room = self.reading.len() < CONNECTIONS_MAX;
             tokio::select! {
                 accepted = self.listener.accept(), if room => match accepted {
-                    Ok((stream, _)) => self.read_from(BufReader::new(stream)),
+                    Ok(stream) => self.read_from(BufReader::new(stream)),
                     Err(error) => {
                         tracing::warn!(%error, "could not take a connection");
                         sleep(Duration::from_millis(100)).await;
@@ -116,60 +111,6 @@ impl CommandSocket {
     }
 }
 
-impl Drop for CommandSocket {
-    fn drop(&mut self) {
-        if let Err(error) = fs::remove_file(&self.path) {
-            tracing::debug!(%error, "could not remove the socket");
-        }
-    }
-}
-
-/// Listens on a socket that only the owner can open. A socket that no process uses any more is
-/// replaced.
-pub(crate) fn listen_privately(path: &Path) -> io::Result<UnixListener> {
-    remove_stale(path)?;
-    // Set the mode first, and then rename the socket. So no other user can connect, not even for a
-    // moment.
-    let fresh = path.with_extension("new");
-    remove_stale(&fresh)?;
-    let listener = at_short_path(&fresh, |path| UnixListener::bind(path))?;
-    fs::set_permissions(&fresh, Permissions::from_mode(0o600))?;
-    fs::rename(&fresh, path)?;
-    Ok(listener)
-}
-
-/// Removes a socket on which no process listens. Any other file is an error.
-fn remove_stale(path: &Path) -> io::Result<()> {
-    let found = match fs::symlink_metadata(path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
-        found => found?,
-    };
-    let other = |what: &str| {
-        let text = format!("{} {what}", path.display());
-        io::Error::new(io::ErrorKind::AlreadyExists, text)
-    };
-    if !found.file_type().is_socket() {
-        return Err(other("exists and is not a socket"));
-    }
-    if at_short_path(path, |path| Probe::connect(path)).is_ok() {
-        return Err(other("is in use"));
-    }
-    fs::remove_file(path)
-}
-
-/// Calls `act` with a path to the socket that is short enough for the kernel: about 100 bytes. A
-/// longer path is replaced by a path through the open directory.
-fn at_short_path<T>(path: &Path, act: impl FnOnce(&Path) -> io::Result<T>) -> io::Result<T> {
-    const PATH_BYTES_MAX: usize = 100;
-    if path.as_os_str().len() <= PATH_BYTES_MAX {
-        return act(path);
-    }
-    let Some(dir) = path.parent() else { return act(path) };
-    let Some(name) = path.file_name() else { return act(path) };
-    let dir = File::open(dir)?;
-    act(&Path::new("/proc/self/fd").join(dir.as_raw_fd().to_string()).join(name))
-}
-
 /// Sends a command to the supervisor of a cluster, and waits for the answer. If the process of the
 /// supervisor is stopped, the command is given up: the connection closes, and the supervisor does not
 /// execute the command later.
@@ -178,10 +119,8 @@ pub(crate) async fn ask(
     cluster: &str,
     command: &ControlCommand,
 ) -> Result<Answer, Failure> {
-    let connected = at_short_path(&run_dir.socket(), |path| Probe::connect(path));
-    let stream = connected.map_err(|_nobody| not_listening(run_dir, cluster))?;
-    let stream = stream.set_nonblocking(true).and_then(|()| UnixStream::from_std(stream));
-    let stream = stream.map_err(anyhow::Error::from)?;
+    let connected = connect(&run_dir.socket()).await;
+    let stream = connected.map_err(|error| not_listening(run_dir, cluster, &error))?;
     let supervisor = stream.peer_cred().ok().and_then(|supervisor| supervisor.pid());
     let mut line = serde_json::to_string(command).map_err(anyhow::Error::from)?;
     line.push('\n');
@@ -223,17 +162,18 @@ async fn wait_until_stopped(pid: Option<i32>) -> i32 {
     pid
 }
 
-fn not_listening(run_dir: &RunDir, cluster: &str) -> Failure {
-    let supervisor = run_dir
-        .state()
-        .map(|state| state.supervisor)
-        .filter(crate::process::procfs::ProcessIdentity::is_alive);
-    match supervisor {
-        Some(supervisor) => Failure::new(
-            ProgramExit::NotReady,
-            format!("process {} runs cluster {cluster}, but takes no commands", supervisor.pid),
-        )
-        .hint("only clusters of `chaos-ctl up` take commands"),
+fn not_listening(run_dir: &RunDir, cluster: &str, error: &io::Error) -> Failure {
+    match run_dir.supervisor() {
+        Some(supervisor) => {
+            let what =
+                format!("process {} runs cluster {cluster}, but takes no commands", supervisor.pid);
+            let hint = if error.kind() == io::ErrorKind::NotFound {
+                "a scenario takes commands only with --dashboard".to_owned()
+            } else {
+                format!("could not connect to {}: {error}", run_dir.socket().display())
+            };
+            Failure::new(ProgramExit::NotReady, what).hint(hint)
+        }
         None => {
             Failure::new(ProgramExit::NotReady, format!("chaos-ctl does not run cluster {cluster}"))
                 .hint("start it with `chaos-ctl up`, or choose another cluster with -f FILE")
@@ -243,7 +183,10 @@ fn not_listening(run_dir: &RunDir, cluster: &str) -> Failure {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+    use std::os::unix::fs::PermissionsExt as _;
     use std::os::unix::net::UnixListener as Blocking;
+    use std::path::Path;
 
     use super::super::Scope;
     use super::*;

@@ -1,19 +1,18 @@
 //! Receives the progress of every `raft-client bench` that loads the cluster. Each bench connects to
 //! a socket in the run directory, and sends a line of JSON for each tenth of a second.
 
-use std::fs;
 use std::io;
-use std::path::PathBuf;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use chaos_files::progress::BenchProgress;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
-use tokio::net::{UnixListener, UnixStream};
+use tokio::net::UnixStream;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use crate::control::listen_privately;
+use crate::control::private_socket::{PrivateListener, SocketGuard};
 use crate::events::EventSink;
 use crate::events::cost::{CostTracker, PauseSource, SourceKind};
 
@@ -25,38 +24,31 @@ const LINE_BYTES_MAX: u64 = 2048;
 /// The socket. Dropping it removes its file.
 #[derive(Debug)]
 pub(super) struct BenchListener {
-    path: PathBuf,
+    _guard: SocketGuard,
     _task: JoinSet<()>,
 }
 
 impl BenchListener {
     /// Begins to pass the progress on to `costs`, and to the live page if there is one.
     pub(super) fn start(
-        path: PathBuf,
+        path: &Path,
         costs: CostTracker,
         sink: Option<Arc<dyn EventSink>>,
     ) -> io::Result<Self> {
+        let (listener, guard) = PrivateListener::bind(path)?;
         let mut task = JoinSet::new();
-        task.spawn(serve(listen_privately(&path)?, costs, sink));
-        Ok(Self { path, _task: task })
+        task.spawn(serve(listener, costs, sink));
+        Ok(Self { _guard: guard, _task: task })
     }
 }
 
-impl Drop for BenchListener {
-    fn drop(&mut self) {
-        if let Err(error) = fs::remove_file(&self.path) {
-            tracing::debug!(%error, "could not remove the socket");
-        }
-    }
-}
-
-async fn serve(listener: UnixListener, costs: CostTracker, sink: Option<Arc<dyn EventSink>>) {
+async fn serve(listener: PrivateListener, costs: CostTracker, sink: Option<Arc<dyn EventSink>>) {
     let mut benches = JoinSet::new();
     loop {
         let has_room = benches.len() < BENCHES_MAX;
         tokio::select! {
             accepted = listener.accept(), if has_room => match accepted {
-                Ok((stream, _)) => {
+                Ok(stream) => {
                     let pid = stream.peer_cred().ok().and_then(|peer| peer.pid());
                     let source = costs.add_source(SourceKind::Bench { pid });
                     benches.spawn(follow_bench(stream, source, sink.clone()));
@@ -115,9 +107,9 @@ mod tests {
     const LINE: &str = "{\"mono_us\":900000,\"length_us\":100000,\"writes\":30,\"reads\":0,\"failed\":0,\
         \"unknown\":0,\"gap_us\":900,\"gap_end_us\":850000,\"waiting_us\":80,\"more\":1}\n";
 
-    async fn send_lines(path: &std::path::Path) {
+    async fn send_lines(path: &Path) {
         let costs = CostTracker::default();
-        let _listener = BenchListener::start(path.to_owned(), costs.clone(), None).unwrap();
+        let _listener = BenchListener::start(path, costs.clone(), None).unwrap();
         for invalid in [b"{}\n".to_vec(), vec![b' '; 4096]] {
             let mut bench = UnixStream::connect(path).await.unwrap();
             bench.write_all(&invalid).await.unwrap();

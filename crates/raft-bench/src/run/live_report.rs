@@ -6,13 +6,12 @@
 //! full, the results become part of the next line.
 
 use std::convert::Infallible;
-use std::fs::File;
 use std::io::{self, ErrorKind};
-use std::os::fd::AsRawFd as _;
 use std::path::Path;
 use std::time::Duration;
 
 use chaos_files::progress::SOCKET;
+use chaos_files::socket::{SocketAddresses, check_supervisor};
 use tokio::net::UnixStream;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 
@@ -42,11 +41,15 @@ pub(crate) async fn send(run: &RunState) -> Infallible {
     }
 }
 
-/// Connects to the supervisor without waiting for it. The kernel limits the path of a socket to
-/// about 100 bytes, so the path names the directory by its file descriptor.
+/// Connects to the supervisor without waiting for it.
 async fn connect(home: &Path) -> io::Result<UnixStream> {
-    let home = File::open(home)?;
-    UnixStream::connect(format!("/proc/self/fd/{}/{SOCKET}", home.as_raw_fd())).await
+    let addresses = SocketAddresses::of(&home.join(SOCKET))?;
+    let stream = match UnixStream::connect(&addresses.file).await {
+        Ok(stream) => stream,
+        Err(_) => UnixStream::connect(&addresses.abstract_name).await?,
+    };
+    check_supervisor(stream.peer_cred()?.uid())?;
+    Ok(stream)
 }
 
 /// Sends a line for each interval. Returns the reason why the supervisor takes no more lines.
