@@ -17,7 +17,7 @@ use tokio::process::Child;
 
 use super::exit_report::ExitReport;
 use super::log_pipe::BlockablePipe;
-use super::procfs::ProcessIdentity;
+use super::procfs::{NOT_MOUNTED, ProcessIdentity};
 use super::spawner::{Launch, Spawner};
 use crate::NodeId;
 
@@ -196,8 +196,8 @@ impl Process {
         let child = spawner.spawn(launch).await?;
         let pid = child.id().expect("a child that was not waited for has a pid");
         let pid = i32::try_from(pid).expect("pids are positive and small");
-        let identity = ProcessIdentity::of(pid)
-            .expect("a child that was not waited for is listed, if only as a zombie");
+        // A child that was not waited for is listed, if only as a zombie.
+        let identity = ProcessIdentity::of(pid).ok_or_else(|| io::Error::other(NOT_MOUNTED))?;
         let since = Instant::now();
         let running = Running { child, identity, since, log_start, ending: None, pipe };
         self.state = ProcessState::Running(Box::new(running));

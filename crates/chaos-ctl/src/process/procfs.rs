@@ -8,6 +8,11 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
+use crate::exit::Failure;
+
+/// The error if `/proc` does not list this process or its children.
+pub(crate) const NOT_MOUNTED: &str = "this system has no /proc, which chaos-ctl needs";
+
 /// The fields of `/proc/<pid>/stat` that this program uses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stat {
@@ -74,6 +79,11 @@ impl ProcessIdentity {
     pub fn of(pid: i32) -> Option<Self> {
         let stat = Stat::of(pid)?;
         Some(Self { pid, start_ticks: stat.start_ticks, boot: boot_id() })
+    }
+
+    /// The identity of this process.
+    pub(crate) fn own() -> Result<Self, Failure> {
+        Self::of(std::process::id().cast_signed()).ok_or_else(|| Failure::usage(NOT_MOUNTED))
     }
 
     /// Whether this process still runs. Another process with the same pid does not count.

@@ -30,6 +30,7 @@ use crate::system::adapter::{NodeCommand, NodeStart};
 pub(crate) struct Cluster {
     config: ClusterSpec,
     run_dir: RunDir,
+    supervisor: ProcessIdentity,
     program: PathBuf,
     system: System,
     extra: BTreeMap<NodeId, ExtraLaunchOptions>,
@@ -84,6 +85,7 @@ impl Cluster {
         config: ClusterSpec,
         setup: &ClusterSetup,
     ) -> Result<Self, Failure> {
+        let supervisor = ProcessIdentity::own()?;
         let program = match setup.system.program() {
             Some(program) => program,
             None => server_program(setup.bin.as_deref(), &config)?,
@@ -112,6 +114,7 @@ impl Cluster {
         Ok(Self {
             config,
             run_dir,
+            supervisor,
             program,
             system: setup.system.clone(),
             extra: setup.extra.clone(),
@@ -276,12 +279,11 @@ impl Cluster {
 
     /// Writes the state file with the running processes, for other commands.
     pub(crate) fn write_state(&self) -> Result<(), Failure> {
-        let me = i32::try_from(std::process::id()).expect("pids are positive and small");
         let nodes = self.processes.iter().filter_map(|(id, process)| {
             Some(NodeProcess { id: id.0, process: process.identity()?.clone() })
         });
         let state = RunState {
-            supervisor: ProcessIdentity::of(me).context("this system has no /proc")?,
+            supervisor: self.supervisor.clone(),
             ready: self.ready,
             first_leader: self.first_leader,
             problems: self.problems.clone(),
