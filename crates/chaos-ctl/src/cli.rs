@@ -159,7 +159,7 @@ fn run(command: Command) -> Result<ProgramExit, Failure> {
             Command::Clean(it) => it.run(),
             Command::Init(it) => it.run(),
             Command::Schema(it) => Ok(it.run()),
-            Command::Doctor(it) => it.run(),
+            Command::Doctor(doctor) => doctor.run().await,
             Command::Completions(it) => Ok(print(&it.run(Cli::command()))),
             Command::Man(it) => Ok(print(&it.run(Cli::command())?)),
         }

@@ -5,12 +5,16 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use anyhow::Context as _;
 use clap::Args;
 use raft_api::cluster::ClusterSpec;
 use raft_console::command_line::JsonFlag;
+use raft_console::files::write_whole;
 use serde::Serialize;
+use tempfile::TempDir;
 
 use super::cluster_args::ClusterArgs;
+use crate::control::private_socket::{PrivateListener, connect};
 use crate::events::{HumanMicros, micros};
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::capabilities::faketime;
@@ -54,11 +58,11 @@ enum CheckStatus {
 use CheckStatus::{Bad, Good, Less};
 
 impl DoctorArgs {
-    pub(super) fn run(&self) -> Result<ProgramExit, Failure> {
+    pub(super) async fn run(&self) -> Result<ProgramExit, Failure> {
         let located = ClusterSpec::locate(self.which.config.as_deref()).ok().flatten();
         let named = self.which.config.is_some() || self.which.offset.port_offset.is_some();
         let config = if named || located.is_some() { Some(self.which.load()?) } else { None };
-        let findings = examine(config.as_ref());
+        let findings = examine(config.as_ref()).await;
         let mut output = Output::stdout();
         if self.json.is_set() {
             let text = serde_json::to_string_pretty(&findings).map_err(anyhow::Error::from)?;
@@ -83,7 +87,7 @@ fn shown(findings: &[Finding], width: TextWidth) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
-fn examine(config: Option<&ClusterSpec>) -> Vec<Finding> {
+async fn examine(config: Option<&ClusterSpec>) -> Vec<Finding> {
     let found = |about, (verdict, text)| Finding { about, verdict, text };
     let dir = match config {
         Some(config) => RunDir::of(config).dir().to_owned(),
@@ -94,7 +98,7 @@ fn examine(config: Option<&ClusterSpec>) -> Vec<Finding> {
         found("ports", ports(config)),
         found("open files", open_files()),
         found("cores", cores()),
-        found("disk", disk(&dir)),
+        found("disk", disk(&dir).await),
         found("clocks", clocks()),
         found("seccomp", seccomp(&dir)),
     ]
@@ -143,7 +147,7 @@ fn open_files() -> (CheckStatus, String) {
             ),
         ),
         Some((soft, hard)) => (Good, format!("{soft} per process, up to {hard}")),
-        None => (Bad, "this system has no /proc, which chaos-ctl needs".to_owned()),
+        None => (Bad, procfs::NOT_MOUNTED.to_owned()),
     }
 }
 
@@ -155,14 +159,14 @@ fn cores() -> (CheckStatus, String) {
     }
 }
 
-fn disk(dir: &Path) -> (CheckStatus, String) {
+async fn disk(dir: &Path) -> (CheckStatus, String) {
     let Some(there) = dir.ancestors().find(|dir| dir.is_dir()) else {
         return (Bad, format!("{} cannot be accessed", dir.display()));
     };
     let kind = file_system(there).unwrap_or_else(|| "unknown".to_owned());
     let place = there.display();
-    match sync_time(there) {
-        Err(error) => (Bad, format!("{place} ({kind}) cannot be written to: {error}")),
+    match try_directory(there).await {
+        Err(error) => (Bad, format!("{place} ({kind}) {error:#}")),
         Ok(_) if ["tmpfs", "ramfs"].contains(&kind.as_str()) => (
             Less,
             format!(
@@ -177,24 +181,35 @@ fn disk(dir: &Path) -> (CheckStatus, String) {
     }
 }
 
+/// Does in a directory what the supervisor and the nodes do there. Returns the time of a sync.
+async fn try_directory(dir: &Path) -> anyhow::Result<Duration> {
+    let dir = TempDir::with_prefix_in(".chaos-ctl-doctor-", dir).context("cannot be written to")?;
+    let path = dir.path().join("file");
+    let mut file = File::create_new(&path).context("cannot be written to")?;
+    let time = sync_time(&mut file).context("cannot write and sync a file")?;
+    file.try_lock().context("cannot lock a file")?;
+    drop(file);
+    write_whole(&path, b"new").context("cannot replace a file")?;
+    File::open(&dir).and_then(|dir| dir.sync_all()).context("cannot sync a directory")?;
+
+    let socket = RunDir::at(dir.path()).socket();
+    let _listener = PrivateListener::bind(&socket).context("cannot have a control socket")?;
+    connect(&socket).await.context("cannot have a control socket")?;
+    Ok(time)
+}
+
 /// The median time of several small writes, each with a sync.
-fn sync_time(dir: &Path) -> io::Result<Duration> {
+fn sync_time(file: &mut File) -> io::Result<Duration> {
     const WRITES: usize = 21;
-    let path = dir.join(format!(".chaos-ctl-doctor-{}", std::process::id()));
-    let measured = (|| {
-        let mut file = File::create_new(&path)?;
-        let mut times = Vec::with_capacity(WRITES);
-        for _ in 0..WRITES {
-            let begun = Instant::now();
-            file.write_all(&[0; 512])?;
-            file.sync_data()?;
-            times.push(begun.elapsed());
-        }
-        times.sort_unstable();
-        Ok(times[WRITES / 2])
-    })();
-    let removed = fs::remove_file(&path);
-    measured.and_then(|time| removed.map(|()| time))
+    let mut times = Vec::with_capacity(WRITES);
+    for _ in 0..WRITES {
+        let begun = Instant::now();
+        file.write_all(&[0; 512])?;
+        file.sync_data()?;
+        times.push(begun.elapsed());
+    }
+    times.sort_unstable();
+    Ok(times[WRITES / 2])
 }
 
 /// The type of the file system that contains a directory.
@@ -263,11 +278,11 @@ mod tests {
         assert!(file_system(Path::new("/nowhere")).is_none());
     }
 
-    #[test]
-    fn a_sync_is_timed_and_leaves_nothing() {
+    #[tokio::test]
+    async fn trying_a_directory_leaves_nothing() {
         let dir = tempfile::tempdir().unwrap();
-        sync_time(dir.path()).unwrap();
+        try_directory(dir.path()).await.unwrap();
         assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 0);
-        sync_time(Path::new("/proc")).unwrap_err();
+        try_directory(Path::new("/proc")).await.unwrap_err();
     }
 }
