@@ -1,14 +1,17 @@
 //! A thread that waits in an intercepted call: its arguments, its memory and its files.
 
+use std::cell::{Cell, RefCell};
 use std::fs::{self, File};
 use std::io;
 use std::os::fd::{BorrowedFd, OwnedFd};
 use std::os::unix::fs::FileExt as _;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use rustix::io::Errno;
 use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open};
 
+use crate::attempts::Progress;
 use crate::sys::Listener;
 
 /// The answer to a call.
@@ -25,11 +28,17 @@ pub(crate) enum Reply {
 pub(crate) struct Caller<'a> {
     listener: &'a Listener,
     call: libc::seccomp_notif,
+    is_answered: Cell<bool>,
+    pub(crate) progress: RefCell<Progress>,
 }
 
 impl<'a> Caller<'a> {
-    pub(crate) fn new(listener: &'a Listener, call: libc::seccomp_notif) -> Self {
-        Self { listener, call }
+    pub(crate) fn new(
+        listener: &'a Listener,
+        call: libc::seccomp_notif,
+        progress: Progress,
+    ) -> Self {
+        Self { listener, call, is_answered: Cell::new(false), progress: progress.into() }
     }
 
     /// An argument that is an address or a size.
@@ -43,10 +52,36 @@ impl<'a> Caller<'a> {
         self.word(place) as i32
     }
 
-    /// Whether the thread still waits. If not, it was killed, and errors in reading its state mean
-    /// nothing.
+    /// Whether the thread still waits. If not, it was killed or interrupted, and errors in reading
+    /// its state mean nothing.
     pub(crate) fn is_waiting(&self) -> bool {
         self.listener.is_waiting(self.call.id)
+    }
+
+    /// Whether the thread has received a reply.
+    pub(crate) fn is_answered(&self) -> bool {
+        self.is_answered.get()
+    }
+
+    /// Whether the thread has left the call without a reply, and may have survived that.
+    pub(crate) fn is_interrupted(&self) -> bool {
+        self.listener.is_interruptible && !self.is_answered() && !self.is_waiting()
+    }
+
+    /// Whether the thread runs on after an interruption: it is neither killed nor stopped.
+    pub(crate) fn has_moved_on(&self) -> bool {
+        const HALTING: u64 = (1 << (libc::SIGKILL - 1)) | (1 << (libc::SIGSTOP - 1));
+        let runs = || {
+            let pending = self.status("ShdPnd").unwrap_or_default();
+            u64::from_str_radix(&pending, 16).is_ok_and(|signals| signals & HALTING == 0)
+                && self.status("State").is_ok_and(|state| state.starts_with(['R', 'S', 'D']))
+        };
+        if !self.is_interrupted() || !runs() {
+            return false;
+        }
+        // For a moment, SIGSTOP is no longer pending, and has not stopped the thread yet.
+        std::thread::park_timeout(Duration::from_millis(1));
+        runs()
     }
 
     /// A path in the thread's directory in `/proc`.
@@ -94,14 +129,19 @@ impl<'a> Caller<'a> {
         }
     }
 
-    pub(crate) fn answer(self, reply: Reply) {
+    /// Sends a reply, unless the thread has one already.
+    pub(crate) fn answer(&self, reply: Reply) {
         const CONTINUE: u32 = 1;
+        if self.is_answered() {
+            return;
+        }
         let (val, error, flags) = match reply {
             Reply::Continue => (0, 0, CONTINUE),
             Reply::Return(value) => (value.into(), 0, 0),
             Reply::Fail(errno) => (0, -errno.raw_os_error(), 0),
         };
-        // This fails only if the thread was killed meanwhile.
-        self.listener.send(libc::seccomp_notif_resp { id: self.call.id, val, error, flags }).ok();
+        let response = libc::seccomp_notif_resp { id: self.call.id, val, error, flags };
+        // This fails only if the thread was killed or interrupted meanwhile.
+        self.is_answered.set(self.listener.send(response).is_ok());
     }
 }

@@ -10,6 +10,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::os::fd::OwnedFd;
 use std::sync::Once;
 
+use rustix::fs::fstat;
 use rustix::io::Errno;
 use rustix::net::{
     AddressFamily, RecvFlags, SendFlags, SocketFlags, SocketType, netlink, socket_with, sockopt,
@@ -68,16 +69,24 @@ impl Redirects {
             return Ok(Reply::Continue);
         }
 
+        // A second `connect` for the same call would fail with EALREADY or EISCONN.
+        let inode =
+            fstat(&socket).map_err(|error| format!("could not examine a socket: {error}"))?.st_ino;
+        if let Some((connected, reply)) = caller.progress.borrow().connected
+            && connected == inode
+        {
+            return Ok(reply);
+        }
+
         // A proxy accepts even while its target is down, so the launcher refuses in its place. A
         // kernel without socket diagnostics finds no listener at all, not even the proxy. The proxy
         // then gets the connection.
         if matches!(has_listener(real), Ok(false)) && matches!(has_listener(proxy), Ok(true)) {
             return Ok(Reply::Fail(Errno::CONNREFUSED));
         }
-        match connect(&socket, target, proxy) {
-            Ok(()) => Ok(Reply::Return(0)),
-            Err(errno) => Ok(Reply::Fail(errno)),
-        }
+        let reply = connect(&socket, target, proxy).map_or_else(Reply::Fail, |()| Reply::Return(0));
+        caller.progress.borrow_mut().connected = Some((inode, reply));
+        Ok(reply)
     }
 }
 

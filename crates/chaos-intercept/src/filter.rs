@@ -110,7 +110,7 @@ pub(crate) fn install(launcher: &Launcher) -> Result<Listener, String> {
     };
     let program = compile(launcher, arch).expect("the rules are valid");
     Listener::install(&program).map_err(|error| match error.raw_os_error() {
-        Some(libc::EINVAL) => "the seccomp filter needs Linux 5.19 or later".to_owned(),
+        Some(libc::EINVAL) => "the seccomp filter needs Linux 5.9 or later".to_owned(),
         Some(libc::EBUSY) => "the kernel forbids a second seccomp listener, and this process has \
                               one already, as on WSL 2 with mirrored networking"
             .to_owned(),

@@ -6,16 +6,18 @@
 use std::io;
 use std::sync::Arc;
 use std::sync::Once;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use parking_lot::Mutex;
 use rustix::io::Errno;
 
+use crate::attempts::{EXCUSE_TIME, PendingCalls};
 use crate::caller::{Caller, Reply};
 use crate::connect::Redirects;
 use crate::disk::RunningDisk;
 use crate::filter::Call;
 use crate::print_error;
+use crate::processes::await_idle_threads;
 use crate::sys::Listener;
 
 /// A line for the log of a node. A program that needs these calls exits with an error of its own,
@@ -27,17 +29,6 @@ const NO_ASYNCHRONOUS_IO: &str =
 const THREADS_MAX: usize = 1024;
 const IDLE_THREADS_MAX: usize = 4;
 
-/// When a signal last interrupted a call before the launcher had received it. The kernel gives no way to
-/// prevent that, and repeats the call only if the handler has `SA_RESTART`.
-static LAST_INTERRUPTION: Mutex<Option<Instant>> = Mutex::new(None);
-
-/// Whether a signal has interrupted a call so recently that it may explain an exit.
-pub(crate) fn was_just_interrupted() -> bool {
-    // The thread that learns of the interruption may not have run yet.
-    std::thread::park_timeout(Duration::from_millis(50));
-    LAST_INTERRUPTION.lock().is_some_and(|at| at.elapsed() < Duration::from_secs(1))
-}
-
 /// Answers the calls of all processes below the launcher.
 #[derive(Debug)]
 pub(crate) struct Interceptor {
@@ -45,6 +36,10 @@ pub(crate) struct Interceptor {
     redirects: Redirects,
     disk: Option<Arc<RunningDisk>>,
     threads: Mutex<ThreadCounts>,
+    pending: PendingCalls,
+    /// When a signal last interrupted a call before the launcher had received it. No kernel gives a
+    /// way to prevent that. It restarts the call only if the handler has `SA_RESTART`.
+    last_missed: Mutex<Option<Instant>>,
 }
 
 #[derive(Debug, Default)]
@@ -59,9 +54,26 @@ impl Interceptor {
         listener: Listener,
         redirects: Redirects,
         disk: Option<Arc<RunningDisk>>,
-    ) -> io::Result<()> {
-        let interceptor = Arc::new(Self { listener, redirects, disk, threads: Mutex::default() });
-        interceptor.add_thread(&mut interceptor.threads.lock())
+    ) -> io::Result<Arc<Self>> {
+        let interceptor = Arc::new(Self {
+            listener,
+            redirects,
+            disk,
+            threads: Mutex::default(),
+            pending: PendingCalls::default(),
+            last_missed: Mutex::default(),
+        });
+        interceptor.add_thread(&mut interceptor.threads.lock())?;
+        Ok(interceptor)
+    }
+
+    /// Whether a signal may have interrupted a call so recently that it explains an exit.
+    pub(crate) fn was_just_interrupted(&self) -> bool {
+        let exit = Instant::now();
+        // The thread that learns of the interruption may not have run yet.
+        await_idle_threads();
+        self.last_missed.lock().is_some_and(|at| exit < at + EXCUSE_TIME)
+            || (self.listener.is_interruptible && self.pending.has_unanswered(exit))
     }
 
     fn add_thread(self: &Arc<Self>, threads: &mut ThreadCounts) -> io::Result<()> {
@@ -76,7 +88,7 @@ impl Interceptor {
             let call = match self.listener.receive() {
                 Ok(call) => call,
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                    *LAST_INTERRUPTION.lock() = Some(Instant::now());
+                    *self.last_missed.lock() = Some(Instant::now());
                     continue;
                 }
                 Err(error) => {
@@ -93,9 +105,8 @@ impl Interceptor {
             }
             drop(threads);
 
-            let caller = Caller::new(&self.listener, call);
-            let reply = self.on_call(Call::of(call.data.nr), &caller);
-            caller.answer(reply);
+            let kind = Call::of(call.data.nr);
+            self.pending.attempt(&self.listener, call, |caller| self.on_call(kind, caller));
 
             let mut threads = self.threads.lock();
             threads.busy -= 1;

@@ -14,7 +14,7 @@ use rustix::process::{WaitOptions, wait};
 
 use crate::connect::Redirects;
 use crate::disk::RunningDisk;
-use crate::interceptor::{Interceptor, was_just_interrupted};
+use crate::interceptor::Interceptor;
 use crate::processes::{self, KILL_REQUEST};
 use crate::sys::{self, Listener};
 use crate::{INTERRUPTED, Launcher, filter, print_error};
@@ -34,14 +34,15 @@ pub(crate) fn run(launcher: Launcher, command: &[OsString]) -> Result<ExitCode, 
     let parent = getppid();
     become_subreaper().map_err(|error| format!("could not set up the launcher: {error}"))?;
     let disk = launcher.disk.clone().map(|disk| Arc::new(RunningDisk::open(disk)));
-    let has_filter = launcher.needs_filter();
-    let ending = start(launcher, disk.as_ref(), command).map(|child| match child {
-        Some(child) => supervise(parent, child),
-        None => Ending::Code(NOT_STARTED),
+    let mut was_interrupted = false;
+    let ending = start(launcher, disk.as_ref(), command).map(|(child, interceptor)| {
+        let ending = child.map_or(Ending::Code(NOT_STARTED), |child| supervise(parent, child));
+        let has_failed = matches!(ending, Ending::Code(1..) | Ending::Signal(libc::SIGABRT));
+        was_interrupted =
+            has_failed && interceptor.is_some_and(|interceptor| interceptor.was_just_interrupted());
+        ending
     });
 
-    let has_failed = matches!(ending, Ok(Ending::Code(1..) | Ending::Signal(libc::SIGABRT)));
-    let was_interrupted = has_filter && has_failed && was_just_interrupted();
     kill_descendants();
     if was_interrupted {
         print_error(INTERRUPTED);
@@ -67,25 +68,26 @@ fn become_subreaper() -> nix::Result<()> {
     prctl::set_pdeathsig(Signal::SIGCONT)
 }
 
-/// Starts the command and the threads that serve it. `None` if the command cannot be executed.
+/// Starts the command and the threads that serve it. There is no pid if the command cannot be
+/// executed, and no interceptor without a filter.
 fn start(
     launcher: Launcher,
     disk: Option<&Arc<RunningDisk>>,
     command: &[OsString],
-) -> Result<Option<Pid>, String> {
+) -> Result<(Option<Pid>, Option<Arc<Interceptor>>), String> {
     let mut process = Command::new(&command[0]);
     process.args(&command[1..]);
     sys::prepare_child(&mut process);
     if !launcher.needs_filter() {
-        return Ok(spawn(&mut process));
+        return Ok((spawn(&mut process), None));
     }
     let (listener, child) = spawn_filtered(launcher.clone(), process)?;
     if let Some(disk) = disk {
         disk.start().map_err(|error| no_thread(&error))?;
     }
-    Interceptor::start(listener, Redirects(launcher.redirects), disk.cloned())
+    let interceptor = Interceptor::start(listener, Redirects(launcher.redirects), disk.cloned())
         .map_err(|error| no_thread(&error))?;
-    Ok(child)
+    Ok((child, Some(interceptor)))
 }
 
 fn spawn(process: &mut Command) -> Option<Pid> {

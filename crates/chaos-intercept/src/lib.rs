@@ -10,6 +10,7 @@
 #![doc(hidden)]
 
 mod args;
+mod attempts;
 mod caller;
 mod check;
 mod connect;

@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
+use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill, killpg};
 use nix::unistd::Pid;
@@ -107,6 +108,21 @@ pub(crate) fn descendants(launcher: Pid) -> Vec<Descendant> {
         found.extend(children);
     }
     found
+}
+
+/// Waits briefly until all other threads of this process have done their work and sleep.
+pub(crate) fn await_idle_threads() {
+    let deadline = Instant::now() + Duration::from_millis(500);
+    let busy_threads = || {
+        let threads = fs::read_dir("/proc/self/task").into_iter().flatten().flatten();
+        threads
+            .filter_map(|thread| fs::read(thread.path().join("status")).ok())
+            .filter(|status| !String::from_utf8_lossy(status).contains("\nState:\tS"))
+            .count()
+    };
+    while busy_threads() > 1 && Instant::now() < deadline {
+        std::thread::park_timeout(Duration::from_millis(1));
+    }
 }
 
 /// A process and its parent.

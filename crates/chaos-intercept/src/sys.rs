@@ -3,7 +3,7 @@
 #![expect(unsafe_code, reason = "nix, rustix and seccompiler have no seccomp notifications")]
 
 use std::fs::File;
-use std::os::fd::{AsRawFd as _, BorrowedFd, FromRawFd as _, OwnedFd, RawFd};
+use std::os::fd::{AsFd as _, AsRawFd as _, BorrowedFd, FromRawFd as _, OwnedFd, RawFd};
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;
 use std::{io, mem, ptr};
@@ -14,24 +14,45 @@ use seccompiler::sock_filter;
 
 /// Receives and answers the calls that a filter stops; see `seccomp_unotify(2)`.
 #[derive(Debug)]
-pub(crate) struct Listener(OwnedFd);
+pub(crate) struct Listener {
+    fd: OwnedFd,
+    /// Whether any signal interrupts a call that the listener has received, as before Linux 5.19.
+    /// Otherwise only a fatal signal does.
+    pub(crate) is_interruptible: bool,
+}
 
 impl Listener {
-    /// Installs a filter for the calling thread and its future children. Once the listener has
-    /// received a call, only a fatal signal interrupts that call.
+    /// Installs a filter for the calling thread and its future children. Fails with EINVAL before
+    /// Linux 5.9.
     pub(crate) fn install(filter: &[sock_filter]) -> io::Result<Self> {
         prctl::set_no_new_privs()?;
+        let is_unknown = |error: &io::Error| error.raw_os_error() == Some(libc::EINVAL);
+        let listener = match Self::open(filter, libc::SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV) {
+            Ok(fd) => Self { fd, is_interruptible: false },
+            Err(error) if is_unknown(&error) => {
+                Self { fd: Self::open(filter, 0)?, is_interruptible: true }
+            }
+            Err(error) => return Err(error),
+        };
+        // This is the newest request that the launcher needs. No call is pending, so a kernel that
+        // knows it returns ENOENT.
+        match listener.add_file(0, listener.fd.as_fd(), 0) {
+            Err(error) if is_unknown(&error) => Err(error),
+            _ => Ok(listener),
+        }
+    }
+
+    fn open(filter: &[sock_filter], flags: libc::c_ulong) -> io::Result<OwnedFd> {
         let len = u16::try_from(filter.len()).map_err(io::Error::other)?;
         let program = libc::sock_fprog { len, filter: filter.as_ptr().cast_mut().cast() };
         let mode = libc::c_ulong::from(libc::SECCOMP_SET_MODE_FILTER);
-        let flags =
-            libc::SECCOMP_FILTER_FLAG_NEW_LISTENER | libc::SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV;
+        let flags = libc::SECCOMP_FILTER_FLAG_NEW_LISTENER | flags;
         // SAFETY: `program` points to `len` instructions in the kernel's layout. The kernel only
         // reads them, and only during the call.
         let fd = unsafe { libc::syscall(libc::SYS_seccomp, mode, flags, &raw const program) };
         let fd = checked(RawFd::try_from(fd).unwrap_or(-1))?;
         // SAFETY: the call returned a new descriptor, which has no other owner.
-        Ok(Self(unsafe { OwnedFd::from_raw_fd(fd) }))
+        Ok(unsafe { OwnedFd::from_raw_fd(fd) })
     }
 
     /// Waits for the next call.
@@ -71,7 +92,7 @@ impl Listener {
         loop {
             // SAFETY: the descriptor is open, and the caller vouches for the type.
             match checked(unsafe {
-                libc::ioctl(self.0.as_raw_fd(), request, ptr::from_mut(argument))
+                libc::ioctl(self.fd.as_raw_fd(), request, ptr::from_mut(argument))
             }) {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => (),
                 result => return result,

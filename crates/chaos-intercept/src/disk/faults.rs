@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::fs;
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use chaos_files::disk::{CONTROL_FILE, Control, LEDGER_FILE, Ledger};
 use parking_lot::{Condvar, Mutex, MutexGuard};
@@ -11,9 +11,13 @@ use rand::rngs::ChaCha8Rng;
 use rand::{RngExt as _, SeedableRng as _};
 
 use super::files::{FileId, replace};
+use crate::caller::{Caller, Reply};
 
 /// How long the exit of the launcher waits for syncs in progress.
 const FINISH_MAX: Duration = Duration::from_secs(10);
+
+/// How often a delayed sync checks whether a signal has interrupted it.
+const INTERRUPTION_CHECK: Duration = Duration::from_millis(5);
 
 /// A large sync has more blocks than each of this many syncs before it.
 const USUAL_SYNCS: usize = 4;
@@ -106,23 +110,27 @@ impl SyncFaults {
         }
     }
 
-    /// Delays a sync as the faults demand, and then runs it. Returns `None` if it must fail instead.
-    /// `unsynced` measures the data that the sync would make durable.
-    pub(super) fn run<T>(
+    /// Delays a sync as the faults demand, and then runs `sync`, whose argument tells whether it
+    /// must reply with an error. `unsynced` measures the data that the sync would make durable.
+    pub(super) fn run(
         &self,
+        caller: &Caller<'_>,
         can_fail: bool,
         unsynced: impl Fn() -> BTreeMap<FileId, UnsyncedData>,
-        sync: impl FnOnce() -> T,
-    ) -> Option<T> {
+        sync: impl FnOnce(bool) -> Reply,
+    ) -> Reply {
         let mut state = self.state.lock();
         if let Some([low, high]) = state.control.slow_sync_ms {
-            state.ledger.syncs_slowed += 1;
-            let delay = Duration::from_millis(state.random.random_range(low..=high.max(low)));
+            let until = *caller.progress.borrow_mut().slowed_until.get_or_insert_with(|| {
+                state.ledger.syncs_slowed += 1;
+                let delay_ms = state.random.random_range(low..=high.max(low));
+                Instant::now() + Duration::from_millis(delay_ms)
+            });
             let control = state.control.clone();
-            self.changed.wait_while_for(&mut state, |state| state.control == control, delay);
+            self.delay(&mut state, &control, caller, Some(until));
         }
 
-        while state.control.sync_hangs {
+        while state.control.sync_hangs && !caller.is_interrupted() {
             let control = state.control.clone();
             let measured = MutexGuard::unlocked(&mut state, &unsynced);
             if state.control == control {
@@ -133,21 +141,39 @@ impl SyncFaults {
                 }
                 state.unsynced.extend(measured.into_iter().map(|(file, it)| (file, it.bytes)));
             }
-            self.changed.wait_while(&mut state, |state| state.control == control);
+            self.delay(&mut state, &control, caller, None);
         }
 
-        if state.control.sync_error && can_fail {
-            state.ledger.syncs_failed += 1;
-            return None;
-        }
+        let must_fail = state.control.sync_error && can_fail;
         state.ledger.syncs_running += 1;
-        let result = MutexGuard::unlocked(&mut state, sync);
-        state.ledger.syncs += 1;
+        let reply = MutexGuard::unlocked(&mut state, || sync(must_fail));
+        if !must_fail {
+            state.ledger.syncs += 1;
+        } else if caller.is_answered() {
+            state.ledger.syncs_failed += 1;
+        }
         state.ledger.syncs_running -= 1;
         if state.ledger.syncs_running == 0 {
             self.changed.notify_all();
         }
-        Some(result)
+        reply
+    }
+
+    /// Waits until the faults differ from `control`, the call is interrupted, or the time has come.
+    fn delay(
+        &self,
+        state: &mut MutexGuard<'_, FaultState>,
+        control: &Control,
+        caller: &Caller<'_>,
+        until: Option<Instant>,
+    ) {
+        while state.control == *control
+            && !caller.is_interrupted()
+            && until.is_none_or(|until| Instant::now() < until)
+        {
+            let next_check = Instant::now() + INTERRUPTION_CHECK;
+            self.changed.wait_until(state, until.map_or(next_check, |until| until.min(next_check)));
+        }
     }
 
     /// Waits for the running syncs, and writes the last ledger.

@@ -63,8 +63,9 @@ pub(super) fn with_unsynced_writers(files: &BTreeSet<FileId>) -> BTreeSet<FileId
             let info = fs::read_to_string(dir.join("fdinfo").join(link.file_name()?)).ok()?;
             let field = |name| Some(info.lines().find_map(|line| line.strip_prefix(name))?.trim());
             let flags = i32::from_str_radix(field("flags:")?, 8).ok()?;
-            // The node may have reused the descriptor for another file meanwhile.
-            let is_same = field("ino:")?.parse() == Ok(id.inode);
+            // The node may have reused the descriptor for another file meanwhile. Before Linux
+            // 5.14, the kernel does not tell.
+            let is_same = field("ino:").is_none_or(|inode| inode.parse() == Ok(id.inode));
             let is_buffered =
                 flags & libc::O_ACCMODE != libc::O_RDONLY && flags & libc::O_DSYNC == 0;
             (is_same && is_buffered).then_some(id)

@@ -6,7 +6,6 @@
 //! file at once.
 
 use std::ffi::{CStr, OsStr};
-use std::os::fd::OwnedFd;
 use std::os::unix::ffi::OsStrExt as _;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -15,7 +14,8 @@ use nix::unistd::geteuid;
 use rustix::fs::{Mode, OFlags, ResolveFlags, openat, openat2};
 use rustix::io::Errno;
 
-use super::files::Handle;
+use super::files::{Handle, link_to};
+use crate::attempts::OpenedFile;
 use crate::caller::{Caller, Reply};
 use crate::filter::DiskCall;
 
@@ -43,7 +43,7 @@ const OWN_PATHS: [(&str, &str); 5] = [
 /// The result of an intercepted `open`.
 pub(super) enum OpenOutcome {
     /// A regular file for synchronous writes, and the flags of the call.
-    File(OwnedFd, i32),
+    File(OpenedFile, i32),
     /// The launcher has opened nothing, and the caller gets this reply.
     Nothing(Reply),
 }
@@ -147,8 +147,12 @@ pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<OpenOutcom
     match openat2(&dir, path, only_look, Mode::empty(), resolve | links) {
         // The kernel opens devices and pipes itself.
         Ok(found) if !flags.contains(OFlags::TMPFILE) => {
-            if !Handle::new(found)?.is_file() {
+            let found = Handle::new(found)?;
+            if !found.is_file() {
                 return Ok(UNCHANGED);
+            }
+            if let Some(file) = opened_earlier(caller, &found, request.flags) {
+                return Ok(OpenOutcome::File(file, request.flags));
             }
         }
         Err(Errno::LOOP) => return Err(Errno::LOOP.into()),
@@ -168,12 +172,25 @@ pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<OpenOutcom
         None => openat(&dir, path, flags, mode),
     };
     match opened {
-        Ok(file) => Ok(OpenOutcome::File(file, request.flags)),
+        Ok(file) => Ok(OpenOutcome::File(OpenedFile::InLauncher(file), request.flags)),
         Err(errno) if ERRORS_OF_REQUEST.contains(&errno) => {
             Ok(OpenOutcome::Nothing(Reply::Fail(errno)))
         }
         Err(errno) => Err(errno.into()),
     }
+}
+
+/// The result of an interrupted attempt to open this file. With `O_EXCL`, a second attempt would
+/// fail.
+fn opened_earlier(caller: &Caller<'_>, wanted: &Handle, wanted_flags: i32) -> Option<OpenedFile> {
+    let (file, _flags) = caller.progress.borrow_mut().opened.take_if(|(file, flags)| {
+        let link = match file {
+            OpenedFile::InLauncher(fd) => link_to(fd),
+            OpenedFile::InCaller(fd) => caller.path(&format!("fd/{fd}")),
+        };
+        *flags == wanted_flags && Handle::open(&link).is_ok_and(|file| file.id() == wanted.id())
+    })?;
+    Some(file)
 }
 
 fn has_same_root(caller: &Caller<'_>) -> io::Result<bool> {

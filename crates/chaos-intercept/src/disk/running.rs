@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 use std::ops::Range;
-use std::os::fd::AsFd as _;
+use std::os::fd::{AsFd as _, OwnedFd};
 use std::sync::Arc;
 use std::time::Duration;
 use std::{fs, io};
@@ -20,6 +20,7 @@ use super::faults::{SyncFaults, UnsyncedData};
 use super::files::{FileId, Handle, Tree, if_found, link_to};
 use super::open::{self, OpenOutcome};
 use super::{Disk, Mark, mappings};
+use crate::attempts::OpenedFile;
 use crate::caller::{Caller, Reply};
 use crate::filter::DiskCall;
 use crate::sys::is_dirty;
@@ -31,6 +32,13 @@ const UPDATE_INTERVAL: Duration = Duration::from_millis(10);
 /// How often the launcher looks for copies of removed files, and for new writers of synchronous files.
 const SWEEP_INTERVAL: Duration = Duration::from_millis(500);
 
+/// After this many interrupted copies for one sync, the launcher gives up copying. Otherwise the
+/// sync might never complete.
+const INTERRUPTED_COPIES_MAX: u32 = 20;
+
+/// The hashes of blocks, by their file and offset.
+type BlockHashes = BTreeMap<(FileId, u64), u64>;
+
 /// The disk, as the launcher of its node uses it.
 #[derive(Debug)]
 pub(crate) struct RunningDisk {
@@ -38,9 +46,9 @@ pub(crate) struct RunningDisk {
     faults: SyncFaults,
     /// The files that have a copy or a mark. Their handles tell when they are removed.
     tracked: Mutex<BTreeMap<FileId, Arc<Handle>>>,
-    /// The hash of each block whose sync has failed, by its file and offset. Linux marks such a block
-    /// as clean, so a later sync does not write it.
-    failed_blocks: Mutex<BTreeMap<(FileId, u64), u64>>,
+    /// The blocks whose sync has failed. Linux marks such a block as clean, so a later sync does not
+    /// write it.
+    failed_blocks: Mutex<BlockHashes>,
 }
 
 impl RunningDisk {
@@ -147,11 +155,13 @@ impl RunningDisk {
         }
         let unsynced = || inside.iter().filter_map(|(file, _)| self.unsynced(file)).collect();
         let keep = || inside.iter().try_for_each(|(file, range)| self.keep(file, range));
-        if self.faults.run(true, unsynced, || self.record(caller, keep)).is_some() {
-            return Ok(Reply::Continue);
-        }
-        self.record(caller, || inside.iter().try_for_each(|(file, range)| self.fail(file, range)));
-        Ok(Reply::Fail(Errno::IO))
+        Ok(self.faults.run(caller, true, unsynced, |must_fail| {
+            if must_fail {
+                return self.fail(caller, &inside);
+            }
+            self.record_sync(caller, keep);
+            Reply::Continue
+        }))
     }
 
     /// Answers `sync` and `syncfs`. The launcher does not pass them on to the kernel, because they
@@ -168,33 +178,53 @@ impl RunningDisk {
             self.disk.keep_all()
         };
         let can_fail = call == DiskCall::Syncfs;
-        let synced = self.faults.run(can_fail, unsynced, || self.record(caller, keep_all));
-        synced.map_or(Reply::Fail(Errno::IO), |()| Reply::Return(0))
+        self.faults.run(caller, can_fail, unsynced, |must_fail| {
+            if must_fail {
+                return self.fail(caller, &[]);
+            }
+            self.record_sync(caller, keep_all);
+            Reply::Return(0)
+        })
     }
 
     fn on_open(&self, call: DiskCall, caller: &Caller<'_>) -> io::Result<Reply> {
         self.on_truncate(caller, open::truncated_file(call, caller)?, 0);
-        Ok(match open::open(call, caller)? {
-            OpenOutcome::Nothing(reply) => reply,
-            OpenOutcome::File(file, flags) => {
-                self.record(caller, || {
-                    let file = Arc::new(Handle::open(&link_to(&file))?);
-                    if self.disk.has(Mark::Synchronous, file.id()) {
-                        return Ok(());
-                    }
-                    self.exempt(&file)?;
-                    self.disk.set(Mark::Synchronous, file.id())?;
-                    self.mark_mixed()
-                });
-                caller.add_file(file.as_fd(), flags)
+        let (mut file, flags) = match open::open(call, caller)? {
+            OpenOutcome::Nothing(reply) => return Ok(reply),
+            OpenOutcome::File(file, flags) => (file, flags),
+        };
+        let reply = match &file {
+            OpenedFile::InLauncher(fd) => {
+                if caller.is_waiting() {
+                    self.record(|| self.mark_synchronous(fd));
+                }
+                caller.add_file(fd.as_fd(), flags)
             }
-        })
+            OpenedFile::InCaller(fd) => Reply::Return(*fd),
+        };
+        if let Reply::Return(fd) = reply {
+            file = OpenedFile::InCaller(fd);
+        }
+        caller.progress.borrow_mut().opened = Some((file, flags));
+        Ok(reply)
+    }
+
+    fn mark_synchronous(&self, file: &OwnedFd) -> io::Result<()> {
+        let file = Arc::new(Handle::open(&link_to(file))?);
+        if self.disk.has(Mark::Synchronous, file.id()) {
+            return Ok(());
+        }
+        self.exempt(&file)?;
+        self.disk.set(Mark::Synchronous, file.id())?;
+        self.mark_mixed()
     }
 
     fn on_truncate(&self, caller: &Caller<'_>, file: Option<Handle>, length: u64) -> Reply {
-        if let Some(id) = file.map(|file| file.id()) {
+        if let Some(id) = file.map(|file| file.id())
+            && caller.is_waiting()
+        {
             self.failed_blocks.lock().retain(|(file, at), _| *file != id || at + BLOCK <= length);
-            self.record(caller, || self.disk.note_truncation(id, length));
+            self.record(|| self.disk.note_truncation(id, length));
         }
         Reply::Continue
     }
@@ -213,10 +243,28 @@ impl RunningDisk {
         mixed.try_for_each(|id| self.disk.set(Mark::Mixed, id).map(drop))
     }
 
-    /// Changes the durable state. A thread that was killed in its call makes nothing durable.
-    fn record(&self, caller: &Caller<'_>, change: impl FnOnce() -> io::Result<()>) {
-        if caller.is_waiting()
-            && self.disk.complete().exists()
+    /// Records the effect of a sync. A thread that was killed in its call makes nothing durable. An
+    /// interrupted thread does, because it may ignore an EINTR that no local disk would return.
+    fn record_sync(&self, caller: &Caller<'_>, change: impl FnOnce() -> io::Result<()>) {
+        let was_waiting = caller.is_waiting();
+        if was_waiting || caller.has_moved_on() {
+            self.record(change);
+        }
+        if was_waiting && caller.is_interrupted() {
+            let mut progress = caller.progress.borrow_mut();
+            progress.interrupted_copies += 1;
+            if progress.interrupted_copies == INTERRUPTED_COPIES_MAX {
+                self.disk.refuse(
+                    "signals interrupt a sync faster than the launcher can copy its data; Linux \
+                     5.19 prevents that",
+                );
+            }
+        }
+    }
+
+    /// Changes the durable state.
+    fn record(&self, change: impl FnOnce() -> io::Result<()>) {
+        if self.disk.complete().exists()
             && let Err(error) = change()
         {
             self.disk.refuse_after(&error);
@@ -250,8 +298,29 @@ impl RunningDisk {
         }
     }
 
-    /// Remembers the blocks that a failed sync did not write.
-    fn fail(&self, file: &Handle, range: &Range<u64>) -> io::Result<()> {
+    /// Replies to a sync with EIO. Its blocks count as failed only if the caller receives the error.
+    fn fail(&self, caller: &Caller<'_>, files: &[(Arc<Handle>, Range<u64>)]) -> Reply {
+        let reply = Reply::Fail(Errno::IO);
+        let mut blocks = BlockHashes::new();
+        self.record_sync(caller, || {
+            files.iter().try_for_each(|(file, range)| self.add_unwritten(file, range, &mut blocks))
+        });
+        // The lock keeps the caller's next call from missing the blocks.
+        let mut failed = self.failed_blocks.lock();
+        caller.answer(reply);
+        if caller.is_answered() {
+            failed.extend(blocks);
+        }
+        reply
+    }
+
+    /// Collects the blocks that a failed sync does not write.
+    fn add_unwritten(
+        &self,
+        file: &Handle,
+        range: &Range<u64>,
+        blocks: &mut BlockHashes,
+    ) -> io::Result<()> {
         if !file.is_file() {
             return Ok(());
         }
@@ -259,7 +328,7 @@ impl RunningDisk {
         let durable = self.disk.durable(file.id())?;
         content::compare(&original, original.metadata()?.len(), &durable, |block, at| {
             if has_block(range, at) {
-                self.failed_blocks.lock().insert((file.id(), at), hash(block));
+                blocks.insert((file.id(), at), hash(block));
             }
             Ok(())
         })?;

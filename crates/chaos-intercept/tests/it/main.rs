@@ -3,6 +3,8 @@
 #![cfg(test)]
 
 mod connect;
+mod interrupted;
+mod machine;
 mod node;
 mod power_loss;
 mod processes;

@@ -5,18 +5,19 @@ use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
-use std::process::{Child, ChildStdout, Command, ExitStatus, Stdio};
-use std::time::{Duration, Instant};
+use std::process::{Child, Command, ExitStatus, Stdio};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, sync_channel};
 
 use chaos_intercept::{Disk, Launcher};
 use nix::sys::signal::Signal;
 use tempfile::TempDir;
+use test_support::{TIME_LIMIT, wait_for};
 
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_chaos-test-launcher");
 
 /// Functions for all Python programs. `pause` waits for [`Node::resume`].
 const PRELUDE: &str = "
-import ctypes, errno, mmap, os, socket, sys, threading
+import ctypes, errno, mmap, os, signal, socket, sys, threading
 libc = ctypes.CDLL(None, use_errno=True)
 def file(name, text=b'', flags=0, mode=0o644):
     fd = os.open(name, os.O_RDWR | os.O_CREAT | flags, mode)
@@ -34,20 +35,10 @@ def say(text): os.write(1, f'{text}\\n'.encode())
 def pause(): say('paused'); sys.stdin.readline()
 ";
 
-/// Waits for a condition that no event announces.
-#[track_caller]
-pub(crate) fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(30);
-    while !holds() {
-        assert!(Instant::now() < deadline, "timed out: {what}");
-        std::thread::park_timeout(Duration::from_millis(2));
-    }
-}
-
 /// A running launcher.
 pub(crate) struct Node {
     child: Child,
-    output: BufReader<ChildStdout>,
+    lines: Receiver<String>,
 }
 
 impl Node {
@@ -56,7 +47,10 @@ impl Node {
         let mut process = Command::new(PROGRAM);
         process.args(args).current_dir(dir).process_group(0);
         let mut child = process.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-        Self { output: BufReader::new(child.stdout.take().unwrap()), child }
+        let output = BufReader::new(child.stdout.take().unwrap());
+        let (sender, lines) = sync_channel(0);
+        std::thread::spawn(move || output.lines().try_for_each(|line| sender.send(line.unwrap())));
+        Self { child, lines }
     }
 
     pub(crate) fn shell(script: &str) -> Self {
@@ -76,10 +70,11 @@ impl Node {
     }
 
     /// The next line of the output. It is empty at the end.
+    #[track_caller]
     pub(crate) fn line(&mut self) -> String {
-        let mut line = String::new();
-        self.output.read_line(&mut line).unwrap();
-        line.trim_end().to_owned()
+        let line = self.lines.recv_timeout(TIME_LIMIT);
+        assert_ne!(line, Err(RecvTimeoutError::Timeout));
+        line.unwrap_or_default()
     }
 
     #[track_caller]
@@ -93,8 +88,7 @@ impl Node {
 
     #[track_caller]
     pub(crate) fn wait(&mut self) -> ExitStatus {
-        eventually("the launcher exits", || self.child.try_wait().unwrap().is_some());
-        self.child.wait().unwrap()
+        wait_for("the exit of the launcher", || self.child.try_wait().unwrap())
     }
 
     #[track_caller]

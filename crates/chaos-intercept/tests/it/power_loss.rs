@@ -5,11 +5,16 @@ use std::os::unix::fs::PermissionsExt as _;
 
 use chaos_intercept::{Lost, PowerLossError};
 use nix::sys::signal::Signal;
+use test_support::wait_for;
 
-use crate::node::{TestDisk, eventually};
+use crate::machine::has_python_and_disks;
+use crate::node::TestDisk;
 
 #[test]
 fn unsynced_changes_are_lost() {
+    if !has_python_and_disks() {
+        return;
+    }
     let test = TestDisk::new();
     test.run(
         "
@@ -30,6 +35,9 @@ synced('removed', b'old'); os.unlink('removed')",
 
 #[test]
 fn synced_content_follows_its_file() {
+    if !has_python_and_disks() {
+        return;
+    }
     let program = "
 os.fdatasync(file('fdatasync', b'kept'))
 file('reopened', b'kept'); os.fsync(os.open('reopened', os.O_RDONLY))
@@ -49,6 +57,9 @@ os.write(synced('read-only', b'kept', mode=0o444), b'LOST')";
 
 #[test]
 fn msync_keeps_the_mapped_file_under_any_name() {
+    if !has_python_and_disks() {
+        return;
+    }
     let program = "
 def mapped(name):
     fd = file(name, b'....')
@@ -63,6 +74,9 @@ for it in maps: it.flush(); it[:] = b'LOST'";
 
 #[test]
 fn msync_keeps_only_its_range() {
+    if !has_python_and_disks() {
+        return;
+    }
     let test = TestDisk::new();
     test.run(
         "
@@ -76,6 +90,9 @@ it[:] = b'x' * 12288; it.flush(4096, 1)",
 
 #[test]
 fn asynchronous_io_is_not_offered() {
+    if !has_python_and_disks() {
+        return;
+    }
     let setup = format!("libc.syscall({}, 1, ctypes.byref(ctypes.c_ulong()))", libc::SYS_io_setup);
     let program = format!("assert {setup} == -1 and ctypes.get_errno() == errno.ENOSYS");
     assert_eq!(TestDisk::new().survivors(&program), "");
@@ -83,6 +100,9 @@ fn asynchronous_io_is_not_offered() {
 
 #[test]
 fn only_a_file_without_other_writers_counts_as_synchronous() {
+    if !has_python_and_disks() {
+        return;
+    }
     let synchronous = "file('db', b'kept', os.O_DSYNC)";
     for (before, is_mixed) in [
         ("os.close(synced('db', b'old.')); os.open('db', os.O_RDONLY)", false),
@@ -104,6 +124,9 @@ fn only_a_file_without_other_writers_counts_as_synchronous() {
 
 #[test]
 fn sync_and_syncfs_keep_everything() {
+    if !has_python_and_disks() {
+        return;
+    }
     for call in ["os.sync()", "assert libc.syncfs(file('a')) == 0"] {
         let program = format!(
             "
@@ -117,6 +140,9 @@ file('d', b'LOST'); os.rename('../b', 'b'); os.rename('../c', 'c')"
 
 #[test]
 fn file_with_o_sync_loses_nothing() {
+    if !has_python_and_disks() {
+        return;
+    }
     let program = "
 import struct
 file('first', b'kept', os.O_DSYNC); os.rename('first', 'renamed')
@@ -135,6 +161,9 @@ file('read', b'LOST'); os.open('read', os.O_RDONLY | os.O_SYNC)";
 
 #[test]
 fn open_with_o_sync_behaves_as_without_launcher() {
+    if !has_python_and_disks() {
+        return;
+    }
     let program = "
 import fcntl
 os.umask(0o007)
@@ -151,6 +180,9 @@ assert error(os.fsync, 999) == errno.EBADF and error(os.fsync, os.pipe()[0]) == 
 
 #[test]
 fn data_from_before_a_start_or_before_keep_all_is_durable() {
+    if !has_python_and_disks() {
+        return;
+    }
     let test = TestDisk::strict();
     let mut node = test.start("file('myid', b'1'); file('log', b'kept'); pause()");
     node.await_pause();
@@ -169,6 +201,9 @@ fn data_from_before_a_start_or_before_keep_all_is_durable() {
 
 #[test]
 fn older_file_that_is_linked_into_the_data_stays_intact() {
+    if !has_python_and_disks() {
+        return;
+    }
     let test = TestDisk::strict();
     fs::write(test.disk.data.join("../precious"), "kept").unwrap();
     assert_eq!(test.survivors("os.link('../precious', 'link')"), "link=kept");
@@ -176,6 +211,9 @@ fn older_file_that_is_linked_into_the_data_stays_intact() {
 
 #[test]
 fn strict_names_return_to_the_last_sync_of_their_directory() {
+    if !has_python_and_disks() {
+        return;
+    }
     let test = TestDisk::strict();
     test.run(
         "
@@ -194,6 +232,9 @@ synced('temporary', b'new'); os.rename('temporary', 'replaced')",
 
 #[test]
 fn a_new_file_can_keep_its_name_by_its_own_sync_but_replaces_no_other() {
+    if !has_python_and_disks() {
+        return;
+    }
     let mut test = TestDisk::strict();
     test.disk.keeps_new_files = true;
     test.run(
@@ -209,6 +250,9 @@ synced('temporary', b'new'); os.rename('temporary', 'replaced')",
 
 #[test]
 fn strict_rename_between_directories_is_atomic() {
+    if !has_python_and_disks() {
+        return;
+    }
     let program = "
 for dir in ['a', 'b', 'c', 'd', 'e', 'f', 'g', '../h']: os.mkdir(dir)
 for dir in ['a', 'c', 'e', 'g', '../h']: synced(f'{dir}/file', b'kept'); sync_dir(dir)
@@ -231,6 +275,9 @@ fn copies(test: &TestDisk) -> Vec<String> {
 
 #[test]
 fn copy_is_removed_when_its_file_cannot_return() {
+    if !has_python_and_disks() {
+        return;
+    }
     let test = TestDisk::strict();
     let mut node = test.start(
         "
@@ -242,10 +289,10 @@ os.link(f'/proc/self/fd/{nameless}', 'linked', src_dir_fd=nameless); os.close(na
 pause()",
     );
     node.await_pause();
-    eventually("the first copy goes", || copies(&test) == ["named", "nameless"]);
+    wait_for("the removal of the first copy", || copies(&test) == ["named", "nameless"]);
     node.resume();
     node.await_pause();
-    eventually("the second copy goes", || copies(&test) == ["nameless"]);
+    wait_for("the removal of the second copy", || copies(&test) == ["nameless"]);
     drop(node);
     test.disk.lose_power(None).unwrap();
     assert_eq!(test.files(), "linked=nameless");
@@ -266,6 +313,9 @@ fn assert_refused(test: &TestDisk, program: &str, expected: &str) {
 
 #[test]
 fn power_loss_is_refused_after_calls_that_hide_durable_data() {
+    if !has_python_and_disks() {
+        return;
+    }
     let test = TestDisk::new();
     assert_refused(&test, "os.pwritev(file('a'), [b'x'], 0, os.RWF_DSYNC)", "RWF_DSYNC");
     assert_eq!(test.survivors("file('b', b'LOST')"), "a=x b= unsynced=stays");
@@ -274,6 +324,9 @@ fn power_loss_is_refused_after_calls_that_hide_durable_data() {
 /// A limit for the size of the launcher's files has the effect of a full disk.
 #[test]
 fn power_loss_is_refused_if_a_copy_cannot_be_written() {
+    if !has_python_and_disks() {
+        return;
+    }
     let program = "
 import resource
 resource.prlimit(os.getppid(), resource.RLIMIT_FSIZE, (1000, 1000))
@@ -283,6 +336,9 @@ synced('large', b'x' * 5000); synced('small', b'x'); file('o_sync', b'x', os.O_S
 
 #[test]
 fn power_loss_is_refused_without_copies() {
+    if !has_python_and_disks() {
+        return;
+    }
     let test = TestDisk::new();
     assert!(matches!(test.disk.lose_power(None), Err(PowerLossError::Refused(_))));
     fs::write(test.disk.dir.join("copies"), "not a directory").unwrap();
@@ -292,6 +348,9 @@ fn power_loss_is_refused_without_copies() {
 /// Each thread prints the number of its record after the sync.
 #[test]
 fn concurrent_syncs_keep_every_acknowledged_record() {
+    if !has_python_and_disks() {
+        return;
+    }
     let test = TestDisk::new();
     let mut node = test.start(
         "

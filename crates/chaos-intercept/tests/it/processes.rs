@@ -7,8 +7,10 @@ use std::path::Path;
 use chaos_intercept::Launcher;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use test_support::{has_python, wait_for};
 
-use crate::node::{Node, PROGRAM, eventually};
+use crate::machine::has_disks;
+use crate::node::{Node, PROGRAM};
 
 /// Prints the pids of the shell, of a job, and of an orphan in a session of its own.
 const FAMILY: &str = "trap '' HUP; echo $$; sleep 100 & echo $!
@@ -24,7 +26,7 @@ fn state(pid: i32) -> Option<char> {
 }
 
 fn await_stop(pids: &[i32]) {
-    eventually("all stop", || pids.iter().all(|pid| state(*pid) == Some('T')));
+    wait_for("all to stop", || pids.iter().all(|pid| state(*pid) == Some('T')));
 }
 
 #[track_caller]
@@ -77,6 +79,9 @@ fn pause_and_kill_reach_all() {
 /// The end of the output shows that no process holds the pipe.
 #[test]
 fn kill_during_the_start_leaves_nothing() {
+    if !has_disks() {
+        return;
+    }
     let filtered = Launcher { redirects: [(1, "127.0.0.1:1".parse().unwrap())].into(), disk: None };
     let script = "for i in 1 2 3 4 5 6; do setsid sh -c 'sleep 20; echo alive' & done; wait";
     for step in 0..40 {
@@ -119,7 +124,7 @@ fn death_of_the_parent_ends_all() {
             await_stop(&pids);
         }
         kill(parent, Signal::SIGKILL).unwrap();
-        eventually("all end", || pids.iter().all(|pid| state(*pid).is_none()));
+        wait_for("all to exit", || pids.iter().all(|pid| state(*pid).is_none()));
         node.resume();
         node.succeeds();
     }
@@ -133,15 +138,17 @@ fn end_of_a_thread_of_the_parent_ends_nothing() {
         (node, fs::read_link("/proc/thread-self").unwrap())
     });
     let (mut node, thread) = started.join().unwrap();
-    eventually("the thread ends", || !Path::new("/proc").join(&thread).exists());
+    wait_for("the thread to exit", || !Path::new("/proc").join(&thread).exists());
     node.resume();
     assert_eq!(node.wait().code(), Some(3));
 }
 
 #[test]
 fn sigterm_reaches_each_process_once_and_all_may_finish() {
+    if !has_python() {
+        return;
+    }
     let program = "
-import signal
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
 for leaves_group in [False, True]:
     if os.fork() == 0:

@@ -7,10 +7,12 @@ use std::time::{Duration, Instant};
 use chaos_intercept::{INTERRUPTED, Launcher};
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
+use test_support::{output, wait_for, works};
 
-use crate::node::{PROGRAM, TestDisk, eventually};
+use crate::machine::has_python_and_disks;
+use crate::node::{PROGRAM, TestDisk};
 
-fn control(test: &TestDisk, control: &Value) {
+pub(crate) fn control(test: &TestDisk, control: &Value) {
     let new = test.disk.dir.join("control.new");
     fs::write(&new, control.to_string()).unwrap();
     fs::rename(new, test.disk.dir.join("control.json")).unwrap();
@@ -18,8 +20,8 @@ fn control(test: &TestDisk, control: &Value) {
 
 /// Waits until the ledger has these values. Every ledger that exists must be complete.
 #[track_caller]
-fn await_ledger(test: &TestDisk, expected: &Value) {
-    eventually(&expected.to_string(), || {
+pub(crate) fn await_ledger(test: &TestDisk, expected: &Value) {
+    wait_for(&expected.to_string(), || {
         let Ok(bytes) = fs::read(test.disk.dir.join("ledger.json")) else { return false };
         let ledger: Value = serde_json::from_slice(&bytes).unwrap();
         expected.as_object().unwrap().iter().all(|(key, value)| ledger[key] == *value)
@@ -28,6 +30,9 @@ fn await_ledger(test: &TestDisk, expected: &Value) {
 
 #[test]
 fn hanging_syncs_hold_back_their_data_until_the_kill() {
+    if !has_python_and_disks() {
+        return;
+    }
     let test = TestDisk::new();
     let mut node = test.start(
         "
@@ -50,6 +55,9 @@ for it in [fd, fd, file('other', b'LOST!')]: threading.Thread(target=os.fsync, a
 
 #[test]
 fn only_a_large_sync_hangs_on_request() {
+    if !has_python_and_disks() {
+        return;
+    }
     let test = TestDisk::new();
     control(&test, &json!({"generation": 1, "sync_hangs": true, "only_large": true}));
     let mut node = test.start(
@@ -62,13 +70,29 @@ for blocks in [1, 2, 1, 1, 2, 3]: os.write(fd, b'a' * 4096 * blocks); os.fsync(f
     node.wait();
 }
 
+/// Whether the kernel knows `WAIT_KILLABLE_RECV`. If so, it objects only to the missing filter.
+fn has_uninterruptible_calls() -> bool {
+    let flags =
+        libc::SECCOMP_FILTER_FLAG_NEW_LISTENER | libc::SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV;
+    let program = format!(
+        "import ctypes, errno, sys
+ctypes.CDLL(None, use_errno=True).syscall({}, {}, {flags}, None)
+sys.exit(ctypes.get_errno() != errno.EFAULT and 'Linux is older than 5.19')",
+        libc::SYS_seccomp,
+        libc::SECCOMP_SET_MODE_FILTER
+    );
+    works(Command::new("python3").args(["-ISc", &program]))
+}
+
 #[test]
 fn hanging_sync_outlasts_signals_and_ends_with_the_fault() {
+    if !has_python_and_disks() || !has_uninterruptible_calls() {
+        return;
+    }
     let test = TestDisk::new();
     control(&test, &json!({"generation": 1, "sync_hangs": true}));
     let mut node = test.start(
         "
-import signal
 signal.signal(signal.SIGUSR1, lambda *_: None)
 assert libc.fsync(file('log', b'kept')) == 0",
     );
@@ -84,6 +108,9 @@ assert libc.fsync(file('log', b'kept')) == 0",
 
 #[test]
 fn thread_that_is_killed_in_its_sync_makes_nothing_durable() {
+    if !has_python_and_disks() {
+        return;
+    }
     let test = TestDisk::new();
     control(&test, &json!({"generation": 1, "sync_hangs": true}));
     let mut node = test.start(
@@ -104,6 +131,9 @@ pause(); os.kill(child, 9); os.wait(); pause()",
 
 #[test]
 fn slow_syncs_wait_at_the_same_time() {
+    if !has_python_and_disks() {
+        return;
+    }
     let test = TestDisk::new();
     control(&test, &json!({"generation": 1, "slow_sync_ms": [600_000, 700_000]}));
     let mut node = test.start(
@@ -123,6 +153,9 @@ pause(); synced('last', b'x'); pause()",
 
 #[test]
 fn failed_sync_gives_eio_and_makes_nothing_durable() {
+    if !has_python_and_disks() {
+        return;
+    }
     let test = TestDisk::new();
     control(&test, &json!({"generation": 1, "sync_error": true}));
     let program = "assert error(synced, 'log', b'LOST') == error(sync_dir, '.') == errno.EIO";
@@ -132,6 +165,9 @@ fn failed_sync_gives_eio_and_makes_nothing_durable() {
 
 #[test]
 fn later_sync_writes_a_failed_block_only_if_it_has_changed() {
+    if !has_python_and_disks() {
+        return;
+    }
     let test = TestDisk::new();
     control(&test, &json!({"generation": 1, "sync_error": true}));
     let mut node = test.start(
@@ -155,6 +191,9 @@ os.ftruncate(again, 0); os.pwrite(again, b'kept', 0); os.fsync(again)",
 
 #[test]
 fn launcher_says_if_it_may_have_caused_an_exit() {
+    if !has_python_and_disks() {
+        return;
+    }
     let test = TestDisk::new();
     let launcher = Launcher { disk: Some(test.disk.clone()), ..Launcher::default() };
     let interrupted = "
@@ -165,7 +204,7 @@ while libc.fsync(999) and ctypes.get_errno() != errno.EINTR: pass";
             "import ctypes, errno, os, signal; libc = ctypes.CDLL(None, use_errno=True)\n{program}\nos._exit(1)"
         );
         let args = launcher.args(&["python3", "-ISc", &program].map(Into::into));
-        let output = Command::new(PROGRAM).args(args).output().unwrap();
+        let output = output(Command::new(PROGRAM).args(args));
         let log = String::from_utf8_lossy(&output.stderr);
         assert_eq!(log.trim_end().ends_with(INTERRUPTED), is_excused, "{output:?}");
     }

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
+use crate::machine::has_python_and_disks;
 use crate::node::TestDisk;
 
 /// The number of files that get the same changes. Each gets its own random numbers.
@@ -33,6 +34,9 @@ fn assert_states(changes: &str, expected: &[&str], sentence: &str) {
 
 #[test]
 fn append_keeps_a_prefix_or_zeros_in_the_last_block() {
+    if !has_python_and_disks() {
+        return;
+    }
     let expected = ["2500a", r"2500a 1596\x00", "2500a 1596b", "2500a 5692b", "2500a 8000b"];
     let append = "os.write(synced(name, b'a' * 2500), b'b' * 8000)";
     assert_states(append, &expected, " kept zeros in place of 1596 appended bytes");
@@ -40,6 +44,9 @@ fn append_keeps_a_prefix_or_zeros_in_the_last_block() {
 
 #[test]
 fn overwritten_blocks_survive_in_any_order() {
+    if !has_python_and_disks() {
+        return;
+    }
     let expected = ["8192a", "4096a 4096b", "4096b 4096a", "8192b"];
     let overwrite = "os.pwrite(synced(name, b'a' * 8192), b'b' * 8192, 0)";
     assert_states(overwrite, &expected, " kept 1 of 2 overwritten blocks");
@@ -47,6 +54,9 @@ fn overwritten_blocks_survive_in_any_order() {
 
 #[test]
 fn truncated_file_never_shows_old_blocks_beside_new_ones() {
+    if !has_python_and_disks() {
+        return;
+    }
     for truncate in [
         "os.ftruncate(fd, 0)",
         "os.truncate(name, 0)",
@@ -62,6 +72,9 @@ fn truncated_file_never_shows_old_blocks_beside_new_ones() {
 
 #[test]
 fn synced_data_is_never_torn() {
+    if !has_python_and_disks() {
+        return;
+    }
     let changes = "fd = synced(name, b'a' * 8192); os.ftruncate(fd, 0); os.pwrite(fd, b'b' * 5000, 0); \
                    os.fsync(fd); error(os.ftruncate, os.open(name, os.O_RDONLY), 0)";
     assert_eq!(states(changes, 1), (["5000b".to_owned()].into(), Vec::new()));
@@ -69,6 +82,9 @@ fn synced_data_is_never_torn() {
 
 #[test]
 fn seed_decides_what_is_torn() {
+    if !has_python_and_disks() {
+        return;
+    }
     let torn = |seed| states("os.write(synced(name, b'a'), b'b' * 9000)", seed).1;
     assert_eq!(torn(1), torn(1));
     assert_ne!(torn(1), torn(2));

@@ -1,0 +1,101 @@
+//! Joins the attempts of a call that signals interrupt.
+//!
+//! Before Linux 5.19, a signal interrupts a call even while the launcher works on it, and the reply
+//! is lost. If the kernel restarts the call, or the program retries it after EINTR, it arrives as
+//! a new call. So the calls of one thread with the same number run one after the other, and a call
+//! whose reply was lost leaves its [`Progress`] to the next one. That may still be an unrelated
+//! call, so no reply is reused unless it concerns the same socket or file.
+
+use std::collections::BTreeMap;
+use std::os::fd::OwnedFd;
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
+
+use crate::caller::{Caller, Reply};
+use crate::sys::Listener;
+
+/// For this time, an interrupted call may explain the exit of a node.
+pub(crate) const EXCUSE_TIME: Duration = Duration::from_secs(1);
+
+/// What the earlier attempts of a call have done.
+#[derive(Debug, Default)]
+pub(crate) struct Progress {
+    /// The end of the delay of a slow sync.
+    pub(crate) slowed_until: Option<Instant>,
+    /// How many attempts were interrupted while the launcher read the file.
+    pub(crate) interrupted_copies: u32,
+    /// The inode of the socket that the launcher has connected, and the result.
+    pub(crate) connected: Option<(u64, Reply)>,
+    /// The file that the launcher has opened, and the flags of the call.
+    pub(crate) opened: Option<(OpenedFile, i32)>,
+    interrupted_at: Option<Instant>,
+}
+
+/// A file that the launcher has opened for a caller.
+#[derive(Debug)]
+pub(crate) enum OpenedFile {
+    InLauncher(OwnedFd),
+    /// The caller has this file descriptor, but does not know it yet.
+    InCaller(i32),
+}
+
+/// The calls that have not had a reply, by thread and number.
+#[derive(Debug, Default)]
+pub(crate) struct PendingCalls(Mutex<BTreeMap<(u32, i32), Arc<PendingCall>>>);
+
+#[derive(Debug, Default)]
+struct PendingCall {
+    /// The id of the latest attempt. The kernel counts ids upwards.
+    latest: AtomicU64,
+    /// Locked during an attempt.
+    progress: Mutex<Progress>,
+}
+
+impl PendingCalls {
+    /// Runs the handler after the earlier attempts of the call, and sends its reply.
+    pub(crate) fn attempt(
+        &self,
+        listener: &Listener,
+        call: libc::seccomp_notif,
+        handler: impl FnOnce(&Caller<'_>) -> Reply,
+    ) {
+        let pending = Arc::clone(self.0.lock().entry((call.pid, call.data.nr)).or_default());
+        pending.latest.fetch_max(call.id, Ordering::Relaxed);
+        let mut progress = pending.progress.lock();
+        // Without this shortcut, frequent signals would queue attempts faster than they complete.
+        let is_superseded = call.id < pending.latest.load(Ordering::Relaxed);
+        if !is_superseded {
+            let caller = Caller::new(listener, call, std::mem::take(&mut progress));
+            caller.answer(handler(&caller));
+            if caller.is_interrupted() {
+                let interrupted_at = Some(Instant::now());
+                *progress = Progress { interrupted_at, ..caller.progress.take() };
+            }
+        }
+        drop(progress);
+        drop(pending);
+        self.remove_finished();
+    }
+
+    /// Whether a call is in progress, or was interrupted shortly before this time and not retried.
+    pub(crate) fn has_unanswered(&self, time: Instant) -> bool {
+        self.0.lock().values().any(|pending| match pending.progress.try_lock() {
+            Some(progress) => progress.interrupted_at.is_some_and(|at| time < at + EXCUSE_TIME),
+            None => true,
+        })
+    }
+
+    fn remove_finished(&self) {
+        self.0.lock().retain(|(thread, _), pending| {
+            let Some(idle) = Arc::get_mut(pending) else { return true };
+            // A stopped thread restarts its call after any time.
+            idle.progress.get_mut().interrupted_at.is_some_and(|at| {
+                at.elapsed() < EXCUSE_TIME || Path::new(&format!("/proc/{thread}")).exists()
+            })
+        });
+    }
+}
