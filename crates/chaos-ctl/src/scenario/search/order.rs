@@ -110,14 +110,16 @@ fn short_form<'a>(
         system.cannot_take(step).or(system.adapter().cannot_search(&step.fault, nodes))
     };
 
-    // Drop the random steps that cannot run, unless the scenario needs them.
+    // Drop the random steps that cannot run, unless the scenario needs them or has no others.
     let needed = &scenario.needs.faults;
     if let Some(random) = &mut scenario.random {
         let is_needed = |step: &Step| {
             needed.is_empty() || step.sequence().any(|it| needed.contains(&it.fault.kind()))
         };
         let can_run = |step: &Step| cannot_take(step).or(machine.cannot_take(step)).is_none();
-        random.faults.retain(|step| is_needed(step) || can_run(step));
+        if random.faults.iter().any(can_run) {
+            random.faults.retain(|step| is_needed(step) || can_run(step));
+        }
     }
     if let Some(why) = scenario.steps().find_map(cannot_take) {
         return Err(why);
@@ -276,7 +278,7 @@ mod tests {
         let why = || Some("forbidden".to_owned());
         let none = MachineLimits::default;
         for (machine, left_out, kept) in [
-            (MachineLimits { links: why(), ..none() }, "isolate-leader", "power-loss"),
+            (MachineLimits { links: why(), ..none() }, "late-answers", "power-loss"),
             (MachineLimits { power_losses: why(), ..none() }, "power-loss", "paused-disks"),
             (MachineLimits { syncs: why(), ..none() }, "paused-disks", "isolate-leader"),
             (MachineLimits { clocks: why(), ..none() }, "clock-jumps", "kill-leader"),
