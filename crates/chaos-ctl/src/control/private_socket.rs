@@ -93,17 +93,16 @@ fn bind_file(path: &Path) -> io::Result<UnixListener> {
 #[cfg(test)]
 mod tests {
     use std::thread;
-    use std::time::Duration;
 
     use rustix::process::{Uid, geteuid};
     use rustix::thread::set_thread_uid;
+    use test_support::{skip, within};
     use tokio::runtime::Handle;
-    use tokio::time::timeout;
 
     use super::*;
 
     async fn next_user(listener: &PrivateListener) -> u32 {
-        let stream = timeout(Duration::from_mins(1), listener.accept()).await.unwrap().unwrap();
+        let stream = within(listener.accept()).await.unwrap();
         stream.peer_cred().unwrap().uid()
     }
 
@@ -142,7 +141,7 @@ mod tests {
             };
             let error = match thread::scope(|scope| scope.spawn(as_other_user).join().unwrap()) {
                 Ok(connected) => connected.unwrap_err(),
-                Err(error) => return test_support::skip(format!("setuid fails: {error}")),
+                Err(error) => return skip(format!("setuid fails: {error}")),
             };
             assert!(error.to_string().starts_with("it belongs to user"), "{error}");
 

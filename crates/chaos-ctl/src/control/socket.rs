@@ -185,7 +185,7 @@ fn not_listening(run_dir: &RunDir, cluster: &str, error: &io::Error) -> Failure 
 mod tests {
     use std::fs;
     use std::os::unix::fs::PermissionsExt as _;
-    use std::os::unix::net::UnixListener as Blocking;
+    use std::os::unix::net::{UnixDatagram, UnixListener as Blocking};
     use std::path::Path;
 
     use super::super::Scope;
@@ -249,7 +249,8 @@ mod tests {
     fn a_stale_socket_is_removed_and_nothing_else_is() {
         let dir = tempfile::tempdir().unwrap();
         let run_dir = RunDir::at(dir.path());
-        drop(Blocking::bind(run_dir.socket()).unwrap());
+        // A listener would live on for a moment in a process that another test is spawning.
+        drop(UnixDatagram::bind(run_dir.socket()).unwrap());
         assert!(run_dir.socket().exists(), "a closed socket leaves its name behind");
         in_runtime(async {
             let failure = ask(&run_dir, "test", &HEAL).await.unwrap_err();

@@ -214,6 +214,8 @@ fn listening_inode(line: &str, port: u16) -> Option<&str> {
 mod tests {
     use std::net::TcpListener;
 
+    use test_support::{KillOnDrop, wait_for};
+
     use super::*;
 
     #[test]
@@ -230,13 +232,10 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let program = dir.path().join("raft-server-abé");
         std::os::unix::fs::symlink("/bin/sleep", &program).unwrap();
-        let mut child = std::process::Command::new(&program).arg("60").spawn().unwrap();
-        let pid = i32::try_from(child.id()).unwrap();
-        let stat = Stat::of(pid);
-        child.kill().unwrap();
-        child.wait().unwrap();
-        let stat = stat.expect("it runs");
-        assert_eq!((stat.pid, stat.name.as_str()), (pid, "raft-server-ab\u{fffd}"));
+        let child = KillOnDrop(std::process::Command::new(&program).arg("60").spawn().unwrap());
+        let pid = i32::try_from(child.0.id()).unwrap();
+        // `spawn` can return before the kernel has renamed the process.
+        wait_for("the name", || Stat::of(pid).unwrap().name == "raft-server-ab\u{fffd}");
     }
 
     #[test]

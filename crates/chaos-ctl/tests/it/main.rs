@@ -14,6 +14,7 @@ mod data_wiped;
 mod etcd;
 mod help;
 mod init;
+mod machines;
 mod manual;
 mod no_file;
 mod picture;

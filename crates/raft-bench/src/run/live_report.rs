@@ -79,3 +79,22 @@ async fn report(run: &RunState, supervisor: &UnixStream) -> io::Error {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use tokio::net::UnixListener;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn supervisor_is_found_at_either_address() {
+        for has_file in [true, false] {
+            let home = tempfile::tempdir().unwrap();
+            connect(home.path()).await.unwrap_err();
+            let addresses = SocketAddresses::of(&home.path().join(SOCKET)).unwrap();
+            let address = if has_file { &addresses.file } else { &addresses.abstract_name };
+            let _listener = UnixListener::bind(address).unwrap();
+            connect(home.path()).await.unwrap();
+        }
+    }
+}

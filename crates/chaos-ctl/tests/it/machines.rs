@@ -1,0 +1,49 @@
+//! `chaos-ctl` says what a machine lacks.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use chaos_intercept::{Launcher, check_syncs};
+use test_support::{output, skip, text, works};
+
+const CHAOS_CTL: &str = env!("CARGO_BIN_EXE_chaos-ctl");
+
+/// Below a launcher with a seccomp filter, the kernel refuses a second listener. The user skips the
+/// faults that need none, so no scenario is left.
+#[test]
+fn search_says_first_what_the_machine_lacks_and_does_not_pass() {
+    let dir = tempfile::tempdir().unwrap();
+    if let Err(why) = check_syncs(Path::new(CHAOS_CTL), dir.path()) {
+        return skip(why);
+    }
+    let system = "version: 1\nname: mine\nports: [CLIENT]\nstart: exit 1\nclient: exit 1\n";
+    fs::write(dir.path().join("mine.yaml"), system).unwrap();
+    let launcher = Launcher { redirects: [(1, "127.0.0.1:1".parse().unwrap())].into(), disk: None };
+    let search = [CHAOS_CTL, "search", "--system", "mine.yaml", "--skip", "kill,pause,restart"];
+    let args = launcher.args(&search.map(Into::into));
+    let output = output(Command::new(CHAOS_CTL).args(args).current_dir(&dir));
+
+    assert_eq!(output.status.code(), Some(10), "{output:?}");
+    let printed = text(&output.stdout);
+    let (warning, rest) = printed.split_once("searching mine").unwrap();
+    assert!(warning.contains("no power losses") && warning.contains("seccomp"), "{printed}");
+    assert!(rest.contains("the 0 scenarios"), "{printed}");
+}
+
+#[test]
+fn up_without_proc_is_an_error() {
+    let without_proc = |program| {
+        let mut command = Command::new("unshare");
+        command.args(["--map-root-user", "--mount", "sh", "-c"]);
+        command.args([r#"mount -t tmpfs none /proc && exec "$@""#, "sh", program]);
+        command
+    };
+    if !works(&mut without_proc("true")) {
+        return;
+    }
+    let dir = tempfile::tempdir().unwrap();
+    let output = output(without_proc(CHAOS_CTL).args(["up", "--bin", "/bin/sh"]).current_dir(&dir));
+    assert_eq!(output.status.code(), Some(2), "{output:?}");
+    assert!(text(&output.stderr).starts_with("error: this system has no /proc"), "{output:?}");
+}
