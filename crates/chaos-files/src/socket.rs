@@ -1,7 +1,7 @@
 //! How clients reach the Unix sockets of a supervisor.
 //!
 //! Each socket has two addresses. Its file also works across network namespaces, and is the only
-//! address that releases up to 0.1.4 know. Its abstract name works on every file system, such as a
+//! address that releases up to 0.1.3 know. Its abstract name works on every file system, such as a
 //! virtual machine's shared folder. Neither need have permissions, so both ends check their peer.
 
 use std::fs::File;
