@@ -292,6 +292,13 @@ mod tests {
     }
 
     #[test]
+    fn scenario_without_a_possible_random_step_has_the_true_reason() {
+        let skipped = ["pause", "partition"].map(String::from);
+        let (_, table) = suitable(&SystemFile::default(), &MachineLimits::default(), &skipped, 1);
+        assert_eq!(table.json()["not_tested"]["late-answers"], SKIPPED);
+    }
+
+    #[test]
     fn the_user_skips_scenarios_and_faults() {
         let order = names_with(STATUS, &["isolate-leader", "power_loss"], 1);
         let names = ["isolate-leader", "power-loss-all", "forgotten-votes", "isolate-follower"];
