@@ -11,27 +11,31 @@ use rustix::io::Errno;
 /// The memory that the process may use. Both numbers can change while it runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Available {
-    /// The number of bytes of the machine's memory.
+    /// The memory of the machine or the LXC container, in bytes.
     pub(super) machine: u64,
-    /// The limit of the control groups.
+    /// The lowest cgroup limit, in bytes.
     pub(super) group: Option<u64>,
 }
 
 impl Available {
-    /// Fails if the process lacks the descriptors or the memory to read the limit.
+    /// Fails if a limit is temporarily unreadable.
     pub(super) fn read() -> io::Result<Self> {
-        let groups = read_if_readable(Path::new("/proc/self/cgroup"))?;
-        let group = limit_of_groups(Path::new("/sys/fs/cgroup"), &groups)?;
-        Ok(Self { machine: machine(), group })
+        let root = Path::new("/");
+        Ok(Self { machine: machine_memory(root)?, group: cgroup_limit(root)? })
     }
 
-    /// Like [`Available::read`], for a caller that knows no earlier limit.
+    /// Like [`Available::read`], but ignores an unreadable limit. For a caller that has no earlier
+    /// value to keep.
     pub(super) fn read_or_machine() -> Self {
-        Self::read().unwrap_or_else(|_| Self { machine: machine(), group: None })
+        let root = Path::new("/");
+        Self {
+            machine: machine_memory(root).unwrap_or_else(|_| host_memory()),
+            group: cgroup_limit(root).unwrap_or(None),
+        }
     }
 
     /// The number of bytes that this process may use: its part of the machine's memory if `sharers`
-    /// processes share the machine, or less if a control group limits it.
+    /// processes share the machine, or less if a cgroup limits it.
     pub(super) fn for_one_of(self, sharers: u64) -> u64 {
         (self.machine / sharers.max(1)).min(self.group.unwrap_or(u64::MAX))
     }
@@ -42,16 +46,86 @@ pub(crate) fn available(sharers: u64) -> u64 {
     Available::read_or_machine().for_one_of(sharers)
 }
 
-fn machine() -> u64 {
+/// LXC sets its limit on a cgroup that the container cannot see. LXCFS shows that limit in
+/// `/proc/meminfo`, while `sysinfo` still reports the host.
+fn machine_memory(root: &Path) -> io::Result<u64> {
+    let meminfo = read_if_readable(&root.join("proc/meminfo"))?;
+    let total_kib = field(&meminfo, "MemTotal:").filter(|&kib| kib > 0);
+    Ok(total_kib.map_or(u64::MAX, |kib| kib.saturating_mul(1024)).min(host_memory()))
+}
+
+fn host_memory() -> u64 {
     let info = rustix::system::sysinfo();
     info.totalram.saturating_mul(info.mem_unit.max(1).into())
 }
 
-/// A missing or forbidden file counts as empty. A temporary lack of descriptors or memory is an
-/// error, because an empty result would lift the limit.
+/// The lowest limit of the process's cgroups and their ancestors.
+fn cgroup_limit(root: &Path) -> io::Result<Option<u64>> {
+    let mount = root.join("sys/fs/cgroup");
+    let mut limits = Vec::new();
+    for line in read_if_readable(&root.join("proc/self/cgroup"))?.lines() {
+        let mut fields = line.splitn(3, ':').skip(1);
+        let (Some(controllers), Some(path)) = (fields.next(), fields.next()) else { continue };
+        if controllers.is_empty() {
+            let cgroup = Cgroup::find(mount.clone(), path);
+            limits.extend(cgroup.visible_limit("memory.max")?);
+            // Above `memory.high`, the kernel throttles a process until it is useless.
+            limits.extend(cgroup.visible_limit("memory.high")?);
+        } else if controllers.split(',').any(|name| name == "memory") {
+            let cgroup = Cgroup::find(mount.join("memory"), path);
+            limits.extend(cgroup.visible_limit("memory.limit_in_bytes")?);
+            // This includes hidden ancestors. cgroup v2 has no equivalent.
+            let stat = read_if_readable(&cgroup.dir.join("memory.stat"))?;
+            limits.extend(field(&stat, "hierarchical_memory_limit"));
+        }
+    }
+    Ok(limits.into_iter().min())
+}
+
+/// The cgroup of this process in one hierarchy.
+struct Cgroup {
+    mount: PathBuf,
+    dir: PathBuf,
+}
+
+impl Cgroup {
+    /// Resolves a path from `/proc/self/cgroup`. A container without a cgroup namespace sees the
+    /// host's path there, but mounts only its own subtree. So this takes the longest suffix of the
+    /// path that exists under `mount`.
+    fn find(mount: PathBuf, path: &str) -> Self {
+        let dir = path
+            .match_indices('/')
+            .map(|(slash, _)| mount.join(&path[slash + 1..]))
+            .find(|dir| dir.try_exists().unwrap_or(true))
+            .unwrap_or_else(|| mount.clone());
+        Self { mount, dir }
+    }
+
+    /// The lowest value of `file` in this cgroup and its ancestors, up to the mount point.
+    fn visible_limit(&self, file: &str) -> io::Result<Option<u64>> {
+        let dirs = self.dir.ancestors().take_while(|dir| dir.starts_with(&self.mount));
+        let values: Vec<_> =
+            dirs.map(|dir| read_if_readable(&dir.join(file))).collect::<io::Result<_>>()?;
+        // Without a limit, the file contains the word `max`.
+        Ok(values.iter().filter_map(|value| value.trim().parse().ok()).min())
+    }
+}
+
+/// The number in the line whose first word is `name`.
+fn field(text: &str, name: &str) -> Option<u64> {
+    text.lines().find_map(|line| {
+        let mut words = line.split_ascii_whitespace();
+        if words.next()? == name { words.next()?.parse().ok() } else { None }
+    })
+}
+
+/// A missing or forbidden file counts as empty. A lack of file descriptors or memory is an error,
+/// because an empty result would lift the limit. So is a lost connection to LXCFS.
 fn read_if_readable(file: &Path) -> io::Result<String> {
     read_to_string(file).or_else(|error| match Errno::from_io_error(&error) {
-        Some(Errno::MFILE | Errno::NFILE | Errno::NOMEM) => Err(error),
+        Some(Errno::MFILE | Errno::NFILE | Errno::NOMEM | Errno::NOTCONN | Errno::CONNABORTED) => {
+            Err(error)
+        }
         _ => Ok(String::new()),
     })
 }
@@ -78,57 +152,90 @@ fn resident_and_shared() -> [u64; 2] {
     [(); 2].map(|()| numbers.next().unwrap_or(0).saturating_mul(rustix::param::page_size() as u64))
 }
 
-/// The lowest limit of the process's control groups and of all groups above them. `groups` is the
-/// content of `/proc/self/cgroup`. In a container, the paths there may be those of the host, and
-/// only the root of the mounted hierarchy exists.
-fn limit_of_groups(root: &Path, groups: &str) -> io::Result<Option<u64>> {
-    let limits = groups.lines().flat_map(|line| {
-        let mut fields = line.splitn(3, ':').skip(1);
-        let controllers = fields.next().unwrap_or_default();
-        let (top, files): (_, &[&str]) = match controllers {
-            // Above `memory.high`, the kernel slows a process down until it is useless.
-            "" => (root.to_owned(), &["memory.max", "memory.high"]),
-            _ if controllers.split(',').any(|name| name == "memory") => {
-                (root.join("memory"), &["memory.limit_in_bytes"])
-            }
-            _ => return Vec::new(),
-        };
-        let path = fields.next().unwrap_or_default().trim_start_matches('/');
-        let group = top.join(path);
-        let above = group.ancestors().take_while(|group| group.starts_with(&top));
-        above.flat_map(|group| files.iter().map(|file| group.join(file))).collect::<Vec<PathBuf>>()
-    });
-    let texts: Vec<_> = limits.map(|file| read_if_readable(&file)).collect::<io::Result<_>>()?;
-    // A group without a limit contains the word `max`.
-    Ok(texts.iter().filter_map(|text| text.trim().parse().ok()).min())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    /// The lowest limit on the way to the root applies, in both versions of control groups.
-    #[test]
-    fn the_lowest_limit_of_the_groups_applies() {
-        let root = tempfile::tempdir().unwrap();
-        let limit = |groups| limit_of_groups(root.path(), groups).unwrap();
-        let write = |file: &str, text: &str| {
-            let file = root.path().join(file);
+    /// What cgroup v1 shows if no limit is set.
+    const V1_UNLIMITED: &str = "9223372036854771712\n";
+
+    /// A root directory with a fake `/proc` and `/sys`.
+    struct Root(tempfile::TempDir);
+
+    impl Root {
+        fn new() -> Self {
+            Self(tempfile::tempdir().unwrap())
+        }
+
+        fn write(&self, file: &str, text: &str) {
+            let file = self.0.path().join(file);
             std::fs::create_dir_all(file.parent().unwrap()).unwrap();
             std::fs::write(file, text).unwrap();
-        };
-        assert_eq!(limit("0::/system/raft\n"), None);
-        write("system/raft/memory.max", "max\n");
-        assert_eq!(limit("0::/system/raft\n"), None);
-        write("system/memory.max", "2000\n");
-        write("memory.max", "3000\n");
-        assert_eq!(limit("0::/system/raft\n"), Some(2000));
-        write("system/raft/memory.high", "1500\n");
-        assert_eq!(limit("0::/system/raft\n"), Some(1500));
-        assert_eq!(limit("0::/path/of/the/host\n"), Some(3000));
-        assert_eq!(limit("1:cpu:/x\n"), None);
-        write("memory/x/memory.limit_in_bytes", "1000\n");
-        assert_eq!(limit("2:cpu:/x\n1:hugetlb,memory:/x\n"), Some(1000));
+        }
+
+        fn limit_in(&self, cgroups: &str) -> Option<u64> {
+            self.write("proc/self/cgroup", cgroups);
+            cgroup_limit(self.0.path()).unwrap()
+        }
+
+        fn memory_with(&self, meminfo: &str) -> u64 {
+            self.write("proc/meminfo", meminfo);
+            machine_memory(self.0.path()).unwrap()
+        }
+    }
+
+    #[test]
+    fn the_lowest_visible_limit_applies() {
+        let root = Root::new();
+        assert_eq!(root.limit_in("0::/system/raft\n"), None);
+        root.write("sys/fs/cgroup/system/raft/memory.max", "max\n");
+        assert_eq!(root.limit_in("0::/system/raft\n"), None);
+        root.write("sys/fs/cgroup/system/memory.max", "2000\n");
+        root.write("sys/fs/cgroup/memory.max", "3000\n");
+        assert_eq!(root.limit_in("0::/system/raft\n"), Some(2000));
+        root.write("sys/fs/cgroup/system/raft/memory.high", "1500\n");
+        assert_eq!(root.limit_in("0::/system/raft\n"), Some(1500));
+        assert_eq!(root.limit_in("0::/\n"), Some(3000));
+        assert_eq!(root.limit_in("0::/path/of/the/host\n"), Some(3000));
+        assert_eq!(root.limit_in("1:cpu:/x\n"), None);
+        root.write("sys/fs/cgroup/memory/x/memory.limit_in_bytes", "1000\n");
+        assert_eq!(root.limit_in("2:cpu:/x\n1:hugetlb,memory:/x\n"), Some(1000));
+    }
+
+    #[test]
+    fn the_limit_of_a_hidden_v1_parent_applies() {
+        let root = Root::new();
+        root.write("sys/fs/cgroup/memory/memory.limit_in_bytes", V1_UNLIMITED);
+        let stat = "rss 10\nhierarchical_memory_limit 2000\nhierarchical_memsw_limit 4000\n";
+        root.write("sys/fs/cgroup/memory/memory.stat", stat);
+        assert_eq!(root.limit_in("4:memory:/\n"), Some(2000));
+        assert_eq!(root.limit_in("4:memory:/ecs/task/container\n"), Some(2000));
+    }
+
+    #[test]
+    fn a_cgroup_is_found_in_a_mounted_subtree() {
+        let root = Root::new();
+        root.write("sys/fs/cgroup/system/raft/memory.max", "2000\n");
+        root.write("sys/fs/cgroup/raft/memory.max", "10\n");
+        assert_eq!(root.limit_in("0::/lxc/101/system/raft\n"), Some(2000));
+        root.write("sys/fs/cgroup/memory/system/raft/memory.limit_in_bytes", "1000\n");
+        assert_eq!(root.limit_in("4:memory:/lxc/101/system/raft\n"), Some(1000));
+    }
+
+    #[test]
+    fn meminfo_shows_the_limit_of_an_lxc_container() {
+        let meminfo = "MemTotal:         131072 kB\nMemFree:            1024 kB\n";
+        assert_eq!(Root::new().memory_with(meminfo), 128 << 20);
+    }
+
+    #[test]
+    fn missing_or_implausible_files_leave_the_memory_of_the_host() {
+        let root = Root::new();
+        assert_eq!(cgroup_limit(root.0.path()).unwrap(), None);
+        assert_eq!(machine_memory(root.0.path()).unwrap(), host_memory());
+        for total in ["", "0 kB", "many kB", V1_UNLIMITED] {
+            assert_eq!(root.memory_with(&format!("MemTotal: {total}")), host_memory(), "{total}");
+        }
     }
 
     #[test]
