@@ -119,6 +119,36 @@ impl DiskError {
         machine_name::is_mismatch(&self.source)
     }
 
+    /// Advice for the operator, if the error reveals its cause. This method is internal to the
+    /// binaries of this workspace.
+    #[doc(hidden)]
+    pub fn hint(&self) -> Option<&'static str> {
+        let is_os_error = self.source.raw_os_error().is_some();
+        let hint = match self.source.kind() {
+            _ if self.is_full() => {
+                "free some space and start the node again: nothing acknowledged is lost"
+            }
+            _ if self.is_failure() => {
+                "the disk failed, and the files may be intact: check the system log, and start the \
+                 node again when the disk works"
+            }
+            _ if self.is_of_other_machine() => {
+                "the data is unchanged: use the program of its state machine"
+            }
+            // `fsync` fails with `EINVAL` if the file system does not support it.
+            io::ErrorKind::InvalidInput | io::ErrorKind::Unsupported if is_os_error => {
+                "the file system does not support this operation: use a local file system such as \
+                 ext4 or XFS, not a shared folder"
+            }
+            io::ErrorKind::ReadOnlyFilesystem => {
+                "put the data directory on a writable file system. Under systemd, list it in \
+                 ReadWritePaths"
+            }
+            _ => return None,
+        };
+        Some(hint)
+    }
+
     /// Copies the error, so that later callers get it, too.
     #[must_use]
     pub fn again(&self) -> Self {
@@ -134,17 +164,7 @@ impl StorageError {
     /// Advice for the operator.
     pub fn hint(&self) -> Option<&'static str> {
         match self {
-            Self::Disk(error) if error.is_full() => {
-                Some("free some space and start the node again: nothing acknowledged is lost")
-            }
-            Self::Disk(error) if error.is_failure() => Some(
-                "the disk failed, and the files may be intact: check the system log, and start the node again \
-                 when the disk works",
-            ),
-            Self::Disk(error) if error.is_of_other_machine() => {
-                Some("the data is unchanged: use the program of its state machine")
-            }
-            Self::Disk(_) => None,
+            Self::Disk(error) => error.hint(),
             Self::Damaged(_) => Some(
                 "restore the file as it was when the node stopped. Do not delete it, and do not start the node with \
                  an older copy or an empty directory: the cluster could lose acknowledged writes",

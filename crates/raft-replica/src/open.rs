@@ -1,6 +1,7 @@
 //! Opens a data directory: checks its owner, recovers its content, and builds the replica.
 
 use std::collections::BTreeSet;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -138,10 +139,18 @@ impl OpenError {
                  cannot be changed, and each node needs its own directory. To join a restored or recovered cluster, run \
                  `raft-server reset`",
             ),
-            Self::Storage(error) => error.hint(),
-            Self::Lock(LockError::Disk(_)) => {
-                Some("the user of the node must own the data directory, and all files in it")
+            Self::Lock(LockError::Disk(error)) | Self::Storage(StorageError::Disk(error)) => {
+                match error.source.kind() {
+                    ErrorKind::PermissionDenied => Some(
+                        "the user of the node must own the data directory, and all files in it",
+                    ),
+                    ErrorKind::NotFound | ErrorKind::NotADirectory | ErrorKind::AlreadyExists => {
+                        Some("check the path of the data directory")
+                    }
+                    _ => error.hint(),
+                }
             }
+            Self::Storage(error) => error.hint(),
             Self::Inconsistent { .. } => {
                 Some("restore the whole directory as it was when the node stopped")
             }

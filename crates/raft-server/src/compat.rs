@@ -124,7 +124,7 @@ impl StartError {
             Self::UnknownNode { .. } => hint::UNKNOWN_NODE,
             Self::Newcomer { error, .. } => error.hint().unwrap_or(hint::NEWCOMER),
             Self::Unplaced { .. } => hint::UNPLACED,
-            Self::Open(error) => error.hint().unwrap_or(hint::OPEN),
+            Self::Open(error) => error.hint()?,
             Self::Lost { error, way_back } => &hint::lost(error, way_back),
             Self::Listen { error, .. } => hint::listen(error),
             Self::Record { .. } => hint::RECORD,

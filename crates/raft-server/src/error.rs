@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use raft_api::cluster::ConfigError;
 use raft_core::{Index, NodeId};
-use raft_replica::{ForceNewClusterError, LockError, OpenError, StorageError};
+use raft_replica::{DiskError, ForceNewClusterError, LockError, OpenError, StorageError};
 
 /// The advice after a panic of the state machine.
 pub(crate) const PANIC_IN_APPLY: &str =
@@ -154,7 +154,7 @@ impl ServerError {
             Self::UnknownNode { .. } => hint::UNKNOWN_NODE,
             Self::Newcomer { error, .. } => error.hint().unwrap_or(hint::NEWCOMER),
             Self::Unplaced { .. } => hint::UNPLACED,
-            Self::Open(error) => error.hint().unwrap_or(hint::OPEN),
+            Self::Open(error) => error.hint()?,
             Self::Lost { error, rejoin_commands } => &hint::lost(error, rejoin_commands),
             Self::Listen { error, .. } => hint::listen(error),
             Self::Record { .. } => hint::RECORD,
@@ -176,8 +176,6 @@ pub(crate) mod hint {
         "correct --id, or add --join if this is a new node of a running cluster";
     pub(crate) const NEWCOMER: &str = "the format is host:port, for example 127.0.0.1:7004";
     pub(crate) const UNPLACED: &str = "set its address with --addr HOST:PORT";
-    pub(crate) const OPEN: &str =
-        "the user of the node must own the data directory, and all files in it";
     pub(crate) const RECORD: &str = "use a writable directory for --record";
     pub(crate) const FAULT_INJECTION: &str =
         "docs/dev/laboratory-server.md describes fault injection";
@@ -232,8 +230,9 @@ impl RecoveryError {
     pub fn hint(&self) -> Option<String> {
         let hint = match self {
             Self::Lock(LockError::Held { .. }) => "stop this process first",
-            Self::Lock(LockError::Disk(_)) => {
-                "run this command as the owner of the files, or as root"
+            Self::Lock(LockError::Disk(error))
+            | Self::Refound(ForceNewClusterError::Storage(StorageError::Disk(error))) => {
+                recovery_disk_hint(error)?
             }
             Self::Nodes { .. } => {
                 "only one node gets the data. If it is this one, move it to the top of `nodes` on all machines. \
@@ -254,26 +253,67 @@ impl RecoveryError {
                 "restore the damaged file, or use the data of another surviving node; `raft-server inspect \
                  DATA_DIR` checks it"
             }
-            Self::Refound(ForceNewClusterError::Storage(StorageError::Disk(error)))
-                if error.is_full() =>
-            {
-                "free some space, then repeat the command. The old data directory is unchanged"
-            }
-            Self::Refound(ForceNewClusterError::Storage(StorageError::Disk(error)))
-                if error.is_failure() =>
-            {
-                "the disk failed: see the system log, and repeat `raft-server recover` when the disk works. The \
-                 old data directory is unchanged"
-            }
-            Self::Refound(ForceNewClusterError::Storage(StorageError::Disk(error)))
-                if error.source.kind() == io::ErrorKind::ResourceBusy =>
-            {
-                "a mount point cannot be moved: set storage.dir to a new directory inside the old one"
-            }
             Self::Refound(ForceNewClusterError::Storage(error)) => {
                 return error.hint().map(str::to_owned);
             }
         };
         Some(hint.to_owned())
+    }
+}
+
+fn recovery_disk_hint(error: &DiskError) -> Option<&'static str> {
+    let hint = match error.source.kind() {
+        _ if error.is_full() => {
+            "free some space, then repeat the command. The old data directory is unchanged"
+        }
+        _ if error.is_failure() => {
+            "the disk failed: see the system log, and repeat `raft-server recover` when the disk \
+             works. The old data directory is unchanged"
+        }
+        io::ErrorKind::PermissionDenied => "run this command as the owner of the files, or as root",
+        io::ErrorKind::ResourceBusy => {
+            "a mount point cannot be moved: set storage.dir to a new directory inside the old one"
+        }
+        _ => return error.hint(),
+    };
+    Some(hint)
+}
+
+#[cfg(test)]
+mod tests {
+    use rustix::io::Errno;
+
+    use super::*;
+
+    /// The hints for this error in a start and in a recovery, both at the lock and later.
+    fn hints(errno: Errno) -> [Option<String>; 4] {
+        let disk = || DiskError::new("sync", "data", errno.into());
+        [
+            ServerError::Open(OpenError::Lock(disk().into())).hint(),
+            ServerError::Open(OpenError::Storage(disk().into())).hint(),
+            RecoveryError::Lock(disk().into()).hint(),
+            RecoveryError::Refound(ForceNewClusterError::Storage(disk().into())).hint(),
+        ]
+    }
+
+    #[test]
+    fn the_hint_of_a_disk_error_follows_its_cause() {
+        for (errno, expected) in [
+            (Errno::INVAL, "does not support"),
+            (Errno::OPNOTSUPP, "does not support"),
+            (Errno::ROFS, "writable file system"),
+            (Errno::NOSPC, "free some space"),
+            (Errno::IO, "the disk failed"),
+            (Errno::ACCESS, " own"),
+        ] {
+            for hint in hints(errno).map(Option::unwrap_or_default) {
+                assert!(hint.contains(expected), "{errno}: {hint}");
+            }
+        }
+    }
+
+    #[test]
+    fn other_disk_errors_do_not_blame_the_owner() {
+        assert_eq!(hints(Errno::MFILE), [None, None, None, None]);
     }
 }

@@ -45,7 +45,7 @@ pub(crate) fn syncs(
     let make =
         |number| BlockWriter::new(&scratch.0.join(format!("{number}")), block_bytes, count, stop);
     let writers: Vec<BlockWriter> = (1..=writers).map(make).collect::<Result<_, _>>()?;
-    RealDisk.sync_dir(&scratch.0).map_err(cannot_probe(dir))?;
+    RealDisk.sync_dir(&scratch.0).map_err(|error| DiskError::new("sync", dir, error))?;
     let start = &Barrier::new(writers.len() + 1);
     let mut took = Vec::new();
     let whole = std::thread::scope(|scope| {
