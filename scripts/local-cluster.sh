@@ -55,8 +55,10 @@ check_named() {
 
 need_tools() {
     # After the installation of Rust, the PATH of this shell may not contain cargo yet.
-    if ! command -v cargo >/dev/null && [[ -x "$HOME/.cargo/bin/cargo" ]]; then
-        PATH="$HOME/.cargo/bin:$PATH"
+    # Unlike $HOME, the tilde also works if HOME is unset.
+    local cargo_bin=${CARGO_HOME:-~/.cargo}/bin
+    if ! command -v cargo >/dev/null && [[ -x $cargo_bin/cargo ]]; then
+        PATH="$cargo_bin:$PATH"
     fi
     command -v cargo >/dev/null || fail 'cargo is not installed' \
         "install Rust: curl --proto '=https' --tlsv1.2 -sSf https://sh.rustup.rs | sh"

@@ -30,6 +30,7 @@ mod scenario;
 #[path = "../../../raft-client/tests/it/schema.rs"]
 mod schema;
 mod script;
+mod script_environment;
 mod supervisor;
 mod systems;
 mod test_dir;
