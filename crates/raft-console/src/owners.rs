@@ -1,12 +1,13 @@
 //! Names the owner of a file that a program may not use.
 
-use std::fs;
 use std::io;
-use std::os::unix::fs::MetadataExt as _;
-use std::path::{Path, absolute};
+use std::path::Path;
+#[cfg(unix)]
+use std::{fs, os::unix::fs::MetadataExt as _, path::absolute};
 
 /// Adds the owner and the mode of `path` to an error about permissions. If the file is missing or
 /// inaccessible, the error names the nearest directory above it that the process can see.
+#[cfg(unix)]
 pub fn name_owner(path: &Path, error: io::Error) -> io::Error {
     // An error that does not come from the operating system has its own explanation.
     if error.kind() != io::ErrorKind::PermissionDenied || error.raw_os_error().is_none() {
@@ -21,8 +22,15 @@ pub fn name_owner(path: &Path, error: io::Error) -> io::Error {
     io::Error::new(error.kind(), text)
 }
 
+/// Returns the error unchanged, because only Unix files have a uid and a mode.
+#[cfg(not(unix))]
+pub fn name_owner(_path: &Path, error: io::Error) -> io::Error {
+    error
+}
+
 /// Looks the user up in `/etc/passwd` directly, because a statically linked program cannot load the
 /// plugins with which the C library finds users.
+#[cfg(unix)]
 fn user_name(uid: u32) -> Option<String> {
     let users = fs::read_to_string("/etc/passwd").ok()?;
     users.lines().find_map(|line| {
