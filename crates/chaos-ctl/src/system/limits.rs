@@ -38,16 +38,18 @@ impl SystemFile {
 
     /// Why this system cannot run a step or its sequence as planned. `None` if it can.
     pub(crate) fn cannot_take(&self, step: &Step) -> Option<&'static str> {
-        step.sequence().find_map(|step| match (step.until, step.after) {
-            (Some(Condition::SnapshotNeeded), _)
-                if let Some(why) = self.adapter().cannot_await_snapshot() =>
+        step.sequence().find_map(|step| {
+            if matches!(step.until, Some(Condition::SnapshotNeeded))
+                && let Some(why) = self.adapter().cannot_await_snapshot()
             {
-                Some(why)
+                return Some(why);
             }
-            (_, Some(Trigger::NewLeader | Trigger::FirstCommit)) if !self.reports_leader() => {
-                Some("the client has no `status`")
+            match step.after {
+                Some(Trigger::NewLeader | Trigger::FirstCommit) if !self.reports_leader() => {
+                    Some("the client has no `status`")
+                }
+                _ => self.adapter().cannot(&step.fault),
             }
-            _ => self.adapter().cannot(&step.fault),
         })
     }
 }
