@@ -23,6 +23,25 @@ jobs:
       - run: rustup component add clippy rustfmt
       - run: .ci/run
 
+  platforms:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    container: rust:1.95-bookworm
+    steps:
+      - uses: actions/checkout@v4
+      - run: apt-get update && apt-get install --yes gcc-aarch64-linux-gnu libc6-dev-arm64-cross
+      - run: rustup target add x86_64-pc-windows-msvc aarch64-apple-darwin aarch64-unknown-linux-gnu
+      - name: Check the client library for Windows and macOS
+        # The feature `tls` would need a C compiler for each target.
+        run: >-
+          cargo check --locked -p raft-sdk --no-default-features --features typed
+          --target x86_64-pc-windows-msvc --target aarch64-apple-darwin
+        env:
+          # This replaces the flags in .cargo/config.toml, which reject every target but Linux.
+          RUSTFLAGS: -D warnings
+      - name: Check the workspace for aarch64 Linux
+        run: cargo check --locked --workspace --all-targets --target aarch64-unknown-linux-gnu
+
   dependencies:
     runs-on: ubuntu-latest
     steps:
