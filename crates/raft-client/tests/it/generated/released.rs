@@ -2827,3 +2827,47 @@ const _: () = { fn check(it: raft_client::pb::TraceStep) { let _: raft_api::pb::
 
 // raft_bench of release 31fa00e
 const _: () = { fn check(a0: raft_bench::Bench) { let _: _ = <raft_bench::Bench>::run(a0); } };
+
+// raft_sdk of release 6050980
+const _: () = { fn check(it: &raft_sdk::health::Problem) { use raft_sdk::health::Problem::{NoLeader as _, NothingCommitted as _, NewDirectories as _, LostEntries as _, Unheard as _, Stuck as _, DiskStalled as _, Behind as _}; match it {
+    raft_sdk::health::Problem::NoLeader => { }
+    raft_sdk::health::Problem::NothingCommitted { leader: f0 } => { let _: *const u64 = &raw const *f0; }
+    raft_sdk::health::Problem::NewDirectories { new: f0, old: f1, last_index: f2 } => { let _: *const std::vec::Vec<u64> = &raw const *f0; let _: *const std::vec::Vec<u64> = &raw const *f1; let _: *const u64 = &raw const *f2; }
+    raft_sdk::health::Problem::LostEntries { node: f0, last_index: f1, acknowledged: f2 } => { let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const u64 = &raw const *f2; }
+    raft_sdk::health::Problem::Unheard { node: f0, leader: f1, silence: f2, cause: f3 } => { let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const std::time::Duration = &raw const *f2; let _: *const raft_sdk::health::Cause = &raw const *f3; }
+    raft_sdk::health::Problem::Stuck { node: f0, applied: f1, committed: f2, cause: f3 } => { let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const raft_sdk::health::Cause = &raw const *f3; }
+    raft_sdk::health::Problem::DiskStalled { node: f0 } => { let _: *const u64 = &raw const *f0; }
+    raft_sdk::health::Problem::Behind { node: f0, applied: f1, goal: f2, cause: f3 } => { let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const raft_sdk::health::Cause = &raw const *f3; }
+    _ => {}
+} } };
+use raft_sdk::pb::GetMessageTraceRequest as _;
+const _: () = { fn check(it: &raft_sdk::pb::GetMessageTraceRequest) { let raft_sdk::pb::GetMessageTraceRequest { all: f0, .. } = it; let _: *const bool = &raw const *f0; } };
+const _: () = { fn check(it: raft_sdk::pb::GetMessageTraceRequest) { let _: raft_api::pb::GetMessageTraceRequest = it; } };
+use raft_sdk::pb::GetMessageTraceResponse as _;
+const _: () = { fn check(it: &raft_sdk::pb::GetMessageTraceResponse) { let raft_sdk::pb::GetMessageTraceResponse { trace: f0, messages: f1, .. } = it; let _: *const std::option::Option<raft_sdk::pb::GetTraceResponse> = &raw const *f0; let _: *const std::vec::Vec<raft_sdk::pb::TraceMessage> = &raw const *f1; } };
+const _: () = { fn check(it: raft_sdk::pb::GetMessageTraceResponse) { let _: raft_api::pb::GetMessageTraceResponse = it; } };
+use raft_sdk::pb::TraceMessage as _;
+const _: () = { fn check(it: &raft_sdk::pb::TraceMessage) { let raft_sdk::pb::TraceMessage { mono_us: f0, kind: f1, from: f2, to: f3, term: f4, index: f5, refusal: f6, .. } = it; let _: *const u64 = &raw const *f0; let _: *const std::string::String = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const u64 = &raw const *f3; let _: *const u64 = &raw const *f4; let _: *const u64 = &raw const *f5; let _: *const std::string::String = &raw const *f6; } };
+const _: () = { fn check(it: raft_sdk::pb::TraceMessage) { let _: raft_api::pb::TraceMessage = it; } };
+
+// raft_client of release 6050980
+const _: () = { fn check(it: &raft_client::health::Problem) { use raft_client::health::Problem::{NoLeader as _, NothingCommitted as _, NewDirectories as _, LostEntries as _, Unheard as _, Stuck as _, DiskStalled as _, Behind as _}; match it {
+    raft_client::health::Problem::NoLeader => { }
+    raft_client::health::Problem::NothingCommitted { leader: f0 } => { let _: *const u64 = &raw const *f0; }
+    raft_client::health::Problem::NewDirectories { new: f0, old: f1, last_index: f2 } => { let _: *const std::vec::Vec<u64> = &raw const *f0; let _: *const std::vec::Vec<u64> = &raw const *f1; let _: *const u64 = &raw const *f2; }
+    raft_client::health::Problem::LostEntries { node: f0, last_index: f1, acknowledged: f2 } => { let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const u64 = &raw const *f2; }
+    raft_client::health::Problem::Unheard { node: f0, leader: f1, silence: f2, cause: f3 } => { let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const std::time::Duration = &raw const *f2; let _: *const raft_client::health::Cause = &raw const *f3; }
+    raft_client::health::Problem::Stuck { node: f0, applied: f1, committed: f2, cause: f3 } => { let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const raft_client::health::Cause = &raw const *f3; }
+    raft_client::health::Problem::DiskStalled { node: f0 } => { let _: *const u64 = &raw const *f0; }
+    raft_client::health::Problem::Behind { node: f0, applied: f1, goal: f2, cause: f3 } => { let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const raft_client::health::Cause = &raw const *f3; }
+    _ => {}
+} } };
+use raft_client::pb::GetMessageTraceRequest as _;
+const _: () = { fn check(it: &raft_client::pb::GetMessageTraceRequest) { let raft_client::pb::GetMessageTraceRequest { all: f0, .. } = it; let _: *const bool = &raw const *f0; } };
+const _: () = { fn check(it: raft_client::pb::GetMessageTraceRequest) { let _: raft_api::pb::GetMessageTraceRequest = it; } };
+use raft_client::pb::GetMessageTraceResponse as _;
+const _: () = { fn check(it: &raft_client::pb::GetMessageTraceResponse) { let raft_client::pb::GetMessageTraceResponse { trace: f0, messages: f1, .. } = it; let _: *const std::option::Option<raft_client::pb::GetTraceResponse> = &raw const *f0; let _: *const std::vec::Vec<raft_client::pb::TraceMessage> = &raw const *f1; } };
+const _: () = { fn check(it: raft_client::pb::GetMessageTraceResponse) { let _: raft_api::pb::GetMessageTraceResponse = it; } };
+use raft_client::pb::TraceMessage as _;
+const _: () = { fn check(it: &raft_client::pb::TraceMessage) { let raft_client::pb::TraceMessage { mono_us: f0, kind: f1, from: f2, to: f3, term: f4, index: f5, refusal: f6, .. } = it; let _: *const u64 = &raw const *f0; let _: *const std::string::String = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const u64 = &raw const *f3; let _: *const u64 = &raw const *f4; let _: *const u64 = &raw const *f5; let _: *const std::string::String = &raw const *f6; } };
+const _: () = { fn check(it: raft_client::pb::TraceMessage) { let _: raft_api::pb::TraceMessage = it; } };

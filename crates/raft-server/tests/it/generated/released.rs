@@ -1254,3 +1254,25 @@ const _: () = { fn check(it: &raft_server::client::pb::TraceStep) { let raft_ser
 const _: () = { fn check(it: raft_server::client::pb::TraceStep) { let _: raft_api::pb::TraceStep = it; } };
 const _: () = { fn check(it: &raft_server::config::TlsFiles) { let raft_server::config::TlsFiles { dir: f0, name: f1, optional: f2, overlap: f3, hosts: f4, .. } = it; let _: *const std::path::PathBuf = &raw const *f0; let _: *const std::string::String = &raw const *f1; let _: *const bool = &raw const *f2; let _: *const std::time::Duration = &raw const *f3; let _: *const std::vec::Vec<std::string::String> = &raw const *f4; } };
 const _: () = { async fn check<S: raft_server::StateMachine + std::default::Default>(a0: &raft_server::testing::Cluster<S>, a1: std::time::Duration) { let _: () = <raft_server::testing::Cluster<S>>::advance_time(a0, a1).await; } };
+
+// raft_server of release 6050980
+const _: () = { fn check(it: &raft_server::client::health::Problem) { use raft_server::client::health::Problem::{NoLeader as _, NothingCommitted as _, NewDirectories as _, LostEntries as _, Unheard as _, Stuck as _, DiskStalled as _, Behind as _}; match it {
+    raft_server::client::health::Problem::NoLeader => { }
+    raft_server::client::health::Problem::NothingCommitted { leader: f0 } => { let _: *const u64 = &raw const *f0; }
+    raft_server::client::health::Problem::NewDirectories { new: f0, old: f1, last_index: f2 } => { let _: *const std::vec::Vec<u64> = &raw const *f0; let _: *const std::vec::Vec<u64> = &raw const *f1; let _: *const u64 = &raw const *f2; }
+    raft_server::client::health::Problem::LostEntries { node: f0, last_index: f1, acknowledged: f2 } => { let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const u64 = &raw const *f2; }
+    raft_server::client::health::Problem::Unheard { node: f0, leader: f1, silence: f2, cause: f3 } => { let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const std::time::Duration = &raw const *f2; let _: *const raft_server::client::health::Cause = &raw const *f3; }
+    raft_server::client::health::Problem::Stuck { node: f0, applied: f1, committed: f2, cause: f3 } => { let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const raft_server::client::health::Cause = &raw const *f3; }
+    raft_server::client::health::Problem::DiskStalled { node: f0 } => { let _: *const u64 = &raw const *f0; }
+    raft_server::client::health::Problem::Behind { node: f0, applied: f1, goal: f2, cause: f3 } => { let _: *const u64 = &raw const *f0; let _: *const u64 = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const raft_server::client::health::Cause = &raw const *f3; }
+    _ => {}
+} } };
+use raft_server::client::pb::GetMessageTraceRequest as _;
+const _: () = { fn check(it: &raft_server::client::pb::GetMessageTraceRequest) { let raft_server::client::pb::GetMessageTraceRequest { all: f0, .. } = it; let _: *const bool = &raw const *f0; } };
+const _: () = { fn check(it: raft_server::client::pb::GetMessageTraceRequest) { let _: raft_api::pb::GetMessageTraceRequest = it; } };
+use raft_server::client::pb::GetMessageTraceResponse as _;
+const _: () = { fn check(it: &raft_server::client::pb::GetMessageTraceResponse) { let raft_server::client::pb::GetMessageTraceResponse { trace: f0, messages: f1, .. } = it; let _: *const std::option::Option<raft_server::client::pb::GetTraceResponse> = &raw const *f0; let _: *const std::vec::Vec<raft_server::client::pb::TraceMessage> = &raw const *f1; } };
+const _: () = { fn check(it: raft_server::client::pb::GetMessageTraceResponse) { let _: raft_api::pb::GetMessageTraceResponse = it; } };
+use raft_server::client::pb::TraceMessage as _;
+const _: () = { fn check(it: &raft_server::client::pb::TraceMessage) { let raft_server::client::pb::TraceMessage { mono_us: f0, kind: f1, from: f2, to: f3, term: f4, index: f5, refusal: f6, .. } = it; let _: *const u64 = &raw const *f0; let _: *const std::string::String = &raw const *f1; let _: *const u64 = &raw const *f2; let _: *const u64 = &raw const *f3; let _: *const u64 = &raw const *f4; let _: *const u64 = &raw const *f5; let _: *const std::string::String = &raw const *f6; } };
+const _: () = { fn check(it: raft_server::client::pb::TraceMessage) { let _: raft_api::pb::TraceMessage = it; } };
