@@ -1,11 +1,10 @@
 //! Opens the page in a browser. It must load without an error, send no request, and show everything
 //! without JavaScript. The tests need Chromium.
 
-use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::process::Command;
 
-use test_support::chromium;
+use test_support::{TIME_LIMIT, chromium, chromium_flags, output, text};
 
 use crate::support::{copy, report, results, set_results};
 
@@ -28,25 +27,12 @@ pub(crate) fn open(browser: &Path, dir: &Path, page: &str) -> BrowserOutput {
 pub(crate) fn visit(browser: &Path, dir: &Path, address: &str) -> BrowserOutput {
     let log = dir.join("net.json");
     let mut command = Command::new(browser);
-    // Chromium refuses to run as root with its sandbox.
-    if std::fs::metadata("/proc/self").unwrap().uid() == 0 {
-        command.arg("--no-sandbox");
-    }
-    let output = command
-        .args(["--headless", "--disable-gpu", "--disable-dev-shm-usage", "--disable-quic"])
-        .args(["--no-first-run", "--disable-background-networking", "--disable-component-update"])
-        .args(["--disable-sync", "--disable-extensions", "--disable-default-apps"])
-        // The browser's own background requests must not leave the machine either.
-        .arg("--host-resolver-rules=MAP * ~NOTFOUND , EXCLUDE 127.0.0.1")
-        .args(["--enable-logging=stderr", "--v=0", "--timeout=20000", "--window-size=1280,1000"])
-        .arg(format!("--user-data-dir={}", dir.join("profile").display()))
-        .arg(format!("--log-net-log={}", log.display()))
-        .arg("--dump-dom")
-        .arg(address)
-        .output()
-        .expect("the browser starts");
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+    command.args(chromium_flags(&dir.join("profile")));
+    command.args(["--enable-logging=stderr", "--v=0", "--window-size=1280,1000"]);
+    command.arg(format!("--timeout={}", TIME_LIMIT.as_millis()));
+    command.arg(format!("--log-net-log={}", log.display()));
+    let output = output(command.arg("--dump-dom").arg(address));
+    assert!(output.status.success(), "{}", text(&output.stderr));
     let net = text(&std::fs::read(&log).unwrap());
     BrowserOutput { dom: text(&output.stdout), said: text(&output.stderr), net }
 }

@@ -4,18 +4,13 @@
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::time::Duration;
+use std::sync::OnceLock;
+use std::thread::{self, ScopedJoinHandle};
 
 use chaos_report::dashboard_page;
-use test_support::chromium;
+use test_support::{TIME_LIMIT, chromium, wait_for};
 
-use crate::browser::{open, visit};
-
-/// Timeout for each step of the test.
-const TIME_LIMIT: Duration = Duration::from_secs(15);
+use crate::browser::{BrowserOutput, open, visit};
 
 #[test]
 fn a_token_is_not_markup() {
@@ -45,23 +40,21 @@ const PRESS: &str = "<script>const look = setInterval(function () {\
 /// The state that the threads of the server share.
 struct Server {
     page: String,
-    pressed: SyncSender<String>,
-    /// Receives a message when the server may answer `/late`.
-    late: Mutex<Receiver<()>>,
-    is_over: AtomicBool,
+    /// The body of the command that the page has sent.
+    pressed: OnceLock<String>,
 }
 
 impl Server {
-    /// Accepts connections until `is_over` is set.
-    fn run(&self, listener: &TcpListener) {
-        std::thread::scope(|scope| {
-            for stream in listener.incoming() {
-                if self.is_over.load(Ordering::SeqCst) {
-                    return;
+    /// Serves until the browser's thread has returned or panicked.
+    fn run(&self, listener: &TcpListener, browser: &ScopedJoinHandle<'_, BrowserOutput>) {
+        listener.set_nonblocking(true).unwrap();
+        thread::scope(|scope| {
+            wait_for("the browser to exit", || {
+                while let Ok((stream, _)) = listener.accept() {
+                    scope.spawn(move || self.answer(stream));
                 }
-                let stream = stream.unwrap();
-                scope.spawn(move || self.answer(stream));
-            }
+                browser.is_finished()
+            });
         });
     }
 
@@ -72,7 +65,7 @@ impl Server {
         let Some((path, body)) = request(&stream) else { return };
         let (kind, reply) = match path.as_str() {
             "POST /do?token=a%26b" => {
-                self.pressed.send(body).unwrap();
+                self.pressed.set(body).unwrap();
                 ("text/plain", "done".to_owned())
             }
             "GET /events?token=a%26b" => {
@@ -80,8 +73,8 @@ impl Server {
                 ("text/event-stream", lines.concat())
             }
             "GET /late" => {
-                let in_time = self.late.lock().unwrap().recv_timeout(TIME_LIMIT).is_ok();
-                ("text/plain", format!("{in_time}"))
+                wait_for("the command of the page", || self.pressed.get());
+                ("text/plain", String::new())
             }
             "GET /" => ("text/html", self.page.clone()),
             _ => ("text/plain", String::new()),
@@ -117,23 +110,17 @@ fn page_draws_its_feed_and_sends_commands() {
     let page = page.replace("img-src data:", "img-src data: 'self'");
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
-    let (pressed, heard) = sync_channel(16);
-    let (release, late) = sync_channel(16);
-    let server = Server { page, pressed, late: Mutex::new(late), is_over: AtomicBool::new(false) };
+    let server = Server { page, pressed: OnceLock::new() };
     let dir = tempfile::tempdir().unwrap();
-    let (seen, press) = std::thread::scope(|scope| {
-        scope.spawn(|| server.run(&listener));
-        let waiter = scope.spawn(move || {
-            let press = heard.recv_timeout(TIME_LIMIT);
-            release.send(()).unwrap();
-            press
-        });
-        let seen = visit(&browser, dir.path(), &format!("http://{address}/"));
-        server.is_over.store(true, Ordering::SeqCst);
-        drop(TcpStream::connect(address));
-        (seen, waiter.join().unwrap())
+    let seen = thread::scope(|scope| {
+        let browser = scope.spawn(|| visit(&browser, dir.path(), &format!("http://{address}/")));
+        server.run(&listener, &browser);
+        browser.join().unwrap()
     });
-    assert_eq!(press.expect("a button was pressed"), "{\"do\":\"kill\",\"target\":\"n1\"}");
+    assert_eq!(
+        server.pressed.get().expect("a button was pressed"),
+        "{\"do\":\"kill\",\"target\":\"n1\"}"
+    );
     assert!(!seen.said.contains("CONSOLE"), "{}", seen.said);
     for part in [
         "L t3",
