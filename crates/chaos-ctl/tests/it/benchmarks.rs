@@ -4,13 +4,10 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Output};
 
 use serde_json::{Value, json};
-use test_support::{built, installed};
-
-use super::readme::root;
-use super::test_dir::{Permit, finish, text};
+use test_support::{Permit, built, installed, output, root, text};
 
 fn script(name: &str, args: &[&str]) -> Output {
     let server = built("raft-server");
@@ -18,8 +15,7 @@ fn script(name: &str, args: &[&str]) -> Output {
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scripts").join(name);
     let mut command = Command::new(script);
     command.args(args).env("RAFT_BIN", server.parent().unwrap()).env_remove("ETCD");
-    command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
-    finish(command.spawn().unwrap())
+    output(&mut command)
 }
 
 /// The output of a script that must succeed.
@@ -124,7 +120,7 @@ fn place(dir: &tempfile::TempDir) -> PathBuf {
 
 #[test]
 fn benchmark_compares_with_etcd() {
-    let _permit = Permit::acquire();
+    let _permit = Permit::load();
     if installed("etcd").is_none() {
         return;
     }
@@ -164,7 +160,7 @@ fn benchmark_compares_with_etcd() {
 
 #[test]
 fn leaders_are_frozen_and_killed_with_data_in_both_systems() {
-    let _permit = Permit::acquire();
+    let _permit = Permit::load();
     if installed("etcd").is_none() {
         return;
     }
@@ -190,7 +186,7 @@ fn leaders_are_frozen_and_killed_with_data_in_both_systems() {
 /// A page includes this output, so the output must contain no other part of the benchmark.
 #[test]
 fn distant_members_are_measured_alone() {
-    let _permit = Permit::acquire();
+    let _permit = Permit::load();
     if installed("etcd").is_none() {
         return;
     }
@@ -212,7 +208,7 @@ fn distant_members_are_measured_alone() {
 
 #[test]
 fn growth_is_a_table_and_a_picture_for_each_part() {
-    let _permit = Permit::acquire();
+    let _permit = Permit::load();
     let dir = tempfile::tempdir().unwrap();
     let place = place(&dir);
     let out = dir.path().join("out");

@@ -1,18 +1,17 @@
 //! Drives pages in headless Chromium, through its debugging pipe.
 
 use std::io::{BufRead as _, BufReader, Write as _};
-use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::mpsc::{Receiver, sync_channel};
 
 use serde_json::{Value, json};
-
-use super::test_dir::{TIME_LIMIT, wait_for};
+use test_support::{KillOnDrop, TIME_LIMIT, chromium_flags, wait_for};
 
 /// A running browser.
 pub(crate) struct Browser {
-    child: Child,
+    /// The other processes of the browser exit with this one.
+    child: KillOnDrop,
     messages: Receiver<Value>,
     number: u64,
     /// The errors and messages in the consoles of all pages.
@@ -27,14 +26,7 @@ impl Browser {
         // The browser reads its commands from descriptor 3, and writes the answers to descriptor 4.
         let mut command = Command::new("sh");
         command.args(["-c", "exec \"$@\" 3<&0 4>&1 </dev/null >&2", "sh"]).arg(program);
-        command.args(["--headless", "--remote-debugging-pipe", "--disable-gpu", "--disable-quic"]);
-        command.args(["--no-first-run", "--disable-background-networking", "--disable-sync"]);
-        command.args(["--disable-component-update", "--disable-dev-shm-usage"]);
-        command.arg(format!("--user-data-dir={}", profile.display()));
-        // The sandbox does not work for root.
-        if std::fs::metadata("/proc/self").unwrap().uid() == 0 {
-            command.arg("--no-sandbox");
-        }
+        command.args(chromium_flags(profile)).arg("--remote-debugging-pipe");
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
         let mut child = command.spawn().unwrap();
         let answers = BufReader::new(child.stdout.take().unwrap());
@@ -47,7 +39,7 @@ impl Browser {
                 }
             }
         });
-        Self { child, messages, number: 0, console: Vec::new() }
+        Self { child: KillOnDrop(child), messages, number: 0, console: Vec::new() }
     }
 
     /// Sends a command, and waits for its result.
@@ -57,7 +49,7 @@ impl Browser {
         if let Some(Tab(session)) = tab {
             command["sessionId"] = session.as_str().into();
         }
-        let input = self.child.stdin.as_mut().unwrap();
+        let input = self.child.0.stdin.as_mut().unwrap();
         write!(input, "{command}\0").unwrap();
         loop {
             let mut message = self.messages.recv_timeout(TIME_LIMIT).expect("the browser answers");
@@ -111,16 +103,6 @@ impl Browser {
         let expression = format!(
             "(button => button && !button.disabled && (button.click(), true))(document.querySelector({button:?}))"
         );
-        wait_for(&format!("the button {button}"), || {
-            (self.value(tab, &expression) == true).then_some(())
-        });
-    }
-}
-
-impl Drop for Browser {
-    fn drop(&mut self) {
-        // The browser has the pid of the shell, and its other processes end with it.
-        drop(self.child.kill());
-        drop(self.child.wait());
+        wait_for(&format!("the button {button}"), || self.value(tab, &expression) == true);
     }
 }

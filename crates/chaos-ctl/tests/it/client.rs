@@ -1,35 +1,26 @@
 //! `raft-client` with real servers: while a server is suspended, and with the commands in
 //! docs/guides/command-line.md.
 
-use std::process::{Child, Command, Output};
+use std::process::{Child, Output};
 
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 use serde_json::Value;
-use test_support::built;
+use test_support::{Cluster, built, finish, text, wait_for};
 
 use super::readme::{commands, shell};
-use super::test_dir::{TestDir, finish, text, wait_for};
 
-fn client(test_dir: &TestDir, args: &[&str]) -> Output {
-    let mut command = Command::new(built("raft-client"));
-    command.arg("--config").arg(test_dir.path("cluster.yaml")).args(args);
-    for name in ["CONFIG", "ENDPOINTS", "TIMEOUT", "OUTPUT", "TRACE"] {
-        command.env_remove(format!("RAFT_{name}"));
-    }
-    command.output().unwrap()
-}
-
-fn up() -> TestDir {
-    let test_dir = TestDir::new();
+fn up() -> Cluster {
+    let cluster = Cluster::supervised();
     let server = built("raft-server");
-    let up = test_dir.run(&["up", "--detach", "--wait", "--bin", server.to_str().unwrap()]);
+    let up =
+        cluster.run_chaos_ctl(&["up", "--detach", "--wait", "--bin", server.to_str().unwrap()]);
     assert!(up.status.success(), "{}", text(&up.stderr));
-    test_dir
+    cluster
 }
 
-fn json(test_dir: &TestDir, args: &[&str]) -> (Option<i32>, Value) {
-    let output = client(test_dir, args);
+fn json(cluster: &Cluster, args: &[&str]) -> (Option<i32>, Value) {
+    let output = cluster.run_client(args);
     let value = serde_json::from_slice(&output.stdout);
     (output.status.code(), value.unwrap_or_else(|why| panic!("{why}: {output:?}")))
 }
@@ -38,8 +29,8 @@ fn json(test_dir: &TestDir, args: &[&str]) -> (Option<i32>, Value) {
 struct SuspendedProcess(Pid);
 
 impl SuspendedProcess {
-    fn node(test_dir: &TestDir, id: u64) -> Self {
-        let (_, status) = json(test_dir, &["status", "-o", "json"]);
+    fn node(cluster: &Cluster, id: u64) -> Self {
+        let (_, status) = json(cluster, &["status", "-o", "json"]);
         let nodes = status["nodes"].as_array().unwrap();
         let node = nodes.iter().find(|node| node["id"] == id).unwrap();
         let pid = Pid::from_raw(i32::try_from(node["pid"].as_i64().unwrap()).unwrap());
@@ -65,13 +56,13 @@ fn finds_no_successor(output: &Output) -> bool {
 /// suspended server with the reason.
 #[test]
 fn a_server_that_is_stopped_holds_up_no_command() {
-    let test_dir = up();
+    let cluster = up();
     let leader =
-        || json(&test_dir, &["get-leader", "--wait", "30s", "-o", "json"]).1["node"].clone();
+        || json(&cluster, &["get-leader", "--wait", "30s", "-o", "json"]).1["node"].clone();
     for leads in [false, true] {
         let leader_id = leader().as_u64().unwrap();
         let id = if leads { leader_id } else { leader_id % 3 + 1 };
-        let stopped = SuspendedProcess::node(&test_dir, id);
+        let stopped = SuspendedProcess::node(&cluster, id);
         for command in [
             &["put", "k", "v"][..],
             &["get", "k"],
@@ -86,7 +77,7 @@ fn a_server_that_is_stopped_holds_up_no_command() {
             &["set-config", "--demote", "9", "--dry-run"],
         ] {
             let output = wait_for("a voter that can take over", || {
-                let output = client(&test_dir, &[&["--timeout", "20s"], command].concat());
+                let output = cluster.run_client(&[&["--timeout", "20s"], command].concat());
                 (!finds_no_successor(&output)).then_some(output)
             });
             let stderr = text(&output.stderr);
@@ -96,7 +87,7 @@ fn a_server_that_is_stopped_holds_up_no_command() {
         }
         assert_ne!(leader(), id, "a stopped node cannot lead");
         for command in ["status", "health", "hash"] {
-            let (code, report) = json(&test_dir, &[command, "-o", "json"]);
+            let (code, report) = json(&cluster, &[command, "-o", "json"]);
             let nodes = report["nodes"].as_array().unwrap();
             let node = nodes.iter().find(|node| node["id"] == id).unwrap();
             assert!(node["error"].to_string().contains("no answer in time"), "{report}");
@@ -105,21 +96,21 @@ fn a_server_that_is_stopped_holds_up_no_command() {
         }
         drop(stopped);
     }
-    assert!(test_dir.run(&["down"]).status.success());
+    assert!(cluster.run_chaos_ctl(&["down"]).status.success());
 }
 
 /// A bench that saw no fault says so, and advises how to see one. After the cluster's last fault,
 /// the bench gives no such advice, because a longer run would not help.
 #[test]
 fn a_bench_says_that_it_missed_the_faults() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let server = built("raft-server");
     let bench = |faults: &[&str], is_ready: &dyn Fn() -> bool| {
         let up = ["up", "--detach", "--wait", "--bin", server.to_str().unwrap()];
-        assert!(test_dir.run(&[&up, faults].concat()).status.success());
-        wait_for("the last fault", || is_ready().then_some(()));
-        let output = client(&test_dir, &["bench", "-n", "20", "--wait", "1m"]);
-        assert!(test_dir.run(&["down"]).status.success());
+        assert!(cluster.run_chaos_ctl(&[&up, faults].concat()).status.success());
+        wait_for("the last fault", is_ready);
+        let output = cluster.run_client(&["bench", "-n", "20", "--wait", "1m"]);
+        assert!(cluster.run_chaos_ctl(&["down"]).status.success());
         assert!(output.status.success(), "{output:?}");
         text(&output.stdout)
     };
@@ -131,7 +122,7 @@ fn a_bench_says_that_it_missed_the_faults() {
     assert!(report.contains("and then `chaos-ctl kill leader`"), "{report}");
 
     let is_over = || {
-        let events = std::fs::read_to_string(test_dir.path(".raft/test/events.jsonl")).unwrap();
+        let events = std::fs::read_to_string(cluster.path(".raft/test/events.jsonl")).unwrap();
         events.contains("that was the last fault")
     };
     let report =
@@ -142,16 +133,16 @@ fn a_bench_says_that_it_missed_the_faults() {
 /// The commands in docs/guides/command-line.md must succeed.
 #[test]
 fn the_commands_of_the_page_on_the_client_work() {
-    let test_dir = up();
+    let cluster = up();
     let bin = built("raft-client");
     let lines = commands("docs/guides/command-line.md");
     assert!(lines.len() >= 8, "{lines:?}");
     for command in lines {
-        let child: Child = shell(&test_dir, bin.parent().unwrap(), &command);
+        let child: Child = shell(&cluster, bin.parent().unwrap(), &command);
         let output = finish(child);
         let out = text(&output.stdout);
         let err = text(&output.stderr);
         assert!(output.status.success(), "$ {command}\n{out}{err}{}", output.status);
     }
-    assert!(test_dir.run(&["down"]).status.success());
+    assert!(cluster.run_chaos_ctl(&["down"]).status.success());
 }

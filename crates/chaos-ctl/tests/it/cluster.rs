@@ -2,25 +2,21 @@
 //! background.
 
 use std::path::PathBuf;
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::Value;
-use test_support::{built, server};
+use test_support::{Cluster, built, finish, output, server, signal, text, wait_for};
 
-use super::test_dir::{TestDir, events, finish, of_kind, signal, text, wait_for, wait_until_gone};
+use super::support::{CHAOS_CTL, code, events, of_kind, wait_until_gone};
 
 static SERVER: LazyLock<PathBuf> = LazyLock::new(|| built("raft-server"));
 
 fn with_server<'a>(args: &[&'a str]) -> Vec<&'a str> {
     let server = SERVER.to_str().unwrap();
     args.iter().copied().chain(["--bin", server]).collect()
-}
-
-fn code(output: &Output) -> i32 {
-    output.status.code().unwrap_or_else(|| panic!("{output:?}"))
 }
 
 fn pids_of(events: &[Value]) -> Vec<i32> {
@@ -30,10 +26,10 @@ fn pids_of(events: &[Value]) -> Vec<i32> {
 
 #[test]
 fn nodes_are_killed_and_come_back_and_nothing_is_left() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let args = ["up", "--kill-interval", "1-2s", "--downtime", "500ms", "--first", "500ms"];
     let rest = ["--target", "leader", "--duration", "8s", "--seed", "7", "--fresh"];
-    let output = test_dir.run(&with_server(&[&args[..], &rest[..]].concat()));
+    let output = cluster.run_chaos_ctl(&with_server(&[&args[..], &rest[..]].concat()));
     let stdout = text(&output.stdout);
     assert_eq!(code(&output), 0, "{stdout}{}", text(&output.stderr));
     for part in
@@ -42,7 +38,7 @@ fn nodes_are_killed_and_come_back_and_nothing_is_left() {
         assert!(stdout.contains(part), "{part} is in:\n{stdout}");
     }
 
-    let seen = events(&test_dir.path(".raft/test/events.jsonl"));
+    let seen = events(&cluster.path(".raft/test/events.jsonl"));
     let kills = of_kind(&seen, "kill");
     assert!(!kills.is_empty(), "{stdout}");
     assert!(kills.iter().all(|kill| kill["role"] == "leader"), "{kills:?}");
@@ -58,9 +54,9 @@ fn nodes_are_killed_and_come_back_and_nothing_is_left() {
 /// The disk with the output is full. The cluster does not need its output.
 #[test]
 fn a_cluster_outlives_the_disk_of_its_output() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
-    let mut command = test_dir.command(&with_server(&["up", "--duration", "2s"]));
+    let mut command = cluster.chaos_ctl(&with_server(&["up", "--duration", "2s"]));
     let output = finish(command.stdout(full).spawn().unwrap());
     let stderr = text(&output.stderr);
     assert_eq!(code(&output), 1, "{stderr}");
@@ -70,7 +66,7 @@ fn a_cluster_outlives_the_disk_of_its_output() {
         "{stderr}"
     );
     assert!(stderr.ends_with(&format!("error: {what}\n")), "{stderr}");
-    let seen = events(&test_dir.path(".raft/test/events.jsonl"));
+    let seen = events(&cluster.path(".raft/test/events.jsonl"));
     let notes = of_kind(&seen, "note");
     assert_eq!(notes[0]["text"], format!("{what}; the cluster keeps running"), "{seen:?}");
     assert_eq!(of_kind(&seen, "stop")[0]["reason"], "time is up", "{seen:?}");
@@ -78,15 +74,15 @@ fn a_cluster_outlives_the_disk_of_its_output() {
 
 #[test]
 fn a_node_that_dies_by_itself_is_started_again_and_makes_the_run_fail() {
-    let test_dir = TestDir::new();
-    let child = test_dir.command(&with_server(&["up", "--log-format", "json"])).spawn().unwrap();
-    let file = test_dir.path(".raft/test/events.jsonl");
+    let cluster = Cluster::supervised();
+    let child = cluster.chaos_ctl(&with_server(&["up", "--log-format", "json"])).spawn().unwrap();
+    let file = cluster.path(".raft/test/events.jsonl");
     let seen = |kind: &'static str| {
         let file = file.clone();
-        move || (file.exists() && !of_kind(&events(&file), kind).is_empty()).then_some(())
+        move || file.exists() && !of_kind(&events(&file), kind).is_empty()
     };
     wait_for("a cluster that is ready", seen("ready"));
-    let record = std::fs::read_to_string(test_dir.path(".raft/test/state.json")).unwrap();
+    let record = std::fs::read_to_string(cluster.path(".raft/test/state.json")).unwrap();
     let record: Value = serde_json::from_str(&record).unwrap();
     let victim = i32::try_from(record["nodes"][1]["process"]["pid"].as_i64().unwrap()).unwrap();
     kill(Pid::from_raw(victim), Signal::SIGABRT).unwrap();
@@ -106,42 +102,43 @@ fn a_node_that_dies_by_itself_is_started_again_and_makes_the_run_fail() {
 
 #[test]
 fn a_cluster_in_the_background_is_seen_and_stopped() {
-    let test_dir = TestDir::new();
-    let output = test_dir.run(&with_server(&["up", "--detach", "--wait"]));
+    let cluster = Cluster::supervised();
+    let output = cluster.run_chaos_ctl(&with_server(&["up", "--detach", "--wait"]));
     assert_eq!(code(&output), 0, "{output:?}");
     assert!(text(&output.stdout).contains("ready in"), "{output:?}");
 
-    let status = test_dir.run(&["status", "-o", "json"]);
+    let status = cluster.run_chaos_ctl(&["status", "-o", "json"]);
     assert_eq!(code(&status), 0, "{status:?}");
     let status: Value = serde_json::from_slice(&status.stdout).unwrap();
     let pid = |node: &Value| i32::try_from(node["pid"].as_i64().unwrap()).unwrap();
     let pids: Vec<i32> = status["nodes"].as_array().unwrap().iter().map(pid).collect();
     assert_eq!(pids.len(), 3);
-    let logs = test_dir.run(&["logs", "n2", "-n", "5"]);
+    let logs = cluster.run_chaos_ctl(&["logs", "n2", "-n", "5"]);
     assert_eq!(code(&logs), 0, "{logs:?}");
     assert!(!logs.stdout.is_empty() && text(&logs.stdout).lines().count() <= 5, "{logs:?}");
 
-    let down = test_dir.run(&["down"]);
+    let down = cluster.run_chaos_ctl(&["down"]);
     assert_eq!(code(&down), 0, "{down:?}");
     wait_until_gone(&pids);
-    assert_eq!(code(&test_dir.run(&["status"])), 3);
+    assert_eq!(code(&cluster.run_chaos_ctl(&["status"])), 3);
 }
 
 #[test]
 fn nodes_without_a_supervisor_are_left_alone() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let start = |id| {
-        let mut node = server(&test_dir.path("cluster.yaml"), id);
+        let mut node = server(&cluster.config(), id);
         node.stderr(Stdio::null()).spawn().unwrap()
     };
     let nodes = [1, 2].map(start);
     wait_for("two nodes that answer", || {
         let status: Value =
-            serde_json::from_slice(&test_dir.run(&["status", "-o", "json"]).stdout).ok()?;
+            serde_json::from_slice(&cluster.run_chaos_ctl(&["status", "-o", "json"]).stdout)
+                .ok()?;
         let up = status["nodes"].as_array()?.iter().filter(|node| node["pid"].is_u64());
         (up.count() == 2).then_some(())
     });
-    let down = test_dir.run(&["down"]);
+    let down = cluster.run_chaos_ctl(&["down"]);
     let pids = nodes.each_ref().map(std::process::Child::id);
     for node in nodes {
         signal(&node, Signal::SIGTERM);
@@ -150,28 +147,27 @@ fn nodes_without_a_supervisor_are_left_alone() {
     assert_eq!(code(&down), 8, "{down:?}");
     let expected = format!("(process ids: n1 {}, n2 {})", pids[0], pids[1]);
     assert!(text(&down.stdout).contains(&expected), "{down:?}");
-    assert_eq!(code(&test_dir.run(&["down"])), 0);
+    assert_eq!(code(&cluster.run_chaos_ctl(&["down"])), 0);
 }
 
 /// A run whose planned faults never came must not pass, even if everything else is fine.
 #[test]
 fn run_without_evidence_says_so() {
     built("raft-client");
-    let test_dir = TestDir::new();
-    let scenario = test_dir.path("calm.yaml");
+    let cluster = Cluster::supervised();
+    let scenario = cluster.path("calm.yaml");
     let calm = "version: 1\nname: calm\nshows: Nothing.\nduration: 1s\nwarmup: 0s\n\
                 random: {every: 1m, faults: [{kill: {target: leader}}]}\n";
     std::fs::write(&scenario, calm).unwrap();
-    let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
+    let mut command = Command::new(CHAOS_CTL);
     command
         .arg("run")
         .arg(scenario)
         .arg("--dir")
-        .arg(test_dir.path("run"))
+        .arg(cluster.path("run"))
         .arg("--bin")
         .arg(&*SERVER);
-    command.stdout(Stdio::piped()).stderr(Stdio::piped());
-    let output = finish(command.spawn().unwrap());
+    let output = output(&mut command);
     let stdout = text(&output.stdout);
     assert_eq!(code(&output), 10, "{stdout}{}", text(&output.stderr));
     assert!(stdout.contains("INCONCLUSIVE  calm"), "{stdout}");

@@ -2,45 +2,39 @@
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
-use std::process::{Output, Stdio};
+use std::process::Stdio;
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
-use test_support::built;
+use test_support::{Cluster, built, finish, signal, text, wait_for};
 
-use super::test_dir::{TestDir, events, finish, of_kind, signal, text, wait_for, wait_until_gone};
-
-fn code(output: &Output) -> i32 {
-    output.status.code().unwrap_or_else(|| panic!("{output:?}"))
-}
+use super::support::{CHAOS_CTL, code, events, of_kind, wait_until_gone};
 
 /// The tests start the program by its path, so its messages contain this path in commands that the
 /// user may type. This replaces the path by the name.
 pub(crate) fn by_name(printed: &str) -> String {
-    let program = assert_cmd::cargo::cargo_bin!("chaos-ctl").display().to_string();
     assert!(!printed.contains("`chaos-ctl "), "without the path: {printed}");
-    printed.replace(&format!("`{program} "), "`chaos-ctl ")
+    printed.replace(&format!("`{CHAOS_CTL} "), "`chaos-ctl ")
 }
 
 /// A cluster in the background. It is stopped on drop.
 struct DetachedCluster {
-    test_dir: TestDir,
+    inner: Cluster,
 }
 
 impl DetachedCluster {
     fn start(more: &[&str]) -> Self {
-        let test_dir = TestDir::new();
         let program = built("raft-server");
-        let cluster = Self { test_dir };
+        let cluster = Self { inner: Cluster::supervised() };
         let args = ["up", "--detach", "--wait", "--bin", program.to_str().unwrap()];
-        let output = cluster.test_dir.run(&[&args[..], more].concat());
+        let output = cluster.inner.run_chaos_ctl(&[&args[..], more].concat());
         assert_eq!(code(&output), 0, "{output:?}");
         cluster
     }
 
     /// The output of a command that must succeed.
     fn succeed(&self, args: &[&str]) -> String {
-        let output = self.test_dir.run(args);
+        let output = self.inner.run_chaos_ctl(args);
         let stdout = text(&output.stdout);
         assert_eq!(code(&output), 0, "{args:?}: {stdout}{}", text(&output.stderr));
         assert_eq!(text(&output.stderr), "", "{args:?}");
@@ -49,24 +43,22 @@ impl DetachedCluster {
 
     /// The error of a command that must be refused.
     fn refused(&self, args: &[&str], exit_code: i32) -> String {
-        let output = self.test_dir.run(args);
+        let output = self.inner.run_chaos_ctl(args);
         assert_eq!(code(&output), exit_code, "{args:?}: {output:?}");
         assert_eq!(text(&output.stdout), "", "{args:?}");
         by_name(&text(&output.stderr))
     }
 
     fn events(&self) -> Vec<Value> {
-        events(&self.test_dir.path(".raft/test/events.jsonl"))
+        events(&self.inner.path(".raft/test/events.jsonl"))
     }
 
     fn status(&self) -> Value {
-        serde_json::from_slice(&self.test_dir.run(&["status", "-o", "json"]).stdout).unwrap()
+        serde_json::from_slice(&self.inner.run_chaos_ctl(&["status", "-o", "json"]).stdout).unwrap()
     }
 
     fn wait_until_healthy(&self) {
-        wait_for("a cluster that is whole", || {
-            (code(&self.test_dir.run(&["status"])) == 0).then_some(())
-        });
+        wait_for("a cluster that is whole", || code(&self.inner.run_chaos_ctl(&["status"])) == 0);
     }
 
     fn pid(&self, node: usize) -> Option<i64> {
@@ -80,7 +72,7 @@ impl DetachedCluster {
 
 impl Drop for DetachedCluster {
     fn drop(&mut self) {
-        let down = self.test_dir.run(&["down"]);
+        let down = self.inner.run_chaos_ctl(&["down"]);
         assert!(down.status.success() || std::thread::panicking(), "{down:?}");
     }
 }
@@ -88,7 +80,7 @@ impl Drop for DetachedCluster {
 #[test]
 fn commands_stop_start_and_pause_nodes() {
     let cluster = DetachedCluster::start(&[]);
-    let socket = cluster.test_dir.path(".raft/test/control.sock");
+    let socket = cluster.inner.path(".raft/test/control.sock");
     assert_eq!(fs::metadata(&socket).unwrap().permissions().mode() & 0o777, 0o600);
 
     let pid = cluster.pid(2).unwrap();
@@ -132,7 +124,7 @@ fn commands_stop_start_and_pause_nodes() {
     assert!(cluster.refused(&["pause", "n3"], 2).contains("already paused"));
     let printed = cluster.succeed(&["kill", "n2"]);
     assert!(printed.contains("\n1 of 3 nodes up"), "a paused node does not answer: {printed}");
-    wait_for("the loss of the leader", || cluster.status()["leader"].is_null().then_some(()));
+    wait_for("the loss of the leader", || cluster.status()["leader"].is_null());
     let printed = cluster.refused(&["kill", "leader"], 2);
     assert!(printed.starts_with("error: there is no leader (n1: "), "{printed}");
     assert!(printed.contains("; n2: down; n3: no answer in 1000 ms)\n"), "{printed}");
@@ -141,7 +133,7 @@ fn commands_stop_start_and_pause_nodes() {
     assert!(printed.contains("SIGCONT; was paused"), "{printed}");
     assert!(cluster.refused(&["resume", "n3"], 2).contains("n3 is not paused"));
     cluster.succeed(&["pause", "n3", "--for", "100ms"]);
-    let resumed = || (of_kind(&cluster.events(), "resume").len() == 2).then_some(());
+    let resumed = || of_kind(&cluster.events(), "resume").len() == 2;
     wait_for("the end of the pause", resumed);
 
     let hint = cluster.refused(&["kill", "n9"], 2);
@@ -172,7 +164,7 @@ fn commands_break_and_heal_links_and_disks() {
     assert!(printed.starts_with(&first) && printed.contains("4 links"), "{printed}");
     assert!(printed.contains("bytes held back"), "{printed}");
     assert_eq!(cluster.status()["in_force"][0], first);
-    wait_for("another leader", || (cluster.leader() != leader).then_some(()));
+    wait_for("another leader", || cluster.leader() != leader);
     let printed = cluster.succeed(&["heal", "links"]);
     assert!(
         printed.starts_with("partition 1 ended after ") && printed.contains("held back"),
@@ -183,7 +175,7 @@ fn commands_break_and_heal_links_and_disks() {
 
     let printed = cluster.succeed(&["partition", "1/n2,n3", "--refuse", "--for", "300ms"]);
     assert!(printed.contains("n1 | n2 n3, connections refused, for 300 ms"), "{printed}");
-    let over = || (of_kind(&cluster.events(), "over").len() == 2).then_some(());
+    let over = || of_kind(&cluster.events(), "over").len() == 2;
     wait_for("the end of the partition", over);
     cluster.wait_until_healthy();
 
@@ -201,10 +193,8 @@ fn commands_break_and_heal_links_and_disks() {
     let printed = cluster.succeed(&["disk", "all", "--io-error", "--for", "5s"]);
     assert!(printed.contains("in force on n1 n2 n3"), "{printed}");
     // A write makes the nodes sync. It may fail, because all syncs fail.
-    let mut put = std::process::Command::new(built("raft-client"));
-    put.arg("-f").arg(cluster.test_dir.path("cluster.yaml")).args(["put", "a", "b"]);
-    put.output().unwrap();
-    let gone = || (!of_kind(&cluster.events(), "ended").is_empty()).then_some(());
+    cluster.inner.run_client(&["put", "a", "b"]);
+    let gone = || !of_kind(&cluster.events(), "ended").is_empty();
     wait_for("a node that ended for want of a sync", gone);
     cluster.wait_until_healthy();
 
@@ -234,9 +224,9 @@ fn commands_break_and_heal_links_and_disks() {
 
 #[test]
 fn invalid_commands_are_refused() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let refused = |args: &[&str], exit_code: i32| {
-        let output = test_dir.run(args);
+        let output = cluster.run_chaos_ctl(args);
         assert_eq!(code(&output), exit_code, "{args:?}: {output:?}");
         by_name(&text(&output.stderr))
     };
@@ -261,8 +251,8 @@ fn invalid_commands_are_refused() {
         assert!(printed.starts_with("error: "), "{args:?}: {printed}");
     }
     // A supervisor that was killed leaves its socket behind. Other commands must ignore it.
-    fs::create_dir_all(test_dir.path(".raft/test")).unwrap();
-    drop(std::os::unix::net::UnixListener::bind(test_dir.path(".raft/test/control.sock")).unwrap());
+    fs::create_dir_all(cluster.path(".raft/test")).unwrap();
+    drop(std::os::unix::net::UnixListener::bind(cluster.path(".raft/test/control.sock")).unwrap());
     let printed = refused(&["heal"], 3);
     assert!(printed.starts_with("error: chaos-ctl does not run cluster test"), "{printed}");
 }
@@ -271,7 +261,7 @@ fn invalid_commands_are_refused() {
 /// measure with the commit index.
 fn bench(cluster: &DetachedCluster, warmup: &str) -> std::process::Child {
     let mut bench = std::process::Command::new(built("raft-client"));
-    bench.arg("-f").arg(cluster.test_dir.path("cluster.yaml"));
+    bench.arg("-f").arg(cluster.inner.config());
     bench.args(["bench", "-c", "8", "-z", "10m", "--warmup", warmup, "--no-files"]);
     bench.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
 }
@@ -303,7 +293,7 @@ fn the_log_tells_the_cost_of_random_faults() {
     wait_for("the cost of a random fault", || {
         let seen = cluster.events();
         let mut notes = of_kind(&seen, "note").into_iter().filter_map(|it| it["text"].as_str());
-        notes.any(|text| text.contains(" killed; writes ")).then_some(())
+        notes.any(|text| text.contains(" killed; writes "))
     });
     signal(&bench, Signal::SIGKILL);
     finish(bench);
@@ -322,13 +312,13 @@ fn the_log_tells_the_length_of_an_outage_after_its_end() {
         cluster.succeed(&["heal"]);
         cluster.wait_until_healthy();
         let is_stopped = printed.contains("; writes have been stopped for ");
-        (is_stopped && printed.contains(", with 1 of 3 nodes up")).then_some(())
+        is_stopped && printed.contains(", with 1 of 3 nodes up")
     });
     wait_for("its length", || {
         let seen = cluster.events();
         let texts = of_kind(&seen, "note").into_iter().filter_map(|it| it["text"].as_str());
         let mut after = texts.skip_while(|text| !text.contains(", with 1 of 3 nodes up"));
-        after.any(|text| text.contains("; writes stopped for ")).then_some(())
+        after.any(|text| text.contains("; writes stopped for "))
     });
     signal(&bench, Signal::SIGKILL);
     finish(bench);
@@ -340,13 +330,13 @@ fn the_log_tells_the_length_of_an_outage_after_its_end() {
 fn command_to_a_stopped_supervisor_fails() {
     let cluster = DetachedCluster::start(&[]);
     cluster.wait_until_healthy();
-    let state = fs::read_to_string(cluster.test_dir.path(".raft/test/state.json")).unwrap();
+    let state = fs::read_to_string(cluster.inner.path(".raft/test/state.json")).unwrap();
     let state: Value = serde_json::from_str(&state).unwrap();
     let supervisor = i32::try_from(state["runner"]["pid"].as_i64().unwrap()).unwrap();
     let send = |signal| nix::sys::signal::kill(nix::unistd::Pid::from_raw(supervisor), signal);
     send(Signal::SIGSTOP).unwrap();
     let orders = [&["kill", "n1"][..], &["restart", "n2"], &["pause", "n3"], &["heal"]];
-    let asked = orders.map(|order| cluster.test_dir.command(order).spawn().unwrap());
+    let asked = orders.map(|order| cluster.inner.chaos_ctl(order).spawn().unwrap());
     let outputs = asked.map(finish);
     send(Signal::SIGCONT).unwrap();
     for output in outputs {
@@ -357,7 +347,7 @@ fn command_to_a_stopped_supervisor_fails() {
         );
         assert_eq!(text(&output.stderr), expected);
     }
-    let refused = || (of_kind(&cluster.events(), "refused").len() == 4).then_some(());
+    let refused = || of_kind(&cluster.events(), "refused").len() == 4;
     wait_for("four orders that have no effect", refused);
     assert_eq!(cluster.succeed(&["heal"]), "there are no faults to end\n");
     let seen = cluster.events();
@@ -370,26 +360,26 @@ fn command_to_a_stopped_supervisor_fails() {
 /// down, and continue when the node is back.
 #[test]
 fn random_faults_wait_for_manual_faults() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let server = built("raft-server");
     let args = ["up", "--kill-interval", "300ms", "--downtime", "100ms", "--bin"];
     let child =
-        test_dir.command(&[&args[..], &[server.to_str().unwrap()]].concat()).spawn().unwrap();
-    let file = test_dir.path(".raft/test/events.jsonl");
+        cluster.chaos_ctl(&[&args[..], &[server.to_str().unwrap()]].concat()).spawn().unwrap();
+    let file = cluster.path(".raft/test/events.jsonl");
     let seen = || if file.exists() { events(&file) } else { Vec::new() };
     let kills = || of_kind(&seen(), "kill").len();
-    wait_for("a first kill by the schedule", || (kills() > 0).then_some(()));
+    wait_for("a first kill by the schedule", || kills() > 0);
     // The node must stay down even if a random fault has taken it down at the moment.
-    let output = test_dir.run(&["stop", "n1"]);
+    let output = cluster.run_chaos_ctl(&["stop", "n1"]);
     assert_eq!(code(&output), 0, "{output:?}");
     let stopped = kills();
-    wait_for("the others", || (code(&test_dir.run(&["status"])) == 8).then_some(()));
+    wait_for("the others", || code(&cluster.run_chaos_ctl(&["status"])) == 8);
     let since = seen().len();
-    let output = test_dir.run(&["start", "n1"]);
+    let output = cluster.run_chaos_ctl(&["start", "n1"]);
     assert_eq!(code(&output), 0, "{output:?}");
     let between = &seen()[..since];
     assert_eq!(of_kind(between, "kill").len(), stopped, "nobody was killed meanwhile");
-    wait_for("another kill", || (stopped < kills()).then_some(()));
+    wait_for("another kill", || stopped < kills());
     signal(&child, Signal::SIGINT);
     let output = finish(child);
     let stdout = text(&output.stdout);
@@ -400,7 +390,7 @@ fn random_faults_wait_for_manual_faults() {
         .filter_map(|event| i32::try_from(event["pid"].as_i64()?).ok())
         .collect();
     wait_until_gone(&pids);
-    assert!(!test_dir.path(".raft/test/control.sock").exists());
+    assert!(!cluster.path(".raft/test/control.sock").exists());
 }
 
 /// After a failed sync, the exit of the node is no crash. Later exits are crashes, even if the node
@@ -411,12 +401,12 @@ fn a_crash_after_a_disk_error_counts() {
     cluster.wait_until_healthy();
     cluster.succeed(&["disk", "n2", "--io-error", "--for", "2s"]);
     // Without load, the node may not have noticed the error yet.
-    cluster.test_dir.run(&["kill", "n2"]);
-    wait_for("syncs that work", || (!of_kind(&cluster.events(), "over").is_empty()).then_some(()));
-    cluster.test_dir.run(&["start", "n2"]);
+    cluster.inner.run_chaos_ctl(&["kill", "n2"]);
+    wait_for("syncs that work", || !of_kind(&cluster.events(), "over").is_empty());
+    cluster.inner.run_chaos_ctl(&["start", "n2"]);
     cluster.wait_until_healthy();
     assert_eq!(of_kind(&cluster.events(), "crash").len(), 0);
     let pid = i32::try_from(cluster.pid(2).unwrap()).unwrap();
     nix::sys::signal::kill(nix::unistd::Pid::from_raw(pid), Signal::SIGKILL).unwrap();
-    wait_for("a crash", || (!of_kind(&cluster.events(), "crash").is_empty()).then_some(()));
+    wait_for("a crash", || !of_kind(&cluster.events(), "crash").is_empty());
 }

@@ -8,12 +8,12 @@ use std::process::{Child, Command, Stdio};
 use nix::sys::signal::Signal;
 use raft_console::numbers::HumanMicros;
 use serde_json::Value;
-use test_support::{built, chromium, installed};
+use test_support::{
+    Cluster, Permit, TIME_LIMIT, built, chromium, finish, installed, signal, text, wait_for,
+};
 
 use super::browser::Browser;
-use super::test_dir::{
-    Permit, TIME_LIMIT, TestDir, events, finish, of_kind, signal, text, wait_for,
-};
+use super::support::{CHAOS_CTL, events, of_kind};
 
 /// The address of a dashboard, and its token.
 pub(super) struct Page {
@@ -95,10 +95,10 @@ pub(super) fn next(feed: &mut BufReader<TcpStream>, is: impl Fn(&Value) -> bool)
 
 #[test]
 fn page_checks_access_shows_events_and_executes_commands() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let server = built("raft-server");
     let args = ["up", "--dashboard", "--bin", server.to_str().unwrap()];
-    let mut child = test_dir.command(&args).spawn().unwrap();
+    let mut child = cluster.chaos_ctl(&args).spawn().unwrap();
     let page = Page::of(&mut child);
 
     let host = page.address.to_string();
@@ -160,26 +160,26 @@ fn page_checks_access_shows_events_and_executes_commands() {
     let output = finish(child);
     assert!(output.status.code().is_some(), "it ended by itself: {output:?}");
     next(&mut feed, |it| it["kind"] == "stopped");
-    let seen = events(&test_dir.path(".raft/test/events.jsonl"));
+    let seen = events(&cluster.path(".raft/test/events.jsonl"));
     let orders: Vec<&Value> = of_kind(&seen, "order").iter().map(|it| &it["what"]).collect();
     assert_eq!(orders, ["partition leader", "pause n2", "resume n2", "kill n3"]);
-    let kept = std::fs::read_to_string(test_dir.path(".raft/test/events.jsonl")).unwrap();
+    let kept = std::fs::read_to_string(cluster.path(".raft/test/events.jsonl")).unwrap();
     assert!(!kept.contains(&page.token), "the token stands in no file");
 }
 
 /// A load and a killed leader, as a user sees them on a wide screen and on a phone.
 #[test]
 fn the_page_says_what_a_fault_has_cost() {
-    let _permit = Permit::acquire();
+    let _permit = Permit::load();
     let Some(program) = chromium() else { return };
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     built("raft-client");
     let server = built("raft-server");
     let args = ["up", "--dashboard", "--bin", server.to_str().unwrap()];
-    let mut child = test_dir.command(&args).spawn().unwrap();
+    let mut child = cluster.chaos_ctl(&args).spawn().unwrap();
     let page = Page::of(&mut child);
     let url = page.url();
-    let mut browser = Browser::start(&program, &test_dir.path("browser"));
+    let mut browser = Browser::start(&program, &cluster.path("browser"));
     // On a laptop with 768 rows of pixels, the browser leaves about 650 of them to the page.
     let tabs = [[1366, 650], [390, 900]].map(|size| browser.open(&url, size));
     let [wide, narrow] = &tabs;
@@ -202,7 +202,7 @@ fn the_page_says_what_a_fault_has_cost() {
     wait_for("the whole chart in the window", || {
         let fits = "document.querySelector('#live .fault') && \
             document.querySelector('#live').getBoundingClientRect().bottom <= innerHeight";
-        (browser.value(wide, fits) == true).then_some(())
+        browser.value(wide, fits) == true
     });
 
     // Without a majority, both pages say so. A node that is down can only be started.
@@ -236,23 +236,23 @@ fn the_page_says_what_a_fault_has_cost() {
         browser.text(tab, "#verdict", |text| text == "STOPPED");
     }
     assert!(browser.console.is_empty(), "{:#?}", browser.console);
-    assert!(!test_dir.path(".raft/test/load.sock").exists());
+    assert!(!cluster.path(".raft/test/load.sock").exists());
 }
 
 #[test]
 fn page_needs_an_address_and_a_terminal() {
-    let test_dir = TestDir::new();
-    let output = test_dir.run(&["up", "--dashboard=x"]);
+    let cluster = Cluster::supervised();
+    let output = cluster.run_chaos_ctl(&["up", "--dashboard=x"]);
     assert_eq!(output.status.code(), Some(2), "{output:?}");
     assert!(text(&output.stderr).contains("write a port such as 8080"), "{output:?}");
-    let output = test_dir.run(&["up", "--detach", "--dashboard"]);
+    let output = cluster.run_chaos_ctl(&["up", "--detach", "--dashboard"]);
     assert_eq!(output.status.code(), Some(2), "{output:?}");
 }
 
 /// Starts a short scenario with a dashboard.
-fn scenario(test_dir: &TestDir, args: &[&str]) -> (Child, Page) {
+fn scenario(cluster: &Cluster, args: &[&str]) -> (Child, Page) {
     built("raft-client");
-    let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
+    let mut command = Command::new(CHAOS_CTL);
     // etcd may need longer for a failover than the load lasts after the last fault.
     let rounds = if args.contains(&"etcd") { "2" } else { "1" };
     command.arg("run").args(args).args([
@@ -264,7 +264,7 @@ fn scenario(test_dir: &TestDir, args: &[&str]) -> (Child, Page) {
         "-c",
         "4",
     ]);
-    command.arg("--dir").arg(test_dir.path("run"));
+    command.arg("--dir").arg(cluster.path("run"));
     if !args.contains(&"etcd") {
         command.arg("--bin").arg(built("raft-server"));
     }
@@ -274,8 +274,8 @@ fn scenario(test_dir: &TestDir, args: &[&str]) -> (Child, Page) {
     (child, page)
 }
 
-fn results(test_dir: &TestDir) -> Value {
-    let results = std::fs::read(test_dir.path("run/results.json")).unwrap();
+fn results(cluster: &Cluster) -> Value {
+    let results = std::fs::read(cluster.path("run/results.json")).unwrap();
     serde_json::from_slice(&results).unwrap()
 }
 
@@ -298,20 +298,20 @@ fn failover_us(report: &[u8]) -> u64 {
 
 #[test]
 fn cost_of_a_kill_is_equal_in_command_page_and_bench() {
-    let _permit = Permit::acquire();
-    let test_dir = TestDir::new();
+    let _permit = Permit::load();
+    let cluster = Cluster::supervised();
     let mut bench = Command::new(built("raft-client"));
     let server = built("raft-server");
     let args = ["up", "--dashboard", "--duration", "2m", "--bin", server.to_str().unwrap()];
-    let mut supervisor = test_dir.command(&args).spawn().unwrap();
+    let mut supervisor = cluster.chaos_ctl(&args).spawn().unwrap();
     let mut stream = Page::of(&mut supervisor).events();
     next(&mut stream, |it| it["kind"] == "ready");
-    bench.arg("-f").arg(test_dir.path("cluster.yaml"));
+    bench.arg("-f").arg(cluster.config());
     bench.args(["bench", "-c", "4", "-z", "2m", "--no-files", "--json"]);
     let bench = bench.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
     next(&mut stream, |it| it["ok"].as_u64() > Some(0));
 
-    let answer = text(&test_dir.run(&["kill", "leader"]).stdout);
+    let answer = text(&cluster.run_chaos_ctl(&["kill", "leader"]).stdout);
     let on_page = cost_on_page(&mut stream);
     signal(&bench, Signal::SIGINT);
     let report = finish(bench).stdout;
@@ -324,19 +324,19 @@ fn cost_of_a_kill_is_equal_in_command_page_and_bench() {
 
 #[test]
 fn cost_of_a_kill_is_equal_in_page_bench_results_and_report() {
-    let _permit = Permit::acquire();
+    let _permit = Permit::load();
     for system in ["raft", "etcd"] {
         if system == "etcd" && installed("etcd").is_none() {
             continue;
         }
-        let test_dir = TestDir::new();
-        let (child, page) = scenario(&test_dir, &["kill-leader", "--system", system]);
+        let cluster = Cluster::supervised();
+        let (child, page) = scenario(&cluster, &["kill-leader", "--system", system]);
         let on_page = cost_on_page(&mut page.events());
         finish(child);
-        let cost_us = failover_us(&std::fs::read(test_dir.path("run/load/lists.json")).unwrap());
+        let cost_us = failover_us(&std::fs::read(cluster.path("run/load/lists.json")).unwrap());
         assert_eq!(on_page, format!("writes stopped for {}", HumanMicros(cost_us)), "{system}");
-        assert_eq!(results(&test_dir)["faults"][0]["first_gap_us"], cost_us, "{system}");
-        let report = std::fs::read_to_string(test_dir.path("run/report.html")).unwrap();
+        assert_eq!(results(&cluster)["faults"][0]["first_gap_us"], cost_us, "{system}");
+        let report = std::fs::read_to_string(cluster.path("run/report.html")).unwrap();
         let (_, cell) = report.split_once("number gap").unwrap();
         let (_, content) = cell.split_once('>').unwrap();
         assert!(content.starts_with(&HumanMicros(cost_us).precise()), "{cost_us}: {content:.80}");
@@ -346,12 +346,12 @@ fn cost_of_a_kill_is_equal_in_page_bench_results_and_report() {
 /// The results must mention that the user injected faults manually.
 #[test]
 fn page_of_a_scenario_shows_the_verdict_with_manual_commands() {
-    let _permit = Permit::acquire();
-    let test_dir = TestDir::new();
-    let (child, page) = scenario(&test_dir, &["kill-random"]);
+    let _permit = Permit::load();
+    let cluster = Cluster::supervised();
+    let (child, page) = scenario(&cluster, &["kill-random"]);
     let mut feed = page.events();
     next(&mut feed, |it| it["kind"] == "ready");
-    wait_for("an order that is taken", || (page.order("heal", "all", "").0 == 200).then_some(()));
+    wait_for("an order that is taken", || page.order("heal", "all", "").0 == 200);
     let (status, why) = page.order("partition", "leader", "");
     assert!(status == 409 && why.contains("no proxies on its links (a scenario has"), "{why}");
     // The pages receive the measurements of the clients, even if they connect later.
@@ -360,7 +360,7 @@ fn page_of_a_scenario_shows_the_verdict_with_manual_commands() {
     assert_eq!(next(&mut page.events(), has_answers), seen);
     let verdict = next(&mut feed, |it| it["kind"] == "verdict");
     let output = finish(child);
-    let results = results(&test_dir);
+    let results = results(&cluster);
     assert!(results["orders_by_hand"].as_u64() > Some(0), "{results:#}");
     let why = results["why"].as_str().unwrap();
     assert!(why.contains("were given by hand"), "{why}");
@@ -373,9 +373,9 @@ fn page_of_a_scenario_shows_the_verdict_with_manual_commands() {
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn links_of_a_scenario_are_cut_by_hand_beside_its_own_faults() {
-    let _permit = Permit::acquire();
-    let test_dir = TestDir::new();
-    let (child, page) = scenario(&test_dir, &["minority-partition"]);
+    let _permit = Permit::load();
+    let cluster = Cluster::supervised();
+    let (child, page) = scenario(&cluster, &["minority-partition"]);
     let mut feed = page.events();
     let own = next(&mut feed, |it| it["kind"] == "fault");
     assert!(own["number"].as_u64() < Some(1000), "{own}");
@@ -394,7 +394,7 @@ fn links_of_a_scenario_are_cut_by_hand_beside_its_own_faults() {
     next(&mut feed, |it| it["kind"] == "verdict");
     let output = finish(child);
     assert!(output.status.code().is_some(), "{output:?}");
-    let results = results(&test_dir);
+    let results = results(&cluster);
     assert!(results["orders_by_hand"].as_u64() > Some(0), "{results:#}");
     assert_eq!(results["faults"][0]["outcome"], "installed", "{results:#}");
 }

@@ -3,47 +3,45 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::process::Command;
 
 use nix::sys::signal::Signal;
-use test_support::built;
+use test_support::{Cluster, built, finish, signal, text, wait_for};
 
-use super::test_dir::{TestDir, events, finish, of_kind, signal, text, wait_for};
+use super::support::{events, of_kind};
 
 /// Runs a cluster, ends it, and removes the data of one node. The ready timeout is short, because
 /// this node will not become ready.
-pub(crate) fn wiped() -> (TestDir, PathBuf) {
-    let test_dir = TestDir::new();
+pub(crate) fn wiped() -> (Cluster, PathBuf) {
+    let cluster = Cluster::supervised();
     let server = built("raft-server");
-    let yaml = fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
-    let first = test_dir.run(&["up", "--duration", "1s", "--bin", server.to_str().unwrap()]);
+    let yaml = fs::read_to_string(cluster.config()).unwrap();
+    let first =
+        cluster.run_chaos_ctl(&["up", "--duration", "1s", "--bin", server.to_str().unwrap()]);
     let stdout = text(&first.stdout);
     assert_eq!(first.status.code(), Some(0), "{stdout}{}", text(&first.stderr));
     assert!(stdout.contains("hash n1=n2=n3 @ index"), "{stdout}");
-    fs::remove_dir_all(test_dir.path(".raft/test/n2")).unwrap();
+    fs::remove_dir_all(cluster.path(".raft/test/n2")).unwrap();
     let yaml = yaml.replace("ready_timeout: 50s", "ready_timeout: 5s");
-    fs::write(test_dir.path("cluster.yaml"), yaml).unwrap();
-    (test_dir, server)
+    fs::write(cluster.config(), yaml).unwrap();
+    (cluster, server)
 }
 
 /// Two of three nodes are enough to serve clients, but not for planned faults.
 #[test]
 fn a_cluster_with_a_wiped_node_serves_and_names_the_node() {
-    let (test_dir, server) = wiped();
+    let (cluster, server) = wiped();
     let server = server.to_str().unwrap();
-    let output = test_dir.run(&["up", "--duration", "5s", "--bin", server]);
+    let output = cluster.run_chaos_ctl(&["up", "--duration", "5s", "--bin", server]);
     assert_eq!(output.status.code(), Some(3), "{output:?}");
     let printed = text(&output.stderr);
     assert!(printed.contains("n2 answers, but is at index 0 of "), "{printed}");
     assert!(printed.contains(": its data directory may have been replaced"), "{printed}");
 
     // In the foreground, the supervisor reports the node and goes on.
-    let child = test_dir.command(&["up", "--bin", server]).spawn().unwrap();
-    let file = test_dir.path(".raft/test/events.jsonl");
+    let child = cluster.chaos_ctl(&["up", "--bin", server]).spawn().unwrap();
+    let file = cluster.path(".raft/test/events.jsonl");
     let since = events(&file).len();
-    wait_for("a cluster that is ready", || {
-        (!of_kind(&events(&file)[since..], "ready").is_empty()).then_some(())
-    });
+    wait_for("a cluster that is ready", || !of_kind(&events(&file)[since..], "ready").is_empty());
     let seen = events(&file);
     let note = of_kind(&seen[since..], "note")[0]["text"].as_str().unwrap().to_owned();
     assert!(note.starts_with("n2 answers, but is at index 0 of "), "{note}");
@@ -52,29 +50,29 @@ fn a_cluster_with_a_wiped_node_serves_and_names_the_node() {
     assert!(printed.contains(&note), "{printed}");
 
     // In the background, the output must explain what to do.
-    let output = test_dir.run(&["up", "--detach", "--wait", "--bin", server]);
+    let output = cluster.run_chaos_ctl(&["up", "--detach", "--wait", "--bin", server]);
     let printed = text(&output.stdout);
     assert_eq!(output.status.code(), Some(8), "{output:?}");
     assert!(printed.contains("n2 answers, but is at index 0 of "), "{printed}");
     assert!(printed.contains("--join"), "{printed}");
     // The majority needs both other nodes, so a short stall of either one causes an election.
     wait_for("a leader", || {
-        let status = test_dir.run(&["status"]);
+        let status = cluster.run_chaos_ctl(&["status"]);
         assert_eq!(status.status.code(), Some(8), "{status:?}");
-        text(&status.stdout).contains(" leads (term ").then_some(())
+        text(&status.stdout).contains(" leads (term ")
     });
-    assert_eq!(test_dir.run(&["down"]).status.code(), Some(0));
-    expect_status_while_it_starts(&test_dir, server);
+    assert_eq!(cluster.run_chaos_ctl(&["down"]).status.code(), Some(0));
+    expect_status_while_it_starts(&cluster, server);
 }
 
 /// The supervisor is still waiting for the cluster to become ready, because the others refuse a node.
-fn expect_status_while_it_starts(test_dir: &TestDir, server: &str) {
-    let yaml = fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
-    fs::write(test_dir.path("cluster.yaml"), yaml.replace("timeout: 5s", "timeout: 50s")).unwrap();
+fn expect_status_while_it_starts(cluster: &Cluster, server: &str) {
+    let yaml = fs::read_to_string(cluster.config()).unwrap();
+    fs::write(cluster.config(), yaml.replace("timeout: 5s", "timeout: 50s")).unwrap();
     let status_with = |part: &str| {
-        let child = test_dir.command(&["up", "--bin", server]).spawn().unwrap();
+        let child = cluster.chaos_ctl(&["up", "--bin", server]).spawn().unwrap();
         let line = wait_for("the reason", || {
-            let status = test_dir.run(&["status"]);
+            let status = cluster.run_chaos_ctl(&["status"]);
             let stdout = text(&status.stdout);
             assert_ne!(status.status.code(), Some(0), "{stdout}");
             let line = stdout.lines().find(|line| line.contains(part));
@@ -90,12 +88,10 @@ fn expect_status_while_it_starts(test_dir: &TestDir, server: &str) {
 
     // Two of three nodes have new data directories. The third refuses them, so there is no leader.
     // `raft-client status` explains this, and `chaos-ctl status` must give the same explanation.
-    fs::remove_dir_all(test_dir.path(".raft/test/n3")).unwrap();
+    fs::remove_dir_all(cluster.path(".raft/test/n3")).unwrap();
     let (child, line) = status_with("n2, n3 have new data directories");
     assert!(line.contains("only n1 has the earlier log"), "{line}");
-    let mut client = Command::new(built("raft-client"));
-    let status =
-        client.arg("-f").arg(test_dir.path("cluster.yaml")).arg("status").output().unwrap();
+    let status = cluster.run_client(&["status"]);
     assert!(text(&status.stdout).lines().any(|it| it == line), "{status:?}");
     signal(&child, Signal::SIGINT);
     finish(child);
@@ -104,19 +100,19 @@ fn expect_status_while_it_starts(test_dir: &TestDir, server: &str) {
 /// The data of a node is removed while the cluster runs and the node is down.
 #[test]
 fn a_node_that_is_wiped_while_it_is_down_is_missing_at_the_end() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let server = built("raft-server");
     let args = ["up", "--kill-interval", "30s", "--first", "200ms", "--downtime", "20s"];
     let rest = ["--target", "follower", "--duration", "4s", "--bin", server.to_str().unwrap()];
-    let child = test_dir.command(&[&args[..], &rest].concat()).spawn().unwrap();
-    let file = test_dir.path(".raft/test/events.jsonl");
+    let child = cluster.chaos_ctl(&[&args[..], &rest].concat()).spawn().unwrap();
+    let file = cluster.path(".raft/test/events.jsonl");
     let victim = wait_for("a kill", || {
         let text = fs::read_to_string(&file).ok()?;
         let line = text.lines().find(|line| line.contains(r#""kind":"kill""#))?;
         serde_json::from_str::<serde_json::Value>(line).ok()?["node"].as_u64()
     });
-    let data = test_dir.path(&format!(".raft/test/n{victim}"));
-    fs::rename(&data, test_dir.path("gone")).unwrap();
+    let data = cluster.path(&format!(".raft/test/n{victim}"));
+    fs::rename(&data, cluster.path("gone")).unwrap();
     let output = finish(child);
     let stdout = text(&output.stdout);
     assert_eq!(output.status.code(), Some(6), "{stdout}{}", text(&output.stderr));

@@ -1,20 +1,19 @@
 //! The same faults, load and checks with etcd as the system under test, if it is installed.
 
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Output};
 
 use serde_json::Value;
-use test_support::{built, installed};
+use test_support::{Cluster, Permit, built, installed, output, text};
 
-use super::test_dir::{Permit, TestDir, finish, text};
+use super::support::CHAOS_CTL;
 
-fn run(test_dir: &TestDir, args: &[&str]) -> (Output, Value) {
+fn run(cluster: &Cluster, args: &[&str]) -> (Output, Value) {
     built("raft-client");
-    let _permit = Permit::acquire();
-    let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
+    let _permit = Permit::load();
+    let mut command = Command::new(CHAOS_CTL);
     command.arg("run").args(args).args(["--json", "--seed", "7", "-c", "4"]);
-    command.arg("--dir").arg(test_dir.path("run"));
-    command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
-    let output = finish(command.spawn().unwrap());
+    command.arg("--dir").arg(cluster.path("run"));
+    let output = output(&mut command);
     let results = serde_json::from_slice(&output.stdout);
     let results = results.unwrap_or_else(|error| panic!("{error}: {output:?}"));
     (output, results)
@@ -30,8 +29,8 @@ fn leaders_of_etcd_are_killed_and_its_promises_kept() {
     if installed("etcd").is_none() {
         return;
     }
-    let test_dir = TestDir::new();
-    let (output, results) = run(&test_dir, &["kill-leader", "--system", "etcd", "--rounds", "2"]);
+    let cluster = Cluster::supervised();
+    let (output, results) = run(&cluster, &["kill-leader", "--system", "etcd", "--rounds", "2"]);
     assert_eq!(output.status.code(), Some(0), "{results:#}{}", text(&output.stderr));
     assert_eq!((&results["verdict"], &results["system"]), (&"PASS".into(), &"etcd".into()));
     for name in [
@@ -69,13 +68,13 @@ fn leaders_of_etcd_are_killed_and_its_promises_kept() {
 /// Runs stale reads while a follower is cut off. With only two keys, even a slow load changes each
 /// key that the follower then reads. The follower also misses the deadline `answers_within`.
 fn run_stale_reads(system: &str) -> (Output, Value) {
-    let test_dir = TestDir::new();
-    let file = test_dir.path("stale.yaml");
+    let cluster = Cluster::supervised();
+    let file = cluster.path("stale.yaml");
     let yaml = "version: 1\nname: stale\nshows: Stale reads are caught.\nload: {keys: 2}\n\
                 expect: {answers_within: 500ms}\nschedule:\n\
                 - {at: 0s, partition: {shape: isolate, target: follower, for: 3s}}\n";
     std::fs::write(&file, yaml).unwrap();
-    run(&test_dir, &[file.to_str().unwrap(), "--system", system, "--consistency", "stale"])
+    run(&cluster, &[file.to_str().unwrap(), "--system", system, "--consistency", "stale"])
 }
 
 /// An etcd member that is cut off answers serializable reads from its own state, which may be

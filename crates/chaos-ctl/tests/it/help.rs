@@ -4,9 +4,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use test_support::built;
-
-use super::test_dir::{TestDir, text};
+use test_support::{Cluster, built, output, text};
 
 const PROGRAMS: [&str; 4] = ["raft-server", "raft-client", "chaos-ctl", "raft-sim"];
 
@@ -17,7 +15,7 @@ const BEGINNINGS: [&str; 4] = ["Example:", "Examples:", "Exit codes:", "Step by 
 fn page(program: &Path, command: &str, option: &str, width: usize) -> String {
     let mut shown = Command::new(program);
     shown.args(command.split_whitespace()).arg(option).env("COLUMNS", width.to_string());
-    let output = shown.output().unwrap();
+    let output = output(&mut shown);
     assert!(output.status.success(), "{output:?}");
     text(&output.stdout)
 }
@@ -66,7 +64,7 @@ fn the_short_help_of_chaos_ctl_fits_a_screen() {
 /// the first.
 #[test]
 fn old_spellings_work_and_are_hidden() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     // Exit code 2 follows, because a cluster of one node has no minority.
     let one = "--nodes 1 --kill-interval 1s";
     for (command, new, old, rest) in [
@@ -90,8 +88,8 @@ fn old_spellings_work_and_are_hidden() {
         let [with_new, with_old] = [new, old].map(|spelling| {
             let line = format!("{command} {spelling} {rest}");
             let mut run = Command::new(&path);
-            run.args(line.split_whitespace()).current_dir(test_dir.path("."));
-            run.env_remove("RAFT_CONFIG").output().unwrap()
+            run.args(line.split_whitespace()).current_dir(cluster.path("."));
+            output(&mut run)
         });
         assert_eq!(with_new, with_old, "{program} {command} {old}");
         assert!(!text(&with_new.stderr).contains("Usage:"), "{with_new:?}");

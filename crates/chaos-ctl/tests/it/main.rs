@@ -32,6 +32,6 @@ mod schema;
 mod script;
 mod script_environment;
 mod supervisor;
+mod support;
 mod systems;
-mod test_dir;
 mod tools;

@@ -1,13 +1,12 @@
 //! The commands of the manual must succeed, in the given order. Its links and its generated text must be right.
 
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Command;
 
-use test_support::{built, console_commands, installed};
+use test_support::{Cluster, Permit, built, console_commands, installed, output, root, text};
 
 use super::no_file::usual_ports;
-use super::readme::{commands, root};
-use super::test_dir::{Permit, TestDir, finish, text};
+use super::readme::commands;
 
 /// Imitates systemd on the machines of the guides. `scripts/try_guides.py` follows the guides with
 /// the real systemd.
@@ -38,7 +37,7 @@ fn read(name: &str) -> String {
 
 #[test]
 fn links_lead_to_their_pages_and_generated_text_is_up_to_date() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let server = built("raft-server");
     built("raft-client");
     let bin = server.parent().unwrap();
@@ -47,14 +46,14 @@ fn links_lead_to_their_pages_and_generated_text_is_up_to_date() {
         format!("set -e; '{}/check_links.py'", scripts.display()),
         format!("'{}/write_reference.py' --check '{}'", scripts.display(), bin.display()),
     ];
-    bash(&test_dir, bin, &script);
+    bash(&cluster, bin, &script);
 }
 
 /// `chaos-ctl init` prints the defaults, so the reference must name the same values.
 #[test]
 fn the_reference_has_the_defaults_of_the_cluster_file() {
     let bin = built("raft-server");
-    let file = bash(&TestDir::new(), bin.parent().unwrap(), &["chaos-ctl init".to_owned()]);
+    let file = bash(&Cluster::supervised(), bin.parent().unwrap(), &["chaos-ctl init".to_owned()]);
     let page = read("docs/reference/settings.md");
     let mut compared = 0;
     for line in file.lines().filter(|line| line.starts_with("  ")) {
@@ -72,21 +71,12 @@ fn the_reference_has_the_defaults_of_the_cluster_file() {
 }
 
 /// Runs a script in the directory of the test, which is also the home directory.
-fn bash(test_dir: &TestDir, bin: &Path, lines: &[String]) -> String {
+fn bash(cluster: &Cluster, bin: &Path, lines: &[String]) -> String {
     let script = &lines.join("\n");
     let path = format!("{}:{}", bin.display(), std::env::var("PATH").unwrap());
-    let child = Command::new("bash")
-        .args(["-c", script])
-        .current_dir(test_dir.path("."))
-        .env("PATH", path)
-        .env("HOME", test_dir.path("."))
-        .env_remove("RAFT_CONFIG")
-        .stdin(Stdio::null())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap();
-    let output = finish(child);
+    let mut bash = Command::new("bash");
+    bash.args(["-c", script]).current_dir(&cluster.dir);
+    let output = output(bash.env("PATH", path).env("HOME", cluster.dir.path()));
     let out = text(&output.stdout);
     let err = text(&output.stderr);
     assert!(output.status.success(), "{script}\n{out}\n{err}\n{}", output.status);
@@ -96,7 +86,7 @@ fn bash(test_dir: &TestDir, bin: &Path, lines: &[String]) -> String {
 #[test]
 fn the_commands_of_the_installation_page_work() {
     let _ports = usual_ports();
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let bin = built("raft-server");
     built("raft-client");
     let mut script = vec![
@@ -113,7 +103,7 @@ fn the_commands_of_the_installation_page_work() {
             _ => command,
         });
     }
-    let out = bash(&test_dir, bin.parent().unwrap(), &script);
+    let out = bash(&cluster, bin.parent().unwrap(), &script);
     assert_eq!(out.matches("hello").count(), 2, "{out}");
     assert!(out.contains("cluster local, 3 nodes"), "{out}");
 }
@@ -143,7 +133,7 @@ fn follow(pages: &str, heading: &str, machines: &[&str]) -> String {
 
 #[test]
 fn the_commands_of_the_guides_for_operators_work() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let bin = built("raft-server");
     built("raft-client");
     let guides = ["deploy", "members", "updating", "backups"];
@@ -153,9 +143,9 @@ fn the_commands_of_the_guides_for_operators_work() {
         .replace("/var/lib/", "lib/")
         .replace("/backup", "backup")
         .replace("prod-8bf585d4-20260101T030000Z", "*");
-    let [cluster, _, recovered] = files(&pages).try_into().expect("three cluster files");
-    std::fs::write(test_dir.path("cluster.yaml"), cluster).unwrap();
-    std::fs::write(test_dir.path("recovered.yaml"), recovered).unwrap();
+    let [first, _, recovered] = files(&pages).try_into().expect("three cluster files");
+    std::fs::write(cluster.config(), first).unwrap();
+    std::fs::write(cluster.path("recovered.yaml"), recovered).unwrap();
 
     let follow = |heading, machines: &[&str]| follow(&pages, heading, machines);
     let script: [&str; _] = [
@@ -179,7 +169,7 @@ fn the_commands_of_the_guides_for_operators_work() {
         &follow("Start the new cluster", &["1 2 3", "3"]),
         "raft-client get greeting",
     ];
-    let out = bash(&test_dir, bin.parent().unwrap(), &script.map(str::to_owned));
+    let out = bash(&cluster, bin.parent().unwrap(), &script.map(str::to_owned));
     for shown in [
         "founded the cluster on n1",
         "the members are n1, n2, n3, n4",
@@ -195,29 +185,27 @@ fn the_commands_of_the_guides_for_operators_work() {
 
 #[test]
 fn the_commands_of_the_monitoring_page_work() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let bin = built("raft-server");
     let page = read("docs/reference/monitoring.md");
-    let cluster = std::fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
-    let address = cluster.split("http: ").nth(1).unwrap().split('}').next().unwrap();
-    let commands = console_commands(&page.replace("127.0.0.1:7201", address));
+    let commands = console_commands(&page.replace("127.0.0.1:7201", &cluster.http_address(1)));
     assert_eq!(commands.len(), 2, "{commands:?}");
     let mut script = vec!["set -e; trap 'chaos-ctl down' EXIT".to_owned()];
     script.push("chaos-ctl up --detach --wait".to_owned());
     script.extend(commands);
-    let out = bash(&test_dir, bin.parent().unwrap(), &script);
+    let out = bash(&cluster, bin.parent().unwrap(), &script);
     assert!(out.contains("\nraft_has_leader 1\n") && out.contains("\"role\":"), "{out}");
 }
 
 #[test]
 fn the_commands_of_the_guide_to_tls_work() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let bin = built("raft-server");
     let page = read("docs/guides/tls.md");
     let commands = console_commands(&page);
     let files = files(&page);
     assert_eq!((commands.len(), files.len()), (6, 1), "{commands:?}");
-    std::fs::write(test_dir.path("access.yaml"), &files[0]).unwrap();
+    std::fs::write(cluster.path("access.yaml"), &files[0]).unwrap();
     let mut script = vec!["set -e; trap 'chaos-ctl down' EXIT".to_owned(), commands[0].clone()];
     script.push("cat access.yaml >> cluster.yaml; chaos-ctl up --detach --wait".to_owned());
     script.extend_from_slice(&commands[1..]);
@@ -226,18 +214,18 @@ fn the_commands_of_the_guide_to_tls_work() {
         "until raft-client --cert certs/web.pem get web/greeting; do sleep 0.2; done".to_owned(),
     );
     script.push("raft-client --cert certs/web.pem get secret 2>&1 || true".to_owned());
-    let out = bash(&test_dir, bin.parent().unwrap(), &script);
+    let out = bash(&cluster, bin.parent().unwrap(), &script);
     assert!(out.contains("hello") && out.contains("web may not read"), "{out}");
 }
 
 /// Runs the commands of a guide beside a cluster, with these replacements.
-fn beside_a_cluster(test_dir: &TestDir, page: &str, replacements: &[(&str, &str)]) -> String {
+fn beside_a_cluster(cluster: &Cluster, page: &str, replacements: &[(&str, &str)]) -> String {
     let bin = built("raft-server");
     built("raft-client");
     let page = replacements.iter().fold(read(page), |page, (old, new)| page.replace(old, new));
     let mut script = vec!["set -e; trap 'chaos-ctl down' EXIT; chaos-ctl up -d --wait".to_owned()];
     script.extend(console_commands(&page));
-    bash(test_dir, bin.parent().unwrap(), &script)
+    bash(cluster, bin.parent().unwrap(), &script)
 }
 
 #[test]
@@ -246,25 +234,29 @@ fn the_commands_of_the_guide_to_users_work() {
         return;
     }
     let leader = "$(raft-client get-leader -o raw) ETCDCTL_COMMAND_TIMEOUT=50s RAFT_TIMEOUT=50s";
-    let out =
-        beside_a_cluster(&TestDir::new(), "docs/guides/users.md", &[("127.0.0.1:7101", leader)]);
+    let out = beside_a_cluster(
+        &Cluster::supervised(),
+        "docs/guides/users.md",
+        &[("127.0.0.1:7101", leader)],
+    );
     assert!(out.contains("Authentication Enabled\nindex "), "{out}");
 }
 
 #[test]
 fn the_commands_of_the_guide_to_measuring_work() {
-    let out = beside_a_cluster(&TestDir::new(), "docs/guides/measure.md", &[("-z 3s", "-z 1s")]);
+    let out =
+        beside_a_cluster(&Cluster::supervised(), "docs/guides/measure.md", &[("-z 3s", "-z 1s")]);
     assert!(out.contains("\nrequests per second "), "{out}");
 }
 
 #[test]
 fn the_guide_to_testing_a_system_finds_lost_writes() {
-    let _permit = Permit::acquire();
+    let _permit = Permit::load();
     let bin = built("raft-client");
     let mut script = vec!["set -e".to_owned()];
     script.extend(commands("docs/guides/test-your-system.md"));
     script.last_mut().unwrap().push_str(" || echo exit code $?");
-    let out = bash(&TestDir::new(), bin.parent().unwrap(), &script);
+    let out = bash(&Cluster::supervised(), bin.parent().unwrap(), &script);
     assert!(
         out.contains("\nUNSAFE  power-loss on mine") && out.ends_with("exit code 5\n"),
         "{out}"
@@ -274,7 +266,7 @@ fn the_guide_to_testing_a_system_finds_lost_writes() {
 /// The secret of the page must contain all files that the cluster file in the manifest needs.
 #[test]
 fn the_certificates_of_the_kubernetes_page_fit_the_manifest() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let bin = built("raft-server");
     let manifest = read("deploy/kubernetes.yaml");
     let lines = manifest.split_once("  cluster.yaml: |\n").unwrap().1.lines();
@@ -284,7 +276,7 @@ fn the_certificates_of_the_kubernetes_page_fit_the_manifest() {
     for id in 1..=3 {
         file = file.replace(&format!("raft-{id}.raft:"), &format!("{}1{id}:", own_network()));
     }
-    std::fs::write(test_dir.path("cluster.yaml"), file).unwrap();
+    std::fs::write(cluster.config(), file).unwrap();
     let create_secret = r#"kubectl() { shift 4; mkdir secret; cp "${@#--from-file=}" secret; }"#;
     let mut script = vec![SYSTEMD.to_owned(), create_secret.to_owned()];
     script.extend_from_slice(&commands("docs/guides/helm.md")[1..6]);
@@ -293,10 +285,10 @@ fn the_certificates_of_the_kubernetes_page_fit_the_manifest() {
     script.push("raft-client set-config --file cluster.yaml --found".to_owned());
     script
         .push("raft-client --timeout 50s put greeting hello; raft-client get greeting".to_owned());
-    let out = bash(&test_dir, bin.parent().unwrap(), &script);
+    let out = bash(&cluster, bin.parent().unwrap(), &script);
     for host in ["raft-client.default.svc.cluster.local", "*.raft.default.svc.cluster.local"] {
         assert!(out.contains(host), "{out}");
     }
     assert!(out.trim_end().ends_with("hello"), "{out}");
-    assert!(!test_dir.path("secret/ca.key").exists());
+    assert!(!cluster.path("secret/ca.key").exists());
 }

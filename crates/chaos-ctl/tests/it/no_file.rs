@@ -9,9 +9,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use nix::sys::signal::Signal;
 use raft_api::cluster::ClusterSpec;
-use test_support::{KillOnDrop, built};
-
-use super::test_dir::{finish, signal, text, wait_for};
+use test_support::{KillOnDrop, built, finish, signal, text, wait_for};
 
 /// These clusters take the usual ports if they are free, so only one test at a time may start them.
 pub(super) fn usual_ports() -> MutexGuard<'static, ()> {
@@ -22,8 +20,8 @@ pub(super) fn usual_ports() -> MutexGuard<'static, ()> {
 fn command(dir: &Path, line: &str) -> Command {
     let mut words = line.split(' ');
     let mut command = Command::new(built(words.next().unwrap()));
-    command.args(words).current_dir(dir).env_remove("RAFT_CONFIG").env_remove("RAFT_ENDPOINTS");
-    command.env_remove("RUST_LOG").env("RAFT_TIMEOUT", "50s");
+    command.args(words).current_dir(dir);
+    command.env("RAFT_TIMEOUT", "50s");
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     command
 }
@@ -59,7 +57,7 @@ fn start(dir: &Path, line: &str, ready: &str) -> (KillOnDrop, String) {
 
 fn stop(mut node: KillOnDrop) {
     signal(&node.0, Signal::SIGTERM);
-    assert!(node.0.wait().unwrap().success());
+    assert!(wait_for("the exit", || node.0.try_wait().unwrap()).success());
 }
 
 #[test]

@@ -6,16 +6,16 @@ use std::process::{Child, Command, Stdio};
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
-use test_support::{built, chromium};
+use test_support::{Cluster, Permit, built, chromium, finish, signal, wait_for};
 
 use super::browser::{Browser, Tab};
 use super::dashboard::{Page, next};
-use super::test_dir::{Permit, TestDir, events, finish, of_kind, signal, wait_for};
+use super::support::{CHAOS_CTL, events, of_kind};
 
-fn chaos_ctl(test_dir: &TestDir, args: &[&str]) -> Child {
-    let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
+fn chaos_ctl(cluster: &Cluster, args: &[&str]) -> Child {
+    let mut command = Command::new(CHAOS_CTL);
     command.args(args).arg("--bin").arg(built("raft-server"));
-    command.current_dir(test_dir.path("")).stdin(Stdio::null()).stdout(Stdio::piped());
+    command.current_dir(cluster.path("")).stdin(Stdio::null()).stdout(Stdio::piped());
     command.spawn().unwrap()
 }
 
@@ -80,17 +80,15 @@ fn await_text(browser: &mut Browser, tab: &Tab, element: &str, part: &str) {
 #[test]
 fn the_lesson_replaces_the_entry_of_an_old_leader_and_can_be_rewound() {
     let Some(program) = chromium() else { return };
-    let test_dir = TestDir::new();
-    let mut child = chaos_ctl(&test_dir, &["up", "--slow"]);
+    let cluster = Cluster::supervised();
+    let mut child = chaos_ctl(&cluster, &["up", "--slow"]);
     let page = Page::of(&mut child);
-    let mut browser = Browser::start(&program, &test_dir.path("browser"));
+    let mut browser = Browser::start(&program, &cluster.path("browser"));
     let tab = browser.open(&page.url(), [1280, 800]);
     let await_boxes = |browser: &mut Browser, class: &str, name: &str, count: u64| {
         let boxes = format!("[...document.querySelectorAll('{class} b')]");
         let boxes = format!("{boxes}.filter(it => it.textContent === '{name}').length");
-        wait_for(&format!("{count} × {class} {name}"), || {
-            (browser.value(&tab, &boxes) == count).then_some(())
-        });
+        wait_for(&format!("{count} × {class} {name}"), || browser.value(&tab, &boxes) == count);
     };
 
     await_text(&mut browser, &tab, "#election", "commits the first entry");
@@ -105,7 +103,7 @@ fn the_lesson_replaces_the_entry_of_an_old_leader_and_can_be_rewound() {
     browser.text(&tab, "main", |text| text.contains("has acknowledged it"));
 
     let drawn = drawn_votes(&mut browser, &tab);
-    assert_eq!(drawn, votes_in(&steps(&test_dir.path(".raft/slow-motion/events.jsonl"))));
+    assert_eq!(drawn, votes_in(&steps(&cluster.path(".raft/slow-motion/events.jsonl"))));
     assert!(drawn.iter().filter(|it| it.starts_with("vote ")).count() >= 2, "{drawn:?}");
     let shown = browser.text(&tab, "main", |_| true);
     assert!(shown.contains("They know no leader") && !shown.contains("x=1"), "{shown}");
@@ -120,18 +118,18 @@ fn the_lesson_replaces_the_entry_of_an_old_leader_and_can_be_rewound() {
 #[test]
 fn a_late_page_plays_the_first_election_and_says_why_a_vote_is_refused() {
     let Some(program) = chromium() else { return };
-    let test_dir = TestDir::new();
-    let mut child = chaos_ctl(&test_dir, &["up", "--slow"]);
+    let cluster = Cluster::supervised();
+    let mut child = chaos_ctl(&cluster, &["up", "--slow"]);
     let page = Page::of(&mut child);
     next(&mut page.events(), |line| line["status"]["slow"]["allows_lesson"] == true);
-    let mut browser = Browser::start(&program, &test_dir.path("browser"));
+    let mut browser = Browser::start(&program, &cluster.path("browser"));
     let tab = browser.open(&page.url(), [390, 800]);
     browser.text(&tab, "#lesson", |text| text.contains("recording of the first election"));
 
     browser.click(&tab, "[data-lesson=vote]");
     let reason = "document.querySelector('#raft .reason')?.textContent ?? ''";
     let is_shown = |text: Value| text.as_str().unwrap().ends_with(" has a newer log");
-    wait_for("the reason", || is_shown(browser.value(&tab, reason)).then_some(()));
+    wait_for("the reason", || is_shown(browser.value(&tab, reason)));
     assert_eq!(browser.value(&tab, "document.documentElement.scrollWidth"), 390);
 
     assert!(browser.console.is_empty(), "{:?}", browser.console);
@@ -141,21 +139,21 @@ fn a_late_page_plays_the_first_election_and_says_why_a_vote_is_refused() {
 
 #[test]
 fn the_report_replays_the_votes_of_a_failover() {
-    let _permit = Permit::acquire();
+    let _permit = Permit::load();
     let Some(program) = chromium() else { return };
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     built("raft-client");
     finish(chaos_ctl(
-        &test_dir,
+        &cluster,
         &["run", "kill-leader", "--rounds", "1", "-c", "4", "--dir", "run"],
     ));
-    let mut browser = Browser::start(&program, &test_dir.path("browser"));
-    let url = format!("file://{}", test_dir.path("run/report.html").display());
+    let mut browser = Browser::start(&program, &cluster.path("browser"));
+    let url = format!("file://{}", cluster.path("run/report.html").display());
     let tab = browser.open(&url, [1280, 800]);
     browser.text(&tab, "#replay tbody", |text| text.contains("commits the first entry"));
 
     let drawn = drawn_votes(&mut browser, &tab);
-    let reported = votes_in(&steps(&test_dir.path("run/events.jsonl")));
+    let reported = votes_in(&steps(&cluster.path("run/events.jsonl")));
     assert!(drawn.iter().any(|it| it.starts_with("vote ")), "{drawn:?}");
     assert!(drawn.is_subset(&reported), "{drawn:?} {reported:?}");
     let modes = seen_while_rewinding(&mut browser, &tab, ".node", "class");

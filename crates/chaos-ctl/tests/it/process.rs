@@ -9,28 +9,29 @@ use chaos_ctl::NodeId;
 use chaos_ctl::process::node_process::{Exit, LaunchSpec, Process};
 use chaos_ctl::process::spawner::Spawner;
 use nix::sys::signal::Signal;
+use test_support::{Cluster, wait_for};
 use tokio::runtime::Handle;
 
-use super::test_dir::{TestDir, wait_for, wait_until_gone};
+use super::support::{script_pids, wait_until_gone};
 
 fn in_runtime<T>(test: impl Future<Output = T>) -> T {
     tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(test)
 }
 
-fn shell(test_dir: &TestDir, script: &str) -> Process {
+fn shell(cluster: &Cluster, script: &str) -> Process {
     let args: Vec<OsString> = vec!["-c".into(), script.into()];
     let program = PathBuf::from("/bin/sh");
     let env = vec![("WHO".to_owned(), "n1".to_owned())];
-    let log = test_dir.path("n1.log");
+    let log = cluster.path("n1.log");
     Process::new(
         NodeId(1),
         LaunchSpec { program, args, env, log, piped: false, ends_by_signal: false },
     )
 }
 
-async fn run(test_dir: &TestDir, script: &str, signals: &[Signal]) -> Exit {
+async fn run(cluster: &Cluster, script: &str, signals: &[Signal]) -> Exit {
     let spawner = Spawner::start(Handle::current()).unwrap();
-    let mut process = shell(test_dir, script);
+    let mut process = shell(cluster, script);
     process.start(&spawner).await.unwrap();
     wait_for("its first words", || process.tail().first().map(|_| ()));
     for signal in signals {
@@ -43,7 +44,7 @@ async fn run(test_dir: &TestDir, script: &str, signals: &[Signal]) -> Exit {
 
 #[test]
 fn exit_is_expected_only_after_its_signal() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let fails_on_sigterm = "trap 'exit 3' TERM; echo up; while :; do sleep 0.01; done";
     let exits_on_sigterm = "trap 'exit 0' TERM; echo up; while :; do sleep 0.01; done";
     let cases = [
@@ -58,46 +59,46 @@ fn exit_is_expected_only_after_its_signal() {
         (fails_on_sigterm, &[Signal::SIGTERM], false, "exit code 3"),
     ];
     for (script, signals, expected, cause) in cases {
-        let exit = in_runtime(run(&test_dir, script, signals));
+        let exit = in_runtime(run(&cluster, script, signals));
         assert_eq!((exit.is_expected(), exit.cause().as_str()), (expected, cause), "{script}");
     }
 }
 
 #[test]
 fn the_log_is_kept_and_its_last_lines_are_those_of_this_process() {
-    let test_dir = TestDir::new();
-    in_runtime(run(&test_dir, "echo earlier life of $WHO; exit 1", &[]));
+    let cluster = Cluster::supervised();
+    in_runtime(run(&cluster, "echo earlier life of $WHO; exit 1", &[]));
     let script = "i=1; while [ $i -le 30 ]; do echo line $i >&2; i=$((i+1)); done";
-    let exit = in_runtime(run(&test_dir, script, &[]));
+    let exit = in_runtime(run(&cluster, script, &[]));
     let expected: Vec<String> = (11..=30).map(|n| format!("line {n}")).collect();
     assert_eq!(exit.tail, expected);
-    let exit = in_runtime(run(&test_dir, "echo once more", &[]));
+    let exit = in_runtime(run(&cluster, "echo once more", &[]));
     assert_eq!(exit.tail, ["once more"]);
-    let log = std::fs::read_to_string(test_dir.path("n1.log")).unwrap();
+    let log = std::fs::read_to_string(cluster.path("n1.log")).unwrap();
     assert!(log.starts_with("earlier life of n1\nline 1\n"), "{log}");
 }
 
 #[test]
 fn children_end_with_their_process() {
-    let test_dir = TestDir::new();
-    let pids = test_dir.path("pids");
+    let cluster = Cluster::supervised();
+    let pids = cluster.path("pids");
     let script =
         format!("sleep 1000 & echo $! >> {0}; echo $$ >> {0}; echo up; wait", pids.display());
-    in_runtime(run(&test_dir, &script, &[Signal::SIGKILL]));
-    wait_until_gone(&test_dir.pids(2));
+    in_runtime(run(&cluster, &script, &[Signal::SIGKILL]));
+    wait_until_gone(&script_pids(&cluster, 2));
     // The same, if the leader of the process group exits by itself and its child still runs.
     let script = format!("sleep 1000 & echo $! >> {}; echo up; exit 1", pids.display());
-    let exit = in_runtime(run(&test_dir, &script, &[]));
-    wait_until_gone(&test_dir.pids(3));
+    let exit = in_runtime(run(&cluster, &script, &[]));
+    wait_until_gone(&script_pids(&cluster, 3));
     assert_eq!(exit.identity.group_members(), Vec::<i32>::new());
 }
 
 #[test]
 fn children_die_with_the_thread_that_made_them() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     in_runtime(async {
         let spawner = Spawner::start(Handle::current()).unwrap();
-        let mut process = shell(&test_dir, "echo up; exec sleep 1000");
+        let mut process = shell(&cluster, "echo up; exec sleep 1000");
         process.start(&spawner).await.unwrap();
         drop(spawner);
         let exit = process.exit().await.unwrap();
@@ -107,13 +108,13 @@ fn children_die_with_the_thread_that_made_them() {
 
 #[test]
 fn missing_program_is_an_error() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     in_runtime(async {
         let spawner = Spawner::start(Handle::current()).unwrap();
-        let program = test_dir.path("nothing");
+        let program = cluster.path("nothing");
         let args = Vec::new();
         let env = Vec::new();
-        let log = test_dir.path("n1.log");
+        let log = cluster.path("n1.log");
         let mut process = Process::new(
             NodeId(1),
             LaunchSpec { program, args, env, log, piped: false, ends_by_signal: false },

@@ -1,16 +1,10 @@
 //! The commands in the README and in the experiment must succeed, in the given order.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 use nix::sys::signal::Signal;
-use test_support::{built, console_commands};
-
-use super::test_dir::{Permit, TestDir, finish, signal, text};
-
-pub(super) fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap()
-}
+use test_support::{Cluster, Permit, built, console_commands, finish, root, signal, text};
 
 /// The commands of a page.
 pub(super) fn commands(page: &str) -> Vec<String> {
@@ -51,17 +45,17 @@ fn plan(command: &str) -> Plan {
 
 /// Runs a command in a shell. Environment variables select the cluster of the test, so that no
 /// other cluster on this machine is used.
-pub(super) fn shell(test_dir: &TestDir, bin: &Path, command: &str) -> Child {
+pub(super) fn shell(cluster: &Cluster, bin: &Path, command: &str) -> Child {
     let command = command.replace("target/release/", &format!("{}/", bin.display()));
-    let config = test_dir.path("cluster.yaml");
+    let config = cluster.config();
     let path = format!("{}:{}", bin.display(), std::env::var("PATH").unwrap());
     Command::new("bash")
         .args(["-c", &format!("exec {command}")])
         .current_dir(root())
         .env("PATH", path)
         .env("RAFT_BIN", bin)
-        .env("RAFT_DEMO_DIR", test_dir.path("demo"))
-        .env("RAFT_RUN_DIR", test_dir.path("run"))
+        .env("RAFT_DEMO_DIR", cluster.path("demo"))
+        .env("RAFT_RUN_DIR", cluster.path("run"))
         .env("CLUSTER", &config)
         .env("RAFT_CONFIG", &config)
         .stdin(Stdio::null())
@@ -82,12 +76,12 @@ fn interrupt(chaos: Child) {
 
 /// Runs the commands of a page, which must have this many.
 fn follow(page: &str, count: usize) {
-    let _permit = Permit::acquire();
-    let test_dir = TestDir::new();
+    let _permit = Permit::load();
+    let cluster = Cluster::supervised();
     let server = built("raft-server");
     built("raft-client");
     let run = |command: &str| {
-        let output = finish(shell(&test_dir, server.parent().unwrap(), command));
+        let output = finish(shell(&cluster, server.parent().unwrap(), command));
         let out = text(&output.stdout);
         let err = text(&output.stderr);
         assert!(output.status.success(), "$ {command}\n{out}{err}{}", output.status);
@@ -99,13 +93,13 @@ fn follow(page: &str, count: usize) {
         let starts_cluster = ["chaos-ctl up", "chaos-ctl run", "local-cluster.sh"]
             .iter()
             .any(|it| command.contains(it));
-        if starts_cluster && let Some(cluster) = background.take() {
-            interrupt(cluster);
+        if starts_cluster && let Some(supervisor) = background.take() {
+            interrupt(supervisor);
         }
         match plan(&command) {
             Plan::Skip => (),
             Plan::Background(command) => {
-                background = Some(shell(&test_dir, server.parent().unwrap(), &command));
+                background = Some(shell(&cluster, server.parent().unwrap(), &command));
             }
             Plan::Run(command) => run(&command),
         }

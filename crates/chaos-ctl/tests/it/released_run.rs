@@ -9,8 +9,9 @@ use chaos_files::events::EventLine;
 use chaos_files::results::Results;
 use chaos_files::states::StateLine;
 use serde_json::Value;
+use test_support::text;
 
-use super::test_dir::text;
+use super::support::run_in;
 
 fn released() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/run-931546b")
@@ -22,8 +23,7 @@ fn released_run_opens_in_verify_report_and_compare() {
     let copied = Command::new("cp").arg("-r").arg(released()).arg(dir.path().join("run")).status();
     assert!(copied.unwrap().success());
     let chaos = |args: &[&str]| {
-        let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
-        let output = command.args(args).current_dir(dir.path()).output().unwrap();
+        let output = run_in(&dir, args);
         assert!(output.status.success(), "{output:?}");
         text(&output.stdout)
     };
@@ -61,8 +61,7 @@ fn verify_refuses_an_unknown_schema() {
     let results = fs::read_to_string(released().join("results.json")).unwrap();
     fs::write(dir.path().join("results.json"), results.replace("raft-chaos/1", "raft-chaos/9"))
         .unwrap();
-    let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
-    let output = command.arg("verify").arg(dir.path()).output().unwrap();
+    let output = run_in(&dir, &["verify", "."]);
     assert_eq!(output.status.code(), Some(10));
     assert!(text(&output.stderr).contains("raft-chaos/9"), "{output:?}");
 }

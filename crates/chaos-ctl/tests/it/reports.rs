@@ -1,18 +1,18 @@
 //! `report` and `compare` read the files of finished runs.
 
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Output;
 
 use serde_json::Value;
+use test_support::{output, text};
 
-use super::test_dir::text;
+use super::support::chaos_ctl_in;
 
 /// Runs `chaos-ctl COMMAND RUN_DIR ARGS…` in this directory. `RUN` stands for the directory of a run.
 fn chaos(dir: &Path, args: &[&str]) -> Output {
     let run = Path::new(env!("CARGO_MANIFEST_DIR")).join("../chaos-report/tests/run");
     let args = args.iter().map(|arg| if *arg == "RUN" { run.as_os_str() } else { arg.as_ref() });
-    let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
-    command.args(args).current_dir(dir).output().unwrap()
+    output(chaos_ctl_in(dir, &[]).args(args))
 }
 
 #[test]

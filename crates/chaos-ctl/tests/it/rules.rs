@@ -2,20 +2,16 @@
 //! and keeps data unless the user decides otherwise.
 
 use std::fs;
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Stdio};
 
 use chaos_ctl::process::procfs::ProcessIdentity;
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
-use test_support::built;
+use test_support::{Cluster, built, finish, signal, text, wait_for};
 
-use super::test_dir::{
-    TestDir, assert_alive, events, finish, of_kind, signal, text, wait_for, wait_until_gone,
+use super::support::{
+    assert_alive, code, events, of_kind, script_pids, wait_until_gone, write_script,
 };
-
-fn code(output: &Output) -> i32 {
-    output.status.code().unwrap_or_else(|| panic!("{output:?}"))
-}
 
 fn pid_of(child: &std::process::Child) -> i32 {
     i32::try_from(child.id()).unwrap()
@@ -27,41 +23,41 @@ const LEAVES_A_CHILD: &str = "echo $$ >> $(dirname $0)/pids; sleep 1000 & echo $
 
 #[test]
 fn children_of_nodes_end_with_them() {
-    let test_dir = TestDir::new();
-    let server = test_dir.script("server", LEAVES_A_CHILD);
-    let child = test_dir.command(&["up", "--bin", server.to_str().unwrap()]).spawn().unwrap();
-    let pids = test_dir.pids(6);
+    let cluster = Cluster::supervised();
+    let server = write_script(&cluster, "server", LEAVES_A_CHILD);
+    let child = cluster.chaos_ctl(&["up", "--bin", server.to_str().unwrap()]).spawn().unwrap();
+    let pids = script_pids(&cluster, 6);
     assert_alive(&pids);
     signal(&child, Signal::SIGINT);
     finish(child);
     wait_until_gone(&pids);
-    let seen = events(&test_dir.path(".raft/test/events.jsonl"));
+    let seen = events(&cluster.path(".raft/test/events.jsonl"));
     assert_eq!(of_kind(&seen, "stopped")[0]["leftovers"], 0, "{seen:?}");
 }
 
 /// The kernel reuses pids. So the pid in the state file may belong to another process.
 #[test]
 fn reused_pid_gets_no_signal() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let mut unrelated = Command::new("sleep").arg("1000").stdin(Stdio::null()).spawn().unwrap();
     let real = ProcessIdentity::of(pid_of(&unrelated)).unwrap();
     let other = ProcessIdentity { start_ticks: real.start_ticks - 1, ..real.clone() };
     let rebooted = ProcessIdentity { boot: "another".to_owned(), ..real };
     for identity in [other, rebooted] {
         let record = json!({
-            "runner": identity, "ready": true, "config": test_dir.path("cluster.yaml"),
+            "runner": identity, "ready": true, "config": cluster.config(),
             "nodes": [{"id": 1, "process": identity}],
         });
-        fs::create_dir_all(test_dir.path(".raft/test")).unwrap();
-        fs::write(test_dir.path(".raft/test/state.json"), record.to_string()).unwrap();
-        let down = test_dir.run(&["down"]);
+        fs::create_dir_all(cluster.path(".raft/test")).unwrap();
+        fs::write(cluster.path(".raft/test/state.json"), record.to_string()).unwrap();
+        let down = cluster.run_chaos_ctl(&["down"]);
         assert_eq!(code(&down), 0, "{down:?}");
         assert!(text(&down.stdout).contains("all processes ended"), "{down:?}");
-        assert_eq!(code(&test_dir.run(&["kill", "n1"])), 3, "nothing runs");
+        assert_eq!(code(&cluster.run_chaos_ctl(&["kill", "n1"])), 3, "nothing runs");
         // The next run finds the same state file.
-        fs::write(test_dir.path(".raft/test/state.json"), record.to_string()).unwrap();
-        let server = test_dir.script("server", "exit 2");
-        assert_eq!(code(&test_dir.run(&["up", "--bin", server.to_str().unwrap()])), 3);
+        fs::write(cluster.path(".raft/test/state.json"), record.to_string()).unwrap();
+        let server = write_script(&cluster, "server", "exit 2");
+        assert_eq!(code(&cluster.run_chaos_ctl(&["up", "--bin", server.to_str().unwrap()])), 3);
         assert_alive(&[pid_of(&unrelated)]);
     }
     unrelated.kill().unwrap();
@@ -70,17 +66,17 @@ fn reused_pid_gets_no_signal() {
 
 #[test]
 fn a_second_signal_does_not_wait_for_the_grace() {
-    let test_dir = TestDir::new();
-    let yaml = fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
-    fs::write(test_dir.path("cluster.yaml"), yaml.replace("grace: 500ms", "grace: 5m")).unwrap();
+    let cluster = Cluster::supervised();
+    let yaml = fs::read_to_string(cluster.config()).unwrap();
+    fs::write(cluster.config(), yaml.replace("grace: 500ms", "grace: 5m")).unwrap();
     let ignores_sigterm =
         "echo $$ >> $(dirname $0)/pids; trap '' TERM; while :; do sleep 0.01; done";
-    let server = test_dir.script("server", ignores_sigterm);
-    let mut child = test_dir.command(&["up", "--bin", server.to_str().unwrap()]).spawn().unwrap();
-    let pids = test_dir.pids(3);
-    let file = test_dir.path(".raft/test/events.jsonl");
+    let server = write_script(&cluster, "server", ignores_sigterm);
+    let mut child = cluster.chaos_ctl(&["up", "--bin", server.to_str().unwrap()]).spawn().unwrap();
+    let pids = script_pids(&cluster, 3);
+    let file = cluster.path(".raft/test/events.jsonl");
     signal(&child, Signal::SIGINT);
-    wait_for("the first one heard", || (!of_kind(&events(&file), "stop").is_empty()).then_some(()));
+    wait_for("the first one heard", || !of_kind(&events(&file), "stop").is_empty());
     assert_alive(&pids);
     // A signal that arrives together with the first one does not count.
     wait_for("its exit", || {
@@ -95,18 +91,19 @@ fn a_second_signal_does_not_wait_for_the_grace() {
 
 #[test]
 fn data_is_kept_without_fresh() {
-    let test_dir = TestDir::new();
-    let server = test_dir.script("server", "exit 2");
-    let kept = test_dir.path(".raft/test/n1/kept");
+    let cluster = Cluster::supervised();
+    let server = write_script(&cluster, "server", "exit 2");
+    let kept = cluster.path(".raft/test/n1/kept");
     fs::create_dir_all(kept.parent().unwrap()).unwrap();
     fs::write(&kept, "dear").unwrap();
     let up = |more: &[&str]| {
-        let output = test_dir.run(&[&["up", "--bin", server.to_str().unwrap()], more].concat());
+        let output =
+            cluster.run_chaos_ctl(&[&["up", "--bin", server.to_str().unwrap()], more].concat());
         assert_eq!(code(&output), 3, "{output:?}");
     };
     up(&[]);
     assert!(kept.exists());
-    test_dir.run(&["clean", "--dir", test_dir.path(".raft").to_str().unwrap()]);
+    cluster.run_chaos_ctl(&["clean", "--dir", cluster.path(".raft").to_str().unwrap()]);
     assert!(kept.exists(), "what is listed is still there");
     up(&["--fresh"]);
     assert!(!kept.exists());
@@ -115,11 +112,11 @@ fn data_is_kept_without_fresh() {
 /// The number of faults must be as requested, and the events must be in order.
 #[test]
 fn faults_are_drawn_counted_and_end() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let program = built("raft-server");
     let args = ["up", "--kill-interval", "100ms", "--downtime", "100ms", "--faults", "pause"];
     let more = ["--max-faults", "2", "--duration", "6s", "--fresh", "--bin"];
-    let output = test_dir.run(&[&args[..], &more, &[program.to_str().unwrap()]].concat());
+    let output = cluster.run_chaos_ctl(&[&args[..], &more, &[program.to_str().unwrap()]].concat());
     let stdout = text(&output.stdout);
     assert_eq!(code(&output), 0, "{stdout}{}", text(&output.stderr));
     for part in
@@ -127,7 +124,7 @@ fn faults_are_drawn_counted_and_end() {
     {
         assert!(stdout.contains(part), "{part} is in:\n{stdout}");
     }
-    let seen = events(&test_dir.path(".raft/test/events.jsonl"));
+    let seen = events(&cluster.path(".raft/test/events.jsonl"));
     assert_eq!((of_kind(&seen, "pause").len(), of_kind(&seen, "resume").len()), (2, 2), "{stdout}");
     assert_eq!(of_kind(&seen, "kill").len(), 0);
     let times: Vec<u64> = seen.iter().map(|event| event["mono_ns"].as_u64().unwrap()).collect();
@@ -137,15 +134,15 @@ fn faults_are_drawn_counted_and_end() {
 /// Before the cluster is checked at the end of a run, all manual faults must end.
 #[test]
 fn a_run_heals_before_its_end() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let program = built("raft-server");
     let args = ["up", "--lab", "--duration", "9s", "--bin", program.to_str().unwrap()];
-    let child = test_dir.command(&args).spawn().unwrap();
-    let file = test_dir.path(".raft/test/events.jsonl");
+    let child = cluster.chaos_ctl(&args).spawn().unwrap();
+    let file = cluster.path(".raft/test/events.jsonl");
     let seen = || if file.exists() { events(&file) } else { Vec::new() };
-    wait_for("a cluster that serves", || (!of_kind(&seen(), "ready").is_empty()).then_some(()));
+    wait_for("a cluster that serves", || !of_kind(&seen(), "ready").is_empty());
     for order in [&["stop", "n1"][..], &["partition", "n2"], &["pause", "n3"]] {
-        let output = test_dir.run(order);
+        let output = cluster.run_chaos_ctl(order);
         assert_eq!(code(&output), 0, "{output:?}");
     }
     let output = finish(child);

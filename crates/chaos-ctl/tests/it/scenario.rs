@@ -8,28 +8,23 @@ use std::collections::BTreeSet;
 use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
-use test_support::built;
+use test_support::{Cluster, Permit, built, finish, output, processes_in, text};
 
 use self::tampering::expect_changes_detected;
-use super::test_dir::{Permit, TestDir, events, finish, of_kind, text};
+use super::support::{CHAOS_CTL, events, of_kind, run_in};
 
 fn chaos(args: &[&str]) -> Command {
     built("raft-server");
     built("raft-client");
-    let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
+    let mut command = Command::new(CHAOS_CTL);
     command.args(args).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     command
 }
 
-fn scenario(test_dir: &TestDir, args: &[&str]) -> (Output, Value) {
-    let _permit = Permit::acquire();
+fn scenario(cluster: &Cluster, args: &[&str]) -> (Output, Value) {
+    let _permit = Permit::load();
     let mut command = chaos(&["run"]);
-    command
-        .args(args)
-        .arg("--dir")
-        .arg(test_dir.path("run"))
-        .arg("--bin")
-        .arg(built("raft-server"));
+    command.args(args).arg("--dir").arg(cluster.path("run")).arg("--bin").arg(built("raft-server"));
     command.args(["--json", "-c", "4"]);
     if !args.contains(&"--seed") {
         command.args(["--seed", "7"]);
@@ -37,7 +32,7 @@ fn scenario(test_dir: &TestDir, args: &[&str]) -> (Output, Value) {
     let output = finish(command.spawn().unwrap());
     let results = serde_json::from_slice(&output.stdout);
     let results: Value = results.unwrap_or_else(|error| panic!("{error}: {output:?}"));
-    let kept = std::fs::read(test_dir.path("run/results.json")).unwrap();
+    let kept = std::fs::read(cluster.path("run/results.json")).unwrap();
     assert_eq!(results, serde_json::from_slice::<Value>(&kept).unwrap());
     (output, results)
 }
@@ -66,8 +61,8 @@ fn faults(results: &Value) -> Vec<&Value> {
 
 #[test]
 fn leaders_are_killed_and_the_run_can_be_repeated_and_verified() {
-    let test_dir = TestDir::new();
-    let (output, results) = scenario(&test_dir, &["kill-leader", "--rounds", "2"]);
+    let cluster = Cluster::supervised();
+    let (output, results) = scenario(&cluster, &["kill-leader", "--rounds", "2"]);
     expect_pass(&output, &results);
     let kills = faults(&results);
     assert_eq!(kills.len(), 2, "{results:#}");
@@ -77,13 +72,13 @@ fn leaders_are_killed_and_the_run_can_be_repeated_and_verified() {
         assert!(!kill["election"].as_str().unwrap().is_empty(), "{kill:#}");
         assert!(kill["whole_us"].is_u64(), "{kill:#}");
     }
-    assert_eq!(test_dir.processes(), []);
+    assert_eq!(processes_in(cluster.dir.path()), []);
     // The executed faults can be repeated on the same nodes.
-    let executed = std::fs::read_to_string(test_dir.path("run/executed.yaml")).unwrap();
+    let executed = std::fs::read_to_string(cluster.path("run/executed.yaml")).unwrap();
     assert_eq!(executed.matches("kill:").count(), 2, "{executed}");
     let mut command = chaos(&["replay", "--executed", "--json"]);
-    command.arg(test_dir.path("run")).arg("--bin").arg(built("raft-server"));
-    let permit = Permit::acquire();
+    command.arg(cluster.path("run")).arg("--bin").arg(built("raft-server"));
+    let permit = Permit::load();
     let output = finish(command.spawn().unwrap());
     drop(permit);
     let replay_results: Value = serde_json::from_slice(&output.stdout).unwrap();
@@ -92,14 +87,14 @@ fn leaders_are_killed_and_the_run_can_be_repeated_and_verified() {
         faults(results).iter().map(|fault| fault["nodes"].clone()).collect()
     };
     assert_eq!(victims(&replay_results), victims(&results));
-    expect_changes_detected(&test_dir, &results);
+    expect_changes_detected(&cluster, &results);
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn step_follows_the_first_commit_of_a_new_leader() {
-    let test_dir = TestDir::new();
-    let (output, results) = scenario(&test_dir, &["old-entries", "--rounds", "1"]);
+    let cluster = Cluster::supervised();
+    let (output, results) = scenario(&cluster, &["old-entries", "--rounds", "1"]);
     expect_pass(&output, &results);
     let faults = faults(&results);
     let [_, _, second, third] = faults.as_slice() else { panic!("{results:#}") };
@@ -109,8 +104,8 @@ fn step_follows_the_first_commit_of_a_new_leader() {
 
 #[test]
 fn steps_of_a_sequence_follow_an_election() {
-    let test_dir = TestDir::new();
-    let (output, results) = scenario(&test_dir, &["forgotten-votes", "--rounds", "1"]);
+    let cluster = Cluster::supervised();
+    let (output, results) = scenario(&cluster, &["forgotten-votes", "--rounds", "1"]);
     expect_pass(&output, &results);
     let faults = faults(&results);
     let [_, kill, partition, power_loss] = faults.as_slice() else { panic!("{results:#}") };
@@ -118,124 +113,123 @@ fn steps_of_a_sequence_follow_an_election() {
     let mut nodes = [kill, partition, power_loss].map(|fault| fault["nodes"].to_string());
     nodes.sort();
     assert_eq!(nodes, ["[1]", "[2]", "[3]"]);
-    let executed = test_dir.path("run/executed.yaml");
-    let plan = chaos(&["plan"]).arg(executed).output().unwrap();
+    let plan = run_in(&cluster.dir, &["plan", "run/executed.yaml"]);
     assert!(text(&plan.stdout).contains(" after a new leader "), "{plan:?}");
 }
 
 /// The short form of the long tests of kills, restarts, pauses, partitions and flipped bits.
 #[test]
 fn faults_of_processes_links_and_files_take_effect_in_one_run() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let yaml = "version: 1\nname: mixed\nshows: Each fault takes effect.\nrounds: 5\nwarmup: 200ms\n\
                 guards: {max_down: all}\nload: {read_from: any}\nrandom:\n  every: 200ms\n  faults:\n    \
                 - kill: {target: all, downtime: 100ms}\n    - restart: {target: next}\n    \
                 - pause: {target: leader, for: 700ms}\n    - bit_flip: {target: follower}\n    \
                 - partition: {shape: isolate, target: leader, for: 1s}\n";
-    let file = test_dir.path("mixed.yaml");
+    let file = cluster.path("mixed.yaml");
     std::fs::write(&file, yaml).unwrap();
     // This seed draws each fault once.
-    let (output, results) = scenario(&test_dir, &[file.to_str().unwrap(), "--seed", "12"]);
+    let (output, results) = scenario(&cluster, &[file.to_str().unwrap(), "--seed", "12"]);
     expect_pass(&output, &results);
     let kinds: BTreeSet<_> = faults(&results).iter().map(|fault| fault["kind"].as_str()).collect();
     assert_eq!(kinds.len(), 5, "{results:#}");
-    assert_eq!(test_dir.processes(), []);
+    assert_eq!(processes_in(cluster.dir.path()), []);
 }
 
 /// Nobody sees the results of a run whose output is on a full disk, so the run ends early.
 #[test]
 fn a_run_that_cannot_write_its_output_says_so() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
     let mut command = chaos(&["run", "kill-leader"]);
-    command.arg("--dir").arg(test_dir.path("run")).arg("--bin").arg(built("raft-server"));
+    command.arg("--dir").arg(cluster.path("run")).arg("--bin").arg(built("raft-server"));
     let output = finish(command.stdout(full).spawn().unwrap());
     let stderr = text(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{stderr}");
     assert!(stderr.starts_with("error: could not write to standard output: "), "{stderr}");
-    let results = std::fs::read(test_dir.path("run/results.json")).unwrap();
+    let results = std::fs::read(cluster.path("run/results.json")).unwrap();
     let results: Value = serde_json::from_slice(&results).unwrap();
     assert_eq!(results["code"], 1, "{results:#}");
-    assert_eq!(test_dir.processes(), []);
+    assert_eq!(processes_in(cluster.dir.path()), []);
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn all_nodes_are_killed_at_once_and_nothing_is_lost() {
-    let test_dir = TestDir::new();
-    let (output, results) = scenario(&test_dir, &["kill-all", "--rounds", "3"]);
+    let cluster = Cluster::supervised();
+    let (output, results) = scenario(&cluster, &["kill-all", "--rounds", "3"]);
     expect_pass(&output, &results);
     for kill in faults(&results) {
         assert_eq!(kill["nodes"].as_array().unwrap().len(), 3, "{kill:#}");
         assert!(kill["term_before"].as_u64() < kill["term_after"].as_u64(), "{kill:#}");
     }
-    assert_eq!(test_dir.processes(), []);
+    assert_eq!(processes_in(cluster.dir.path()), []);
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn every_node_is_restarted_in_turn() {
-    let test_dir = TestDir::new();
-    let (output, results) = scenario(&test_dir, &["rolling-restart", "--rounds", "3"]);
+    let cluster = Cluster::supervised();
+    let (output, results) = scenario(&cluster, &["rolling-restart", "--rounds", "3"]);
     expect_pass(&output, &results);
     let restarted: Vec<u64> =
         faults(&results).iter().map(|fault| fault["nodes"][0].as_u64().unwrap()).collect();
     assert_eq!(restarted, [1, 2, 3]);
-    assert_eq!(test_dir.processes(), []);
+    assert_eq!(processes_in(cluster.dir.path()), []);
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn a_cluster_is_replaced_down_to_its_last_founder() {
-    let test_dir = TestDir::new();
-    let (output, results) = scenario(&test_dir, &["replace-nodes"]);
+    let cluster = Cluster::supervised();
+    let (output, results) = scenario(&cluster, &["replace-nodes"]);
     expect_pass(&output, &results);
     let changes = faults(&results).into_iter().filter(|fault| fault["kind"] == "membership");
     assert_eq!(changes.count(), 5, "{results:#}");
-    let seen = events(&test_dir.path("run/events.jsonl"));
+    let seen = events(&cluster.path("run/events.jsonl"));
     let notified = of_kind(&seen, "told");
     let mut ids: Vec<u64> = notified.iter().map(|event| event["node"].as_u64().unwrap()).collect();
     ids.sort_unstable();
     assert_eq!(ids, [1, 2, 3, 4, 5]);
     assert!(results["hashes"].as_str().unwrap().starts_with("hash n6=n7=n8 @"), "{results:#}");
-    assert_eq!(test_dir.processes(), []);
+    assert_eq!(processes_in(cluster.dir.path()), []);
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn paused_leaders_serve_no_stale_reads() {
-    let test_dir = TestDir::new();
-    let (output, results) = scenario(&test_dir, &["pause-leader", "--rounds", "3"]);
+    let cluster = Cluster::supervised();
+    let (output, results) = scenario(&cluster, &["pause-leader", "--rounds", "3"]);
     expect_pass(&output, &results);
-    assert_eq!(test_dir.processes(), []);
+    assert_eq!(processes_in(cluster.dir.path()), []);
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn a_cluster_that_is_cut_in_two_has_one_history() {
-    let test_dir = TestDir::new();
-    let (output, results) = scenario(&test_dir, &["minority-partition", "--rounds", "2"]);
+    let cluster = Cluster::supervised();
+    let (output, results) = scenario(&cluster, &["minority-partition", "--rounds", "2"]);
     expect_pass(&output, &results);
     for fault in faults(&results) {
         assert!(fault["evidence"]["bytes held back"].as_u64().unwrap_or(0) > 0, "{fault:#}");
     }
-    assert_eq!(test_dir.processes(), []);
+    assert_eq!(processes_in(cluster.dir.path()), []);
 }
 
 /// A run that cannot begin must keep the files of the earlier run. The same is true if another run
 /// uses the directory. A run that begins replaces them: earlier events would count as its own.
 #[test]
 fn only_a_run_that_begins_replaces_the_earlier_run() {
-    let test_dir = TestDir::new();
-    let (_, results) = scenario(&test_dir, &["kill-leader", "--rounds", "1"]);
+    let cluster = Cluster::supervised();
+    let (_, results) = scenario(&cluster, &["kill-leader", "--rounds", "1"]);
     assert_ne!(results["verdict"], "FAIL", "{results:#}");
     let files =
-        ["results.json", "history.jsonl", "scenario.yaml"].map(|it| test_dir.path("run").join(it));
+        ["results.json", "history.jsonl", "scenario.yaml"].map(|it| cluster.path("run").join(it));
     let kept = || files.clone().map(|path| std::fs::read(path).unwrap());
     let before = kept();
     let run = |scenario: &str, more: &[&str]| {
         let mut command = chaos(&["run", scenario, "--seed", "8", "--dir"]);
-        command.arg(test_dir.path("run")).args(more);
+        command.arg(cluster.path("run")).args(more);
         finish(command.spawn().unwrap())
     };
     let output = run("pause-leader", &["--bin", "/dev/null"]);
@@ -243,11 +237,11 @@ fn only_a_run_that_begins_replaces_the_earlier_run() {
     assert!(before == kept(), "the files of the run before are not there any more");
 
     // The run of an existing cluster uses this directory, too.
-    let config = test_dir.path("mine.yaml");
-    let yaml = std::fs::read_to_string(test_dir.path("run/cluster.yaml")).unwrap();
+    let config = cluster.path("mine.yaml");
+    let yaml = std::fs::read_to_string(cluster.path("run/cluster.yaml")).unwrap();
     std::fs::write(&config, yaml.replace("'n{id}'", "'mine{id}'").replace("logs}", "mine/logs}"))
         .unwrap();
-    let lock = std::fs::File::options().write(true).open(test_dir.path("run/lock")).unwrap();
+    let lock = std::fs::File::options().write(true).open(cluster.path("run/lock")).unwrap();
     lock.lock().unwrap();
     let config = config.to_str().unwrap();
     let output =
@@ -258,23 +252,21 @@ fn only_a_run_that_begins_replaces_the_earlier_run() {
     assert!(before == kept(), "{stderr}");
 
     drop(lock);
-    scenario(&test_dir, &["kill-random", "--rounds", "1"]);
-    let seen = events(&test_dir.path("run/events.jsonl"));
+    scenario(&cluster, &["kill-random", "--rounds", "1"]);
+    let seen = events(&cluster.path("run/events.jsonl"));
     assert_eq!(["begin", "stopped"].map(|kind| of_kind(&seen, kind).len()), [1, 1], "{seen:?}");
 }
 
 #[test]
 fn a_refused_run_leaves_nothing() {
-    let _permit = Permit::acquire();
-    let test_dir = TestDir::new();
-    let config = test_dir.path("cluster.yaml");
-    let yaml = std::fs::read_to_string(&config).unwrap();
-    let client = yaml.split("client: ").nth(1).unwrap().split(',').next().unwrap();
-    let holder = std::net::TcpListener::bind(client).unwrap();
+    let _permit = Permit::load();
+    let cluster = Cluster::supervised();
+    let config = cluster.config();
+    let holder = std::net::TcpListener::bind(cluster.client_address(1)).unwrap();
     let run = || {
         let mut command = chaos(&["run", "power-loss", "--rounds", "1", "--seed", "155921"]);
         command.arg("--config").arg(&config).arg("--bin").arg(built("raft-server"));
-        finish(command.current_dir(test_dir.path("")).spawn().unwrap())
+        finish(command.current_dir(cluster.path("")).spawn().unwrap())
     };
     let output = run();
     let stderr = text(&output.stderr);
@@ -282,11 +274,11 @@ fn a_refused_run_leaves_nothing() {
     assert!(stderr.contains("is used by process"), "{stderr}");
     assert!(stderr.contains("run the scenario without --config"), "{stderr}");
     assert!(!stderr.contains("--port-offset"), "`run` has no such option: {stderr}");
-    assert!(!test_dir.path(".raft").exists());
+    assert!(!cluster.path(".raft").exists());
 
     // Earlier versions have left these files.
-    std::fs::create_dir_all(test_dir.path(".raft/run-power-loss/disks/n1")).unwrap();
-    std::fs::write(test_dir.path(".raft/run-power-loss/lock"), "").unwrap();
+    std::fs::create_dir_all(cluster.path(".raft/run-power-loss/disks/n1")).unwrap();
+    std::fs::write(cluster.path(".raft/run-power-loss/lock"), "").unwrap();
     drop(holder);
     let output = run();
     assert_eq!(output.status.code(), Some(0), "{output:?}");
@@ -296,41 +288,41 @@ fn a_refused_run_leaves_nothing() {
 /// must work without that directory.
 #[test]
 fn a_run_of_a_cluster_with_a_file_is_judged_again() {
-    let test_dir = TestDir::new();
-    let config = test_dir.path("cluster.yaml");
+    let cluster = Cluster::supervised();
+    let config = cluster.config();
     let args = ["kill-leader", "--rounds", "1", "--config", config.to_str().unwrap()];
-    let (output, results) = scenario(&test_dir, &args);
+    let (output, results) = scenario(&cluster, &args);
     expect_pass(&output, &results);
-    let output = chaos(&["verify"]).arg(test_dir.path("run")).output().unwrap();
+    let output = run_in(&cluster.dir, &["verify", "run"]);
     assert_eq!(output.status.code(), Some(0), "{output:?}");
-    let kills = of_kind(&events(&test_dir.path("run/events.jsonl")), "kill").len();
+    let kills = of_kind(&events(&cluster.path("run/events.jsonl")), "kill").len();
     assert_eq!(kills, 1);
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn power_loss_drops_only_unsynced_data() {
-    let test_dir = TestDir::new();
-    let (output, results) = scenario(&test_dir, &["power-loss", "--rounds", "4"]);
+    let cluster = Cluster::supervised();
+    let (output, results) = scenario(&cluster, &["power-loss", "--rounds", "4"]);
     expect_pass(&output, &results);
     let dropped =
         |fault: &&Value| fault["evidence"]["unsynced bytes dropped"].as_u64().unwrap_or(0);
     assert!(faults(&results).iter().map(dropped).sum::<u64>() > 0, "{results:#}");
-    assert_eq!(test_dir.processes(), []);
+    assert_eq!(processes_in(cluster.dir.path()), []);
 }
 
 /// After a failed sync, a node exits a moment later. By then, a short fault is over.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn an_exit_that_outlasts_its_disk_error_is_no_crash() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let yaml = "version: 1\nname: short-errors\nshows: Nodes exit after short disk errors.\n\
                 rounds: 5\nwarmup: 500ms\nrandom:\n  every: 100-300ms\n  faults:\n    \
                 - {disk_error: {target: any, for: 20-30ms}}\nload: {value: 4k}\n";
-    let file = test_dir.path("short-errors.yaml");
+    let file = cluster.path("short-errors.yaml");
     std::fs::write(&file, yaml).unwrap();
-    let (_, results) = scenario(&test_dir, &[file.to_str().unwrap()]);
-    let seen = events(&test_dir.path("run/events.jsonl"));
+    let (_, results) = scenario(&cluster, &[file.to_str().unwrap()]);
+    let seen = events(&cluster.path("run/events.jsonl"));
     assert!(!of_kind(&seen, "ended").is_empty(), "{results:#}");
     assert_eq!(of_kind(&seen, "crash").len(), 0, "{results:#}");
     for fault in faults(&results).into_iter().filter(|fault| fault["outcome"] == "installed") {
@@ -341,21 +333,21 @@ fn an_exit_that_outlasts_its_disk_error_is_no_crash() {
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn a_flipped_bit_is_found_and_its_node_replaced() {
-    let test_dir = TestDir::new();
-    let (output, results) = scenario(&test_dir, &["bit-flip", "--rounds", "1", "--tls"]);
+    let cluster = Cluster::supervised();
+    let (output, results) = scenario(&cluster, &["bit-flip", "--rounds", "1", "--tls"]);
     expect_pass(&output, &results);
     let fault = faults(&results)[0];
     assert_eq!(fault["evidence"]["damage found at the start"], 1, "{fault:#}");
     assert_eq!(fault["evidence"]["members changed"], 1, "{fault:#}");
-    assert_eq!(test_dir.processes(), []);
+    assert_eq!(processes_in(cluster.dir.path()), []);
 }
 
 #[test]
 fn invalid_run_is_a_usage_error() {
-    let test_dir = TestDir::new();
-    let config = test_dir.path("cluster.yaml");
+    let cluster = Cluster::supervised();
+    let config = cluster.config();
     let config = config.to_str().unwrap();
-    let wrong = test_dir.path("wrong.yaml");
+    let wrong = cluster.path("wrong.yaml");
     std::fs::write(&wrong, "version: 1\nname: x\nshows: X.\nrandom: {every: 1s, fault: []}\n")
         .unwrap();
     let wrong = wrong.to_str().unwrap();
@@ -372,16 +364,13 @@ fn invalid_run_is_a_usage_error() {
         &["run", "./nothing.yaml"],
         &["replay", config],
     ] {
-        let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
-        command.args(args).current_dir(test_dir.path(".")).env_remove("RAFT_CONFIG");
-        let output = command.output().unwrap();
+        let output = run_in(&cluster.dir, args);
         assert_eq!(output.status.code(), Some(2), "{args:?}: {output:?}");
     }
-    let stdout = text(&chaos(&["list"]).output().unwrap().stdout);
+    let stdout = text(&output(&mut chaos(&["list"])).stdout);
     let names: Vec<&str> = stdout.lines().filter_map(|line| line.split(' ').next()).collect();
     assert!(names.contains(&"kill-leader") && names.contains(&"overlap"), "{stdout}");
-    let plan =
-        |seed: &str| text(&chaos(&["plan", "overlap", "--seed", seed]).output().unwrap().stdout);
+    let plan = |seed: &str| text(&output(&mut chaos(&["plan", "overlap", "--seed", seed])).stdout);
     assert_eq!(plan("7"), plan("7"));
     assert_ne!(plan("7"), plan("8"));
 }

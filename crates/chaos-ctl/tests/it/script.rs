@@ -3,14 +3,14 @@
 use std::path::Path;
 use std::process::{Command, Output};
 
-use test_support::built;
+use test_support::{Cluster, built, finish, output, root, text, wait_for};
 
-use super::readme::{root, shell};
-use super::test_dir::{TestDir, finish, text, wait_for};
+use super::readme::shell;
+use super::support::{CHAOS_CTL, write_script};
 
 /// Runs a command of the script.
-fn run_script(test_dir: &TestDir, bin: &Path, command: &str) -> Output {
-    finish(shell(test_dir, bin, &format!("scripts/local-cluster.sh {command}")))
+fn run_script(cluster: &Cluster, bin: &Path, command: &str) -> Output {
+    finish(shell(cluster, bin, &format!("scripts/local-cluster.sh {command}")))
 }
 
 fn expect(code: i32, words: &[&str], output: &Output) {
@@ -24,36 +24,36 @@ fn expect(code: i32, words: &[&str], output: &Output) {
 /// With `--dir`, `chaos-ctl run` would replace an earlier run that failed.
 #[test]
 fn the_demo_uses_the_usual_directory() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     for program in ["chaos-ctl", "raft-server", "raft-client"] {
-        test_dir.script(program, "echo \"$PWD: $*\"");
+        write_script(&cluster, program, "echo \"$PWD: $*\"");
     }
     let demo = |args: &[&str]| {
         let mut command = Command::new(root().join("scripts/local-cluster.sh"));
-        command.arg("demo").args(args).current_dir(test_dir.path(""));
-        let output = command.env("RAFT_BIN", ".").env_remove("RAFT_DEMO_DIR").output().unwrap();
+        command.arg("demo").args(args).current_dir(cluster.path(""));
+        let output = output(command.env("RAFT_BIN", "."));
         text(&output.stdout) + &text(&output.stderr)
     };
     let here = |dir: &Path| dir.canonicalize().unwrap().display().to_string();
     let root = here(&root());
-    let other = here(&test_dir.path(""));
+    let other = here(&cluster.path(""));
     assert_eq!(demo(&[]), format!("{root}: run scripts/demo.yaml --against-calm\n"));
     let link = std::fs::read_link(format!("{root}/.raft/demo-run")).unwrap();
     assert_eq!(link, Path::new(&root).join(".raft/run-kill-leader"));
     let printed = demo(&["--dir", "mine", "--rounds", "2"]);
     assert_eq!(printed, format!("{other}: run kill-leader --against-calm --dir mine --rounds 2\n"));
-    let mut plan = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
-    let plan = plan.args(["plan", "scripts/demo.yaml"]).current_dir(&root).output().unwrap();
+    let mut plan = Command::new(CHAOS_CTL);
+    let plan = output(plan.args(["plan", "scripts/demo.yaml"]).current_dir(&root));
     assert!(plan.status.success(), "{}", text(&plan.stderr));
 }
 
 #[test]
 fn the_script_stops_at_once_on_another_system() {
-    let test_dir = TestDir::new();
-    test_dir.script("uname", "echo Darwin");
-    let path = format!("{}:{}", test_dir.path("").display(), std::env::var("PATH").unwrap());
+    let cluster = Cluster::supervised();
+    write_script(&cluster, "uname", "echo Darwin");
+    let path = format!("{}:{}", cluster.path("").display(), std::env::var("PATH").unwrap());
     let mut command = Command::new(root().join("scripts/local-cluster.sh"));
-    let output = command.arg("demo").env("PATH", path).output().unwrap();
+    let output = output(command.arg("demo").env("PATH", path));
     let stderr = text(&output.stderr);
     assert!(
         stderr.starts_with("error: the programs run only on Linux") && stderr.lines().count() == 1,
@@ -64,11 +64,11 @@ fn the_script_stops_at_once_on_another_system() {
 
 #[test]
 fn a_node_is_killed_and_restarted_by_the_script_and_all_is_cleaned() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let server = built("raft-server");
     built("raft-client");
     let bin = server.parent().unwrap();
-    let run_script = |command: &str| run_script(&test_dir, bin, command);
+    let run_script = |command: &str| run_script(&cluster, bin, command);
     expect(0, &["ready in"], &run_script("start"));
     expect(2, &["needs a node"], &run_script("kill"));
     expect(2, &["no node n9"], &run_script("kill 9"));
@@ -77,9 +77,9 @@ fn a_node_is_killed_and_restarted_by_the_script_and_all_is_cleaned() {
     expect(0, &["n2", "SIGKILL"], &run_script("kill 2"));
     expect(8, &["down"], &run_script("status"));
     expect(0, &["n2 started"], &run_script("start 2"));
-    wait_for("a whole cluster", || run_script("status").status.success().then_some(()));
+    wait_for("a whole cluster", || run_script("status").status.success());
     expect(0, &["n1", "SIGTERM", "n1 started"], &run_script("restart 1"));
-    let home = test_dir.path(".raft/test");
+    let home = cluster.path(".raft/test");
     expect(0, &["kept", "removed 0"], &run_script("clean --yes"));
     assert!(home.is_dir());
     expect(0, &["all processes ended"], &run_script("stop"));

@@ -3,14 +3,15 @@
 
 use std::io::{Write as _, pipe};
 use std::net::TcpListener;
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Child, Command};
 
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
 use nix::sys::signal::Signal;
+use test_support::{Cluster, finish, output, signal, text, wait_for};
 
 use super::control::by_name;
-use super::test_dir::{
-    TestDir, assert_alive, events, finish, of_kind, signal, text, wait_for, wait_until_gone,
+use super::support::{
+    CHAOS_CTL, assert_alive, code, events, of_kind, script_pids, wait_until_gone, write_script,
 };
 
 /// A script that exits cleanly after SIGTERM.
@@ -21,63 +22,59 @@ const IGNORES_SIGTERM: &str =
     "echo $$ >> $(dirname $0)/pids; trap '' TERM; while :; do sleep 0.01; done";
 
 /// Starts a cluster of three scripts. It never becomes ready.
-fn up(test_dir: &TestDir, server: &str) -> (Child, Vec<i32>) {
-    let server = test_dir.script("server", server);
-    let child = test_dir.command(&["up", "--bin", server.to_str().unwrap()]).spawn().unwrap();
-    let pids = test_dir.pids(3);
+fn up(cluster: &Cluster, server: &str) -> (Child, Vec<i32>) {
+    let server = write_script(cluster, "server", server);
+    let child = cluster.chaos_ctl(&["up", "--bin", server.to_str().unwrap()]).spawn().unwrap();
+    let pids = script_pids(cluster, 3);
     assert_alive(&pids);
     (child, pids)
-}
-
-fn code(output: &Output) -> i32 {
-    output.status.code().unwrap_or_else(|| panic!("{output:?}"))
 }
 
 #[test]
 fn stop_signals_end_the_nodes() {
     for number in [Signal::SIGINT, Signal::SIGTERM, Signal::SIGHUP] {
-        let test_dir = TestDir::new();
-        let (child, pids) = up(&test_dir, EXITS_ON_SIGTERM);
+        let cluster = Cluster::supervised();
+        let (child, pids) = up(&cluster, EXITS_ON_SIGTERM);
         signal(&child, number);
         let output = finish(child);
         assert_eq!(code(&output), 130, "{output:?}");
         wait_until_gone(&pids);
-        let seen = events(&test_dir.path(".raft/test/events.jsonl"));
+        let seen = events(&cluster.path(".raft/test/events.jsonl"));
         assert_eq!(of_kind(&seen, "stopped")[0]["leftovers"], 0, "{seen:?}");
         assert_eq!(of_kind(&seen, "crash").len(), 0, "{seen:?}");
-        assert!(!test_dir.path(".raft/test/state.json").exists());
+        assert!(!cluster.path(".raft/test/state.json").exists());
     }
 }
 
 #[test]
 fn killed_supervisor_ends_its_nodes() {
-    let test_dir = TestDir::new();
-    let (child, pids) = up(&test_dir, IGNORES_SIGTERM);
+    let cluster = Cluster::supervised();
+    let (child, pids) = up(&cluster, IGNORES_SIGTERM);
     signal(&child, Signal::SIGKILL);
     finish(child);
     wait_until_gone(&pids);
     // The killed supervisor has left a state file behind. Other commands must not take it for a running
     // cluster.
-    let output = test_dir.run(&["down"]);
+    let output = cluster.run_chaos_ctl(&["down"]);
     assert_eq!(code(&output), 0, "{output:?}");
 }
 
 #[test]
 fn nodes_that_do_not_listen_are_killed_after_the_grace() {
-    let test_dir = TestDir::new();
-    let (child, pids) = up(&test_dir, IGNORES_SIGTERM);
+    let cluster = Cluster::supervised();
+    let (child, pids) = up(&cluster, IGNORES_SIGTERM);
     signal(&child, Signal::SIGTERM);
     finish(child);
     wait_until_gone(&pids);
-    let seen = events(&test_dir.path(".raft/test/events.jsonl"));
+    let seen = events(&cluster.path(".raft/test/events.jsonl"));
     let note = of_kind(&seen, "note")[0]["text"].as_str().unwrap();
     assert!(note.starts_with("n1 n2 n3 killed after"), "{note}");
 }
 
 #[test]
 fn a_closed_output_does_not_keep_nodes_alive() {
-    let test_dir = TestDir::new();
-    let (mut child, pids) = up(&test_dir, IGNORES_SIGTERM);
+    let cluster = Cluster::supervised();
+    let (mut child, pids) = up(&cluster, IGNORES_SIGTERM);
     drop((child.stdout.take(), child.stderr.take()));
     signal(&child, Signal::SIGHUP);
     assert_eq!(code(&finish(child)), 130);
@@ -87,16 +84,16 @@ fn a_closed_output_does_not_keep_nodes_alive() {
 /// The reader of the output hangs, as a terminal does after Ctrl-S.
 #[test]
 fn blocked_output_does_not_keep_nodes_alive() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let (_reader, mut writer) = pipe().unwrap();
     fcntl(&writer, FcntlArg::F_SETFL(OFlag::O_NONBLOCK)).unwrap();
     while writer.write(b"\n").is_ok() {}
     fcntl(&writer, FcntlArg::F_SETFL(OFlag::empty())).unwrap();
-    let server = test_dir.script("server", EXITS_ON_SIGTERM);
-    let mut command = test_dir.command(&["up", "--log-format", "json", "--bin"]);
+    let server = write_script(&cluster, "server", EXITS_ON_SIGTERM);
+    let mut command = cluster.chaos_ctl(&["up", "--log-format", "json", "--bin"]);
     command.arg(server).stdout(writer.try_clone().unwrap()).stderr(writer);
     let child = command.spawn().unwrap();
-    let pids = test_dir.pids(3);
+    let pids = script_pids(&cluster, 3);
     signal(&child, Signal::SIGTERM);
     assert_eq!(code(&finish(child)), 130);
     wait_until_gone(&pids);
@@ -104,27 +101,27 @@ fn blocked_output_does_not_keep_nodes_alive() {
 
 #[test]
 fn second_supervisor_is_refused() {
-    let test_dir = TestDir::new();
-    let (child, pids) = up(&test_dir, EXITS_ON_SIGTERM);
-    let second = test_dir.run(&["up", "--bin", test_dir.path("server").to_str().unwrap()]);
+    let cluster = Cluster::supervised();
+    let (child, pids) = up(&cluster, EXITS_ON_SIGTERM);
+    let second = cluster.run_chaos_ctl(&["up", "--bin", cluster.path("server").to_str().unwrap()]);
     assert_eq!(code(&second), 2, "{second:?}");
     let stderr = text(&second.stderr);
     assert!(stderr.contains(&format!("process {}", child.id())), "{stderr}");
     assert_alive(&pids);
 
-    let down = test_dir.run(&["down"]);
+    let down = cluster.run_chaos_ctl(&["down"]);
     assert_eq!(code(&down), 0, "{down:?}");
     assert!(text(&down.stdout).contains("all processes ended"), "{down:?}");
     assert_eq!(code(&finish(child)), 130);
     wait_until_gone(&pids);
-    assert!(text(&test_dir.run(&["down"]).stdout).contains("nothing runs"));
+    assert!(text(&cluster.run_chaos_ctl(&["down"]).stdout).contains("nothing runs"));
 }
 
 #[test]
 fn early_exit_of_a_node_shows_its_log() {
-    let test_dir = TestDir::new();
-    let server = test_dir.script("server", "echo 'error: no such luck' >&2; exit 2");
-    let output = test_dir.run(&["up", "--bin", server.to_str().unwrap()]);
+    let cluster = Cluster::supervised();
+    let server = write_script(&cluster, "server", "echo 'error: no such luck' >&2; exit 2");
+    let output = cluster.run_chaos_ctl(&["up", "--bin", server.to_str().unwrap()]);
     assert_eq!(code(&output), 3, "{output:?}");
     let stderr = text(&output.stderr);
     assert!(stderr.contains("exited before it was ready: exit code 2"), "{stderr}");
@@ -133,9 +130,9 @@ fn early_exit_of_a_node_shows_its_log() {
 
 #[test]
 fn detached_start_reports_its_failure() {
-    let test_dir = TestDir::new();
-    let server = test_dir.script("server", "echo 'error: no such luck' >&2; exit 2");
-    let output = test_dir.run(&["up", "-d", "--wait", "--bin", server.to_str().unwrap()]);
+    let cluster = Cluster::supervised();
+    let server = write_script(&cluster, "server", "echo 'error: no such luck' >&2; exit 2");
+    let output = cluster.run_chaos_ctl(&["up", "-d", "--wait", "--bin", server.to_str().unwrap()]);
     assert_eq!(code(&output), 3, "{output:?}");
     let stderr = text(&output.stderr);
     assert!(stderr.starts_with("error: n") && stderr.contains("no such luck"), "{stderr}");
@@ -145,33 +142,33 @@ fn detached_start_reports_its_failure() {
 /// of files stands for the full disk.
 #[test]
 fn detached_start_reports_an_unwritable_log() {
-    let test_dir = TestDir::new();
-    let server = test_dir.script("server", EXITS_ON_SIGTERM);
-    let up = test_dir.command(&["up", "-d", "--wait", "--bin", server.to_str().unwrap()]);
+    let cluster = Cluster::supervised();
+    let server = write_script(&cluster, "server", EXITS_ON_SIGTERM);
+    let up = cluster.chaos_ctl(&["up", "-d", "--wait", "--bin", server.to_str().unwrap()]);
     let mut command = Command::new("env");
     command.args(["--ignore-signal=XFSZ", "prlimit", "--fsize=10"]);
     command.arg(up.get_program()).args(up.get_args());
-    let output = finish(command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap());
+    let output = output(&mut command);
     assert_eq!(code(&output), 1, "{output:?}");
     let stderr = text(&output.stderr);
     assert!(
         stderr.starts_with("error: the cluster did not start (exit status: 1): could not"),
         "{stderr}"
     );
-    let log = test_dir.path(".raft/test/runner.log");
+    let log = cluster.path(".raft/test/runner.log");
     assert!(stderr.contains(&format!("{}: File too large", log.display())), "{stderr}");
     assert!(stderr.contains("\n\nhint: free some space"), "{stderr}");
 }
 
 #[test]
 fn killed_detached_supervisor_ends_its_nodes() {
-    let test_dir = TestDir::new();
-    let server = test_dir.script("server", IGNORES_SIGTERM);
-    let output = test_dir.run(&["up", "-d", "--bin", server.to_str().unwrap()]);
+    let cluster = Cluster::supervised();
+    let server = write_script(&cluster, "server", IGNORES_SIGTERM);
+    let output = cluster.run_chaos_ctl(&["up", "-d", "--bin", server.to_str().unwrap()]);
     assert_eq!(code(&output), 0, "{output:?}");
-    let pids = test_dir.pids(3);
+    let pids = script_pids(&cluster, 3);
     let supervisor = wait_for("the supervisor's record", || {
-        let text = std::fs::read_to_string(test_dir.path(".raft/test/state.json")).ok()?;
+        let text = std::fs::read_to_string(cluster.path(".raft/test/state.json")).ok()?;
         let record: serde_json::Value = serde_json::from_str(&text).ok()?;
         i32::try_from(record["runner"]["pid"].as_i64()?).ok()
     });
@@ -181,13 +178,11 @@ fn killed_detached_supervisor_ends_its_nodes() {
 
 #[test]
 fn a_taken_port_is_named_with_its_holder_before_anything_starts() {
-    let test_dir = TestDir::new();
-    let yaml = std::fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
-    let client = yaml.split("id: 2").nth(1).unwrap().split("client: ").nth(1).unwrap();
-    let client = client.split(',').next().unwrap();
-    let _holder = TcpListener::bind(client).unwrap();
-    let server = test_dir.script("server", EXITS_ON_SIGTERM);
-    let output = test_dir.run(&["up", "--bin", server.to_str().unwrap()]);
+    let cluster = Cluster::supervised();
+    let client = cluster.client_address(2);
+    let _holder = TcpListener::bind(&client).unwrap();
+    let server = write_script(&cluster, "server", EXITS_ON_SIGTERM);
+    let output = cluster.run_chaos_ctl(&["up", "--bin", server.to_str().unwrap()]);
     assert_eq!(code(&output), 2, "{output:?}");
     let stderr = text(&output.stderr);
     let expected =
@@ -197,13 +192,13 @@ fn a_taken_port_is_named_with_its_holder_before_anything_starts() {
         stderr.contains("hint: stop that process") && stderr.contains("--port-offset"),
         "{stderr}"
     );
-    assert!(!test_dir.path("pids").exists());
+    assert!(!cluster.path("pids").exists());
 }
 
 #[test]
 fn invalid_start_is_a_usage_error() {
-    let test_dir = TestDir::new();
-    let nowhere = test_dir.path("nowhere");
+    let cluster = Cluster::supervised();
+    let nowhere = cluster.path("nowhere");
     let nowhere = nowhere.to_str().unwrap();
     for args in [
         &["up", "--kill-interval", "30-15s"][..],
@@ -213,26 +208,26 @@ fn invalid_start_is_a_usage_error() {
         &["up", "--target", "nobody"],
         &["logs"],
     ] {
-        let output = test_dir.run(args);
+        let output = cluster.run_chaos_ctl(args);
         assert_eq!(code(&output), 2, "{args:?}: {output:?}");
     }
-    let yaml = std::fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
+    let yaml = std::fs::read_to_string(cluster.config()).unwrap();
     let two: Vec<_> = yaml.lines().filter(|line| !line.contains("id: 3")).collect();
-    std::fs::write(test_dir.path("cluster.yaml"), two.join("\n")).unwrap();
-    let output = test_dir.run(&["up", "--kill-interval", "1s"]);
+    std::fs::write(cluster.config(), two.join("\n")).unwrap();
+    let output = cluster.run_chaos_ctl(&["up", "--kill-interval", "1s"]);
     assert_eq!(code(&output), 2, "{output:?}");
     assert!(text(&output.stderr).contains("a cluster of 2 nodes"), "{output:?}");
 }
 
 #[test]
 fn foreign_directory_is_left_alone() {
-    let test_dir = TestDir::new();
-    let dir = test_dir.path("mine");
+    let cluster = Cluster::supervised();
+    let dir = cluster.path("mine");
     std::fs::create_dir(&dir).unwrap();
-    std::fs::write(test_dir.path("mine/cluster.yaml"), "version: 1\n").unwrap();
-    let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
+    std::fs::write(cluster.path("mine/cluster.yaml"), "version: 1\n").unwrap();
+    let mut command = Command::new(CHAOS_CTL);
     command.args(["run", "kill-leader", "--dir"]).arg(&dir);
-    let output = finish(command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap());
+    let output = output(&mut command);
     assert_eq!(code(&output), 2, "{output:?}");
     let stderr = by_name(&text(&output.stderr));
     assert!(stderr.contains("is not empty, and was not created by `chaos-ctl run`"), "{stderr}");
@@ -243,7 +238,7 @@ fn foreign_directory_is_left_alone() {
 
 #[test]
 fn commands_without_a_running_cluster() {
-    let output = TestDir::new().run(&["status"]);
+    let output = Cluster::supervised().run_chaos_ctl(&["status"]);
     assert_eq!(code(&output), 3, "{output:?}");
     assert!(text(&output.stdout).contains("not reachable"), "{output:?}");
 }

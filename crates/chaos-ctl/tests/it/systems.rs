@@ -9,9 +9,9 @@ use std::fs;
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
-use test_support::built;
+use test_support::{Cluster, Permit, built, finish, text};
 
-use super::test_dir::{Permit, TestDir, finish, text};
+use super::support::CHAOS_CTL;
 
 const SYSTEM: &str = r#"version: 1
 name: star
@@ -22,23 +22,21 @@ client: exec python3 -S "$HERE/star.py" client
 operations: [put, get, status]
 "#;
 
-const CHAOS_CTL: &str = env!("CARGO_BIN_EXE_chaos-ctl");
-
 /// The arguments for a run of the scenario of [`Lab::scenario`].
 const RUN: [&str; 8] =
     ["run", "short.yaml", "--system", "star.yaml", "--dir", "run", "--seed", "7"];
 
 /// A directory with the files of a system.
 struct Lab {
-    test_dir: TestDir,
+    cluster: Cluster,
 }
 
 impl Lab {
     /// Each change replaces a text of [`SYSTEM`].
     fn new(changes: &[(&str, &str)]) -> Self {
         built("raft-client");
-        let lab = Self { test_dir: TestDir::new() };
-        fs::write(lab.test_dir.path("star.py"), include_str!("systems/star.py")).unwrap();
+        let lab = Self { cluster: Cluster::supervised() };
+        fs::write(lab.cluster.path("star.py"), include_str!("systems/star.py")).unwrap();
         lab.system(changes);
         lab
     }
@@ -49,7 +47,7 @@ impl Lab {
             assert!(yaml.contains(old), "{old}");
             yaml = yaml.replacen(old, new, 1);
         }
-        fs::write(self.test_dir.path("star.yaml"), yaml).unwrap();
+        fs::write(self.cluster.path("star.yaml"), yaml).unwrap();
     }
 
     /// Writes a scenario with a single fault.
@@ -58,12 +56,12 @@ impl Lab {
             "version: 1\nname: short\nshows: Little.\nnodes: {nodes}\nwarmup: 200ms\n\
              load: {{concurrency: 4}}\nguards: {{max_down: all}}\nschedule: [{{at: 0s, {fault}}}]\n"
         );
-        fs::write(self.test_dir.path("short.yaml"), yaml).unwrap();
+        fs::write(self.cluster.path("short.yaml"), yaml).unwrap();
     }
 
     fn command(&self, program: &str, args: &[&str]) -> Command {
         let mut command = Command::new(program);
-        command.args(args).current_dir(self.test_dir.path("")).env_remove("RAFT_CONFIG");
+        command.args(args).current_dir(self.cluster.path(""));
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
         command
     }
@@ -71,7 +69,7 @@ impl Lab {
     /// Waits for the expected exit code, and returns the output with single blanks between words.
     fn expect_of(&self, code: i32, program: &str, args: &[&str]) -> String {
         let runs_load = args.iter().any(|it| ["short.yaml", "replay", "search"].contains(it));
-        let _permit = runs_load.then(Permit::acquire);
+        let _permit = runs_load.then(Permit::load);
         let output = finish(self.command(program, args).spawn().unwrap());
         let printed = text(&output.stdout) + &text(&output.stderr);
         assert_eq!(output.status.code(), Some(code), "{printed}");
@@ -87,7 +85,7 @@ impl Lab {
     }
 
     fn read(&self, file: &str) -> String {
-        fs::read_to_string(self.test_dir.path(file)).unwrap()
+        fs::read_to_string(self.cluster.path(file)).unwrap()
     }
 
     fn results(&self, dir: &str) -> Value {

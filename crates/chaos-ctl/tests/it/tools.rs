@@ -3,26 +3,14 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
+use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
-use test_support::built;
+use test_support::{Cluster, built, finish, output, text, wait_for};
 
 use super::control::by_name;
 use super::schema;
-use super::test_dir::{TestDir, finish, text, wait_for};
-
-/// Runs `chaos-ctl ARGS…` in this directory. No cluster file is given.
-fn run_in(dir: &Path, args: &[&str]) -> Output {
-    let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
-    command.args(args).current_dir(dir).env_remove("RAFT_CONFIG");
-    command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
-    finish(command.spawn().unwrap())
-}
-
-fn code(output: &Output) -> i32 {
-    output.status.code().unwrap_or_else(|| panic!("{output:?}"))
-}
+use super::support::{CHAOS_CTL, chaos_ctl_in, code, run_in};
 
 /// The output of a command that must succeed without a warning.
 pub(super) fn succeed(dir: &Path, args: &[&str]) -> String {
@@ -59,7 +47,7 @@ fn parsed(yaml: &str) -> Value {
 fn output_without_space_is_no_success() {
     for args in [&["schema", "cluster"][..], &["list"], &["plan", "kill-leader"]] {
         let full = fs::File::options().write(true).open("/dev/full").unwrap();
-        let mut command = Command::new(assert_cmd::cargo::cargo_bin!("chaos-ctl"));
+        let mut command = Command::new(CHAOS_CTL);
         command.args(args).stdin(Stdio::null()).stdout(full).stderr(Stdio::piped());
         let output = finish(command.spawn().unwrap());
         assert_eq!(code(&output), 1, "{args:?}");
@@ -156,25 +144,24 @@ fn doctor_and_list_faults_describe_the_machine() {
     let clock = faults.as_array().unwrap().iter().find(|it| it["fault"] == "clock").unwrap();
     assert!(clock["how"].as_str().unwrap().contains("libfaketime"), "{clock}");
 
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     built("raft-server");
     built("raft-client");
-    let findings = |test_dir: &TestDir| -> (i32, Value) {
-        let output = test_dir.run(&["doctor", "-o", "json"]);
+    let findings = |cluster: &Cluster| -> (i32, Value) {
+        let output = cluster.run_chaos_ctl(&["doctor", "-o", "json"]);
         (code(&output), serde_json::from_slice(&output.stdout).unwrap())
     };
     let about = |found: &Value, what: &str| {
         let all = found.as_array().unwrap();
         all.iter().find(|it| it["about"] == what).unwrap().clone()
     };
-    let (_, found) = findings(&test_dir);
+    let (_, found) = findings(&cluster);
     assert_eq!(about(&found, "ports")["text"], "all 9 of cluster test are free");
     assert_eq!(about(&found, "programs")["verdict"], "good", "{found}");
     assert!(found.as_array().unwrap().iter().all(|it| it["about"] != "browser"), "{found}");
-    let yaml = fs::read_to_string(test_dir.path("cluster.yaml")).unwrap();
-    let port = yaml.split("client: ").nth(1).unwrap().split(',').next().unwrap();
-    let _holder = std::net::TcpListener::bind(port).unwrap();
-    let (code, found) = findings(&test_dir);
+    let port = cluster.client_address(1);
+    let _holder = std::net::TcpListener::bind(&port).unwrap();
+    let (code, found) = findings(&cluster);
     let ports = about(&found, "ports");
     assert_eq!((code, &ports["verdict"]), (8, &json!("bad")), "{found}");
     let own = format!("n1's client address {port} is used by process {}", std::process::id());
@@ -185,11 +172,10 @@ fn doctor_and_list_faults_describe_the_machine() {
 #[test]
 fn doctor_says_whether_the_machine_forbids_the_filter() {
     let dir = tempfile::tempdir().unwrap();
-    let program = env!("CARGO_BIN_EXE_chaos-ctl");
     let seccomp = |launcher: chaos_intercept::Launcher| {
-        let args = launcher.args(&[program, "doctor", "-o", "json"].map(Into::into));
-        let output = Command::new(program).args(args).current_dir(&dir).output();
-        let found: Vec<Value> = serde_json::from_slice(&output.unwrap().stdout).unwrap();
+        let args = launcher.args(&[CHAOS_CTL, "doctor", "-o", "json"].map(Into::into));
+        let output = output(chaos_ctl_in(&dir, &[]).args(args));
+        let found: Vec<Value> = serde_json::from_slice(&output.stdout).unwrap();
         found.into_iter().find(|it| it["about"] == "seccomp").unwrap()
     };
     assert_eq!(seccomp(chaos_intercept::Launcher::default())["verdict"], "good");
@@ -281,47 +267,44 @@ fn a_cluster_needs_no_file() {
 /// Two clusters of the same file must run at the same time, and commands must find each of them.
 #[test]
 fn a_second_cluster_of_the_same_file_has_ports_and_data_of_its_own() {
-    let test_dir = TestDir::new();
+    let cluster = Cluster::supervised();
     let program = built("raft-server");
     let server = program.to_str().unwrap();
     let started = |args: &[&str]| {
-        let output = test_dir.run(&[args, &["-d", "--wait", "--bin", server]].concat());
+        let output = cluster.run_chaos_ctl(&[args, &["-d", "--wait", "--bin", server]].concat());
         assert_eq!(code(&output), 0, "{output:?}");
     };
-    let lost = test_dir.run(&["down", "--port-offset", "2000"]);
+    let lost = cluster.run_chaos_ctl(&["down", "--port-offset", "2000"]);
     assert_eq!(code(&lost), 3, "{lost:?}");
     let hint = by_name(&text(&lost.stderr));
     assert!(hint.contains("hint: `chaos-ctl up --port-offset 2000` starts it"), "{hint}");
     started(&["up"]);
     started(&["up", "--port-offset", "2000"]);
     let status = |args: &[&str]| -> Value {
-        let output = test_dir.run(&[&["status", "-o", "json"], args].concat());
+        let output = cluster.run_chaos_ctl(&[&["status", "-o", "json"], args].concat());
         serde_json::from_slice(&output.stdout).unwrap()
     };
     let await_healthy = |args: &[&str]| {
         wait_for("a whole cluster", || status(args)["healthy"].as_bool().filter(|it| *it))
     };
-    let ended = std::panic::catch_unwind(|| {
-        await_healthy(&[]);
-        await_healthy(&["--port-offset", "2000"]);
-        let first = status(&[]);
-        let second = status(&["--port-offset", "2000"]);
-        assert_eq!((&first["cluster"], &second["cluster"]), (&json!("test"), &json!("test-p2000")));
-        assert_ne!(first["nodes"][0]["pid"], second["nodes"][0]["pid"]);
-    });
+    await_healthy(&[]);
+    await_healthy(&["--port-offset", "2000"]);
+    let first = status(&[]);
+    let second = status(&["--port-offset", "2000"]);
+    assert_eq!((&first["cluster"], &second["cluster"]), (&json!("test"), &json!("test-p2000")));
+    assert_ne!(first["nodes"][0]["pid"], second["nodes"][0]["pid"]);
     for args in [&["down"][..], &["down", "--port-offset", "2000"]] {
-        let down = test_dir.run(args);
+        let down = cluster.run_chaos_ctl(args);
         assert_eq!(code(&down), 0, "{down:?}");
         assert!(text(&down.stdout).contains("all processes ended"), "{down:?}");
     }
-    ended.unwrap();
 }
 
 #[test]
 fn status_watch_ends_with_its_reader() {
     use std::io::{BufRead as _, BufReader};
-    let test_dir = TestDir::new();
-    let mut child = test_dir.command(&["status", "--watch", "-o", "json"]).spawn().unwrap();
+    let cluster = Cluster::supervised();
+    let mut child = cluster.chaos_ctl(&["status", "--watch", "-o", "json"]).spawn().unwrap();
     let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
     for _ in 0..2 {
         let line = lines.next().unwrap().unwrap();

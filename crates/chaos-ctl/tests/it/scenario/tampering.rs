@@ -3,9 +3,9 @@
 use std::process::Command;
 
 use serde_json::Value;
+use test_support::{Cluster, output, text};
 
 use super::chaos;
-use crate::test_dir::{TestDir, text};
 
 /// A change to the lines of a history.
 type Change<'a> = &'a dyn Fn(&mut Vec<Value>);
@@ -21,9 +21,9 @@ const VERIFIED_FILES: [&str; 6] = [
 ];
 
 /// Copies the files of a run, and changes the lines of the history.
-fn tampered(test_dir: &TestDir, change: impl FnOnce(&mut Vec<Value>)) -> std::path::PathBuf {
-    let from = test_dir.path("run");
-    let to = test_dir.path("tampered");
+fn tampered(cluster: &Cluster, change: impl FnOnce(&mut Vec<Value>)) -> std::path::PathBuf {
+    let from = cluster.path("run");
+    let to = cluster.path("tampered");
     std::fs::create_dir_all(to.join("load")).unwrap();
     for name in VERIFIED_FILES {
         std::fs::copy(from.join(name), to.join(name)).unwrap();
@@ -44,22 +44,22 @@ fn tampered(test_dir: &TestDir, change: impl FnOnce(&mut Vec<Value>)) -> std::pa
 /// The exit codes of `chaos-ctl verify` and of the Python script for the files of a run, and their
 /// output.
 fn verdicts(run: &std::path::Path) -> (Option<i32>, Option<i32>, String) {
-    let ours = chaos(&["verify"]).arg(run).output().unwrap();
+    let ours = output(chaos(&["verify"]).arg(run));
     let script = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
     let script = script.join("../../scripts/verify_certificate.py");
-    let theirs = Command::new("python3")
-        .arg(script)
-        .args([run.join("certificate.json"), run.join("history.jsonl")])
-        .output()
-        .unwrap();
+    let theirs = output(
+        Command::new("python3")
+            .arg(script)
+            .args([run.join("certificate.json"), run.join("history.jsonl")]),
+    );
     let printed = text(&ours.stdout) + &text(&ours.stderr) + &text(&theirs.stdout);
     (ours.status.code(), theirs.status.code(), printed)
 }
 
 /// `verify` accepts the files of a run, and detects each change to them.
-pub(super) fn expect_changes_detected(test_dir: &TestDir, results: &Value) {
-    assert!(test_dir.path("run/report.html").is_file());
-    let (ours, theirs, printed) = verdicts(&test_dir.path("run"));
+pub(super) fn expect_changes_detected(cluster: &Cluster, results: &Value) {
+    assert!(cluster.path("run/report.html").is_file());
+    let (ours, theirs, printed) = verdicts(&cluster.path("run"));
     assert_eq!((ours, theirs), (Some(0), Some(0)), "{printed}");
     assert!(printed.contains("PASS"), "{printed}");
     let read = |line: &Value| line["outcome"]["ok"]["value"].is_string();
@@ -103,7 +103,7 @@ pub(super) fn expect_changes_detected(test_dir: &TestDir, results: &Value) {
         ),
     ];
     for (what, change, expected) in changes {
-        let run = tampered(test_dir, |lines| change(lines));
+        let run = tampered(cluster, |lines| change(lines));
         let (ours, theirs, printed) = verdicts(&run);
         assert_eq!(ours, Some(expected), "{what}: {printed}");
         assert!(theirs.is_some_and(|code| code != 0), "{what}: {printed}");
@@ -112,15 +112,15 @@ pub(super) fn expect_changes_detected(test_dir: &TestDir, results: &Value) {
         // The output must fit on a screen, so no line may list many operations.
         assert!(printed.lines().all(|line| line.len() < 1000), "{what}: {printed}");
     }
-    expect_other_files_judged(test_dir);
-    expect_store_history_judged(test_dir);
-    expect_missing_parts_found(test_dir, results);
+    expect_other_files_judged(cluster);
+    expect_store_history_judged(cluster);
+    expect_missing_parts_found(cluster, results);
 }
 
 /// Changes one of the other files of the run, but not the history.
-fn expect_other_files_judged(test_dir: &TestDir) {
+fn expect_other_files_judged(cluster: &Cluster) {
     let judged = |name: &str, change: &dyn Fn(&str) -> String| {
-        let run = tampered(test_dir, |_| ());
+        let run = tampered(cluster, |_| ());
         let path = run.join(name);
         let text = std::fs::read_to_string(&path).unwrap();
         let changed = change(&text);
@@ -157,12 +157,12 @@ fn expect_other_files_judged(test_dir: &TestDir) {
 }
 
 /// Changes the history of transactions, watches, leases and locks.
-fn expect_store_history_judged(test_dir: &TestDir) {
-    let path = tampered(test_dir, |_| ()).join("store.jsonl");
+fn expect_store_history_judged(cluster: &Cluster) {
+    let path = tampered(cluster, |_| ()).join("store.jsonl");
     let intact = std::fs::read_to_string(&path).unwrap();
     let verify = |content: &str, target: &std::path::Path| {
         std::fs::write(&path, content).unwrap();
-        let output = chaos(&["verify"]).arg(target).output().unwrap();
+        let output = output(chaos(&["verify"]).arg(target));
         (output.status.code(), text(&output.stdout))
     };
     let run = path.parent().unwrap();
@@ -190,10 +190,10 @@ fn expect_store_history_judged(test_dir: &TestDir) {
 type Forgery<'a> = (&'a dyn Fn(&mut Value), i32);
 
 /// If a check can no longer be repeated from the files, its recorded result must not be trusted.
-fn expect_missing_parts_found(test_dir: &TestDir, results: &Value) {
-    let run = test_dir.path("run");
+fn expect_missing_parts_found(cluster: &Cluster, results: &Value) {
+    let run = cluster.path("run");
     let verify = || {
-        let output = chaos(&["verify"]).arg(&run).output().unwrap();
+        let output = output(chaos(&["verify"]).arg(&run));
         (output.status.code(), text(&output.stdout) + &text(&output.stderr))
     };
     let (code, printed) = verify();

@@ -3,9 +3,10 @@
 use std::fs;
 
 use nix::sys::signal::Signal;
+use test_support::{Permit, processes_in, signal, wait_for};
 
-use super::{CHAOS_CTL, Lab, RUN};
-use crate::test_dir::{Permit, signal, wait_for};
+use super::{Lab, RUN};
+use crate::support::CHAOS_CTL;
 
 /// Sends a signal to `chaos-ctl` while one of two nodes is paused, and returns the exit code. Each
 /// node has two background processes, and one of them has left its process group. Each client has
@@ -16,18 +17,18 @@ fn end_during_a_pause(by: Signal) -> Option<i32> {
         ("client: exec", "client: setsid tail -f /dev/null >/dev/null & exec"),
     ]);
     lab.scenario(2, "pause: {target: n2, for: 5m}");
-    let _permit = Permit::acquire();
+    let _permit = Permit::load();
     let mut child = lab.command(CHAOS_CTL, &RUN).spawn().unwrap();
     wait_for("the pause", || {
-        let events = fs::read_to_string(lab.test_dir.path("run/events.jsonl")).ok()?;
+        let events = fs::read_to_string(lab.cluster.path("run/events.jsonl")).ok()?;
         events.contains("\"kind\":\"pause\"").then_some(())
     });
-    let running = lab.test_dir.processes();
+    let running = processes_in(lab.cluster.dir.path());
     signal(&child, by);
     let status = wait_for("the end of chaos-ctl", || child.try_wait().unwrap());
     let sleeping = running.iter().filter(|(_, command)| command.starts_with("sleep\0"));
     assert_eq!(sleeping.count(), 4, "{running:?}");
-    wait_for("the end of all processes", || lab.test_dir.processes().is_empty().then_some(()));
+    wait_for("the end of all processes", || processes_in(lab.cluster.dir.path()).is_empty());
     status.code()
 }
 

@@ -16,7 +16,7 @@ fn example() -> String {
 fn state_machine_on_the_library_passes_a_power_loss() {
     let program = example();
     let lab = Lab::new(&[]);
-    fs::write(lab.test_dir.path("star.yaml"), SYSTEM).unwrap();
+    fs::write(lab.cluster.path("star.yaml"), SYSTEM).unwrap();
     lab.scenario(3, POWER_LOSS);
     lab.run(0, &["--bin", &program]);
     let claims = ["no acknowledged write lost", "one leader per term"];
@@ -39,9 +39,9 @@ fn template_that_does_not_fit_is_refused_with_the_words_of_the_server() {
         ("Notes", "Nodes", "unknown variant `Nodes`"),
         ("Notes", "Balance", r#"got the answer `{"Balance":"#),
     ] {
-        fs::write(lab.test_dir.path("star.yaml"), SYSTEM.replace(old, new)).unwrap();
+        fs::write(lab.cluster.path("star.yaml"), SYSTEM.replace(old, new)).unwrap();
         assert_output(&lab.run(2, &["--bin", &program]), &[words, "hint: "], &["UNSAFE", "lost"]);
-        assert!(!lab.test_dir.path("run/results.json").exists());
+        assert!(!lab.cluster.path("run/results.json").exists());
     }
 }
 

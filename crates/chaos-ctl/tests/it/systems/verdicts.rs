@@ -3,8 +3,10 @@
 use std::fs;
 
 use chaos_intercept::Launcher;
+use test_support::works;
 
-use super::{CHAOS_CTL, Lab, RUN, assert_output};
+use super::{Lab, RUN, assert_output};
+use crate::support::CHAOS_CTL;
 
 const POWER_LOSS: &str = "power_loss: {target: all, downtime: 100ms}";
 const PARTITION: &str = "partition: {shape: isolate, target: n3, for: 450ms}";
@@ -87,7 +89,7 @@ fn run_without_a_needed_fault_or_check_is_inconclusive() {
     let lab = Lab::new(&[]);
     lab.scenario(1, "kill: {target: all, downtime: 100ms}}, {at: 0s, membership: {change: grow}");
     let needs = "needs: {checks: [one leader per term]}\n";
-    fs::write(lab.test_dir.path("short.yaml"), lab.read("short.yaml") + needs).unwrap();
+    fs::write(lab.cluster.path("short.yaml"), lab.read("short.yaml") + needs).unwrap();
     let reasons = ["no fault of kind membership was injected", "needs this check, but the client"];
     assert_output(&lab.run(10, &[]), &reasons, &[]);
 }
@@ -125,7 +127,7 @@ fn random_fault_without_a_target_is_skipped_in_the_end() {
     let random =
         "random: {every: 100ms, faults: [{slow_disk: {target: follower, sync: 1ms, for: 1s}}]}";
     let scenario = format!("version: 1\nname: short\nshows: x\nnodes: 1\nrounds: 1\n{random}\n");
-    fs::write(lab.test_dir.path("short.yaml"), scenario).unwrap();
+    fs::write(lab.cluster.path("short.yaml"), scenario).unwrap();
     assert_output(&lab.run(10, &[]), &["the guards did not allow it"], &[]);
 }
 
@@ -193,12 +195,7 @@ fn a_node_that_fails_on_a_full_disk_is_not_accused() {
     let mount = "mkdir -p small && mount -t tmpfs -o size=16m tmpfs small";
     let fills = "start: test ! -e made || cat /dev/zero > $DATA/fill; touch made; exec";
     let lab = Lab::new(&[("start: exec", fills)]);
-    if !lab
-        .command("unshare", &["--mount", "sh", "-c", mount])
-        .output()
-        .is_ok_and(|it| it.status.success())
-    {
-        test_support::skip("it needs the right to mount");
+    if !works(&mut lab.command("unshare", &["--mount", "sh", "-c", mount])) {
         return;
     }
     lab.scenario(1, "kill: {target: 1, downtime: 100ms}");
@@ -221,7 +218,7 @@ fn a_node_that_fails_on_a_full_disk_is_not_accused() {
 #[test]
 fn a_program_for_maelstrom_runs_unchanged() {
     let lab = Lab::new(&[]);
-    let node = lab.test_dir.path("lin_kv.py");
+    let node = lab.cluster.path("lin_kv.py");
     fs::write(&node, include_str!("lin_kv.py")).unwrap();
     lab.scenario(3, "pause: {target: 2, for: 300ms}");
     let system = concat!(env!("CARGO_MANIFEST_DIR"), "/../../configs/systems/maelstrom.yaml");
@@ -278,7 +275,7 @@ fn forbidden_filter_allows_kills_and_never_passes_other_faults() {
     let args: Vec<&str> = args.iter().map(|arg| arg.to_str().unwrap()).collect();
     lab.scenario(1, "kill: {target: all, downtime: 100ms}");
     lab.expect(0, &args);
-    fs::remove_dir_all(lab.test_dir.path("run")).unwrap();
+    fs::remove_dir_all(lab.cluster.path("run")).unwrap();
     // The kill takes effect, but the run must not pass without its other faults.
     let kill = "kill: {target: n2, downtime: 100ms}";
     lab.scenario(3, &format!("{kill}}}, {{at: 0s, {PARTITION}}}, {{at: 0s, {POWER_LOSS}"));
