@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
 use serde_json::{Value, json};
-use test_support::{Permit, built, installed, output, root, text};
+use test_support::{Permit, built, has_python, installed, output, root, text};
 
 fn script(name: &str, args: &[&str]) -> Output {
     let server = built("raft-server");
@@ -58,6 +58,9 @@ fn pages(root: &Path) -> [String; 2] {
 
 #[test]
 fn the_pages_show_the_figures_of_the_published_run() {
+    if !has_python() {
+        return;
+    }
     printed("bench-pages", &["--check"]);
     let about = &copy_of_pages().1["about"];
     assert!(about["profile"] == "dist" && Some(7) <= about["rounds"].as_u64(), "{about:#}");
@@ -68,6 +71,9 @@ fn the_pages_show_the_figures_of_the_published_run() {
 /// medians would be 2.
 #[test]
 fn new_figures_reach_both_pages_with_the_ratios_within_each_round() {
+    if !has_python() {
+        return;
+    }
     let (dir, mut data) = copy_of_pages();
     let copy = dir.path().to_str().unwrap();
     for cell in data["cells"].as_array_mut().unwrap() {
@@ -94,6 +100,9 @@ fn new_figures_reach_both_pages_with_the_ratios_within_each_round() {
 
 #[test]
 fn incomplete_data_or_markers_change_no_page() {
+    if !has_python() {
+        return;
+    }
     let (_, mut without_kills) = copy_of_pages();
     without_kills["kills"] = json!({});
     let [_, page] = pages(&root());
@@ -120,10 +129,10 @@ fn place(dir: &tempfile::TempDir) -> PathBuf {
 
 #[test]
 fn benchmark_compares_with_etcd() {
-    let _permit = Permit::load();
-    if installed("etcd").is_none() {
+    if !has_python() || installed("etcd").is_none() {
         return;
     }
+    let _permit = Permit::load();
     let dir = tempfile::tempdir().unwrap();
     let place = place(&dir);
     let file = dir.path().join("figures.json");
@@ -160,10 +169,10 @@ fn benchmark_compares_with_etcd() {
 
 #[test]
 fn leaders_are_frozen_and_killed_with_data_in_both_systems() {
-    let _permit = Permit::load();
-    if installed("etcd").is_none() {
+    if !has_python() || installed("etcd").is_none() {
         return;
     }
+    let _permit = Permit::load();
     let dir = tempfile::tempdir().unwrap();
     let place = place(&dir);
     let mut args = vec!["--only", "freezes large-kills", "--kills", "1", "--join-size", "64k"];
@@ -186,10 +195,10 @@ fn leaders_are_frozen_and_killed_with_data_in_both_systems() {
 /// A page includes this output, so the output must contain no other part of the benchmark.
 #[test]
 fn distant_members_are_measured_alone() {
-    let _permit = Permit::load();
-    if installed("etcd").is_none() {
+    if !has_python() || installed("etcd").is_none() {
         return;
     }
+    let _permit = Permit::load();
     let dir = tempfile::tempdir().unwrap();
     let place = place(&dir);
     let mut args = vec!["--only", "distance join", "--round-trips", "20", "--join-size", "64k"];
@@ -208,6 +217,9 @@ fn distant_members_are_measured_alone() {
 
 #[test]
 fn growth_is_a_table_and_a_picture_for_each_part() {
+    if !has_python() {
+        return;
+    }
     let _permit = Permit::load();
     let dir = tempfile::tempdir().unwrap();
     let place = place(&dir);
@@ -233,6 +245,9 @@ fn growth_is_a_table_and_a_picture_for_each_part() {
 
 #[test]
 fn benchmark_invalid_options_are_refused() {
+    if !has_python() {
+        return;
+    }
     let dir = tempfile::tempdir().unwrap();
     let taken = dir.path().to_str().unwrap();
     for (name, args, expected) in [

@@ -4,6 +4,7 @@
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, Command, Stdio};
+use std::time::Instant;
 
 use nix::sys::signal::Signal;
 use raft_console::numbers::HumanMicros;
@@ -83,7 +84,10 @@ impl Page {
 /// The next event that meets this condition.
 pub(super) fn next(feed: &mut BufReader<TcpStream>, is: impl Fn(&Value) -> bool) -> Value {
     let mut line = String::new();
+    let start = Instant::now();
     loop {
+        // The stream is never idle, so its read timeout is not enough.
+        assert!(start.elapsed() < 2 * TIME_LIMIT, "timed out waiting for an event");
         line.clear();
         assert_ne!(feed.read_line(&mut line).unwrap(), 0, "the stream ended before");
         let data = line.strip_prefix("data: ").map(|data| serde_json::from_str(data).unwrap());
@@ -170,8 +174,8 @@ fn page_checks_access_shows_events_and_executes_commands() {
 /// A load and a killed leader, as a user sees them on a wide screen and on a phone.
 #[test]
 fn the_page_says_what_a_fault_has_cost() {
-    let _permit = Permit::load();
     let Some(program) = chromium() else { return };
+    let _permit = Permit::load();
     let cluster = Cluster::supervised();
     built("raft-client");
     let server = built("raft-server");

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use raft_api::cluster::ClusterSpec;
+use test_support::{built, has_python};
 
 use super::tools::{refused, succeed};
 
@@ -45,6 +46,10 @@ fn new_system_passes_check_system() {
     assert_eq!(names(dir.path()), ["my-db.yaml", "my-db_client.py", "my-db_server.py"]);
     let system = fs::read_to_string(dir.path().join("my-db.yaml")).unwrap();
     assert!(system.contains("\nname: my-db\n") && system.contains("/my-db_server.py"), "{system}");
+    if !has_python() {
+        return;
+    }
+    built("raft-client");
     let checked = succeed(dir.path(), &["check-system", "my-db.yaml"]);
     assert!(checked.contains("put and get work"), "{checked}");
 }

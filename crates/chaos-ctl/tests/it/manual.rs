@@ -3,10 +3,13 @@
 use std::path::Path;
 use std::process::Command;
 
-use test_support::{Cluster, Permit, built, console_commands, installed, output, root, text};
+use test_support::{
+    Cluster, Permit, built, console_commands, has_python, installed, output, root, text,
+};
 
 use super::no_file::usual_ports;
 use super::readme::commands;
+use super::support::intercepts_disks;
 
 /// Imitates systemd on the machines of the guides. `scripts/try_guides.py` follows the guides with
 /// the real systemd.
@@ -37,6 +40,9 @@ fn read(name: &str) -> String {
 
 #[test]
 fn links_lead_to_their_pages_and_generated_text_is_up_to_date() {
+    if !has_python() {
+        return;
+    }
     let cluster = Cluster::supervised();
     let server = built("raft-server");
     built("raft-client");
@@ -185,6 +191,9 @@ fn the_commands_of_the_guides_for_operators_work() {
 
 #[test]
 fn the_commands_of_the_monitoring_page_work() {
+    if installed("curl").is_none() {
+        return;
+    }
     let cluster = Cluster::supervised();
     let bin = built("raft-server");
     let page = read("docs/reference/monitoring.md");
@@ -251,6 +260,9 @@ fn the_commands_of_the_guide_to_measuring_work() {
 
 #[test]
 fn the_guide_to_testing_a_system_finds_lost_writes() {
+    if !has_python() || !intercepts_disks() {
+        return;
+    }
     let _permit = Permit::load();
     let bin = built("raft-client");
     let mut script = vec!["set -e".to_owned()];

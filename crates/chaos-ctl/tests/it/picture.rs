@@ -139,8 +139,8 @@ fn a_late_page_plays_the_first_election_and_says_why_a_vote_is_refused() {
 
 #[test]
 fn the_report_replays_the_votes_of_a_failover() {
-    let _permit = Permit::load();
     let Some(program) = chromium() else { return };
+    let _permit = Permit::load();
     let cluster = Cluster::supervised();
     built("raft-client");
     finish(chaos_ctl(

@@ -4,7 +4,9 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 use nix::sys::signal::Signal;
-use test_support::{Cluster, Permit, built, console_commands, finish, root, signal, text};
+use test_support::{
+    Cluster, Permit, built, console_commands, finish, has_python, root, signal, text,
+};
 
 /// The commands of a page.
 pub(super) fn commands(page: &str) -> Vec<String> {
@@ -24,6 +26,7 @@ enum Plan {
 fn plan(command: &str) -> Plan {
     match command {
         _ if command.starts_with("cargo ") || command.starts_with("export PATH") => Plan::Skip,
+        _ if command.starts_with("python3 ") && !has_python() => Plan::Skip,
         _ if command.contains("--consistency stale") => Plan::Skip,
         "scripts/local-cluster.sh demo" => Plan::Run(format!("{command} --rounds 2")),
         _ if command.contains("chaos-ctl up") => {

@@ -7,7 +7,7 @@ use std::process::{Child, Command};
 
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
 use nix::sys::signal::Signal;
-use test_support::{Cluster, finish, output, signal, text, wait_for};
+use test_support::{Cluster, finish, installed, output, signal, text, wait_for};
 
 use super::control::by_name;
 use super::support::{
@@ -142,6 +142,9 @@ fn detached_start_reports_its_failure() {
 /// of files stands for the full disk.
 #[test]
 fn detached_start_reports_an_unwritable_log() {
+    if installed("prlimit").is_none() {
+        return;
+    }
     let cluster = Cluster::supervised();
     let server = write_script(&cluster, "server", EXITS_ON_SIGTERM);
     let up = cluster.chaos_ctl(&["up", "-d", "--wait", "--bin", server.to_str().unwrap()]);

@@ -25,6 +25,17 @@ pub(crate) fn run_in(dir: impl AsRef<Path>, args: &[&str]) -> Output {
     output(&mut chaos_ctl_in(dir, args))
 }
 
+/// Probes whether link faults work on other systems than `raft-server`. Skips the test if not.
+pub(crate) fn intercepts_links() -> bool {
+    chaos_intercept::check_links(Path::new(CHAOS_CTL)).map_err(test_support::skip).is_ok()
+}
+
+/// Like [`intercepts_links`], for disk faults.
+pub(crate) fn intercepts_disks() -> bool {
+    let checked = chaos_intercept::check_disks(Path::new(CHAOS_CTL), &std::env::temp_dir());
+    checked.map_err(test_support::skip).is_ok()
+}
+
 /// The exit code of a process that no signal has killed.
 pub(crate) fn code(output: &Output) -> i32 {
     output.status.code().unwrap_or_else(|| panic!("{output:?}"))

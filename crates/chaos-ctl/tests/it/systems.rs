@@ -9,9 +9,9 @@ use std::fs;
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
-use test_support::{Cluster, Permit, built, finish, text};
+use test_support::{Cluster, Permit, built, finish, has_python, text};
 
-use super::support::CHAOS_CTL;
+use super::support::{CHAOS_CTL, intercepts_disks, intercepts_links};
 
 const SYSTEM: &str = r#"version: 1
 name: star
@@ -32,13 +32,25 @@ struct Lab {
 }
 
 impl Lab {
-    /// Each change replaces a text of [`SYSTEM`].
-    fn new(changes: &[(&str, &str)]) -> Self {
+    fn empty() -> Self {
         built("raft-client");
-        let lab = Self { cluster: Cluster::supervised() };
+        Self { cluster: Cluster::supervised() }
+    }
+
+    /// Each change replaces a text of [`SYSTEM`]. Returns `None` if the test must skip.
+    fn new(changes: &[(&str, &str)]) -> Option<Self> {
+        let lab = has_python().then(Self::empty)?;
         fs::write(lab.cluster.path("star.py"), include_str!("systems/star.py")).unwrap();
         lab.system(changes);
-        lab
+        Some(lab)
+    }
+
+    fn with_disk_faults(changes: &[(&str, &str)]) -> Option<Self> {
+        Self::new(changes).filter(|_| intercepts_disks())
+    }
+
+    fn with_link_faults(changes: &[(&str, &str)]) -> Option<Self> {
+        Self::new(changes).filter(|_| intercepts_links())
     }
 
     fn system(&self, changes: &[(&str, &str)]) {

@@ -10,7 +10,7 @@ use test_support::{Cluster, built, finish, output, text, wait_for};
 
 use super::control::by_name;
 use super::schema;
-use super::support::{CHAOS_CTL, chaos_ctl_in, code, run_in};
+use super::support::{CHAOS_CTL, chaos_ctl_in, code, intercepts_disks, intercepts_links, run_in};
 
 /// The output of a command that must succeed without a warning.
 pub(super) fn succeed(dir: &Path, args: &[&str]) -> String {
@@ -171,6 +171,9 @@ fn doctor_and_list_faults_describe_the_machine() {
 /// Below a launcher with a seccomp filter, the kernel refuses a second filter.
 #[test]
 fn doctor_says_whether_the_machine_forbids_the_filter() {
+    if !intercepts_links() || !intercepts_disks() {
+        return;
+    }
     let dir = tempfile::tempdir().unwrap();
     let seccomp = |launcher: chaos_intercept::Launcher| {
         let args = launcher.args(&[CHAOS_CTL, "doctor", "-o", "json"].map(Into::into));

@@ -1,11 +1,13 @@
 //! Changes the files of a finished run. `chaos-ctl verify` must detect each change.
 
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use serde_json::Value;
-use test_support::{Cluster, output, text};
+use test_support::{Cluster, has_python, output, root, text};
 
 use super::chaos;
+use crate::support::code;
 
 /// A change to the lines of a history.
 type Change<'a> = &'a dyn Fn(&mut Vec<Value>);
@@ -21,7 +23,7 @@ const VERIFIED_FILES: [&str; 6] = [
 ];
 
 /// Copies the files of a run, and changes the lines of the history.
-fn tampered(cluster: &Cluster, change: impl FnOnce(&mut Vec<Value>)) -> std::path::PathBuf {
+fn tampered(cluster: &Cluster, change: impl FnOnce(&mut Vec<Value>)) -> PathBuf {
     let from = cluster.path("run");
     let to = cluster.path("tampered");
     std::fs::create_dir_all(to.join("load")).unwrap();
@@ -41,26 +43,30 @@ fn tampered(cluster: &Cluster, change: impl FnOnce(&mut Vec<Value>)) -> std::pat
     to
 }
 
-/// The exit codes of `chaos-ctl verify` and of the Python script for the files of a run, and their
-/// output.
-fn verdicts(run: &std::path::Path) -> (Option<i32>, Option<i32>, String) {
-    let ours = output(chaos(&["verify"]).arg(run));
-    let script = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
-    let script = script.join("../../scripts/verify_certificate.py");
-    let theirs = output(
-        Command::new("python3")
-            .arg(script)
-            .args([run.join("certificate.json"), run.join("history.jsonl")]),
-    );
-    let printed = text(&ours.stdout) + &text(&ours.stderr) + &text(&theirs.stdout);
-    (ours.status.code(), theirs.status.code(), printed)
+/// The exit code and the output of `chaos-ctl verify`.
+fn verify(path: &Path) -> (Option<i32>, String) {
+    let output = output(chaos(&["verify"]).arg(path));
+    (output.status.code(), text(&output.stdout) + &text(&output.stderr))
+}
+
+/// Expects that the independent Python script accepts or rejects the proof file of a run.
+fn expect_script_verdict(run: &Path, is_valid: bool) {
+    let mut script = Command::new("python3");
+    script.arg(root().join("scripts/verify_certificate.py"));
+    let output = output(script.args(["certificate.json", "history.jsonl"]).current_dir(run));
+    assert_eq!(code(&output) == 0, is_valid, "{output:?}");
+    assert!(text(&output.stdout).lines().all(|line| line.len() < 1000), "{output:?}");
 }
 
 /// `verify` accepts the files of a run, and detects each change to them.
 pub(super) fn expect_changes_detected(cluster: &Cluster, results: &Value) {
     assert!(cluster.path("run/report.html").is_file());
-    let (ours, theirs, printed) = verdicts(&cluster.path("run"));
-    assert_eq!((ours, theirs), (Some(0), Some(0)), "{printed}");
+    let (code, printed) = verify(&cluster.path("run"));
+    assert_eq!(code, Some(0), "{printed}");
+    let runs_script = has_python();
+    if runs_script {
+        expect_script_verdict(&cluster.path("run"), true);
+    }
     assert!(printed.contains("PASS"), "{printed}");
     let read = |line: &Value| line["outcome"]["ok"]["value"].is_string();
     let write =
@@ -104,9 +110,11 @@ pub(super) fn expect_changes_detected(cluster: &Cluster, results: &Value) {
     ];
     for (what, change, expected) in changes {
         let run = tampered(cluster, |lines| change(lines));
-        let (ours, theirs, printed) = verdicts(&run);
-        assert_eq!(ours, Some(expected), "{what}: {printed}");
-        assert!(theirs.is_some_and(|code| code != 0), "{what}: {printed}");
+        let (code, printed) = verify(&run);
+        assert_eq!(code, Some(expected), "{what}: {printed}");
+        if runs_script {
+            expect_script_verdict(&run, false);
+        }
         let word = if expected == 5 { "UNSAFE" } else { "damaged  the history is intact" };
         assert!(printed.contains(word), "{what}: {printed}");
         // The output must fit on a screen, so no line may list many operations.
@@ -126,8 +134,7 @@ fn expect_other_files_judged(cluster: &Cluster) {
         let changed = change(&text);
         assert_ne!(changed, text, "{name}");
         std::fs::write(&path, changed).unwrap();
-        let (ours, _, printed) = verdicts(&run);
-        (ours, printed)
+        verify(&run)
     };
     let (code, printed) =
         judged("load/lists.json", &|text| text.replace("\"lost\":0", "\"lost\":7"));
@@ -160,15 +167,14 @@ fn expect_other_files_judged(cluster: &Cluster) {
 fn expect_store_history_judged(cluster: &Cluster) {
     let path = tampered(cluster, |_| ()).join("store.jsonl");
     let intact = std::fs::read_to_string(&path).unwrap();
-    let verify = |content: &str, target: &std::path::Path| {
+    let verify_with = |content: &str, target: &Path| {
         std::fs::write(&path, content).unwrap();
-        let output = output(chaos(&["verify"]).arg(target));
-        (output.status.code(), text(&output.stdout))
+        verify(target)
     };
     let run = path.parent().unwrap();
-    let (code, printed) = verify(&intact, &path);
+    let (code, printed) = verify_with(&intact, &path);
     assert_eq!(code, Some(0), "{printed}");
-    let (code, printed) = verify(intact.split_once('\n').unwrap().1, run);
+    let (code, printed) = verify_with(intact.split_once('\n').unwrap().1, run);
     assert_eq!(code, Some(10), "{printed}");
 
     let mut lines: Vec<Value> =
@@ -180,7 +186,7 @@ fn expect_store_history_judged(cluster: &Cluster) {
     let mut events = responses.filter_map(|it| it.pointer_mut("/1/events")?.as_array_mut());
     events.find(|events| events.len() > 1).unwrap().remove(0);
     let lines: Vec<String> = lines.iter().map(ToString::to_string).collect();
-    let (code, printed) = verify(&lines.join("\n"), run);
+    let (code, printed) = verify_with(&lines.join("\n"), run);
     assert_eq!(code, Some(5), "{printed}");
     assert!(printed.contains("FAILED   complete watches"), "{printed}");
     assert!(printed.contains("violations in store.jsonl"), "{printed}");
@@ -192,11 +198,7 @@ type Forgery<'a> = (&'a dyn Fn(&mut Value), i32);
 /// If a check can no longer be repeated from the files, its recorded result must not be trusted.
 fn expect_missing_parts_found(cluster: &Cluster, results: &Value) {
     let run = cluster.path("run");
-    let verify = || {
-        let output = output(chaos(&["verify"]).arg(&run));
-        (output.status.code(), text(&output.stdout) + &text(&output.stderr))
-    };
-    let (code, printed) = verify();
+    let (code, printed) = verify(&run);
     assert_eq!(code, Some(0), "{printed}");
     let changes: [Forgery<'_>; 3] = [
         (&|it| it["claims"][7]["verdict"] = "fail".into(), 5),
@@ -207,12 +209,12 @@ fn expect_missing_parts_found(cluster: &Cluster, results: &Value) {
         let mut other = results.clone();
         change(&mut other);
         std::fs::write(run.join("results.json"), other.to_string()).unwrap();
-        let (code, printed) = verify();
+        let (code, printed) = verify(&run);
         assert_eq!(code, Some(expected), "{printed}");
     }
     std::fs::write(run.join("results.json"), results.to_string()).unwrap();
     std::fs::rename(run.join("n2"), run.join("gone")).unwrap();
-    let (code, printed) = verify();
+    let (code, printed) = verify(&run);
     assert_eq!(code, Some(10), "{printed}");
     assert!(printed.contains("the logs agree"), "{printed}");
     std::fs::rename(run.join("gone"), run.join("n2")).unwrap();
@@ -220,12 +222,12 @@ fn expect_missing_parts_found(cluster: &Cluster, results: &Value) {
     let states = std::fs::read_to_string(run.join("states.jsonl")).unwrap();
     let first: String = states.split_inclusive('\n').take(11).collect();
     std::fs::write(run.join("states.jsonl"), first).unwrap();
-    let (code, printed) = verify();
+    let (code, printed) = verify(&run);
     assert_eq!(code, Some(10), "{printed}");
     assert!(printed.contains("states.jsonl has 11 of "), "{printed}");
     std::fs::write(run.join("states.jsonl"), states).unwrap();
     std::fs::write(run.join("results.json"), "{").unwrap();
-    let (code, printed) = verify();
+    let (code, printed) = verify(&run);
     assert_eq!(code, Some(10), "{printed}");
     assert!(printed.contains("results.json is damaged"), "{printed}");
     std::fs::write(run.join("results.json"), results.to_string()).unwrap();
@@ -239,6 +241,6 @@ fn expect_missing_parts_found(cluster: &Cluster, results: &Value) {
             std::fs::write(&path, bytes).unwrap();
         }
     }
-    let (code, printed) = verify();
+    let (code, printed) = verify(&run);
     assert_eq!(code, Some(10), "{printed}");
 }

@@ -2,27 +2,31 @@
 //! never reported as unsafe because of it.
 
 use super::{Lab, assert_output};
+use crate::support::{intercepts_disks, intercepts_links};
 
 const CHECK: [&str; 2] = ["check-system", "star.yaml"];
 
 /// Expects that `check-system` refuses the changed file with these words.
 #[track_caller]
 fn assert_refused(change: (&str, &str), words: &[&str]) {
-    let printed = Lab::new(&[("ports:", "nodes: 2\nports:"), change]).expect(2, &CHECK);
+    let Some(lab) = Lab::new(&[("ports:", "nodes: 2\nports:"), change]) else { return };
+    let printed = lab.expect(2, &CHECK);
     assert_output(&printed, words, &["UNSAFE"]);
 }
 
 #[test]
 fn good_file_and_template_pass_the_check() {
-    let lab = Lab::new(&[
+    let Some(lab) = Lab::new(&[
         ("ports: [CLIENT, PEER]", "nodes: 2\nports: {CLIENT: any, PEER: CLIENT + 1}"),
         ("start: exec", "start: test $PEER = $((CLIENT + 1)); exec"),
-    ]);
-    assert_output(
-        &lab.expect(0, &CHECK),
-        &["put and get work", "n1 leads", "the load had", "was killed", "was cut off"],
-        &["error"],
-    );
+    ]) else {
+        return;
+    };
+    let printed = lab.expect(0, &CHECK);
+    assert_output(&printed, &["put and get work", "n1 leads", "the load had", "was killed"], &[]);
+    if intercepts_links() && intercepts_disks() {
+        assert_output(&printed, &["was cut off"], &["error"]);
+    }
     lab.expect(0, &["init", "--system"]);
     lab.expect(0, &["check-system", "mine.yaml"]);
 }
@@ -34,7 +38,8 @@ fn fixed_port_that_is_in_use_is_named() {
         "nodes: 1\nports: {{CLIENT: any, PEER: {}}}",
         listener.local_addr().unwrap().port()
     );
-    let printed = Lab::new(&[("ports: [CLIENT, PEER]", &ports)]).expect(2, &CHECK);
+    let Some(lab) = Lab::new(&[("ports: [CLIENT, PEER]", &ports)]) else { return };
+    let printed = lab.expect(2, &CHECK);
     assert_output(&printed, &["n1's PEER address", "is used by", "change `ports`"], &[]);
 }
 
@@ -62,13 +67,16 @@ fn system_that_takes_the_trial_but_not_the_load_is_refused() {
 
 #[test]
 fn node_that_stores_its_values_elsewhere_is_refused() {
+    if !intercepts_disks() {
+        return;
+    }
     let start = "start: echo started > $DATA/notes; DATA=$DIR exec";
     assert_refused(("start: exec", start), &["stores values in", "n1/log, and not in $DATA"]);
 }
 
 #[test]
 fn system_file_in_the_directory_of_the_run_is_refused() {
-    let lab = Lab::new(&[]);
+    let Some(lab) = Lab::new(&[]) else { return };
     let printed = lab.expect(2, &["check-system", "star.yaml", "--dir", "."]);
     assert_output(&printed, &["star.yaml is in the directory of the run"], &[]);
 }
@@ -87,19 +95,25 @@ fn client_that_logs_to_standard_output_gets_a_hint() {
 
 #[test]
 fn nodes_without_connections_are_refused() {
-    let lab = Lab::new(&[("ports:", "nodes: 2\nports:"), (", status", "")]);
+    let Some(lab) = Lab::with_link_faults(&[("ports:", "nodes: 2\nports:"), (", status", "")])
+    else {
+        return;
+    };
     let printed = lab.expect(2, &[&CHECK[..], &["--set", "BUG=bypass"]].concat());
     assert_output(&printed, &["no connection between the nodes"], &[]);
 }
 
 #[test]
 fn node_that_writes_outside_its_data_directory_is_refused() {
+    if !intercepts_disks() {
+        return;
+    }
     assert_refused(("start: exec", "start: DATA=$HERE exec"), &["wrote no file in $DATA"]);
 }
 
 #[test]
 fn client_that_reports_timeouts_as_failures_is_blamed() {
-    let lab = Lab::new(&[]);
+    let Some(lab) = Lab::new(&[]) else { return };
     lab.scenario(1, "pause: {target: n1, for: 200ms}");
     let printed = lab.run(2, &["--set", "BUG=timeout"]);
     assert_output(

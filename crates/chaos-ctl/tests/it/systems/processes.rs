@@ -8,14 +8,16 @@ use test_support::{Permit, processes_in, signal, wait_for};
 use super::{Lab, RUN};
 use crate::support::CHAOS_CTL;
 
-/// Sends a signal to `chaos-ctl` while one of two nodes is paused, and returns the exit code. Each
+/// Sends a signal to `chaos-ctl` while one of two nodes is paused, and checks the exit code. Each
 /// node has two background processes, and one of them has left its process group. Each client has
 /// such a process, too.
-fn end_during_a_pause(by: Signal) -> Option<i32> {
-    let lab = Lab::new(&[
+fn end_during_a_pause(by: Signal, code: Option<i32>) {
+    let Some(lab) = Lab::new(&[
         ("start: exec", "start: sleep 300 & setsid sleep 300 & exec"),
         ("client: exec", "client: setsid tail -f /dev/null >/dev/null & exec"),
-    ]);
+    ]) else {
+        return;
+    };
     lab.scenario(2, "pause: {target: n2, for: 5m}");
     let _permit = Permit::load();
     let mut child = lab.command(CHAOS_CTL, &RUN).spawn().unwrap();
@@ -29,15 +31,15 @@ fn end_during_a_pause(by: Signal) -> Option<i32> {
     let sleeping = running.iter().filter(|(_, command)| command.starts_with("sleep\0"));
     assert_eq!(sleeping.count(), 4, "{running:?}");
     wait_for("the end of all processes", || processes_in(lab.cluster.dir.path()).is_empty());
-    status.code()
+    assert_eq!(status.code(), code);
 }
 
 #[test]
 fn no_process_is_left_after_sigint() {
-    assert_eq!(end_during_a_pause(Signal::SIGINT), Some(130));
+    end_during_a_pause(Signal::SIGINT, Some(130));
 }
 
 #[test]
 fn no_process_is_left_after_sigkill() {
-    assert_eq!(end_during_a_pause(Signal::SIGKILL), None);
+    end_during_a_pause(Signal::SIGKILL, None);
 }

@@ -4,6 +4,7 @@
 use std::fs;
 
 use super::{Lab, assert_output};
+use crate::support::intercepts_disks;
 
 const SYSTEM: &str = include_str!("../../../../raft-server/examples/bank/bank.yaml");
 const POWER_LOSS: &str = "power_loss: {target: all, downtime: 100ms}";
@@ -14,8 +15,11 @@ fn example() -> String {
 
 #[test]
 fn state_machine_on_the_library_passes_a_power_loss() {
+    if !intercepts_disks() {
+        return;
+    }
     let program = example();
-    let lab = Lab::new(&[]);
+    let lab = Lab::empty();
     fs::write(lab.cluster.path("star.yaml"), SYSTEM).unwrap();
     lab.scenario(3, POWER_LOSS);
     lab.run(0, &["--bin", &program]);
@@ -26,7 +30,7 @@ fn state_machine_on_the_library_passes_a_power_loss() {
 #[test]
 fn template_that_does_not_fit_is_refused_with_the_words_of_the_server() {
     let program = example();
-    let lab = Lab::new(&[]);
+    let lab = Lab::empty();
     lab.scenario(1, POWER_LOSS);
     for (old, new, words) in [
         (
@@ -48,7 +52,7 @@ fn template_that_does_not_fit_is_refused_with_the_words_of_the_server() {
 #[test]
 fn own_state_machine_without_a_system_file_is_refused() {
     let program = example();
-    let lab = Lab::new(&[]);
+    let lab = Lab::empty();
     let printed = lab.expect(2, &["run", "kill-leader", "--bin", &program]);
     assert_output(
         &printed,

@@ -1,6 +1,7 @@
 //! Runs tell a safe system from an unsafe one, and a fault without an effect proves nothing.
 
 use std::fs;
+use std::process::Command;
 
 use chaos_intercept::Launcher;
 use test_support::works;
@@ -16,7 +17,7 @@ const NO_STATUS: (&str, &str) = (", status", "");
 
 #[test]
 fn power_loss_without_syncs_is_unsafe() {
-    let lab = Lab::new(&[]);
+    let Some(lab) = Lab::with_disk_faults(&[]) else { return };
     lab.scenario(1, POWER_LOSS);
     let printed = lab.run(5, &["--set", "SYNC=no"]);
     let present = ["UNSAFE short on star", "star (SYNC=no)", "lost writes, for example"];
@@ -31,7 +32,7 @@ fn power_loss_without_syncs_is_unsafe() {
 
 #[test]
 fn unpromised_loss_passes_and_is_shown() {
-    let lab = Lab::new(&[("ports:", "promises: []\nports:")]);
+    let Some(lab) = Lab::with_disk_faults(&[("ports:", "promises: []\nports:")]) else { return };
     lab.scenario(1, POWER_LOSS);
     let printed = lab.run(0, &["--set", "SYNC=no"]);
     let failed = format!("failed {LOST} (not promised)");
@@ -42,7 +43,7 @@ fn unpromised_loss_passes_and_is_shown() {
 
 #[test]
 fn power_loss_with_syncs_passes_and_can_be_checked_and_repeated() {
-    let lab = Lab::new(&[("\"yes\"", "\"no\"")]);
+    let Some(lab) = Lab::with_disk_faults(&[("\"yes\"", "\"no\"")]) else { return };
     lab.scenario(1, POWER_LOSS);
     let printed = lab.run(0, &["--set", "SYNC=yes", "--against-calm"]);
     assert_output(
@@ -62,7 +63,7 @@ fn power_loss_with_syncs_passes_and_can_be_checked_and_repeated() {
 #[test]
 fn pass_names_exits_of_the_client_and_files_that_no_power_loss_reaches() {
     let start = "start: trap '' TERM; while echo >> elsewhere; do sleep 0.01; done & exec";
-    let lab = Lab::new(&[("start: exec", start)]);
+    let Some(lab) = Lab::with_disk_faults(&[("start: exec", start)]) else { return };
     lab.scenario(1, POWER_LOSS);
     let printed = lab.run(0, &["--set", "BUG=exit"]);
     assert_output(&printed, &["a client exited", "n1 writes $DIR/elsewhere"], &["SIGTERM"]);
@@ -70,7 +71,7 @@ fn pass_names_exits_of_the_client_and_files_that_no_power_loss_reaches() {
 
 #[test]
 fn server_may_refuse_writes_after_a_failed_sync_but_not_ignore_it() {
-    let lab = Lab::new(&[]);
+    let Some(lab) = Lab::with_disk_faults(&[]) else { return };
     lab.scenario(1, "disk_error: {target: all, for: 500ms}");
     assert_output(&lab.run(0, &[]), &["a power loss follows"], &[]);
     assert_output(&lab.run(5, &["--set", "SYNC=ignore"]), &["acknowledged writes lost: "], &[]);
@@ -78,7 +79,7 @@ fn server_may_refuse_writes_after_a_failed_sync_but_not_ignore_it() {
 
 #[test]
 fn node_that_lacks_keys_is_named() {
-    let lab = Lab::new(&[]);
+    let Some(lab) = Lab::new(&[]) else { return };
     lab.scenario(2, "kill: {target: 2, downtime: 100ms}");
     assert_output(&lab.run(5, &["--set", "BUG=forget"]), &[" is missing at n2"], &[]);
     assert_eq!([lab.check(LOST), lab.check("linearizable")], ["pass", "fail"]);
@@ -86,7 +87,7 @@ fn node_that_lacks_keys_is_named() {
 
 #[test]
 fn run_without_a_needed_fault_or_check_is_inconclusive() {
-    let lab = Lab::new(&[]);
+    let Some(lab) = Lab::new(&[]) else { return };
     lab.scenario(1, "kill: {target: all, downtime: 100ms}}, {at: 0s, membership: {change: grow}");
     let needs = "needs: {checks: [one leader per term]}\n";
     fs::write(lab.cluster.path("short.yaml"), lab.read("short.yaml") + needs).unwrap();
@@ -96,7 +97,7 @@ fn run_without_a_needed_fault_or_check_is_inconclusive() {
 
 #[test]
 fn run_without_a_complete_sequence_is_inconclusive() {
-    let lab = Lab::new(&[(", status", "")]);
+    let Some(lab) = Lab::new(&[(", status", "")]) else { return };
     let then = "then: [{after: new_leader, kill: {target: all}}]";
     lab.scenario(1, &format!("kill: {{target: all, downtime: 100ms}}, {then}"));
     assert_output(&lab.run(10, &[]), &["no sequence reached its last step: "], &[]);
@@ -105,7 +106,7 @@ fn run_without_a_complete_sequence_is_inconclusive() {
 /// The nodes of this system never elect another leader.
 #[test]
 fn sequence_ends_with_the_fault_that_should_cause_its_event() {
-    let lab = Lab::new(&[]);
+    let Some(lab) = Lab::with_link_faults(&[]) else { return };
     let then = "then: [{after: new_leader, kill: {target: all}}]";
     lab.scenario(3, &format!("until: next_step, {PARTITION}, {then}"));
     assert_output(&lab.run(10, &[]), &["did not come while the earlier faults lasted"], &[]);
@@ -113,7 +114,7 @@ fn sequence_ends_with_the_fault_that_should_cause_its_event() {
 
 #[test]
 fn run_ends_at_the_first_divergence() {
-    let lab = Lab::new(&[]);
+    let Some(lab) = Lab::new(&[]) else { return };
     let later = "{at: 50s, pause: {target: 1, for: 100ms}";
     lab.scenario(2, &format!("kill: {{target: 2, downtime: 100ms}}}}, {later}"));
     let printed = lab.run(5, &["--set", "BUG=diverge"]);
@@ -123,7 +124,7 @@ fn run_ends_at_the_first_divergence() {
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn random_fault_without_a_target_is_skipped_in_the_end() {
-    let lab = Lab::new(&[]);
+    let Some(lab) = Lab::with_disk_faults(&[]) else { return };
     let random =
         "random: {every: 100ms, faults: [{slow_disk: {target: follower, sync: 1ms, for: 1s}}]}";
     let scenario = format!("version: 1\nname: short\nshows: x\nnodes: 1\nrounds: 1\n{random}\n");
@@ -133,7 +134,7 @@ fn random_fault_without_a_target_is_skipped_in_the_end() {
 
 #[test]
 fn search_stops_at_a_violation_and_its_command_repeats_the_run() {
-    let lab = Lab::new(&[("ports:", "nodes: 1\nports:")]);
+    let Some(lab) = Lab::with_disk_faults(&[("ports:", "nodes: 1\nports:")]) else { return };
     let printed =
         lab.expect(5, &["search", "--system", "star.yaml", "--set", "SYNC=no", "--seed", "7"]);
     let repeat_command =
@@ -155,7 +156,7 @@ fn search_stops_at_a_violation_and_its_command_repeats_the_run() {
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn search_without_a_violation_says_what_it_has_not_tested() {
-    let lab = Lab::new(&[("ports:", "nodes: 1\nports:")]);
+    let Some(lab) = Lab::with_disk_faults(&[("ports:", "nodes: 1\nports:")]) else { return };
     let printed = lab.expect(0, &["search", "--system", "star.yaml", "--for", "1s"]);
     let untested = [
         "applied twice, snapshot-storm: the client has no",
@@ -172,7 +173,11 @@ fn search_without_a_violation_says_what_it_has_not_tested() {
 
 #[test]
 fn search_skips_scenarios_and_lists_its_findings_as_json() {
-    let lab = Lab::new(&[("ports:", "nodes: 1\nload: {rate: 200, value: 32}\nports:")]);
+    let Some(lab) =
+        Lab::with_disk_faults(&[("ports:", "nodes: 1\nload: {rate: 200, value: 32}\nports:")])
+    else {
+        return;
+    };
     assert_output(&lab.expect(2, &["search", "--skip", "power"]), &["power_loss"], &[]);
     let search = ["search", "--system", "star.yaml", "--for", "1s", "--set", "SYNC=no"];
     let printed =
@@ -194,7 +199,7 @@ fn search_skips_scenarios_and_lists_its_findings_as_json() {
 fn a_node_that_fails_on_a_full_disk_is_not_accused() {
     let mount = "mkdir -p small && mount -t tmpfs -o size=16m tmpfs small";
     let fills = "start: test ! -e made || cat /dev/zero > $DATA/fill; touch made; exec";
-    let lab = Lab::new(&[("start: exec", fills)]);
+    let Some(lab) = Lab::new(&[("start: exec", fills)]) else { return };
     if !works(&mut lab.command("unshare", &["--mount", "sh", "-c", mount])) {
         return;
     }
@@ -217,7 +222,11 @@ fn a_node_that_fails_on_a_full_disk_is_not_accused() {
 
 #[test]
 fn a_program_for_maelstrom_runs_unchanged() {
-    let lab = Lab::new(&[]);
+    let Some(lab) = Lab::new(&[]) else { return };
+    let check = "import sys; sys.exit(sys.version_info < (3, 11) and 'it is older than 3.11')";
+    if !works(Command::new("python3").args(["-c", check])) {
+        return;
+    }
     let node = lab.cluster.path("lin_kv.py");
     fs::write(&node, include_str!("lin_kv.py")).unwrap();
     lab.scenario(3, "pause: {target: 2, for: 300ms}");
@@ -229,7 +238,7 @@ fn a_program_for_maelstrom_runs_unchanged() {
 
 #[test]
 fn lists_pass_a_partition() {
-    let lab = Lab::new(&[LISTS]);
+    let Some(lab) = Lab::with_link_faults(&[LISTS]) else { return };
     // A longer partition lasts until writes were acknowledged, so it has an effect on a slow machine too.
     lab.scenario(3, &PARTITION.replace("450ms", "1s"));
     assert_output(&lab.run(0, &[]), &["append"], &["read-write"]);
@@ -241,7 +250,7 @@ fn lists_pass_a_partition() {
 
 #[test]
 fn lists_without_syncs_are_unsafe() {
-    let lab = Lab::new(&[LISTS]);
+    let Some(lab) = Lab::with_disk_faults(&[LISTS]) else { return };
     lab.scenario(1, POWER_LOSS);
     assert_output(&lab.run(5, &["--set", "SYNC=no"]), &["acknowledged writes lost: "], &[]);
     assert_eq!(lab.check(LOST), "fail");
@@ -250,7 +259,7 @@ fn lists_without_syncs_are_unsafe() {
 
 #[test]
 fn nodes_without_status_take_turns_as_leader() {
-    let lab = Lab::new(&[NO_STATUS]);
+    let Some(lab) = Lab::new(&[NO_STATUS]) else { return };
     lab.scenario(2, "kill: {target: leader, downtime: 100ms}");
     assert_output(&lab.run(0, &["-v"]), &["turns"], &["n0", " leads", "(term", "entries"]);
     assert_output(&lab.read("run/report.html"), &["turns"], &["leader changes", "<th>Leader"]);
@@ -258,7 +267,7 @@ fn nodes_without_status_take_turns_as_leader() {
 
 #[test]
 fn partition_that_no_connection_crosses_is_inconclusive() {
-    let lab = Lab::new(&[NO_STATUS]);
+    let Some(lab) = Lab::with_link_faults(&[NO_STATUS]) else { return };
     lab.scenario(3, PARTITION);
     lab.run(10, &["--set", "BUG=bypass"]);
     assert_eq!(lab.results("run")["faults"][0]["outcome"], "indeterminate");
@@ -266,7 +275,7 @@ fn partition_that_no_connection_crosses_is_inconclusive() {
 
 #[test]
 fn forbidden_filter_allows_kills_and_never_passes_other_faults() {
-    let lab = Lab::new(&[]);
+    let Some(lab) = Lab::with_link_faults(&[]) else { return };
     // Below a launcher with a seccomp filter, the kernel refuses a second filter. The redirect only
     // makes the launcher install its filter: no process dials this port.
     let redirects = [(1, "127.0.0.1:1".parse().unwrap())].into();
