@@ -122,6 +122,11 @@ fn incomplete_data_or_markers_change_no_page() {
     }
 }
 
+/// Probes for the tools of the scripts that measure. Their output names the commit.
+fn can_measure() -> bool {
+    has_python() && installed("git").is_some()
+}
+
 /// A directory for clusters that does not exist yet. The script must remove it at the end.
 fn place(dir: &tempfile::TempDir) -> PathBuf {
     dir.path().join("place")
@@ -129,7 +134,7 @@ fn place(dir: &tempfile::TempDir) -> PathBuf {
 
 #[test]
 fn benchmark_compares_with_etcd() {
-    if !has_python() || installed("etcd").is_none() {
+    if !can_measure() || installed("etcd").is_none() {
         return;
     }
     let _permit = Permit::load();
@@ -169,7 +174,7 @@ fn benchmark_compares_with_etcd() {
 
 #[test]
 fn leaders_are_frozen_and_killed_with_data_in_both_systems() {
-    if !has_python() || installed("etcd").is_none() {
+    if !can_measure() || installed("etcd").is_none() {
         return;
     }
     let _permit = Permit::load();
@@ -195,7 +200,7 @@ fn leaders_are_frozen_and_killed_with_data_in_both_systems() {
 /// A page includes this output, so the output must contain no other part of the benchmark.
 #[test]
 fn distant_members_are_measured_alone() {
-    if !has_python() || installed("etcd").is_none() {
+    if !can_measure() || installed("etcd").is_none() {
         return;
     }
     let _permit = Permit::load();
@@ -217,7 +222,7 @@ fn distant_members_are_measured_alone() {
 
 #[test]
 fn growth_is_a_table_and_a_picture_for_each_part() {
-    if !has_python() {
+    if !can_measure() {
         return;
     }
     let _permit = Permit::load();

@@ -10,7 +10,7 @@ use test_support::{Cluster, Permit, built, finish, signal, text, wait_for};
 use super::support::{chaos_ctl_in, events, of_kind, write_script};
 
 const CALM: &str =
-    "version: 1\nname: short\nshows: Little.\nwarmup: 200ms\nload: {concurrency: 4}\n";
+    "version: 1\nname: short\nshows: Little.\nwarmup: 200ms\nload: {concurrency: 4, rate: 300}\n";
 const KILL: &str = "schedule: [{at: 0s, kill: {target: leader, downtime: 100ms}}]\n";
 
 /// Starts `chaos-ctl` in the directory of the test.
@@ -134,7 +134,7 @@ fn a_scenario_without_faults_passes() {
     let _permit = Permit::load();
     let cluster = Cluster::supervised();
     let yaml = "duration: 100ms\nexpect: {answers_within: 1m}\n";
-    let printed = expect(0, start_run(&cluster, yaml, &[]));
+    let printed = expect(0, start_run(&cluster, yaml, &["--config", "cluster.yaml"]));
     assert!(printed.contains("every request served"), "{printed}");
     let skipped = "\nskipped  recovered, the faults took effect, enough load before the faults\n";
     assert!(printed.contains(skipped), "{printed}");

@@ -2,15 +2,15 @@
 //! background.
 
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::sync::LazyLock;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::Value;
-use test_support::{Cluster, built, finish, output, server, signal, text, wait_for};
+use test_support::{Cluster, Permit, built, finish, server, signal, text, wait_for};
 
-use super::support::{CHAOS_CTL, code, events, of_kind, wait_until_gone};
+use super::support::{code, events, of_kind, run_in, wait_until_gone};
 
 static SERVER: LazyLock<PathBuf> = LazyLock::new(|| built("raft-server"));
 
@@ -156,18 +156,13 @@ fn run_without_evidence_says_so() {
     built("raft-client");
     let cluster = Cluster::supervised();
     let scenario = cluster.path("calm.yaml");
-    let calm = "version: 1\nname: calm\nshows: Nothing.\nduration: 1s\nwarmup: 0s\n\
+    let calm = "version: 1\nname: calm\nshows: Nothing.\nduration: 100ms\nwarmup: 0s\n\
+                load: {concurrency: 4, rate: 300}\n\
                 random: {every: 1m, faults: [{kill: {target: leader}}]}\n";
     std::fs::write(&scenario, calm).unwrap();
-    let mut command = Command::new(CHAOS_CTL);
-    command
-        .arg("run")
-        .arg(scenario)
-        .arg("--dir")
-        .arg(cluster.path("run"))
-        .arg("--bin")
-        .arg(&*SERVER);
-    let output = output(&mut command);
+    let _permit = Permit::load();
+    let args = ["run", "calm.yaml", "--config", "cluster.yaml", "--dir", "run"];
+    let output = run_in(&cluster.dir, &with_server(&args));
     let stdout = text(&output.stdout);
     assert_eq!(code(&output), 10, "{stdout}{}", text(&output.stderr));
     assert!(stdout.contains("INCONCLUSIVE  calm"), "{stdout}");

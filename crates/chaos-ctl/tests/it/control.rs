@@ -6,7 +6,7 @@ use std::process::Stdio;
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
-use test_support::{Cluster, built, finish, signal, text, wait_for};
+use test_support::{Cluster, KillOnDrop, built, finish, signal, text, wait_for};
 
 use super::support::{CHAOS_CTL, code, events, of_kind, wait_until_gone};
 
@@ -259,11 +259,10 @@ fn invalid_commands_are_refused() {
 
 /// Starts clients that write. A bench reports nothing during its warm-up, so that the supervisor must
 /// measure with the commit index.
-fn bench(cluster: &DetachedCluster, warmup: &str) -> std::process::Child {
-    let mut bench = std::process::Command::new(built("raft-client"));
-    bench.arg("-f").arg(cluster.inner.config());
-    bench.args(["bench", "-c", "8", "-z", "10m", "--warmup", warmup, "--no-files"]);
-    bench.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
+fn bench(cluster: &DetachedCluster, warmup: &str) -> KillOnDrop {
+    let mut bench = cluster.inner.client(&["bench", "-c", "2", "--rate", "100"]);
+    bench.args(["-z", "10m", "--warmup", warmup, "--no-files"]);
+    KillOnDrop(bench.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap())
 }
 
 /// If clients write, the answer tells how long they could not, and who leads now.
@@ -271,15 +270,13 @@ fn bench(cluster: &DetachedCluster, warmup: &str) -> std::process::Child {
 fn the_cost_of_a_fault_under_load_is_told() {
     let cluster = DetachedCluster::start(&[]);
     cluster.wait_until_healthy();
-    let bench = bench(&cluster, "10m");
+    let _bench = bench(&cluster, "10m");
     // On a busy machine, a single fault may find too little load.
     let cost = wait_for("a fault under load", || {
         let printed = cluster.succeed(&["kill", "leader", "--restart-after", "1s"]);
         cluster.wait_until_healthy();
         printed.lines().last().filter(|line| line.contains("; writes ")).map(str::to_owned)
     });
-    signal(&bench, Signal::SIGKILL);
-    finish(bench);
     assert!(cost.starts_with('n') && cost.contains(" killed; writes "), "{cost}");
     let seen = cluster.events();
     assert!(of_kind(&seen, "note").iter().any(|note| note["text"] == *cost), "{cost}: {seen:?}");
@@ -289,14 +286,12 @@ fn the_cost_of_a_fault_under_load_is_told() {
 #[test]
 fn the_log_tells_the_cost_of_random_faults() {
     let cluster = DetachedCluster::start(&["--kill-interval", "500ms", "--downtime", "200ms"]);
-    let bench = bench(&cluster, "0s");
+    let _bench = bench(&cluster, "0s");
     wait_for("the cost of a random fault", || {
         let seen = cluster.events();
         let mut notes = of_kind(&seen, "note").into_iter().filter_map(|it| it["text"].as_str());
         notes.any(|text| text.contains(" killed; writes "))
     });
-    signal(&bench, Signal::SIGKILL);
-    finish(bench);
 }
 
 /// If an outage lasts until the user starts nodes, the command answers without its length. The
@@ -305,7 +300,7 @@ fn the_log_tells_the_cost_of_random_faults() {
 fn the_log_tells_the_length_of_an_outage_after_its_end() {
     let cluster = DetachedCluster::start(&[]);
     cluster.wait_until_healthy();
-    let bench = bench(&cluster, "10m");
+    let _bench = bench(&cluster, "10m");
     // On a busy machine, a single fault may find too little load.
     wait_for("the length of an outage", || {
         let printed = cluster.succeed(&["kill", "majority"]);
@@ -320,8 +315,6 @@ fn the_log_tells_the_length_of_an_outage_after_its_end() {
         let mut after = texts.skip_while(|text| !text.contains(", with 1 of 3 nodes up"));
         after.any(|text| text.contains("; writes stopped for "))
     });
-    signal(&bench, Signal::SIGKILL);
-    finish(bench);
 }
 
 /// A supervisor that is stopped with SIGSTOP answers no command, and must not execute later what its

@@ -14,7 +14,7 @@ use test_support::{
 };
 
 use super::browser::Browser;
-use super::support::{CHAOS_CTL, events, of_kind};
+use super::support::{CHAOS_CTL, events, of_kind, paced};
 
 /// The address of a dashboard, and its token.
 pub(super) struct Page {
@@ -352,7 +352,7 @@ fn cost_of_a_kill_is_equal_in_page_bench_results_and_report() {
 fn page_of_a_scenario_shows_the_verdict_with_manual_commands() {
     let _permit = Permit::load();
     let cluster = Cluster::supervised();
-    let (child, page) = scenario(&cluster, &["kill-random"]);
+    let (child, page) = scenario(&cluster, &[&paced(&cluster, "kill-random")]);
     let mut feed = page.events();
     next(&mut feed, |it| it["kind"] == "ready");
     wait_for("an order that is taken", || page.order("heal", "all", "").0 == 200);

@@ -5,7 +5,7 @@ use std::process::{Command, Output};
 use serde_json::Value;
 use test_support::{Cluster, Permit, built, installed, output, text};
 
-use super::support::CHAOS_CTL;
+use super::support::{CHAOS_CTL, paced};
 
 fn run(cluster: &Cluster, args: &[&str]) -> (Output, Value) {
     built("raft-client");
@@ -30,7 +30,8 @@ fn leaders_of_etcd_are_killed_and_its_promises_kept() {
         return;
     }
     let cluster = Cluster::supervised();
-    let (output, results) = run(&cluster, &["kill-leader", "--system", "etcd", "--rounds", "2"]);
+    let scenario = paced(&cluster, "kill-leader");
+    let (output, results) = run(&cluster, &[&scenario, "--system", "etcd", "--rounds", "2"]);
     assert_eq!(output.status.code(), Some(0), "{results:#}{}", text(&output.stderr));
     assert_eq!((&results["verdict"], &results["system"]), (&"PASS".into(), &"etcd".into()));
     for name in [
@@ -70,8 +71,8 @@ fn leaders_of_etcd_are_killed_and_its_promises_kept() {
 fn run_stale_reads(system: &str) -> (Output, Value) {
     let cluster = Cluster::supervised();
     let file = cluster.path("stale.yaml");
-    let yaml = "version: 1\nname: stale\nshows: Stale reads are caught.\nload: {keys: 2}\n\
-                expect: {answers_within: 500ms}\nschedule:\n\
+    let yaml = "version: 1\nname: stale\nshows: Stale reads are caught.\nwarmup: 0s\n\
+                load: {keys: 2, rate: 300}\nexpect: {answers_within: 500ms}\nschedule:\n\
                 - {at: 0s, partition: {shape: isolate, target: follower, for: 3s}}\n";
     std::fs::write(&file, yaml).unwrap();
     run(&cluster, &[file.to_str().unwrap(), "--system", system, "--consistency", "stale"])

@@ -11,7 +11,7 @@ use serde_json::Value;
 use test_support::{Cluster, Permit, built, finish, output, processes_in, text};
 
 use self::tampering::expect_changes_detected;
-use super::support::{CHAOS_CTL, events, of_kind, run_in};
+use super::support::{CHAOS_CTL, events, of_kind, paced, run_in};
 
 fn chaos(args: &[&str]) -> Command {
     built("raft-server");
@@ -62,7 +62,7 @@ fn faults(results: &Value) -> Vec<&Value> {
 #[test]
 fn leaders_are_killed_and_the_run_can_be_repeated_and_verified() {
     let cluster = Cluster::supervised();
-    let (output, results) = scenario(&cluster, &["kill-leader", "--rounds", "2"]);
+    let (output, results) = scenario(&cluster, &[&paced(&cluster, "kill-leader"), "--rounds", "2"]);
     expect_pass(&output, &results);
     let kills = faults(&results);
     assert_eq!(kills.len(), 2, "{results:#}");
@@ -122,7 +122,8 @@ fn steps_of_a_sequence_follow_an_election() {
 fn faults_of_processes_links_and_files_take_effect_in_one_run() {
     let cluster = Cluster::supervised();
     let yaml = "version: 1\nname: mixed\nshows: Each fault takes effect.\nrounds: 5\nwarmup: 200ms\n\
-                guards: {max_down: all}\nload: {read_from: any}\nrandom:\n  every: 200ms\n  faults:\n    \
+                guards: {max_down: all}\nload: {read_from: any, rate: 300}\n\
+                random:\n  every: 200ms\n  faults:\n    \
                 - kill: {target: all, downtime: 100ms}\n    - restart: {target: next}\n    \
                 - pause: {target: leader, for: 700ms}\n    - bit_flip: {target: follower}\n    \
                 - partition: {shape: isolate, target: leader, for: 1s}\n";
@@ -259,12 +260,12 @@ fn only_a_run_that_begins_replaces_the_earlier_run() {
 
 #[test]
 fn a_refused_run_leaves_nothing() {
-    let _permit = Permit::load();
     let cluster = Cluster::supervised();
     let config = cluster.config();
     let holder = std::net::TcpListener::bind(cluster.client_address(1)).unwrap();
+    let scenario = paced(&cluster, "power-loss");
     let run = || {
-        let mut command = chaos(&["run", "power-loss", "--rounds", "1", "--seed", "155921"]);
+        let mut command = chaos(&["run", &scenario, "--rounds", "1", "--seed", "155921"]);
         command.arg("--config").arg(&config).arg("--bin").arg(built("raft-server"));
         finish(command.current_dir(cluster.path("")).spawn().unwrap())
     };
@@ -280,6 +281,7 @@ fn a_refused_run_leaves_nothing() {
     std::fs::create_dir_all(cluster.path(".raft/run-power-loss/disks/n1")).unwrap();
     std::fs::write(cluster.path(".raft/run-power-loss/lock"), "").unwrap();
     drop(holder);
+    let _permit = Permit::load();
     let output = run();
     assert_eq!(output.status.code(), Some(0), "{output:?}");
 }
@@ -290,7 +292,8 @@ fn a_refused_run_leaves_nothing() {
 fn a_run_of_a_cluster_with_a_file_is_judged_again() {
     let cluster = Cluster::supervised();
     let config = cluster.config();
-    let args = ["kill-leader", "--rounds", "1", "--config", config.to_str().unwrap()];
+    let args =
+        [&paced(&cluster, "kill-leader"), "--rounds", "1", "--config", config.to_str().unwrap()];
     let (output, results) = scenario(&cluster, &args);
     expect_pass(&output, &results);
     let output = run_in(&cluster.dir, &["verify", "run"]);

@@ -7,7 +7,7 @@ use std::process::{Command, Output, Stdio};
 
 use chaos_ctl::process::procfs::Stat;
 use serde_json::Value;
-use test_support::{Cluster, output, text, wait_for};
+use test_support::{Cluster, output, root, text, wait_for};
 
 pub(crate) const CHAOS_CTL: &str = env!("CARGO_BIN_EXE_chaos-ctl");
 
@@ -39,6 +39,16 @@ pub(crate) fn intercepts_disks() -> bool {
 /// The exit code of a process that no signal has killed.
 pub(crate) fn code(output: &Output) -> i32 {
     output.status.code().unwrap_or_else(|| panic!("{output:?}"))
+}
+
+/// Copies a built-in scenario, with a fixed rate in place of a load at full speed. Its warm-up ends
+/// as soon as enough entries are committed. Returns the path of the copy.
+pub(crate) fn paced(cluster: &Cluster, scenario: &str) -> String {
+    let name = format!("{scenario}.yaml");
+    let yaml = fs::read_to_string(root().join("configs/scenarios").join(&name)).unwrap();
+    let path = cluster.path(&name);
+    fs::write(&path, yaml + "warmup: 0s\nload: {concurrency: 4, rate: 300}\n").unwrap();
+    path.display().to_string()
 }
 
 /// Creates a shell script that replaces a binary.
