@@ -6,8 +6,6 @@ use std::process::Command;
 
 use test_support::{Cluster, built, output, text};
 
-const PROGRAMS: [&str; 4] = ["raft-server", "raft-client", "chaos-ctl", "raft-sim"];
-
 /// The headings below the options.
 const BEGINNINGS: [&str; 4] = ["Example:", "Examples:", "Exit codes:", "Step by step:"];
 
@@ -20,8 +18,9 @@ fn page(program: &Path, command: &str, option: &str, width: usize) -> String {
     text(&output.stdout)
 }
 
-/// A command and all visible commands below it. The empty command is the program itself.
-fn commands(program: &Path, command: &str) -> Vec<String> {
+/// A command and all visible commands below it, each with its `--help` in 100 columns. The empty
+/// command is the program itself.
+fn commands(program: &Path, command: &str) -> Vec<(String, String)> {
     let page = page(program, command, "--help", 100);
     // The lists of commands stand between the usage and the first argument or option.
     let listed = page.lines().skip_while(|line| !line.starts_with("Usage:"));
@@ -30,14 +29,29 @@ fn commands(program: &Path, command: &str) -> Vec<String> {
     let names = listed.filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
     let names = names.filter(|name| !["", "help"].contains(name));
     let below = names.flat_map(|name| commands(program, &format!("{command} {name}")));
-    [command.to_owned()].into_iter().chain(below).collect()
+    [(command.to_owned(), page.clone())].into_iter().chain(below).collect()
 }
 
-fn assert_short_help_fits(program: &str, commands_min: usize) {
+/// Tables and examples are not wrapped, so they must fit into 80 columns.
+fn assert_preformatted_help_fits(program: &Path, commands: &[(String, String)]) {
+    let preformatted = |page: &str| {
+        let below = page.lines().skip_while(|line| !BEGINNINGS.contains(line));
+        below.filter(|line| line.starts_with(' ')).map(str::to_owned).collect::<Vec<_>>()
+    };
+    for (command, wide) in commands {
+        if wide.lines().any(|line| BEGINNINGS.contains(&line)) {
+            let narrow = page(program, command, "--help", 80);
+            assert_eq!(preformatted(&narrow), preformatted(wide), "{command}");
+        }
+    }
+}
+
+fn assert_help_fits(program: &str, commands_min: usize) {
     let path = built(program);
     let commands = commands(&path, "");
     assert!(commands_min <= commands.len(), "{commands:?}");
-    let pages = commands.iter().map(|command| page(&path, command, "-h", 80));
+    assert_preformatted_help_fits(&path, &commands);
+    let pages = commands.iter().map(|(command, _)| page(&path, command, "-h", 80));
     let fits = |page: &String| {
         page.lines().count() <= 24 && page.lines().all(|line| line.chars().count() <= 80)
     };
@@ -46,18 +60,24 @@ fn assert_short_help_fits(program: &str, commands_min: usize) {
 }
 
 #[test]
-fn the_short_help_of_the_server_fits_a_screen() {
-    assert_short_help_fits("raft-server", 9);
+fn the_help_of_the_server_fits_a_screen() {
+    assert_help_fits("raft-server", 9);
 }
 
 #[test]
-fn the_short_help_of_the_client_fits_a_screen() {
-    assert_short_help_fits("raft-client", 22);
+fn the_help_of_the_client_fits_a_screen() {
+    assert_help_fits("raft-client", 22);
 }
 
 #[test]
-fn the_short_help_of_chaos_ctl_fits_a_screen() {
-    assert_short_help_fits("chaos-ctl", 30);
+fn the_help_of_chaos_ctl_fits_a_screen() {
+    assert_help_fits("chaos-ctl", 30);
+}
+
+#[test]
+fn the_examples_of_the_simulator_fit_80_columns() {
+    let path = built("raft-sim");
+    assert_preformatted_help_fits(&path, &commands(&path, ""));
 }
 
 /// Each pair is a spelling and its older form. Both must have the same result, and help must show only
@@ -99,21 +119,5 @@ fn old_spellings_work_and_are_hidden() {
             help.lines().any(|line| line.trim_start().split([' ', ',']).next() == name)
         };
         assert!(shows(new) && !shows(old), "{new}, not {old}:\n{help}");
-    }
-}
-
-/// Tables and examples are not wrapped, so they must fit into 80 columns.
-#[test]
-fn preformatted_help_fits_80_columns() {
-    for program in PROGRAMS {
-        let path = built(program);
-        for command in commands(&path, "") {
-            let [narrow, wide] = [80, 100].map(|width| page(&path, &command, "--help", width));
-            let below = |page: &str| {
-                let own = page.lines().skip_while(|line| !BEGINNINGS.contains(line));
-                own.filter(|line| line.starts_with(' ')).map(str::to_owned).collect::<Vec<_>>()
-            };
-            assert_eq!(below(&narrow), below(&wide), "{program} {command}");
-        }
     }
 }

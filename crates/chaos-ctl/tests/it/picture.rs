@@ -6,7 +6,7 @@ use std::process::{Child, Command, Stdio};
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
-use test_support::{Cluster, Permit, built, chromium, finish, signal, wait_for};
+use test_support::{Cluster, built, chromium, finish, signal, wait_for};
 
 use super::browser::{Browser, Tab};
 use super::dashboard::{Page, next};
@@ -137,16 +137,9 @@ fn a_late_page_plays_the_first_election_and_says_why_a_vote_is_refused() {
     finish(child);
 }
 
-#[test]
-fn the_report_replays_the_votes_of_a_failover() {
+/// Opens the report of a run in which a leader was killed.
+pub(super) fn expect_votes_replayed(cluster: &Cluster) {
     let Some(program) = chromium() else { return };
-    let _permit = Permit::load();
-    let cluster = Cluster::supervised();
-    built("raft-client");
-    finish(chaos_ctl(
-        &cluster,
-        &["run", "kill-leader", "--rounds", "1", "-c", "4", "--dir", "run"],
-    ));
     let mut browser = Browser::start(&program, &cluster.path("browser"));
     let url = format!("file://{}", cluster.path("run/report.html").display());
     let tab = browser.open(&url, [1280, 800]);

@@ -11,6 +11,7 @@ use serde_json::Value;
 use test_support::{Cluster, Permit, built, finish, output, processes_in, text};
 
 use self::tampering::expect_changes_detected;
+use super::picture::expect_votes_replayed;
 use super::support::{CHAOS_CTL, events, of_kind, paced, run_in};
 
 fn chaos(args: &[&str]) -> Command {
@@ -59,6 +60,7 @@ fn faults(results: &Value) -> Vec<&Value> {
     results["faults"].as_array().unwrap().iter().collect()
 }
 
+/// All checks that need the files of a finished run share this one.
 #[test]
 fn leaders_are_killed_and_the_run_can_be_repeated_and_verified() {
     let cluster = Cluster::supervised();
@@ -73,21 +75,30 @@ fn leaders_are_killed_and_the_run_can_be_repeated_and_verified() {
         assert!(kill["whole_us"].is_u64(), "{kill:#}");
     }
     assert_eq!(processes_in(cluster.dir.path()), []);
-    // The executed faults can be repeated on the same nodes.
-    let executed = std::fs::read_to_string(cluster.path("run/executed.yaml")).unwrap();
+    expect_votes_replayed(&cluster);
+    expect_refused_runs_keep_the_files(&cluster);
+    expect_changes_detected(&cluster, &results);
+    expect_replay_replaces_the_run(&cluster, &results);
+}
+
+/// The executed faults can be repeated on the same nodes. A run that begins replaces the files in
+/// its directory: earlier events would count as its own.
+fn expect_replay_replaces_the_run(cluster: &Cluster, results: &Value) {
+    let run = cluster.path("run");
+    let executed = std::fs::read_to_string(run.join("executed.yaml")).unwrap();
     assert_eq!(executed.matches("kill:").count(), 2, "{executed}");
     let mut command = chaos(&["replay", "--executed", "--json"]);
-    command.arg(cluster.path("run")).arg("--bin").arg(built("raft-server"));
-    let permit = Permit::load();
-    let output = finish(command.spawn().unwrap());
-    drop(permit);
+    command.arg(&run).arg("--dir").arg(&run).arg("--bin").arg(built("raft-server"));
+    let _permit = Permit::load();
+    let output = output(&mut command);
     let replay_results: Value = serde_json::from_slice(&output.stdout).unwrap();
     expect_pass(&output, &replay_results);
     let victims = |results: &Value| -> Vec<Value> {
         faults(results).iter().map(|fault| fault["nodes"].clone()).collect()
     };
-    assert_eq!(victims(&replay_results), victims(&results));
-    expect_changes_detected(&cluster, &results);
+    assert_eq!(victims(&replay_results), victims(results));
+    let seen = events(&run.join("events.jsonl"));
+    assert_eq!(["begin", "stopped"].map(|kind| of_kind(&seen, kind).len()), [1, 1], "{seen:?}");
 }
 
 #[test]
@@ -218,12 +229,8 @@ fn a_cluster_that_is_cut_in_two_has_one_history() {
 }
 
 /// A run that cannot begin must keep the files of the earlier run. The same is true if another run
-/// uses the directory. A run that begins replaces them: earlier events would count as its own.
-#[test]
-fn only_a_run_that_begins_replaces_the_earlier_run() {
-    let cluster = Cluster::supervised();
-    let (_, results) = scenario(&cluster, &["kill-leader", "--rounds", "1"]);
-    assert_ne!(results["verdict"], "FAIL", "{results:#}");
+/// uses the directory.
+fn expect_refused_runs_keep_the_files(cluster: &Cluster) {
     let files =
         ["results.json", "history.jsonl", "scenario.yaml"].map(|it| cluster.path("run").join(it));
     let kept = || files.clone().map(|path| std::fs::read(path).unwrap());
@@ -251,11 +258,7 @@ fn only_a_run_that_begins_replaces_the_earlier_run() {
     assert_eq!(output.status.code(), Some(2), "{stderr}");
     assert!(stderr.contains("lock is locked"), "{stderr}");
     assert!(before == kept(), "{stderr}");
-
-    drop(lock);
-    scenario(&cluster, &["kill-random", "--rounds", "1"]);
-    let seen = events(&cluster.path("run/events.jsonl"));
-    assert_eq!(["begin", "stopped"].map(|kind| of_kind(&seen, kind).len()), [1, 1], "{seen:?}");
+    lock.unlock().unwrap();
 }
 
 #[test]

@@ -4,6 +4,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
+use std::sync::LazyLock;
 
 use chaos_ctl::process::procfs::Stat;
 use serde_json::Value;
@@ -23,6 +24,17 @@ pub(crate) fn chaos_ctl_in(dir: impl AsRef<Path>, args: &[&str]) -> Command {
 #[track_caller]
 pub(crate) fn run_in(dir: impl AsRef<Path>, args: &[&str]) -> Output {
     output(&mut chaos_ctl_in(dir, args))
+}
+
+/// `PATH` with the directory of the Python interpreter in front. A run starts many Python
+/// processes, and the shim of a version manager costs more than each of them.
+pub(crate) fn path_with_python() -> &'static str {
+    static PATH: LazyLock<String> = LazyLock::new(|| {
+        let script = "import os, sys; print(os.path.dirname(sys.executable), end='')";
+        let dir = text(&output(Command::new("python3").args(["-c", script])).stdout);
+        format!("{dir}:{}", std::env::var("PATH").unwrap())
+    });
+    &PATH
 }
 
 /// Probes whether link faults work on other systems than `raft-server`. Skips the test if not.

@@ -11,7 +11,7 @@ use std::process::{Command, Stdio};
 use serde_json::Value;
 use test_support::{Cluster, Permit, built, finish, has_python, text};
 
-use super::support::{CHAOS_CTL, intercepts_disks, intercepts_links};
+use super::support::{CHAOS_CTL, intercepts_disks, intercepts_links, path_with_python};
 
 const SYSTEM: &str = r#"version: 1
 name: star
@@ -29,17 +29,20 @@ const RUN: [&str; 8] =
 /// A directory with the files of a system.
 struct Lab {
     cluster: Cluster,
+    /// Replaces `PATH`.
+    path: Option<&'static str>,
 }
 
 impl Lab {
     fn empty() -> Self {
         built("raft-client");
-        Self { cluster: Cluster::supervised() }
+        Self { cluster: Cluster::supervised(), path: None }
     }
 
     /// Each change replaces a text of [`SYSTEM`]. Returns `None` if the test must skip.
     fn new(changes: &[(&str, &str)]) -> Option<Self> {
-        let lab = has_python().then(Self::empty)?;
+        let path = has_python().then(path_with_python)?;
+        let lab = Self { path: Some(path), ..Self::empty() };
         fs::write(lab.cluster.path("star.py"), include_str!("systems/star.py")).unwrap();
         lab.system(changes);
         Some(lab)
@@ -74,6 +77,7 @@ impl Lab {
     fn command(&self, program: &str, args: &[&str]) -> Command {
         let mut command = Command::new(program);
         command.args(args).current_dir(self.cluster.path(""));
+        command.envs(self.path.map(|path| ("PATH", path)));
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
         command
     }

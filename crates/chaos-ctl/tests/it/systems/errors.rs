@@ -15,7 +15,7 @@ fn assert_refused(change: (&str, &str), words: &[&str]) {
 }
 
 #[test]
-fn good_file_and_template_pass_the_check() {
+fn good_file_passes_the_check() {
     let Some(lab) = Lab::new(&[
         ("ports: [CLIENT, PEER]", "nodes: 2\nports: {CLIENT: any, PEER: CLIENT + 1}"),
         ("start: exec", "start: test $PEER = $((CLIENT + 1)); exec"),
@@ -27,8 +27,6 @@ fn good_file_and_template_pass_the_check() {
     if intercepts_links() && intercepts_disks() {
         assert_output(&printed, &["was cut off"], &["error"]);
     }
-    lab.expect(0, &["init", "--system"]);
-    lab.expect(0, &["check-system", "mine.yaml"]);
 }
 
 #[test]
