@@ -70,6 +70,7 @@ fn the_pages_show_the_figures_of_the_published_run() {
 /// The pages show the median of the ratios within each round, which is 3 here. The ratio of the
 /// medians would be 2.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn new_figures_reach_both_pages_with_the_ratios_within_each_round() {
     if !has_python() {
         return;
@@ -99,6 +100,7 @@ fn new_figures_reach_both_pages_with_the_ratios_within_each_round() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn incomplete_data_or_markers_change_no_page() {
     if !has_python() {
         return;
@@ -133,6 +135,7 @@ fn place(dir: &tempfile::TempDir) -> PathBuf {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn benchmark_compares_with_etcd() {
     if !can_measure() || installed("etcd").is_none() {
         return;
@@ -173,6 +176,7 @@ fn benchmark_compares_with_etcd() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn leaders_are_frozen_and_killed_with_data_in_both_systems() {
     if !can_measure() || installed("etcd").is_none() {
         return;
@@ -199,6 +203,7 @@ fn leaders_are_frozen_and_killed_with_data_in_both_systems() {
 
 /// A page includes this output, so the output must contain no other part of the benchmark.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn distant_members_are_measured_alone() {
     if !can_measure() || installed("etcd").is_none() {
         return;
@@ -221,6 +226,7 @@ fn distant_members_are_measured_alone() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn growth_is_a_table_and_a_picture_for_each_part() {
     if !can_measure() {
         return;
@@ -249,6 +255,7 @@ fn growth_is_a_table_and_a_picture_for_each_part() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn benchmark_invalid_options_are_refused() {
     if !has_python() {
         return;

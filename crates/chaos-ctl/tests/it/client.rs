@@ -132,6 +132,7 @@ fn a_bench_says_that_it_missed_the_faults() {
 
 /// The commands in docs/guides/command-line.md must succeed.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_commands_of_the_page_on_the_client_work() {
     let cluster = up();
     let bin = built("raft-client");

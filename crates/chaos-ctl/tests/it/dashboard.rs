@@ -173,6 +173,7 @@ fn page_checks_access_shows_events_and_executes_commands() {
 
 /// A load and a killed leader, as a user sees them on a wide screen and on a phone.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_page_says_what_a_fault_has_cost() {
     let Some(program) = chromium() else { return };
     let _permit = Permit::load();
@@ -327,6 +328,7 @@ fn cost_of_a_kill_is_equal_in_command_page_and_bench() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn cost_of_a_kill_is_equal_in_page_bench_results_and_report() {
     let _permit = Permit::load();
     for system in ["raft", "etcd"] {
@@ -349,6 +351,7 @@ fn cost_of_a_kill_is_equal_in_page_bench_results_and_report() {
 
 /// The results must mention that the user injected faults manually.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn page_of_a_scenario_shows_the_verdict_with_manual_commands() {
     let _permit = Permit::load();
     let cluster = Cluster::supervised();

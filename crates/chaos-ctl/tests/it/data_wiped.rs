@@ -28,6 +28,7 @@ pub(crate) fn wiped() -> (Cluster, PathBuf) {
 
 /// Two of three nodes are enough to serve clients, but not for planned faults.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn a_cluster_with_a_wiped_node_serves_and_names_the_node() {
     let (cluster, server) = wiped();
     let server = server.to_str().unwrap();
@@ -99,6 +100,7 @@ fn expect_status_while_it_starts(cluster: &Cluster, server: &str) {
 
 /// The data of a node is removed while the cluster runs and the node is down.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn a_node_that_is_wiped_while_it_is_down_is_missing_at_the_end() {
     let cluster = Cluster::supervised();
     let server = built("raft-server");

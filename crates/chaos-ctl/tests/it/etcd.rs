@@ -81,6 +81,7 @@ fn run_stale_reads(system: &str) -> (Output, Value) {
 /// An etcd member that is cut off answers serializable reads from its own state, which may be
 /// outdated.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn stale_reads_of_etcd_are_caught_during_a_partition() {
     if installed("etcd").is_none() {
         return;

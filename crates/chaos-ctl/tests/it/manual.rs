@@ -39,6 +39,7 @@ fn read(name: &str) -> String {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn links_lead_to_their_pages_and_generated_text_is_up_to_date() {
     if !has_python() {
         return;
@@ -90,6 +91,7 @@ fn bash(cluster: &Cluster, bin: &Path, lines: &[String]) -> String {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_commands_of_the_installation_page_work() {
     let _ports = usual_ports();
     let cluster = Cluster::supervised();
@@ -138,6 +140,7 @@ fn follow(pages: &str, heading: &str, machines: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_commands_of_the_guides_for_operators_work() {
     let cluster = Cluster::supervised();
     let bin = built("raft-server");
@@ -190,6 +193,7 @@ fn the_commands_of_the_guides_for_operators_work() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_commands_of_the_monitoring_page_work() {
     if installed("curl").is_none() {
         return;
@@ -207,6 +211,7 @@ fn the_commands_of_the_monitoring_page_work() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_commands_of_the_guide_to_tls_work() {
     let cluster = Cluster::supervised();
     let bin = built("raft-server");
@@ -238,6 +243,7 @@ fn beside_a_cluster(cluster: &Cluster, page: &str, replacements: &[(&str, &str)]
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_commands_of_the_guide_to_users_work() {
     if installed("etcdctl").is_none() {
         return;
@@ -252,6 +258,7 @@ fn the_commands_of_the_guide_to_users_work() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_commands_of_the_guide_to_measuring_work() {
     let out =
         beside_a_cluster(&Cluster::supervised(), "docs/guides/measure.md", &[("-z 3s", "-z 1s")]);
@@ -259,6 +266,7 @@ fn the_commands_of_the_guide_to_measuring_work() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_guide_to_testing_a_system_finds_lost_writes() {
     if !has_python() || !intercepts_disks() {
         return;
@@ -277,6 +285,7 @@ fn the_guide_to_testing_a_system_finds_lost_writes() {
 
 /// The secret of the page must contain all files that the cluster file in the manifest needs.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_certificates_of_the_kubernetes_page_fit_the_manifest() {
     let cluster = Cluster::supervised();
     let bin = built("raft-server");

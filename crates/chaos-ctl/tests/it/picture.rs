@@ -78,6 +78,7 @@ fn await_text(browser: &mut Browser, tab: &Tab, element: &str, part: &str) {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_lesson_replaces_the_entry_of_an_old_leader_and_can_be_rewound() {
     let Some(program) = chromium() else { return };
     let cluster = Cluster::supervised();
@@ -116,6 +117,7 @@ fn the_lesson_replaces_the_entry_of_an_old_leader_and_can_be_rewound() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn a_late_page_plays_the_first_election_and_says_why_a_vote_is_refused() {
     let Some(program) = chromium() else { return };
     let cluster = Cluster::supervised();

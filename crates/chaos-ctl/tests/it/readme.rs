@@ -115,11 +115,13 @@ fn follow(page: &str, count: usize) {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_commands_of_the_readme_work() {
     follow("README.md", 12);
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_commands_of_the_experiment_work() {
     follow("docs/start/experiment.md", 12);
 }

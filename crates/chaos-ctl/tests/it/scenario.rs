@@ -114,6 +114,7 @@ fn step_follows_the_first_commit_of_a_new_leader() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn steps_of_a_sequence_follow_an_election() {
     let cluster = Cluster::supervised();
     let (output, results) = scenario(&cluster, &["forgotten-votes", "--rounds", "1"]);
@@ -292,6 +293,7 @@ fn a_refused_run_leaves_nothing() {
 /// With `--config`, the supervisor writes its events into the directory of the cluster. `verify`
 /// must work without that directory.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn a_run_of_a_cluster_with_a_file_is_judged_again() {
     let cluster = Cluster::supervised();
     let config = cluster.config();

@@ -15,6 +15,7 @@ fn assert_refused(change: (&str, &str), words: &[&str]) {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn good_file_passes_the_check() {
     let Some(lab) = Lab::new(&[
         ("ports: [CLIENT, PEER]", "nodes: 2\nports: {CLIENT: any, PEER: CLIENT + 1}"),
@@ -58,6 +59,7 @@ fn client_that_needs_no_node_is_refused() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn system_that_takes_the_trial_but_not_the_load_is_refused() {
     let words = ["no operation of the load succeeded: too many keys", "load: {rate"];
     assert_refused(("BUG: \"\"", "BUG: refuse"), &words);
@@ -92,6 +94,7 @@ fn client_that_logs_to_standard_output_gets_a_hint() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn nodes_without_connections_are_refused() {
     let Some(lab) = Lab::with_link_faults(&[("ports:", "nodes: 2\nports:"), (", status", "")])
     else {
@@ -102,6 +105,7 @@ fn nodes_without_connections_are_refused() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn node_that_writes_outside_its_data_directory_is_refused() {
     if !intercepts_disks() {
         return;
@@ -110,6 +114,7 @@ fn node_that_writes_outside_its_data_directory_is_refused() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn client_that_reports_timeouts_as_failures_is_blamed() {
     let Some(lab) = Lab::new(&[]) else { return };
     lab.scenario(1, "pause: {target: n1, for: 200ms}");

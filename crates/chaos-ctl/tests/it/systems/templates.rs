@@ -28,6 +28,7 @@ fn state_machine_on_the_library_passes_a_power_loss() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn template_that_does_not_fit_is_refused_with_the_words_of_the_server() {
     let program = example();
     let lab = Lab::empty();

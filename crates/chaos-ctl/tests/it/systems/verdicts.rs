@@ -31,6 +31,7 @@ fn power_loss_without_syncs_is_unsafe() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn unpromised_loss_passes_and_is_shown() {
     let Some(lab) = Lab::with_disk_faults(&[("ports:", "promises: []\nports:")]) else { return };
     lab.scenario(1, POWER_LOSS);
@@ -42,6 +43,7 @@ fn unpromised_loss_passes_and_is_shown() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn power_loss_with_syncs_passes_and_can_be_checked_and_repeated() {
     let Some(lab) = Lab::with_disk_faults(&[("\"yes\"", "\"no\"")]) else { return };
     lab.scenario(1, POWER_LOSS);
@@ -61,6 +63,7 @@ fn power_loss_with_syncs_passes_and_can_be_checked_and_repeated() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn pass_names_exits_of_the_client_and_files_that_no_power_loss_reaches() {
     let start = "start: trap '' TERM; while echo >> elsewhere; do sleep 0.01; done & exec";
     let Some(lab) = Lab::with_disk_faults(&[("start: exec", start)]) else { return };
@@ -86,6 +89,7 @@ fn node_that_lacks_keys_is_named() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn run_without_a_needed_fault_or_check_is_inconclusive() {
     let Some(lab) = Lab::new(&[]) else { return };
     lab.scenario(1, "kill: {target: all, downtime: 100ms}}, {at: 0s, membership: {change: grow}");
@@ -96,6 +100,7 @@ fn run_without_a_needed_fault_or_check_is_inconclusive() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn run_without_a_complete_sequence_is_inconclusive() {
     let Some(lab) = Lab::new(&[(", status", "")]) else { return };
     let then = "then: [{after: new_leader, kill: {target: all}}]";
@@ -105,6 +110,7 @@ fn run_without_a_complete_sequence_is_inconclusive() {
 
 /// The nodes of this system never elect another leader.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn sequence_ends_with_the_fault_that_should_cause_its_event() {
     let Some(lab) = Lab::with_link_faults(&[]) else { return };
     let then = "then: [{after: new_leader, kill: {target: all}}]";
@@ -113,6 +119,7 @@ fn sequence_ends_with_the_fault_that_should_cause_its_event() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn run_ends_at_the_first_divergence() {
     let Some(lab) = Lab::new(&[]) else { return };
     let later = "{at: 50s, pause: {target: 1, for: 100ms}";
@@ -133,6 +140,7 @@ fn random_fault_without_a_target_is_skipped_in_the_end() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn search_stops_at_a_violation_and_its_command_repeats_the_run() {
     let Some(lab) = Lab::with_disk_faults(&[("ports:", "nodes: 1\nports:")]) else { return };
     let printed =
@@ -172,6 +180,7 @@ fn search_without_a_violation_says_what_it_has_not_tested() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn search_skips_scenarios_and_lists_its_findings_as_json() {
     let Some(lab) =
         Lab::with_disk_faults(&[("ports:", "nodes: 1\nload: {rate: 200, value: 32}\nports:")])
@@ -196,6 +205,7 @@ fn search_skips_scenarios_and_lists_its_findings_as_json() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn a_node_that_fails_on_a_full_disk_is_not_accused() {
     let mount = "mkdir -p small && mount -t tmpfs -o size=16m tmpfs small";
     let fills = "start: test ! -e made || cat /dev/zero > $DATA/fill; touch made; exec";
@@ -249,6 +259,7 @@ fn lists_pass_a_partition() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn lists_without_syncs_are_unsafe() {
     let Some(lab) = Lab::with_disk_faults(&[LISTS]) else { return };
     lab.scenario(1, POWER_LOSS);
@@ -258,6 +269,7 @@ fn lists_without_syncs_are_unsafe() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn nodes_without_status_take_turns_as_leader() {
     let Some(lab) = Lab::new(&[NO_STATUS]) else { return };
     lab.scenario(2, "kill: {target: leader, downtime: 100ms}");
@@ -266,6 +278,7 @@ fn nodes_without_status_take_turns_as_leader() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn partition_that_no_connection_crosses_is_inconclusive() {
     let Some(lab) = Lab::with_link_faults(&[NO_STATUS]) else { return };
     lab.scenario(3, PARTITION);
@@ -274,6 +287,7 @@ fn partition_that_no_connection_crosses_is_inconclusive() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn forbidden_filter_allows_kills_and_never_passes_other_faults() {
     let Some(lab) = Lab::with_link_faults(&[]) else { return };
     // Below a launcher with a seccomp filter, the kernel refuses a second filter. The redirect only
