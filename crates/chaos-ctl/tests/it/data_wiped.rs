@@ -15,11 +15,10 @@ pub(crate) fn wiped() -> (Cluster, PathBuf) {
     let cluster = Cluster::supervised();
     let server = built("raft-server");
     let yaml = fs::read_to_string(cluster.config()).unwrap();
-    let first =
-        cluster.run_chaos_ctl(&["up", "--duration", "1s", "--bin", server.to_str().unwrap()]);
-    let stdout = text(&first.stdout);
-    assert_eq!(first.status.code(), Some(0), "{stdout}{}", text(&first.stderr));
-    assert!(stdout.contains("hash n1=n2=n3 @ index"), "{stdout}");
+    for args in [&["up", "--detach", "--wait", "--bin", server.to_str().unwrap()][..], &["down"]] {
+        let output = cluster.run_chaos_ctl(args);
+        assert!(output.status.success(), "{output:?}");
+    }
     fs::remove_dir_all(cluster.path(".raft/test/n2")).unwrap();
     let yaml = yaml.replace("ready_timeout: 50s", "ready_timeout: 5s");
     fs::write(cluster.config(), yaml).unwrap();

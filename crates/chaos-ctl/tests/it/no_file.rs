@@ -57,7 +57,8 @@ fn start(dir: &Path, line: &str, ready: &str) -> (KillOnDrop, String) {
 
 fn stop(mut node: KillOnDrop) {
     signal(&node.0, Signal::SIGTERM);
-    assert!(wait_for("the exit", || node.0.try_wait().unwrap()).success());
+    let status = wait_for("the exit", || node.0.try_wait().unwrap());
+    assert!(status.success(), "{status}");
 }
 
 #[test]

@@ -115,8 +115,16 @@ fn faults_are_drawn_counted_and_end() {
     let cluster = Cluster::supervised();
     let program = built("raft-server");
     let args = ["up", "--kill-interval", "100ms", "--downtime", "100ms", "--faults", "pause"];
-    let more = ["--max-faults", "2", "--duration", "6s", "--fresh", "--bin"];
-    let output = cluster.run_chaos_ctl(&[&args[..], &more, &[program.to_str().unwrap()]].concat());
+    let more = ["--max-faults", "2", "--fresh", "--bin", program.to_str().unwrap()];
+    let child = cluster.chaos_ctl(&[&args[..], &more].concat()).spawn().unwrap();
+    let file = cluster.path(".raft/test/events.jsonl");
+    wait_for("the last fault", || {
+        fs::read_to_string(&file).is_ok_and(|log| log.contains("that was the last fault"))
+    });
+    wait_for("the end of both pauses", || of_kind(&events(&file), "resume").len() >= 2);
+    wait_for("a healthy cluster", || cluster.run_chaos_ctl(&["status"]).status.success());
+    signal(&child, Signal::SIGINT);
+    let output = finish(child);
     let stdout = text(&output.stdout);
     assert_eq!(code(&output), 0, "{stdout}{}", text(&output.stderr));
     for part in
@@ -124,7 +132,7 @@ fn faults_are_drawn_counted_and_end() {
     {
         assert!(stdout.contains(part), "{part} is in:\n{stdout}");
     }
-    let seen = events(&cluster.path(".raft/test/events.jsonl"));
+    let seen = events(&file);
     assert_eq!((of_kind(&seen, "pause").len(), of_kind(&seen, "resume").len()), (2, 2), "{stdout}");
     assert_eq!(of_kind(&seen, "kill").len(), 0);
     let times: Vec<u64> = seen.iter().map(|event| event["mono_ns"].as_u64().unwrap()).collect();
