@@ -181,7 +181,8 @@ demo() {
     if [[ -n $link ]]; then
         mkdir -p "$here/.raft"
         if [[ -d $link && ! -L $link ]]; then mv "$link" "$link-$(date +%Y%m%d%H%M%S)"; fi
-        ln -sfn "$home/.raft/run-kill-leader" "$link"
+        # The demo works without the link, which a shared folder may not support.
+        ln -sfn "$home/.raft/run-kill-leader" "$link" || true
     fi
     # chaos-ctl repeats its own path in the command that runs the demo again.
     if [[ $home == "$PWD" ]]; then bin=${bin#"$PWD"/}; fi
