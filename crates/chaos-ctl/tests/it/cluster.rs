@@ -32,9 +32,7 @@ fn nodes_are_killed_and_come_back_and_nothing_is_left() {
     let output = cluster.run_chaos_ctl(&with_server(&[&args[..], &rest[..]].concat()));
     let stdout = text(&output.stdout);
     assert_eq!(code(&output), 0, "{stdout}{}", text(&output.stderr));
-    for part in
-        ["seed 7", "KILL", "LEADER", "START", "HEALTHY", "next fault in", "all processes ended"]
-    {
+    for part in ["seed 7", "KILL", "LEADER", "START", "HEALTHY", "all processes ended"] {
         assert!(stdout.contains(part), "{part} is in:\n{stdout}");
     }
 

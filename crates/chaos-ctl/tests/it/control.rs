@@ -373,11 +373,14 @@ fn random_faults_wait_for_manual_faults() {
     let between = &seen()[..since];
     assert_eq!(of_kind(between, "kill").len(), stopped, "nobody was killed meanwhile");
     wait_for("another kill", || stopped < kills());
+    wait_for("a recovery with a next fault", || {
+        of_kind(&seen(), "healthy").iter().any(|event| event["next_us"].is_u64())
+    });
     signal(&child, Signal::SIGINT);
     let output = finish(child);
     let stdout = text(&output.stdout);
     assert!([0, 8].contains(&code(&output)), "{stdout}{}", text(&output.stderr));
-    assert!(stdout.contains("0 unexpected exits"), "{stdout}");
+    assert!(stdout.contains("0 unexpected exits") && stdout.contains("next fault in"), "{stdout}");
     let pids: Vec<i32> = of_kind(&seen(), "start")
         .iter()
         .filter_map(|event| i32::try_from(event["pid"].as_i64()?).ok())
