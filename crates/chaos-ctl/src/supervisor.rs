@@ -43,8 +43,8 @@ pub(crate) use shutdown::{COMPARE_MAX, HashComparison, Recovery, left_over};
 /// How long a node may take to answer when all nodes are asked at once.
 const TIME_LIMIT: Duration = Duration::from_millis(100);
 
-/// Replaces [`TIME_LIMIT`] during the start, and before a command is refused. A busy machine must
-/// not make the nodes look dead.
+/// Replaces [`TIME_LIMIT`] during the start, in the final comparison, and before a command is
+/// refused. A busy machine must not make the nodes look dead.
 pub(crate) const LONG_TIME_LIMIT: Duration = Duration::from_secs(1);
 
 /// The nodes of a cluster, and what is known of them.

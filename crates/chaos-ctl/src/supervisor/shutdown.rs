@@ -8,7 +8,7 @@ use nix::sys::signal::Signal;
 use raft_sdk::health::StateHashes;
 use tokio::time::sleep_until;
 
-use super::{Phase, Supervisor, TIME_LIMIT};
+use super::{LONG_TIME_LIMIT, Phase, Supervisor, TIME_LIMIT};
 use crate::NodeId;
 use crate::events::Summary;
 use crate::events::{Event, HumanMicros, grouped, micros};
@@ -155,7 +155,7 @@ impl Supervisor {
         let deadline = Instant::now() + time_limit;
         let mut comparison = StateComparison::default();
         while self.members_running() == nodes.len() && Instant::now() < deadline {
-            let view = self.poller.poll_nodes(among, TIME_LIMIT).await;
+            let view = self.poller.poll_nodes(among, LONG_TIME_LIMIT).await;
             self.compare_hashes(&view);
             comparison.note(&view, nodes.len());
             if comparison.compared(nodes.len()).is_some() || self.journal.output_lost().is_some() {
