@@ -35,7 +35,7 @@ const TEST_SETTINGS: [&str; 6] = [
 ];
 
 /// Most tests wait for processes and timeouts, so one thread per core would leave the machine idle.
-const THREADS_PER_CORE: usize = 4;
+const THREADS_PER_CORE: usize = 5;
 
 /// All tests of a binary share its file descriptors, of which it may have only 1024.
 const THREADS_MAX: usize = 16;

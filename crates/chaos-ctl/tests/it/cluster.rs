@@ -150,6 +150,7 @@ fn nodes_without_a_supervisor_are_left_alone() {
 
 /// A run whose planned faults never came must not pass, even if everything else is fine.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn run_without_evidence_says_so() {
     built("raft-client");
     let cluster = Cluster::supervised();

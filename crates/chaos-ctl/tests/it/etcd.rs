@@ -102,6 +102,7 @@ fn stale_reads_of_etcd_are_caught_during_a_partition() {
 
 /// `raft-server` also answers stale reads if the client asks for them.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn stale_reads_of_raft_server_are_caught() {
     let (output, results) = run_stale_reads("raft");
     assert_eq!(output.status.code(), Some(5), "{results:#}{}", text(&output.stderr));

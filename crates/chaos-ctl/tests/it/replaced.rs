@@ -16,6 +16,7 @@ fn code_and_output(cluster: &Cluster, args: &[&str]) -> (Option<i32>, String) {
 /// A member is bound to its data directory. If the directory was replaced, adding the node again
 /// fails, and the error names the node and the necessary steps.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn member_with_a_lost_disk_stays_a_member() {
     let (cluster, server) = wiped();
     let up = ["up", "--detach", "--wait", "--bin", server.to_str().unwrap()];

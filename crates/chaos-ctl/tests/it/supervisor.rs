@@ -83,6 +83,7 @@ fn a_closed_output_does_not_keep_nodes_alive() {
 
 /// The reader of the output hangs, as a terminal does after Ctrl-S.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn blocked_output_does_not_keep_nodes_alive() {
     let cluster = Cluster::supervised();
     let (_reader, mut writer) = pipe().unwrap();

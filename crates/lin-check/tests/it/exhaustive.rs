@@ -228,6 +228,7 @@ fn all_histories_of_up_to_four_puts_and_gets() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn all_histories_of_up_to_three_operations_of_any_kind() {
     let histories: usize = (1..=3).map(|count| compare(&everything(), count)).sum();
     assert_eq!(histories, 17 + 17 * 17 * (1 + 6) + 17 * 17 * 17 * (1 + 3 * 15));
@@ -293,6 +294,7 @@ fn certificates(alphabet: &[Letter], count: usize) -> usize {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn certificates_of_all_histories_of_up_to_three_operations() {
     let proofs: usize = (1..=3).map(|count| certificates(&guesses(), count)).sum();
     assert!(proofs > 10_000, "{proofs}");

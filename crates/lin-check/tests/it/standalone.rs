@@ -106,6 +106,7 @@ fn expected(judged: &Result<(), Refusal>, history: &History) -> i32 {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn the_script_agrees_with_the_judge() {
     let dir = tempfile::tempdir().unwrap();
     if script(dir.path()).is_none() {

@@ -100,6 +100,7 @@ async fn second_worker_continues_after_the_first() {
 
 /// The commands print what the page shows. Those in the background must run until the end.
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn examples_in_the_shell_work() {
     let real = Cluster::started(3);
     let address = library_client(&real).await.options().endpoints[0].clone();

@@ -52,6 +52,7 @@ fn number(json: &Value, path: &str) -> u64 {
 /// Each write and each opened session adds an entry to the log, and so does each new leader. A
 /// retry may add one too. There are no other entries.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn writes_are_as_many_as_the_servers_have_applied() {
     let real = Cluster::started(3);
     let _permit = Permit::load();
@@ -105,6 +106,7 @@ fn percentiles_of_history(path: &Path, kind: &str, stalls: &[Value]) -> (Vec<u64
 /// The latencies in the report and in the files agree with the history. Differences are limited by
 /// the three digits of the histograms and by the rounding to microseconds.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn percentiles_are_those_of_the_history() {
     let real = Cluster::started(3);
     let _permit = Permit::load();
@@ -318,6 +320,7 @@ fn dropped_operations_fail_the_run() {
 /// Ten million operations per second are due. The cluster does as many as it can, the run counts
 /// all others exactly, and it ends on time or after a signal.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn a_rate_out_of_reach_shows_what_the_cluster_can_do() {
     let real = Cluster::started(3);
     let _permit = Permit::load();

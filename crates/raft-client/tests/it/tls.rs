@@ -152,6 +152,7 @@ fn a_node_needs_its_own_certificate() {
 /// A running cluster changes to TLS by two rolling restarts, and all certificates are replaced by
 /// those of a new authority. No write fails meanwhile.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn a_running_cluster_changes_to_tls_and_replaces_its_authority() {
     let mut real = Cluster::started(3);
     assert!(real.run_client(&["put", "a", "1"]).status.success());

@@ -28,6 +28,7 @@ pub(crate) fn run(command: &mut Command) -> String {
 }
 
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn the_examples_in_python() {
     if !works(Command::new("python3").args(["-c", "import grpc, grpc_tools"])) {
         return;

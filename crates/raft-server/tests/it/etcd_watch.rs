@@ -130,6 +130,7 @@ async fn watcher_outlasts_a_compaction_during_a_stall_of_its_node() {
 
 /// The events have 80 MiB, which the node must not keep for the slow watchers.
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn slow_watchers_delay_no_other_watcher_and_need_little_memory() {
     const VALUE_BYTES: usize = 128 << 10;
     let mut cluster = Cluster::with(1, "  memory: 256MiB\n  history: 4MiB\n");

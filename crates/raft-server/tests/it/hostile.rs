@@ -76,6 +76,7 @@ pub(crate) fn frame(cluster: &Cluster) -> Frame {
 /// The node closes a stream that sends no first frame, because the stream would otherwise hold
 /// resources for ever.
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn silent_peer_stream_is_closed() {
     let mut cluster = Cluster::new(3);
     cluster.start(1);

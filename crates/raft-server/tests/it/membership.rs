@@ -342,6 +342,7 @@ async fn a_replaced_disk_comes_back_as_a_new_member() {
 /// No node dials a removed node that is stopped. This applies to nodes that knew it as a member,
 /// and to a node that starts later and finds it in the cluster file.
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn a_removed_node_is_not_dialled_any_more() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();

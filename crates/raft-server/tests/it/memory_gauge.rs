@@ -72,6 +72,7 @@ async fn write(kv: &mut KvClient<Channel>, ops: impl Iterator<Item = Op>) -> boo
 /// Each round fills the quota with values of one size, and deletes 15 of every 16. The allocator
 /// cannot use the resulting gaps for the values of later rounds, which have other sizes.
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn node_removes_the_gaps_that_deleted_values_leave() {
     let cluster = started().await;
     let mut kv = KvClient::new(connect(&cluster.client_address(1)).await);

@@ -188,6 +188,7 @@ async fn queries_of_etcds_alerts_and_dashboard_have_results() {
 }
 
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn prometheus_accepts_the_files() {
     if installed("promtool").is_none() {
         return;

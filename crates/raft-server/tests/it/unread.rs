@@ -55,6 +55,7 @@ pub(crate) fn peak_memory(cluster: &Cluster, id: u64) -> usize {
 /// Short requests with long responses do not use up the memory of a node, for any kind of request.
 /// Reads are answered when the client reads. A swap that failed is answered or refused.
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn unread_responses_have_a_limit() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);

@@ -70,6 +70,7 @@ fn a_single_node_and_a_pair() {
 
 /// An exploration without reductions finds the same roles, terms, logs and commit indexes.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn reductions_lose_no_reachable_state() {
     let bounds = [
         Bounds { nodes: 2, crashes: 1, ..SMALL },
@@ -89,6 +90,7 @@ fn reductions_lose_no_reachable_state() {
 /// Leaving out messages and orders of events does not change the combinations of node states that
 /// the explorer finds.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn messages_that_are_left_out_do_not_matter() {
     let bounds = [
         Bounds { crashes: 1, ..SMALL },
@@ -107,6 +109,7 @@ fn messages_that_are_left_out_do_not_matter() {
 
 /// The assumptions about omitted messages hold in all states of nodes that the explorer reaches.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn assumptions_about_omitted_messages_hold() {
     for (bounds, least) in [
         (Bounds { entries: 1, crashes: 1, ..SMALL }, 10_000),
@@ -135,6 +138,7 @@ fn an_exploration_that_is_cut_short_says_so() {
 
 /// The explorer finds each deliberate error, with a short path to it.
 #[test]
+#[ignore = "long: scripts/check runs it"]
 fn broken_rules_are_found_out() {
     let crash = Bounds { timeouts: 2, crashes: 1, ..SMALL };
     let two_terms = Bounds { terms: 2, timeouts: 2, ..SMALL };

@@ -33,6 +33,7 @@ const DIFFERENCES_MAX: usize = 12;
 
 /// `RAFT_ETCD_SEEDS=N` runs N seeds.
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn random_requests_get_the_answers_of_etcd() {
     let Some(etcd) = installed("etcd") else { return };
     let seeds = std::env::var("RAFT_ETCD_SEEDS").map_or(2, |count| count.parse().unwrap());

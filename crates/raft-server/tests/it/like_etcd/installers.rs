@@ -96,6 +96,7 @@ fn prepared() -> Cluster {
 }
 
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn member_takes_a_write_with_each_real_configuration() {
     let Some(etcdctl) = installed("etcdctl") else { return };
     for (user, endpoint, settings) in SETTINGS {

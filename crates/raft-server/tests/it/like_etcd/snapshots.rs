@@ -167,6 +167,7 @@ async fn write(cluster: &Cluster, lease: i64) {
 }
 
 #[tokio::test]
+#[ignore = "long: scripts/check runs it"]
 async fn procedure_of_the_manual_moves_keys_revisions_and_leases_there_and_back() {
     let Some(mut hosts) = Hosts::new() else { return };
     hosts.start(1, "env -u ETCD_INITIAL_CLUSTER etcd --data-dir a.etcd");
