@@ -202,8 +202,8 @@ impl Run {
         let acted = acted.and(healed);
         let since = SystemTime::now();
         let (recovery, recovery_error) = recover(&mut engine.faults, acted.as_ref().err()).await;
-        let debug_build =
-            engine.faults.supervisor.observe().await.details().any(|(_, it)| it.debug_build);
+        let debug_build = engine.faults.supervisor.has_debug_build;
+        engine.faults.supervisor.observe().await;
         let (clients, client_error) =
             end_clients(&mut engine.faults, &mut engine.clients, recovery).await;
         engine.faults.capabilities.note_writes_outside_disks(since);

@@ -74,6 +74,8 @@ pub(crate) struct Supervisor {
     gave_up: bool,
     /// Whether a second signal has arrived. Then the supervisor does not wait any longer.
     skip_grace: bool,
+    /// Whether a node has reported a debug build during the start.
+    pub(crate) has_debug_build: bool,
 }
 
 /// The state of a node.
@@ -213,6 +215,7 @@ impl Supervisor {
             polled_at: Instant::now(),
             gave_up: false,
             skip_grace: false,
+            has_debug_build: false,
         })
     }
 

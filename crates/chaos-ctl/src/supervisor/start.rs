@@ -94,6 +94,7 @@ impl Supervisor {
         loop {
             let view = self.poller.poll(LONG_TIME_LIMIT).await;
             self.check_identities(&view)?;
+            self.has_debug_build |= view.details().any(|(_, status)| status.debug_build);
             if self.shows_messages() {
                 self.record(&view, LONG_TIME_LIMIT).await;
             }
