@@ -57,7 +57,9 @@ pub fn check_disks(chaos_ctl: &Path, dir: &Path) -> Result<(), String> {
 
 /// Runs [`write()`] on a new simulated disk.
 fn written_disk(chaos_ctl: &Path, dir: &Path) -> Result<(Disk, TempDir), String> {
-    let failed = |error: io::Error| format!("could not write to {}: {error}", dir.display());
+    // The full error contains a random name, so callers could not merge equal reasons.
+    let failed =
+        |error: io::Error| format!("could not write to {}: {}", dir.display(), error.kind());
     let root = TempDir::with_prefix_in(".chaos-ctl-probe-", dir).map_err(failed)?;
     let disk = Disk {
         data: root.path().join("data"),
@@ -99,7 +101,7 @@ pub(crate) fn write(dir: Option<OsString>) -> Result<ExitCode, String> {
     };
     write_in(dir.ok_or("the directory is missing")?.as_ref())
         .map(|_file| ExitCode::SUCCESS)
-        .map_err(|error| format!("a write to a simulated disk failed: {error}"))
+        .map_err(|error| format!("a test write failed: {error}"))
 }
 
 /// The command that probes links.

@@ -237,9 +237,9 @@ fn clocks() -> (CheckStatus, String) {
 fn seccomp(dir: &Path) -> (CheckStatus, String) {
     match MachineLimits::of_launcher(dir).map(|limits| limits.lines()) {
         Ok(lines) if lines.is_empty() => {
-            (Good, "link and disk faults work for other systems too".to_owned())
+            (Good, "link and disk faults also work with --system".to_owned())
         }
-        Ok(lines) => (Less, format!("other systems get {}", lines.join("; "))),
+        Ok(lines) => (Less, format!("with --system, {}", lines.join("; "))),
         Err(failure) => (Less, failure.error),
     }
 }

@@ -61,6 +61,9 @@ impl Run {
     }
 
     async fn check_steps(&self, started: &mut StartedRun) -> Result<(), Failure> {
+        for limit in self.machine.lines() {
+            say("warning", &limit);
+        }
         let nodes = counted(self.scenario.nodes, "node");
         say("ok", &format!("{nodes} ready in {}", HumanMicros(micros(started.took))));
         say("ok", &operations(&started.faults));
