@@ -49,9 +49,13 @@ pub(crate) fn available(sharers: u64) -> u64 {
 /// LXC sets its limit on a cgroup that the container cannot see. LXCFS shows that limit in
 /// `/proc/meminfo`, while `sysinfo` still reports the host.
 fn machine_memory(root: &Path) -> io::Result<u64> {
-    let meminfo = read_if_readable(&root.join("proc/meminfo"))?;
-    let total_kib = field(&meminfo, "MemTotal:").filter(|&kib| kib > 0);
-    Ok(total_kib.map_or(u64::MAX, |kib| kib.saturating_mul(1024)).min(host_memory()))
+    let file = root.join("proc/meminfo");
+    match field(&read_if_readable(&file)?, "MemTotal:") {
+        Some(kib @ 1..) => Ok(kib.saturating_mul(1024).min(host_memory())),
+        // A failing LXCFS must not lift the limit.
+        _ if File::open(&file).is_ok() => Err(io::ErrorKind::InvalidData.into()),
+        _ => Ok(host_memory()),
+    }
 }
 
 fn host_memory() -> u64 {
@@ -233,8 +237,15 @@ mod tests {
         let root = Root::new();
         assert_eq!(cgroup_limit(root.0.path()).unwrap(), None);
         assert_eq!(machine_memory(root.0.path()).unwrap(), host_memory());
-        for total in ["", "0 kB", "many kB", V1_UNLIMITED] {
-            assert_eq!(root.memory_with(&format!("MemTotal: {total}")), host_memory(), "{total}");
+        assert_eq!(root.memory_with(&format!("MemTotal: {V1_UNLIMITED}")), host_memory());
+    }
+
+    #[test]
+    fn invalid_meminfo_does_not_lift_the_limit() {
+        let root = Root::new();
+        for meminfo in ["", "MemTotal: 0 kB", "MemTotal: many kB"] {
+            root.write("proc/meminfo", meminfo);
+            assert!(machine_memory(root.0.path()).is_err(), "{meminfo}");
         }
     }
 
