@@ -52,7 +52,7 @@ pub fn has_ipv6() -> bool {
 pub fn can_chown() -> bool {
     let file = tempfile::NamedTempFile::new().unwrap();
     let changed = chown(&file, Some(geteuid().as_raw() + 1), None);
-    changed.map_err(|error| skip(format_args!("chown is unavailable: {error}"))).is_ok()
+    changed.map_err(|error| skip(format_args!("chown needs root: {error}"))).is_ok()
 }
 
 /// Finds a browser that starts. In a container, its sandbox may be unavailable.

@@ -24,7 +24,7 @@ pub use capabilities::{
 #[cfg(feature = "cluster")]
 pub use cluster::{Cluster, connect, is_gone};
 pub use permit::Permit;
-pub use process::{KillOnDrop, finish, output, processes_in, signal, text};
+pub use process::{KillOnDrop, captured_stderr, finish, output, processes_in, signal, text};
 pub use programs::{built, example};
 pub use servers::{cluster_yaml, free_ports, server};
 pub use wait::{Attempt, TIME_LIMIT, until, wait_for, within};

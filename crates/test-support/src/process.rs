@@ -1,5 +1,6 @@
 //! Child processes that cannot outlive or block their test.
 
+use std::io::{self, BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::sync::mpsc;
@@ -40,6 +41,18 @@ pub fn finish(child: Child) -> Output {
     }
     kill_all(descendants(pid).into_iter().chain([pid]));
     panic!("process {pid} did not exit in time: {:?}", receiver.recv_timeout(TIME_LIMIT));
+}
+
+/// A pipe for a child's standard error. libtest shows its content only if the test fails.
+#[expect(clippy::print_stderr, reason = "libtest captures it, also on this thread")]
+pub fn captured_stderr() -> Stdio {
+    let (reader, writer) = io::pipe().unwrap();
+    thread::spawn(move || {
+        for line in BufReader::new(reader).split(b'\n').map_while(Result::ok) {
+            eprintln!("{}", text(&line));
+        }
+    });
+    writer.into()
 }
 
 /// Sends a signal to a child process.

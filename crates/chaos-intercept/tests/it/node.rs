@@ -11,7 +11,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, sync_channel};
 use chaos_intercept::{Disk, Launcher};
 use nix::sys::signal::Signal;
 use tempfile::TempDir;
-use test_support::{TIME_LIMIT, wait_for};
+use test_support::{TIME_LIMIT, captured_stderr, wait_for};
 
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_chaos-test-launcher");
 
@@ -45,7 +45,7 @@ impl Node {
     pub(crate) fn start(launcher: &Launcher, dir: &Path, command: &[&str]) -> Self {
         let args = launcher.args(&command.iter().map(Into::into).collect::<Vec<_>>());
         let mut process = Command::new(PROGRAM);
-        process.args(args).current_dir(dir).process_group(0);
+        process.args(args).current_dir(dir).process_group(0).stderr(captured_stderr());
         let mut child = process.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let output = BufReader::new(child.stdout.take().unwrap());
         let (sender, lines) = sync_channel(0);

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use nix::sys::signal::Signal;
 use raft_client::{Client, Keys, Op, Txn};
-use test_support::{Cluster, signal, until};
+use test_support::{Cluster, captured_stderr, signal, until};
 use tokio::time::sleep;
 
 use crate::library::library_client;
@@ -24,7 +24,7 @@ async fn until_queue_has(client: &Client, keys: u64) {
 fn hold(real: &Cluster, ttl: &str, script: &str) -> (Child, BufReader<ChildStdout>) {
     let mut command =
         real.client(&["--timeout", "2s", "lock", "job", "--ttl", ttl, "--", "sh", "-c", script]);
-    let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
+    let mut child = command.stdout(Stdio::piped()).stderr(captured_stderr()).spawn().unwrap();
     let mut output = BufReader::new(child.stdout.take().unwrap());
     assert_ne!(output.read_line(&mut String::new()).unwrap(), 0);
     (child, output)
