@@ -177,10 +177,10 @@ fn a_replaced_file_keeps_its_owner_its_mode_and_its_place() {
     fs::rename(&link, &target).unwrap();
     symlink(&target, &link).unwrap();
     let paths = [CA_KEY, CA, "n1.key", "web.pem"].map(|name| dir.path().join(name));
+    let can_chown = test_support::can_chown();
     for path in &paths {
         fs::set_permissions(path, fs::Permissions::from_mode(0o440)).unwrap();
-        // Only root can give a file away.
-        if path.metadata().unwrap().uid() == 0 {
+        if can_chown {
             chown(path, Some(65534), Some(65533)).unwrap();
         }
     }
