@@ -7,7 +7,6 @@ use raft_client::{
     ChangeError, Client, Configuration, Edit, FailedKind, Member, MemberRole, MembershipChange,
     Options, Refused, edited,
 };
-use test_support::until;
 
 use crate::fake::{Fakes, World};
 
@@ -276,5 +275,10 @@ async fn former_members_lead_to_the_present_ones() {
         client.put("k".into(), "3".into()).await.unwrap();
         client.status_all().await.iter().any(|node| node.addr == fakes.addr(4))
     };
-    until("n4 to be listed", is_listed).await;
+    let listed = async {
+        while !is_listed().await {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(10), listed).await.expect("it is listed soon");
 }
