@@ -48,7 +48,7 @@ use self::simulated_disks::SimulatedDisks;
 use crate::events::{Event, monotonic_us};
 use crate::exit::{Failure, ProgramExit};
 use crate::plan::{Draw, MaxDown};
-use crate::supervisor::{EndReason, FaultTimer, LONG_TIME_LIMIT, Recovery, Supervisor, Turn};
+use crate::supervisor::{EndReason, FaultTimer, Recovery, Supervisor, Turn};
 
 /// How long the cluster may take to become healthy after the last fault.
 const RECOVERY_MAX: Duration = Duration::from_secs(30);
@@ -209,7 +209,7 @@ impl FaultInjector {
         Ok(match self.drive_until_healthy(within).await? {
             Ok(true) => Recovery::Healthy,
             Ok(false) => {
-                let view = self.supervisor.observe_within(LONG_TIME_LIMIT).await;
+                let view = self.supervisor.observe().await;
                 self.supervisor.report_missing(&view);
                 Recovery::Late
             }

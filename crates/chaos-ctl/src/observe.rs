@@ -1,5 +1,7 @@
 //! Asks the nodes for their status, and concludes from their answers who leads and who keeps up.
 
+mod requests;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -12,10 +14,12 @@ use raft_api::status_warnings;
 use raft_sdk::health;
 use tokio::time::timeout;
 
+use self::requests::Requests;
+pub(crate) use self::requests::{REQUEST_TIMEOUT, SILENT_WAIT};
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::system::System;
-use crate::system::adapter::Observer;
+use crate::system::adapter::{Change, Observer};
 use crate::system::status::NodeReport;
 
 /// Asks nodes for their status.
@@ -23,6 +27,7 @@ use crate::system::status::NodeReport;
 pub(crate) struct StatusPoller {
     nodes: BTreeSet<NodeId>,
     pub(crate) observer: Arc<dyn Observer>,
+    requests: Arc<Requests>,
 }
 
 impl StatusPoller {
@@ -30,7 +35,8 @@ impl StatusPoller {
     /// after it was lost.
     pub(crate) fn new(config: &ClusterSpec, system: &System) -> Result<Self, Failure> {
         let nodes = config.nodes.iter().map(|node| node.id).collect();
-        Ok(Self { nodes, observer: system.file.adapter().observer(system, config)? })
+        let observer = system.file.adapter().observer(system, config)?;
+        Ok(Self { nodes, observer, requests: Arc::default() })
     }
 
     /// Adds a node.
@@ -45,6 +51,13 @@ impl StatusPoller {
         self.nodes.remove(&id);
     }
 
+    /// Records that a node has exited, has started or has been paused. Its earlier responses no longer
+    /// count, and polls wait only briefly for it until it responds again.
+    pub(crate) fn expect_silence(&self, id: NodeId) {
+        self.observer.notify(Change::AnswersOutdated(id, Instant::now()));
+        self.requests.expect_silence(id);
+    }
+
     /// Asks some nodes repeatedly, for this long. Each view contains a single answer. Under load,
     /// nodes rarely have the same applied index at the same moment. But during the burst they often
     /// pass the same index, so that their state hashes can be compared.
@@ -52,14 +65,13 @@ impl StatusPoller {
         &self,
         who: impl Fn(NodeId) -> bool,
         lasts: Duration,
-        time_limit: Duration,
     ) -> Vec<View> {
         let deadline = Instant::now() + lasts;
         let asked = self.nodes.iter().filter(|id| who(**id));
         let series = asked.map(async |id| {
             let mut seen = Vec::new();
             while Instant::now() < deadline {
-                let nodes = BTreeMap::from([(*id, self.ask(*id, time_limit).await)]);
+                let nodes = BTreeMap::from([(*id, self.ask(*id, REQUEST_TIMEOUT).await)]);
                 seen.push(View { at: Instant::now(), nodes });
                 tokio::time::sleep(Duration::from_millis(1)).await;
             }
@@ -70,13 +82,13 @@ impl StatusPoller {
 
     /// Asks all nodes again and again for their commit index, until the future is dropped.
     pub(crate) async fn follow_commits(&self, note: impl Fn(u64)) {
-        const PAUSE: Duration = Duration::from_millis(2);
-        const TIME_LIMIT: Duration = Duration::from_millis(100);
+        const INTERVAL_MIN: Duration = Duration::from_millis(2);
+        const INTERVAL_MAX: Duration = Duration::from_millis(100);
         join_all(self.nodes.iter().map(async |id| {
             let mut index = 0;
             let mut grew_at = Instant::now();
             loop {
-                let answer = self.ask(*id, TIME_LIMIT).await;
+                let answer = self.ask(*id, REQUEST_TIMEOUT).await;
                 let latest = answer.map_or(index, |status| status.commit_index);
                 note(latest);
                 if index < latest {
@@ -84,15 +96,16 @@ impl StatusPoller {
                     grew_at = Instant::now();
                 }
                 // A long outage is measured to a hundredth of its length.
-                tokio::time::sleep((grew_at.elapsed() / 100).clamp(PAUSE, TIME_LIMIT)).await;
+                tokio::time::sleep((grew_at.elapsed() / 100).clamp(INTERVAL_MIN, INTERVAL_MAX))
+                    .await;
             }
         }))
         .await;
     }
 
-    /// Asks all nodes at once, and waits for each answer up to `time_limit`.
-    pub(crate) async fn poll(&self, time_limit: Duration) -> View {
-        self.poll_nodes(|_all| true, time_limit).await
+    /// Asks all nodes at once.
+    pub(crate) async fn poll(&self) -> View {
+        self.poll_nodes(|_all| true, REQUEST_TIMEOUT).await
     }
 
     /// Asks the nodes that have answered a poll for their traces. With `all`, they record every message.
@@ -100,35 +113,29 @@ impl StatusPoller {
         &self,
         view: &View,
         all: bool,
-        time_limit: Duration,
+        wait_max: Duration,
     ) -> BTreeMap<NodeId, GetMessageTraceResponse> {
         let answers = view.answers().map(async |(id, _)| {
-            Some((id, timeout(time_limit, self.observer.trace(id, all)).await.ok()??))
+            Some((id, timeout(wait_max, self.observer.trace(id, all)).await.ok()??))
         });
         join_all(answers).await.into_iter().flatten().collect()
     }
 
-    /// Asks some of the nodes at once.
+    /// Asks some of the nodes at once, and waits at most `wait_max` for them.
     pub(crate) async fn poll_nodes(
         &self,
         who: impl Fn(NodeId) -> bool,
-        time_limit: Duration,
+        wait_max: Duration,
     ) -> View {
         let asked = self.nodes.iter().filter(|id| who(**id));
-        let answers = asked.map(async |id| (*id, self.ask(*id, time_limit).await));
+        let answers = asked.map(async |id| (*id, self.ask(*id, wait_max).await));
         let nodes = join_all(answers).await.into_iter().collect();
         View { at: Instant::now(), nodes }
     }
 
-    async fn ask(&self, id: NodeId, time_limit: Duration) -> Result<NodeReport, String> {
-        match timeout(time_limit, self.observer.status(id)).await {
-            Ok(Ok(answer)) => Ok(answer),
-            Ok(Err(status)) if status.code() == tonic::Code::Unavailable => {
-                Err("not reachable".into())
-            }
-            Ok(Err(status)) => Err(status.message().to_owned()),
-            Err(_elapsed) => Err(format!("no answer in {} ms", time_limit.as_millis())),
-        }
+    async fn ask(&self, id: NodeId, wait_max: Duration) -> Result<NodeReport, String> {
+        let observer = Arc::clone(&self.observer);
+        self.requests.send(id, async move { observer.status(id).await }, wait_max).await
     }
 }
 

@@ -31,7 +31,7 @@ use self::cluster::{Cluster, ClusterSetup};
 use crate::NodeId;
 use crate::events::{Event, EventSink, Format, Journal};
 use crate::exit::{Failure, ProgramExit};
-use crate::observe::{CatchUp, StatusPoller, View};
+use crate::observe::{CatchUp, REQUEST_TIMEOUT, SILENT_WAIT, StatusPoller, View};
 use crate::output::Output;
 use crate::process::signals::Signals;
 
@@ -39,13 +39,6 @@ pub(crate) use expected_exit::ExpectedExit;
 pub(crate) use fault_timer::FaultTimer;
 pub(crate) use nodes::{EndedNode, ExitCause, Shutdown};
 pub(crate) use shutdown::{COMPARE_MAX, HashComparison, Recovery, left_over};
-
-/// How long a node may take to answer when all nodes are asked at once.
-const TIME_LIMIT: Duration = Duration::from_millis(100);
-
-/// Replaces [`TIME_LIMIT`] during the start, in the final comparison, and before a command is
-/// refused. A busy machine must not make the nodes look dead.
-pub(crate) const LONG_TIME_LIMIT: Duration = Duration::from_secs(1);
 
 /// The nodes of a cluster, and what is known of them.
 #[derive(Debug)]
@@ -274,7 +267,7 @@ impl Supervisor {
         if self.gave_up {
             return Ok(Turn::Ended(EndReason::GaveUp));
         }
-        self.do_what_is_due().await?;
+        self.do_what_is_due(REQUEST_TIMEOUT).await?;
         let wake = due.into_iter().fold(self.next_wake(), Instant::min);
         tokio::select! { biased;
             signal = self.signals.next() => Ok(Turn::Ended(EndReason::Stopped(signal))),
@@ -296,7 +289,8 @@ impl Supervisor {
     ) -> Result<(), Failure> {
         let deadline = Instant::now() + within;
         while !holds(self) && Instant::now() < deadline && !self.signals.has_arrived() {
-            self.do_what_is_due().await?;
+            let left = deadline.saturating_duration_since(Instant::now());
+            self.do_what_is_due(left.clamp(SILENT_WAIT, REQUEST_TIMEOUT)).await?;
             tokio::select! { biased;
                 exit = self.cluster.next_exit() => self.on_exit(exit?),
                 () = sleep(Duration::from_millis(2)) => (),
@@ -310,12 +304,13 @@ impl Supervisor {
         self.signals.take().is_some()
     }
 
-    async fn do_what_is_due(&mut self) -> Result<(), Failure> {
+    /// Restarts nodes and polls them, if that is due. The poll waits at most `wait_max`.
+    async fn do_what_is_due(&mut self, wait_max: Duration) -> Result<(), Failure> {
         let now = Instant::now();
         self.poller.observer.check_clients()?;
         self.restart_due(now).await?;
         if self.poll_due() <= now {
-            self.observe().await;
+            self.observe_within(wait_max).await;
         }
         if self.is_healthy() {
             self.fault_timer.start();

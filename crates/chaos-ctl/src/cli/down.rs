@@ -79,7 +79,7 @@ impl DownArgs {
 /// Describes running nodes of this cluster that chaos-ctl did not start. The command reports them,
 /// but does not end them.
 async fn unsupervised(config: &ClusterSpec) -> Result<Option<String>, Failure> {
-    let view = StatusPoller::new(config, &System::default())?.poll(Duration::from_secs(1)).await;
+    let view = StatusPoller::new(config, &System::default())?.poll().await;
     let of_this = view.details().filter(|(id, status)| {
         status.node_id == id.0 && (status.cluster.is_empty() || status.cluster == config.name)
     });

@@ -23,7 +23,7 @@ use crate::events::{Event, HumanMicros, micros};
 use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::{Choice, Target};
-use crate::supervisor::{EndedNode, ExitCause, LONG_TIME_LIMIT, Shutdown, Supervisor};
+use crate::supervisor::{EndedNode, ExitCause, Shutdown, Supervisor};
 
 /// How long a command waits for a leader.
 const LEADER_MAX: Duration = Duration::from_secs(3);
@@ -181,17 +181,16 @@ impl FaultInjector {
     /// Returns a view with a leader. The error has the last answers of the nodes.
     async fn await_leader(&mut self) -> Result<View, Failure> {
         let deadline = Instant::now() + LEADER_MAX;
-        while Instant::now() < deadline {
+        let view = loop {
             let view = self.supervisor.observe().await;
             if view.leader().is_some() {
                 return Ok(view);
             }
+            if deadline <= Instant::now() {
+                break view;
+            }
             self.supervisor.wait_until(Duration::from_millis(50), |_| false).await?;
-        }
-        let view = self.supervisor.observe_within(LONG_TIME_LIMIT).await;
-        if view.leader().is_some() {
-            return Ok(view);
-        }
+        };
         let answers = self.supervisor.members().into_iter().map(|id| match view.nodes.get(&id) {
             Some(Ok(status)) => format!("{id}: {} in term {}", status.role, status.term),
             Some(Err(why)) => format!("{id}: {why}"),

@@ -119,9 +119,6 @@ impl MeasuredFault {
     }
 }
 
-/// How long a node may take to say whether it leads.
-const LEADER_ANSWER_MAX: Duration = Duration::from_millis(200);
-
 impl FaultInjector {
     /// Begins to receive the pauses that load generators measure.
     pub(crate) fn listen_to_benches(&mut self) {
@@ -282,7 +279,7 @@ impl FaultInjector {
     /// The node that leads now. The supervisor may not have noticed yet that a leader was replaced,
     /// because a leader that is cut off still answers.
     async fn current_leader(&self) -> Option<NodeId> {
-        let view = self.supervisor.poller().poll(LEADER_ANSWER_MAX).await;
+        let view = self.supervisor.poller().poll().await;
         let now = view.leader().map(|(leader, status)| (leader, status.term));
         let newest =
             [now, self.supervisor.leader()].into_iter().flatten().max_by_key(|(_, term)| *term);

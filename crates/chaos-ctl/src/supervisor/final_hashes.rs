@@ -6,8 +6,9 @@ use std::time::{Duration, Instant};
 use tokio::time::{sleep, timeout};
 
 use super::shutdown::ComparisonResult;
-use super::{HashComparison, Supervisor, TIME_LIMIT};
+use super::{HashComparison, Supervisor};
 use crate::NodeId;
+use crate::observe::REQUEST_TIMEOUT;
 use crate::system::adapter::{Change, Hashes};
 
 /// How long a node may take to hash its data.
@@ -56,7 +57,7 @@ impl Supervisor {
         let observer = &self.poller.observer;
         let mut positions = Vec::new();
         for id in self.members() {
-            positions.push(timeout(TIME_LIMIT, observer.position(id)).await.ok()??);
+            positions.push(timeout(REQUEST_TIMEOUT, observer.position(id)).await.ok()??);
         }
         let position = common(&positions)?;
         let mut hashes = BTreeMap::new();

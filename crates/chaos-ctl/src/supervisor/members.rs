@@ -5,11 +5,11 @@ use std::time::{Duration, Instant};
 
 use nix::sys::signal::Signal;
 
-use super::{MemberStatus, Node, Phase, Supervisor, TIME_LIMIT};
+use super::{MemberStatus, Node, Phase, Supervisor};
 use crate::NodeId;
 use crate::events::{Event, micros};
 use crate::exit::Failure;
-use crate::observe::{StatusPoller, View};
+use crate::observe::{REQUEST_TIMEOUT, StatusPoller, View};
 use crate::system::node_of;
 use crate::system::raft::ManagementClient;
 use crate::system::raft::management_client;
@@ -83,7 +83,7 @@ impl Supervisor {
             self.nodes[&id].membership == MemberStatus::Former
                 && self.cluster.process(id).is_running()
         };
-        self.poller.poll_nodes(former, TIME_LIMIT).await
+        self.poller.poll_nodes(former, REQUEST_TIMEOUT).await
     }
 
     /// Ends a removed node for good.

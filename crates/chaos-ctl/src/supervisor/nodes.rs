@@ -344,7 +344,7 @@ impl Supervisor {
     }
 
     pub(super) fn expect_election(&mut self, gone: NodeId, since: Instant, cause: LeaderLoss) {
-        self.poller.observer.notify(Change::AnswersOutdated(gone, Instant::now()));
+        self.poller.expect_silence(gone);
         if let Some((_, term)) = self.leader.filter(|(leader, _)| *leader == gone) {
             self.election = Some(Election { since, term, cause });
         }
@@ -372,7 +372,7 @@ impl Supervisor {
                 down_us: micros(since.elapsed()),
             });
             let since = Instant::now();
-            self.poller.observer.notify(Change::AnswersOutdated(id, since));
+            self.poller.expect_silence(id);
             self.set_phase(
                 id,
                 Phase::Joining { since, goal: None, missed_from, complained: false },

@@ -4,10 +4,10 @@ use std::time::{Duration, Instant};
 
 use chaos_files::events::LeaderLoss;
 
-use super::{Election, MemberStatus, Phase, Supervisor, TIME_LIMIT};
+use super::{Election, MemberStatus, Phase, Supervisor};
 use crate::NodeId;
 use crate::events::{Event, micros, monotonic_us};
-use crate::observe::View;
+use crate::observe::{REQUEST_TIMEOUT, View};
 use crate::system::adapter::Hashes;
 
 /// If a node needs longer than this to catch up, the supervisor reports it.
@@ -16,16 +16,16 @@ const RETURN_MAX: Duration = Duration::from_secs(10);
 impl Supervisor {
     /// Asks the running nodes for their status, and updates the state of the supervisor.
     pub(crate) async fn observe(&mut self) -> View {
-        self.observe_within(TIME_LIMIT).await
+        self.observe_within(REQUEST_TIMEOUT).await
     }
 
-    /// Like [`Self::observe`], with another time limit for the answers.
-    pub(crate) async fn observe_within(&mut self, time_limit: Duration) -> View {
+    /// Like [`Self::observe`], for a caller that cannot wait longer than `wait_max` for slow nodes.
+    pub(crate) async fn observe_within(&mut self, wait_max: Duration) -> View {
         let running = |id| {
             self.nodes[&id].membership != MemberStatus::Former
                 && self.cluster.process(id).is_running()
         };
-        let view = self.poller.poll_nodes(running, time_limit).await;
+        let view = self.poller.poll_nodes(running, wait_max).await;
         self.polled_at = view.at;
         for (id, status) in view.answers() {
             let node = self.nodes.get_mut(&id).expect("only our nodes are asked");
@@ -34,7 +34,7 @@ impl Supervisor {
         self.compare_hashes(&view);
         self.catch_up.note(&view);
         if self.is_observed() {
-            self.record(&view, time_limit).await;
+            self.record(&view, wait_max).await;
         }
         self.note_leader(&view);
         self.note_caught_up(&view);

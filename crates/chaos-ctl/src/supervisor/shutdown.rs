@@ -8,12 +8,12 @@ use nix::sys::signal::Signal;
 use raft_sdk::health::StateHashes;
 use tokio::time::sleep_until;
 
-use super::{LONG_TIME_LIMIT, Phase, Supervisor, TIME_LIMIT};
+use super::{Phase, Supervisor};
 use crate::NodeId;
 use crate::events::Summary;
 use crate::events::{Event, HumanMicros, grouped, micros};
 use crate::exit::{Failure, ProgramExit};
-use crate::observe::View;
+use crate::observe::{REQUEST_TIMEOUT, View};
 use crate::process::node_process::Exit;
 use crate::system::adapter::{Change, Hashes};
 
@@ -155,7 +155,7 @@ impl Supervisor {
         let deadline = Instant::now() + time_limit;
         let mut comparison = StateComparison::default();
         while self.members_running() == nodes.len() && Instant::now() < deadline {
-            let view = self.poller.poll_nodes(among, LONG_TIME_LIMIT).await;
+            let view = self.poller.poll_nodes(among, REQUEST_TIMEOUT).await;
             self.compare_hashes(&view);
             comparison.note(&view, nodes.len());
             if comparison.compared(nodes.len()).is_some() || self.journal.output_lost().is_some() {
@@ -166,7 +166,7 @@ impl Supervisor {
                     self.skip_grace = true;
                     break;
                 }
-                views = self.poller.poll_repeatedly(among, BURST, TIME_LIMIT) => views,
+                views = self.poller.poll_repeatedly(among, BURST) => views,
             };
             for view in views {
                 self.compare_hashes(&view);

@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 use raft_console::units::HumanDuration;
 use tokio::time::sleep;
 
-use super::{LONG_TIME_LIMIT, MemberStatus, Node, Phase, ReadyNodes, Supervisor};
+use super::{MemberStatus, Node, Phase, ReadyNodes, Supervisor};
 use crate::NodeId;
 use crate::events::{Event, micros};
 use crate::exit::{Failure, ProgramExit};
-use crate::observe::View;
+use crate::observe::{REQUEST_TIMEOUT, View};
 use crate::process::node_process::Exit;
 use crate::system::adapter::Change;
 
@@ -92,11 +92,11 @@ impl Supervisor {
             Instant::now() + system.file.own_timeout().unwrap_or(config.runner.ready_timeout);
         let mut goal = StartGoal::default();
         loop {
-            let view = self.poller.poll(LONG_TIME_LIMIT).await;
+            let view = self.poller.poll().await;
             self.check_identities(&view)?;
             self.has_debug_build |= view.details().any(|(_, status)| status.debug_build);
             if self.shows_messages() {
-                self.record(&view, LONG_TIME_LIMIT).await;
+                self.record(&view, REQUEST_TIMEOUT).await;
             }
             let leader = view.leader().map(|(leader, claim)| (leader, claim.term));
             let end = goal.update(&view);

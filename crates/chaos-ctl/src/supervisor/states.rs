@@ -85,8 +85,8 @@ impl Supervisor {
 
     /// Records the result of a poll, and the new steps and messages in the order of their times.
     /// The traces are requested after the poll, so they contain all steps that led to its result.
-    pub(super) async fn record(&mut self, view: &View, time_limit: Duration) {
-        let answers = self.poller.traces(view, self.shows_messages(), time_limit).await;
+    pub(super) async fn record(&mut self, view: &View, wait_max: Duration) {
+        let answers = self.poller.traces(view, self.shows_messages(), wait_max).await;
         let mut traces = Traces::new();
         let mut steps = Vec::new();
         let mut messages = Vec::new();

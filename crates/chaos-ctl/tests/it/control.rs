@@ -127,7 +127,7 @@ fn commands_stop_start_and_pause_nodes() {
     wait_for("the loss of the leader", || cluster.status()["leader"].is_null());
     let printed = cluster.refused(&["kill", "leader"], 2);
     assert!(printed.starts_with("error: there is no leader (n1: "), "{printed}");
-    assert!(printed.contains("; n2: down; n3: no answer in 1000 ms)\n"), "{printed}");
+    assert!(printed.contains("; n2: down; n3: no answer in 100 ms)\n"), "{printed}");
     cluster.succeed(&["start", "n2"]);
     let printed = cluster.succeed(&["resume", "n3"]);
     assert!(printed.contains("SIGCONT; was paused"), "{printed}");

@@ -1,0 +1,154 @@
+//! Status requests that tell a slow node from a silent one.
+//!
+//! On a busy machine, a healthy node may need a second to respond, and a poll must wait for it. A
+//! paused node never responds, and must not delay every poll by that long. So a poll waits only
+//! briefly for a node that is known to be silent. The request stays open after the poll, and its
+//! late response shows that the node is back.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
+use tokio::sync::oneshot;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+use crate::NodeId;
+use crate::system::status::NodeReport;
+
+/// The timeout of a status request. A node that exceeds it is silent.
+pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// How long a poll waits for a silent node.
+pub(crate) const SILENT_WAIT: Duration = Duration::from_millis(100);
+
+/// The open requests, and the nodes that are silent.
+#[derive(Debug, Default)]
+pub(super) struct Requests {
+    open: Mutex<JoinSet<()>>,
+    silence: Arc<Mutex<Silence>>,
+}
+
+/// Whether each node is silent, and the time for which that is known.
+#[derive(Debug, Default)]
+struct Silence(BTreeMap<NodeId, (bool, Instant)>);
+
+impl Silence {
+    /// Ignores an observation that is older than the recorded one.
+    fn record(&mut self, id: NodeId, is_silent: bool, as_of: Instant) {
+        if self.0.get(&id).is_none_or(|(_, known_as_of)| *known_as_of <= as_of) {
+            self.0.insert(id, (is_silent, as_of));
+        }
+    }
+
+    fn contains(&self, id: NodeId) -> bool {
+        self.0.get(&id).is_some_and(|(is_silent, _)| *is_silent)
+    }
+}
+
+impl Requests {
+    /// Treats a node as silent until it responds to a later request.
+    pub(super) fn expect_silence(&self, id: NodeId) {
+        self.silence.lock().record(id, true, Instant::now());
+    }
+
+    /// Runs a request to a node, and waits at most `wait_max` for its response. The error says why
+    /// there is none.
+    pub(super) async fn send(
+        &self,
+        id: NodeId,
+        request: impl Future<Output = Result<NodeReport, tonic::Status>> + Send + 'static,
+        wait_max: Duration,
+    ) -> Result<NodeReport, String> {
+        let wait = if self.silence.lock().contains(id) { SILENT_WAIT } else { REQUEST_TIMEOUT };
+        let wait = wait.min(wait_max);
+        match timeout(wait, self.spawn(id, request)).await {
+            Ok(Ok(Ok(report))) => Ok(report),
+            Ok(Ok(Err(status))) if status.code() == tonic::Code::Unavailable => {
+                Err("not reachable".into())
+            }
+            Ok(Ok(Err(status))) => Err(status.message().to_owned()),
+            Ok(Err(_)) | Err(_) => Err(format!("no answer in {} ms", wait.as_millis())),
+        }
+    }
+
+    /// Starts a request. The channel closes without a response if the request times out.
+    fn spawn(
+        &self,
+        id: NodeId,
+        request: impl Future<Output = Result<NodeReport, tonic::Status>> + Send + 'static,
+    ) -> oneshot::Receiver<Result<NodeReport, tonic::Status>> {
+        let (sender, receiver) = oneshot::channel();
+        let silence = Arc::clone(&self.silence);
+        let sent = Instant::now();
+        let mut open = self.open.lock();
+        while open.try_join_next().is_some() {}
+        open.spawn(async move {
+            let Ok(response) = timeout(REQUEST_TIMEOUT, request).await else {
+                return silence.lock().record(id, true, sent);
+            };
+            // An error, such as a refused connection, does not come from a node that serves.
+            if response.is_ok() {
+                silence.lock().record(id, false, sent);
+            }
+            drop(sender.send(response));
+        });
+        receiver
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::pending;
+
+    use chaos_files::states::Role;
+    use test_support::until;
+
+    use super::*;
+
+    const NODE: NodeId = NodeId(1);
+
+    async fn slow_response() -> Result<NodeReport, tonic::Status> {
+        tokio::time::sleep(2 * SILENT_WAIT).await;
+        Ok(NodeReport::of(Role::Leader))
+    }
+
+    async fn poll_without_response(requests: &Requests) -> String {
+        requests.send(NODE, pending(), Duration::MAX).await.unwrap_err()
+    }
+
+    #[tokio::test]
+    async fn a_poll_waits_for_a_slow_node() {
+        let requests = Requests::default();
+        requests.send(NODE, slow_response(), Duration::MAX).await.unwrap();
+    }
+
+    #[tokio::test]
+    async fn a_node_that_hangs_delays_only_one_poll() {
+        let requests = Requests::default();
+        assert_eq!(poll_without_response(&requests).await, "no answer in 2000 ms");
+        until("the timeout", async || requests.silence.lock().contains(NODE)).await;
+        assert_eq!(poll_without_response(&requests).await, "no answer in 100 ms");
+    }
+
+    #[tokio::test]
+    async fn a_late_response_ends_the_silence() {
+        let requests = Requests::default();
+        requests.expect_silence(NODE);
+        until("a poll that gets the response", async || {
+            requests.send(NODE, slow_response(), Duration::MAX).await
+        })
+        .await;
+    }
+
+    #[tokio::test]
+    async fn a_response_from_before_a_pause_does_not_end_the_silence() {
+        let requests = Requests::default();
+        let response = requests.spawn(NODE, slow_response());
+        tokio::time::sleep(Duration::from_millis(1)).await;
+        requests.expect_silence(NODE);
+        response.await.unwrap().unwrap();
+        assert_eq!(poll_without_response(&requests).await, "no answer in 100 ms");
+    }
+}
