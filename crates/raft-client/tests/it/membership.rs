@@ -184,7 +184,8 @@ async fn an_unfinished_change_says_how_far_it_came() {
         world.stage(request);
         None
     });
-    let within = Duration::from_millis(600);
+    // The client keeps a quarter of this time for its last read of the configuration.
+    let within = Duration::from_secs(4);
     let error = client.change_membership(&change, within).await.unwrap_err();
     let ChangeError::Unfinished { found, .. } = error else { panic!("{error}") };
     assert_eq!(ids(&found, MemberRole::Voter), [1, 2, 3]);

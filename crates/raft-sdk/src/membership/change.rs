@@ -22,8 +22,8 @@ use crate::retry::RetryState;
 use crate::{Client, ClientError, FailedKind, Reasons};
 
 /// Time that remains after the last attempt, in which the client reads the configuration that was
-/// reached.
-const FINAL_READ_TIME_MAX: Duration = Duration::from_millis(200);
+/// reached. That takes a search for the leader and a read, so several round trips.
+const FINAL_READ_TIME_MAX: Duration = Duration::from_secs(1);
 
 /// A change from the configuration that was read to another configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
