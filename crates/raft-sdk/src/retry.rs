@@ -64,6 +64,12 @@ impl RetryState {
         self.deadline.saturating_duration_since(Instant::now())
     }
 
+    /// How long the operation has tried. A process that was not scheduled at the deadline has not
+    /// tried any longer.
+    fn spent(&self) -> Duration {
+        Instant::now().min(self.deadline).saturating_duration_since(self.started)
+    }
+
     /// The deadline of an attempt that begins now.
     pub(crate) fn attempt_deadline(&self) -> Instant {
         self.attempt_deadline_from(Instant::now())
@@ -84,6 +90,21 @@ impl RetryState {
         if until < self.deadline { Ok(()) } else { Err(self.end(kind)) }
     }
 
+    /// Like [`Self::pause`], after an attempt at the supposed leader. If that node was not the leader
+    /// or could not be reached, the operation ends as it would in the search that follows.
+    pub(crate) async fn pause_after(&mut self, addr: &str) -> Result<(), ClientError> {
+        let kind = match self.reasons.by_addr.get(addr).map(|fault| fault.kind) {
+            Some(
+                FaultKind::NotLeader
+                | FaultKind::ConnectRefused
+                | FaultKind::Unreachable
+                | FaultKind::ConnectionClosed,
+            ) => FailedKind::NoLeader,
+            _ => FailedKind::Unserved,
+        };
+        self.pause(kind).await
+    }
+
     /// Reports a step to the tracer, if the application has set one.
     pub(crate) fn notify(&self, step: &Step<'_>) {
         if let Some(tracer) = &self.tracer {
@@ -102,7 +123,7 @@ impl RetryState {
             // An earlier attempt may have been applied, and the session that would show it is gone.
             FaultKind::SessionUnknown => {
                 let reasons = std::mem::take(&mut self.reasons);
-                let after = self.started.elapsed();
+                let after = self.spent();
                 ClientError::Unknown(Unknown { after, session_lost: true, reasons })
             }
             _ => return None,
@@ -113,7 +134,7 @@ impl RetryState {
     /// effect. Otherwise the operation has failed.
     pub(crate) fn end(&mut self, kind: FailedKind) -> ClientError {
         let reasons = std::mem::take(&mut self.reasons);
-        let after = self.started.elapsed();
+        let after = self.spent();
         if self.may_have_happened {
             return ClientError::Unknown(Unknown { after, session_lost: false, reasons });
         }
@@ -189,6 +210,14 @@ mod tests {
         tries.note_reason(&known, Fault::new(FaultKind::TimedOut, ""));
         let end = message(&mut tries);
         assert!(end.contains(&format!("{one})")), "nothing else is known: {end}");
+    }
+
+    #[test]
+    fn a_late_wakeup_does_not_count_as_time_spent() {
+        let timeout = Duration::from_nanos(1);
+        let mut tries = RetryState::new(&Options::new(["n1:7101"]), timeout);
+        let ClientError::Failed(failed) = tries.end(FailedKind::NoLeader) else { panic!() };
+        assert!(failed.after <= timeout, "{failed}");
     }
 
     /// On full disks, a leader answers, but cannot commit anything.

@@ -164,7 +164,7 @@ impl RunningTransfer<'_> {
             return Err(error.into());
         }
         if self.client.on_leader_error(leader, error, &mut self.tries) {
-            self.tries.pause(FailedKind::Unserved).await?;
+            self.tries.pause_after(leader.link.addr()).await?;
         }
         Ok(false)
     }
@@ -178,7 +178,7 @@ impl RunningTransfer<'_> {
             Err(fault) => self.tries.note_reason(leader.link.addr(), fault),
         }
         self.client.directory().suspect(leader);
-        self.tries.pause(FailedKind::Unserved).await?;
+        self.tries.pause_after(leader.link.addr()).await?;
         Ok(false)
     }
 

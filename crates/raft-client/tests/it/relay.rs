@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use raft_client::{Client, ClientError, Consistency, Options};
+use raft_client::{Client, ClientError, Consistency, FailedKind, Options};
 use test_support::TIME_LIMIT;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
@@ -103,6 +103,30 @@ async fn an_older_follower_cannot_help() {
     let error = client.put("k".into(), "v".into()).await.unwrap_err();
     let ClientError::Failed(failed) = error else { panic!("{error}") };
     assert!(!failed.kind.is_refusal() && fakes.world().writes.is_empty(), "{failed}");
+}
+
+/// The error is the same wherever the deadline falls: in a search, in a backoff, or in an attempt at a
+/// relay.
+#[tokio::test]
+async fn a_dead_leader_is_reported_as_no_leader() {
+    let mut fakes = Fakes::start(2);
+    fakes.kill(1);
+    let operation_timeout = Duration::from_secs(2);
+    let in_search = Options { operation_timeout, ..options(fakes.addr(2)) };
+    let in_backoff = Options {
+        backoff_min: Duration::from_millis(1500),
+        backoff_max: TIME_LIMIT,
+        ..in_search.clone()
+    };
+    let in_attempt = Options { attempt_timeout: TIME_LIMIT, ..in_search.clone() };
+    let cases =
+        [(in_search, Duration::ZERO), (in_backoff, Duration::ZERO), (in_attempt, TIME_LIMIT)];
+    for (options, read_delay) in cases {
+        fakes.world().read_delay = read_delay;
+        let read = Client::new(options).get("k".into(), Consistency::Linearizable).await;
+        let Err(ClientError::Failed(failed)) = read else { panic!("{read:?}") };
+        assert_eq!(failed.kind, FailedKind::NoLeader, "{failed}");
+    }
 }
 
 /// The client connects to a load balancer again until it gets the leader, if no node forwards its request.

@@ -117,11 +117,12 @@ impl Client {
         tries: &mut RetryState,
     ) -> Result<Reply, RequestError> {
         let mut overdue = OverdueAttempts::new();
-        let mut must_pause = false;
+        // The node whose failure the next attempt must back off from.
+        let mut failed_at: Option<Arc<str>> = None;
         loop {
             let next = async {
-                if must_pause {
-                    tries.pause(FailedKind::Unserved).await?;
+                if let Some(addr) = &failed_at {
+                    tries.pause_after(addr).await?;
                 }
                 self.next_attempt(first.take(), request, tries).await
             };
@@ -136,12 +137,13 @@ impl Client {
             let EndedAttempt { leader, began, deadline, answer, overdue: pending } = attempt;
             tries.is_write_in_flight = false;
             self.notify(&leader.link, request, began, &answer);
-            must_pause = match answer {
+            let must_pause = match answer {
                 Ok(reply) => return Ok(self.receive(reply, &leader, tries)),
                 Err(error) => {
                     self.on_failed_attempt(request, &leader, began..deadline, error, tries)?
                 }
             };
+            failed_at = must_pause.then(|| Arc::clone(leader.link.addr()));
             if let Some(pending) = pending {
                 if matches!(request, LeaderRequest::Propose { .. }) {
                     leader.link.replace_streams(began);
@@ -214,7 +216,12 @@ impl Client {
         if kind == FaultKind::TimedOut || was_slow {
             tries.timeouts += 1;
         }
-        tries.reasons.add(leader.link.addr(), error.fault.clone());
+        // A relay that the deadline cuts off has shown no more of the leader than before.
+        if is_relayed && !tries.may_have_happened {
+            tries.note_reason(leader.link.addr(), error.fault.clone());
+        } else {
+            tries.reasons.add(leader.link.addr(), error.fault.clone());
+        }
         if !kind.is_answer() {
             leader.link.avoid();
         }

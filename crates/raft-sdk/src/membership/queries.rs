@@ -72,7 +72,7 @@ impl Client {
                 return Err(error);
             }
             directory.suspect(&leader);
-            tries.pause(FailedKind::Unserved).await?;
+            tries.pause_after(leader.link.addr()).await?;
         }
     }
 
@@ -126,7 +126,7 @@ impl Client {
             };
             tries.note_reason(leader.link.addr(), fault);
             self.directory().suspect(&leader);
-            tries.pause(FailedKind::Unserved).await?;
+            tries.pause_after(leader.link.addr()).await?;
         }
     }
 

@@ -319,6 +319,10 @@ impl ManagementRpc for Node {
         request: Request<pb::QueryRequest>,
     ) -> Result<Response<pb::QueryResponse>, Status> {
         let request = request.into_inner();
+        let delay = self.world().read_delay;
+        if !delay.is_zero() {
+            tokio::time::sleep(delay).await;
+        }
         let mut world = self.world();
         world.reads += 1;
         let stale = request.consistency() == pb::Consistency::Stale || world.followers_serve;

@@ -70,6 +70,8 @@ pub(crate) struct World {
     pub(crate) identified: u64,
     /// How long each node takes to say who leads.
     pub(crate) get_leader_delay: Duration,
+    /// How long each node takes to serve a read.
+    pub(crate) read_delay: Duration,
     /// Whether followers also answer linearizable reads, and forward writes if the client asks for it.
     pub(crate) followers_serve: bool,
     /// Number of reads that reached any node.
