@@ -49,8 +49,8 @@ fn number(json: &Value, path: &str) -> u64 {
     json.pointer(path).and_then(Value::as_u64).unwrap_or_else(|| panic!("{path} in {json}"))
 }
 
-/// Each write and each opened session adds an entry to the log, and so does each new leader. A
-/// retry may add one too. There are no other entries.
+/// Each write and each opened session adds an entry to the log, and so does each new leader.
+/// Without timeouts, only an election causes retries, which may add entries too.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn writes_are_as_many_as_the_servers_have_applied() {
@@ -59,17 +59,15 @@ fn writes_are_as_many_as_the_servers_have_applied() {
     bench(&real, &["-n", "1", "--no-files"]);
     for pipeline in ["1", "20"] {
         let before = leader(&real);
-        let report = bench(
-            &real,
-            &["-c", "7", "--pipeline", pipeline, "-n", "2000", "--mix", "put=3,cas=1"],
-        );
+        let load = ["-c", "7", "--pipeline", pipeline, "-n", "2000", "--mix", "put=3,cas=1"];
+        let report = bench(&real, &[&load[..], &["-t", "1m", "--op-deadline", "1m"]].concat());
         let after = leader(&real);
         assert_eq!(number(&report, "/ok"), 2000);
         let sessions = after.sessions - before.sessions;
         let applied = after.applied_index - before.applied_index - sessions;
         let elections = after.term - before.term;
-        let retries = number(&report, "/retries");
-        assert!((2000..=2000 + elections + retries).contains(&applied), "{applied} applied");
+        let extra_max = if elections == 0 { 0 } else { elections + number(&report, "/retries") };
+        assert!((2000..=2000 + extra_max).contains(&applied), "{applied} applied");
         assert_eq!(number(&report, "/load/pipeline").to_string(), pipeline);
     }
 }

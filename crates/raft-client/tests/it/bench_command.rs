@@ -294,7 +294,8 @@ fn refusals_are_no_outage() {
     let fakes = Fakes::start(1);
     let addr = fakes.addr(1);
     fakes.script(1, [Act::Refuse(Refusal::TooLarge); 1000]);
-    let bench = ["bench", "-c", "1", "-n", "1000", "--details"];
+    // A retry after a timeout would use up one of the refusals.
+    let bench = ["bench", "-c", "1", "-n", "1000", "-t", "1m", "--op-deadline", "1m", "--details"];
     let output = run(&[&["--endpoints", &*addr][..], &bench].concat());
     assert_eq!(output.status.code(), Some(4), "{}", stderr(&output));
     let report = stdout(&output);
