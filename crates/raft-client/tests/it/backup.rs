@@ -12,14 +12,10 @@ use raft_api::pb;
 use raft_client::{Client, Options};
 use serde_json::Value;
 use test_support::{
-    Cluster, KillOnDrop, Permit, built, cluster_yaml, free_ports, server, wait_for,
+    Cluster, KillOnDrop, Permit, built, cluster_yaml, free_ports, server, text, wait_for,
 };
 
 use crate::fake::Fakes;
-
-pub(crate) fn text(bytes: &[u8]) -> String {
-    String::from_utf8(bytes.to_vec()).unwrap()
-}
 
 pub(crate) fn names(dir: &Path) -> Vec<String> {
     let names = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().file_name());

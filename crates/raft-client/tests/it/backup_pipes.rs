@@ -6,9 +6,9 @@ use std::process::{Command, Stdio};
 
 use rustix::fs::{CWD, Mode, mkfifoat};
 use rustix::pty::{OpenptFlags, openpt};
-use test_support::{Cluster, built, free_ports};
+use test_support::{Cluster, built, free_ports, text};
 
-use crate::backup::{names, new_file, parts, text};
+use crate::backup::{names, new_file, parts};
 use crate::fake::Fakes;
 
 fn backup(fakes: &Fakes, dir: &Path, place: &str) -> Command {

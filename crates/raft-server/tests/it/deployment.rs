@@ -4,11 +4,7 @@ use std::path::Path;
 use std::process::Command;
 
 use raft_api::ClusterSpec;
-use test_support::{installed, root};
-
-fn text(bytes: &[u8]) -> &str {
-    std::str::from_utf8(bytes).unwrap()
-}
+use test_support::{installed, root, text};
 
 /// systemd ignores a setting that it does not know, with a warning only.
 #[test]
@@ -102,7 +98,7 @@ fn the_image_is_complete() {
         let output =
             Command::new("tar").current_dir(&dir).args(arguments).arg(file).output().unwrap();
         assert!(output.status.success(), "{output:?}");
-        text(&output.stdout).to_owned()
+        text(&output.stdout)
     };
     tar(&["-xf"], &archive);
     let read = |name: &str| -> serde_json::Value {

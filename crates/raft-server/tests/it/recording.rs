@@ -5,15 +5,11 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
 use nix::sys::signal::Signal;
-use test_support::{Cluster, until};
+use test_support::{Cluster, text, until};
 
 fn replay(file: &Path, more: &[&str]) -> Output {
     let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));
     command.arg("replay").arg(file).args(more).output().unwrap()
-}
-
-fn text(bytes: &[u8]) -> String {
-    String::from_utf8_lossy(bytes).into_owned()
 }
 
 /// Returns the node's recordings, the oldest first.
