@@ -4,7 +4,7 @@ mod commands;
 mod grpc;
 
 use std::fs::{self, File};
-use std::net::TcpListener;
+use std::net::UdpSocket;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Stdio};
 
@@ -37,7 +37,7 @@ pub struct Cluster {
     founders: usize,
     nodes: Vec<Option<KillOnDrop>>,
     /// Reserves the ports, so that other test processes do not use them.
-    reservations: Vec<TcpListener>,
+    _reservations: Vec<UdpSocket>,
     leader_client: LeaderClient,
 }
 
@@ -90,7 +90,7 @@ impl Cluster {
             ports,
             founders: size,
             nodes,
-            reservations,
+            _reservations: reservations,
             leader_client: LeaderClient::default(),
         };
         fs::write(cluster.config(), cluster.yaml("test", more)).unwrap();
@@ -109,19 +109,12 @@ impl Cluster {
 
     /// Creates a cluster of three nodes for `chaos-ctl` to start. It keeps its data in `.raft/test`.
     pub fn supervised() -> Self {
-        let mut cluster = Self::new(3);
-        // `chaos-ctl` would take the test for a process that uses the ports.
-        cluster.release_ports();
+        let cluster = Self::new(3);
         let nodes = cluster_yaml("test", &cluster.ports);
         let runner = "runner: {ready_timeout: 50s, stop: {grace: 500ms}}";
         let yaml = format!("{nodes}raft: {{{TIMING}}}\nstorage: {{{SEGMENT}}}\n{runner}\n");
         fs::write(cluster.config(), yaml).unwrap();
         cluster
-    }
-
-    /// Gives up the reserved ports, for a node that listens on all addresses of the machine.
-    pub fn release_ports(&mut self) {
-        self.reservations.clear();
     }
 
     /// Returns the text of a cluster file for all nodes. Indented lines at the start of `more`

@@ -1,7 +1,7 @@
 //! Real servers on free ports.
 
 use std::fmt::Write as _;
-use std::net::TcpListener;
+use std::net::{TcpListener, UdpSocket};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicU16, Ordering};
@@ -29,17 +29,17 @@ pub fn cluster_yaml(name: &str, ports: &[u16]) -> String {
 
 /// Finds unused ports below the range that the system uses for outgoing connections.
 ///
-/// Each port is reserved as long as its listener exists. Several test processes can run at the same
-/// time, and must not take the port of a node that is down. Nodes do not use 127.0.0.2, so the
-/// reservations use this address.
-pub fn free_ports(count: usize) -> (Vec<u16>, Vec<TcpListener>) {
+/// Each port is reserved as long as its UDP socket exists. Several test processes can run at the
+/// same time, and must not take the port of a node that is down. The nodes use only TCP, so the
+/// reservation does not get in their way.
+pub fn free_ports(count: usize) -> (Vec<u16>, Vec<UdpSocket>) {
     static NEXT: AtomicU16 = AtomicU16::new(0);
     let start = u16::try_from(std::process::id() % 900).unwrap() * 11;
     let mut ports = Vec::new();
     let mut reservations = Vec::new();
     while ports.len() < count {
         let port = 20_000 + (start + NEXT.fetch_add(1, Ordering::Relaxed)) % 10_000;
-        let Ok(reservation) = TcpListener::bind(("127.0.0.2", port)) else { continue };
+        let Ok(reservation) = UdpSocket::bind(("127.0.0.1", port)) else { continue };
         if TcpListener::bind(("127.0.0.1", port)).is_ok() {
             ports.push(port);
             reservations.push(reservation);

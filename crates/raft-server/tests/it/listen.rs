@@ -46,7 +46,6 @@ async fn all_ports_of_a_node_move() {
 async fn an_open_port_needs_tls_or_a_confirmation() {
     for (more, is_open) in [("", true), ("tls: off\n", false)] {
         let mut cluster = listening_at("0.0.0.0");
-        cluster.release_ports();
         let yaml = std::fs::read_to_string(cluster.config()).unwrap();
         std::fs::write(cluster.config(), yaml + more).unwrap();
         cluster.start(1);
