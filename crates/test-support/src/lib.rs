@@ -27,7 +27,7 @@ pub use permit::Permit;
 pub use process::{KillOnDrop, captured_stderr, finish, output, processes_in, signal, text};
 pub use programs::{built, example};
 pub use servers::{cluster_yaml, free_ports, server};
-pub use wait::{Attempt, TIME_LIMIT, until, wait_for, within};
+pub use wait::{Attempt, SHORT_TIMEOUT, TIME_LIMIT, until, wait_for, within};
 
 /// The root of the workspace.
 pub fn root() -> PathBuf {

@@ -6,6 +6,9 @@ use std::time::{Duration, Instant};
 /// The timeout of every wait. It is long enough for a machine that is busy with other work.
 pub const TIME_LIMIT: Duration = Duration::from_mins(1);
 
+/// A timeout that a test lets expire. Even on a busy machine, the servers respond before it does.
+pub const SHORT_TIMEOUT: Duration = Duration::from_secs(2);
+
 const POLL_INTERVAL_MIN: Duration = Duration::from_millis(1);
 const POLL_INTERVAL_MAX: Duration = Duration::from_millis(50);
 

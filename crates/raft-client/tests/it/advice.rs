@@ -7,7 +7,7 @@ use crate::fake::Fakes;
 /// Runs the program. Returns its exit code and its output.
 fn run(addrs: &[String], arguments: &[&str]) -> (i32, String) {
     let mut command = Command::cargo_bin("raft-client").unwrap();
-    command.args(["--endpoints", &addrs.join(","), "--timeout", "1s"]).args(arguments);
+    command.args(["--endpoints", &addrs.join(","), "--timeout", "2s"]).args(arguments);
     ended(&mut command)
 }
 
@@ -47,7 +47,7 @@ fn a_cluster_with_another_name_needs_another_file() {
     std::fs::write(dir.path().join("cluster.yaml"), yaml).unwrap();
     let run = |command: &str| {
         let mut program = Command::cargo_bin("raft-client").unwrap();
-        program.current_dir(dir.path()).args(["-f", "cluster.yaml", "--timeout", "1s", command]);
+        program.current_dir(dir.path()).args(["-f", "cluster.yaml", "--timeout", "2s", command]);
         ended(&mut program)
     };
     let (code, printed) = run("get-leader");

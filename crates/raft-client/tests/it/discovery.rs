@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use raft_api::pb::MemberRole;
 use raft_client::{Client, ClientError, Consistency, FailedKind, FaultKind, Options, ReadFrom};
+use test_support::SHORT_TIMEOUT;
 use tokio::task::JoinSet;
 use tokio::time::{interval, timeout};
 
@@ -69,7 +70,7 @@ async fn removed_endpoint_leads_to_the_members() {
     assert_eq!(client.removed_endpoints(), [fakes.addr(3)]);
     // If no member is left to ask, the error mentions the removal, too.
     fakes.elect(0);
-    let operation_timeout = Duration::from_millis(200);
+    let operation_timeout = SHORT_TIMEOUT;
     let lost = Client::new(Options { operation_timeout, ..Options::new([fakes.addr(3)]) });
     let error = lost.put("k".into(), "v".into()).await.unwrap_err().to_string();
     assert!(error.contains("removed from the cluster"), "{error}");
@@ -195,7 +196,7 @@ async fn without_a_cluster_every_node_has_its_reason() {
 async fn without_a_leader_the_nodes_say_so() {
     let fakes = Fakes::start(2);
     fakes.elect(0);
-    let operation_timeout = Duration::from_millis(200);
+    let operation_timeout = SHORT_TIMEOUT;
     let client = Client::new(Options { operation_timeout, ..Options::new(fakes.addrs()) });
     let error = client.put("k".into(), "v".into()).await.unwrap_err();
     let ClientError::Failed(failed) = error else { panic!("{error}") };
@@ -207,7 +208,7 @@ async fn without_a_leader_the_nodes_say_so() {
 #[tokio::test]
 async fn a_node_that_names_a_dead_leader_is_quoted() {
     let mut fakes = Fakes::start(2);
-    let operation_timeout = Duration::from_millis(500);
+    let operation_timeout = SHORT_TIMEOUT;
     let client = Client::new(Options { operation_timeout, ..Options::new(fakes.addrs()) });
     client.put("k".into(), "1".into()).await.unwrap();
     fakes.kill(1);
@@ -224,7 +225,7 @@ async fn another_cluster_at_the_same_addresses_is_not_used() {
     let client = |cluster: &str| {
         Client::new(Options {
             cluster: Some(cluster.to_owned()),
-            operation_timeout: Duration::from_millis(300),
+            operation_timeout: SHORT_TIMEOUT,
             ..Options::new(fakes.addrs())
         })
     };
@@ -239,7 +240,7 @@ async fn another_cluster_at_the_same_addresses_is_not_used() {
     for addrs in [fakes.addrs(), vec![fakes.addrs()[0].clone()]] {
         let mine = Client::new(Options {
             cluster: Some("mine".to_owned()),
-            operation_timeout: Duration::from_secs(2),
+            operation_timeout: SHORT_TIMEOUT,
             ..Options::new(addrs)
         });
         // After a while without a leader, a client asks any node.

@@ -7,6 +7,7 @@ use raft_api::pb::MemberRole;
 use raft_client::{
     Client, ClientError, Consistency, Failed, FaultKind, Options, ReadFrom, Unknown,
 };
+use test_support::SHORT_TIMEOUT;
 
 use crate::fake::{Fakes, mute, nobody};
 
@@ -174,7 +175,7 @@ async fn a_client_stays_with_its_cluster() {
     let mut ours = Fakes::start(2);
     let theirs = Fakes::start_these(1..=1);
     let client = Client::new(Options {
-        operation_timeout: Duration::from_millis(600),
+        operation_timeout: SHORT_TIMEOUT,
         ..Options::new([ours.addr(1), ours.addr(2), theirs.addr(1)])
     });
     assert_eq!(write(&client, "k").await.unwrap(), 1);

@@ -5,6 +5,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use raft_api::pb::Refusal;
 use raft_client::{Client, ClientError, FaultKind, Options};
+use test_support::TIME_LIMIT;
 
 use crate::fake::{Act, Fakes};
 
@@ -43,7 +44,12 @@ async fn stream_concurrent_writes_apply_once() {
 #[tokio::test]
 async fn stream_unaccepted_writes_are_sent_again() {
     let fakes = Fakes::start(2);
-    let client = client(&fakes);
+    // An attempt that timed out would have an unknown outcome.
+    let client = Client::new(Options {
+        attempt_timeout: TIME_LIMIT,
+        operation_timeout: TIME_LIMIT,
+        ..client(&fakes).options().clone()
+    });
     put(&client, 0).await.unwrap();
     fakes.elect(2);
     let receipts = join_all((1..=50).map(|key| put(&client, key))).await;

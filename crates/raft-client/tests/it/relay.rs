@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use raft_client::{Client, ClientError, Consistency, FailedKind, Options};
-use test_support::TIME_LIMIT;
+use test_support::{SHORT_TIMEOUT, TIME_LIMIT};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
@@ -111,10 +111,10 @@ async fn an_older_follower_cannot_help() {
 async fn a_dead_leader_is_reported_as_no_leader() {
     let mut fakes = Fakes::start(2);
     fakes.kill(1);
-    let operation_timeout = Duration::from_secs(2);
+    let operation_timeout = SHORT_TIMEOUT;
     let in_search = Options { operation_timeout, ..options(fakes.addr(2)) };
     let in_backoff = Options {
-        backoff_min: Duration::from_millis(1500),
+        backoff_min: SHORT_TIMEOUT * 3 / 4,
         backoff_max: TIME_LIMIT,
         ..in_search.clone()
     };
