@@ -234,7 +234,7 @@ enum Command {
     /// Compare the states of all nodes at the same index.
     ///
     /// Exits with 5 if they differ, 8 if a node does not answer, 3 if no node answers, 10 if the nodes
-    /// were never at the same index.
+    /// were never at the same index or no node listed the members.
     Hash(hash::HashCommand),
     /// Print the members of the cluster and their addresses.
     GetConfig(get_config::GetConfig),

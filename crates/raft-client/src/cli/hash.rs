@@ -114,8 +114,11 @@ impl HashCommand {
 
         survey.sort();
         let finding = seen.finding();
-        let (mut words, code) = judge(seen, finding, survey.nodes.len());
-        if has_digests && matches!(finding, HashComparison::Equal { .. }) {
+        let (mut words, mut code) = judge(seen, finding, survey.nodes.len());
+        if code == ProgramExit::Done && !survey.knows_members() {
+            UNKNOWN_MEMBERS.clone_into(&mut words);
+            code = ProgramExit::Inconclusive;
+        } else if has_digests && matches!(finding, HashComparison::Equal { .. }) {
             words.push_str(", and their data has the same digest");
         }
         if !foreign_addrs.is_empty() {
@@ -134,6 +137,9 @@ impl HashCommand {
         Ok(Done { code, ..Done::with(data) })
     }
 }
+
+const UNKNOWN_MEMBERS: &str =
+    "inconclusive: no node listed the members in time, so some may be missing here";
 
 const NO_COMMON_INDEX: &str = "not compared: the nodes were never at the same index when they answered. `raft-client status` \
                      shows whether a node lags. If none does, try again with less load, or with a longer --timeout";

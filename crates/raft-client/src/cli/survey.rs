@@ -182,6 +182,11 @@ impl Survey {
         id_of(node, &self.ids)
     }
 
+    /// Whether a member has listed the members. Otherwise the survey may lack some of them.
+    pub(super) fn knows_members(&self) -> bool {
+        !self.members.is_empty()
+    }
+
     /// The nodes that can vote. Empty if only a removed node named the members.
     fn voters(&self) -> BTreeSet<u64> {
         let voters = self.members.iter().filter(|(_, it)| it.role() == pb::MemberRole::Voter);

@@ -87,6 +87,7 @@ impl goldenscript::Runner for Script {
                 world.rules_max = positions[1].parse()?;
             }
             "machine" => self.fakes().world().state_machine = Some(first),
+            "hide_members" => self.fakes().world().hides_members = true,
             "echo" => self.fakes().world().echoes = true,
             "digest" => drop(self.fakes().world().digests.insert(id()?, positions[1].parse()?)),
             "rights" => drop(self.fakes().world().rights.insert(id()?, positions[1].parse()?)),

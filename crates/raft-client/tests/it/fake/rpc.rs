@@ -212,6 +212,9 @@ impl ManagementRpc for Node {
         _: Request<pb::GetConfigurationRequest>,
     ) -> Result<Response<pb::GetConfigurationResponse>, Status> {
         let mut world = self.world();
+        if world.hides_members {
+            return Err(Status::unavailable(""));
+        }
         let (members, joint) = world.read_members();
         Ok(Response::new(pb::GetConfigurationResponse {
             cluster: world.cluster.clone(),

@@ -70,6 +70,8 @@ pub(crate) struct World {
     pub(crate) identified: u64,
     /// How long each node takes to say who leads.
     pub(crate) get_leader_delay: Duration,
+    /// Whether the nodes fail to list the members.
+    pub(crate) hides_members: bool,
     /// How long each node takes to serve a read.
     pub(crate) read_delay: Duration,
     /// Whether followers also answer linearizable reads, and forward writes if the client asks for it.
