@@ -116,9 +116,11 @@ start() {
     local state=0
     "$bin/chaos-ctl" status -f "$cluster" >/dev/null 2>&1 || state=$?
     if [[ $state -eq 0 || $state -eq 8 ]]; then
-        printf 'the cluster runs already\n\n'
-        "$bin/chaos-ctl" status -f "$cluster" || true
-        return
+        printf 'the cluster is already running\n\n'
+        "$bin/chaos-ctl" status -f "$cluster" && return
+        state=$?
+        printf '\nhint: `scripts/local-cluster.sh start NODE` starts a node that is down\n' >&2
+        return "$state"
     fi
     "$bin/chaos-ctl" up -f "$cluster" --detach --wait
 }

@@ -76,8 +76,10 @@ fn a_node_is_killed_and_restarted_by_the_script_and_all_is_cleaned() {
     expect(2, &["chaos-ctl up --kill-interval"], &run_script("start --kill-interval 15-30s"));
     expect(0, &["n2", "SIGKILL"], &run_script("kill 2"));
     expect(8, &["down"], &run_script("status"));
+    expect(8, &["already running", "down", "start NODE"], &run_script("start"));
     expect(0, &["n2 started"], &run_script("start 2"));
     wait_for("a whole cluster", || run_script("status").status.success());
+    expect(0, &["already running"], &run_script("start"));
     expect(0, &["n1", "SIGTERM", "n1 started"], &run_script("restart 1"));
     let home = cluster.path(".raft/test");
     expect(0, &["kept", "removed 0"], &run_script("clean --yes"));
