@@ -1,18 +1,28 @@
 //! Replaces files, so that no reader sees half of one.
 
 use std::fs::File;
-use std::io::{self, Write as _};
+use std::io::{self, BufWriter, Write};
 use std::path::Path;
 
 /// Writes a file completely or not at all, also if the disk is full. If two programs write the same
 /// file at the same time, the last write wins. A symbolic link is replaced, and nothing is synced.
 pub fn write_whole(path: &Path, content: &[u8]) -> io::Result<()> {
+    write_whole_with(path, |file| file.write_all(content))
+}
+
+/// Like [`write_whole`], for content that is too large to assemble in memory.
+pub fn write_whole_with(
+    path: &Path,
+    write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> io::Result<()> {
     let dir = path.parent().unwrap_or(Path::new("."));
     // `tempfile_in` would create a file that only its owner can read.
     let create = |path: &Path| File::create_new(path);
     let mut file =
         tempfile::Builder::new().prefix(".raft-").suffix(".part").make_in(dir, create)?;
-    file.as_file_mut().write_all(content)?;
+    let mut buffered = BufWriter::new(file.as_file_mut());
+    write(&mut buffered)?;
+    buffered.into_inner()?;
     file.persist(path).map(drop).map_err(|failed| failed.error)
 }
 

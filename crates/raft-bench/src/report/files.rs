@@ -13,13 +13,13 @@
 
 use std::fmt::Write as _;
 use std::fs::{self, File};
-use std::io::{self, Write as _};
+use std::io::{self, Write};
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
 use hdrhistogram::Histogram;
 use hdrhistogram::serialization::V2DeflateSerializer;
-use hdrhistogram::serialization::interval_log::IntervalLogWriterBuilder;
+use hdrhistogram::serialization::interval_log::{IntervalLogWriterBuilder, IntervalLogWriterError};
 use serde_json::json;
 
 use super::summary::Summary;
@@ -27,7 +27,7 @@ use crate::check::lock;
 use crate::load::operation::Kind;
 use crate::measure::intervals::{Interval, histogram};
 use crate::measure::outages::LeaderTerm;
-use raft_console::files::write_whole;
+use raft_console::files::{write_whole, write_whole_with};
 use raft_console::numbers::micros;
 
 impl Summary {
@@ -65,18 +65,16 @@ impl Summary {
         write_whole(&dir.join("intervals.csv"), self.csv().as_bytes())?;
         write_whole(&dir.join("events.jsonl"), self.events_jsonl().as_bytes())?;
         for (place, kind) in self.slices.kinds.iter().enumerate() {
-            let slices: Vec<(&Interval, Histogram<u64>)> = self
-                .slices
-                .intervals
-                .iter()
-                .map(|slice| (slice, slice.rows[place].histogram()))
-                .collect();
             let name = kind.name();
-            write_whole(&dir.join(format!("{name}.hlog")), &hlog(&slices, self.started_at)?)?;
+            // An unpacked histogram takes 0.3 MiB, so only one may exist at a time.
             let mut whole = histogram();
-            for (_, latencies) in &slices {
-                whole.add(latencies).expect("all have the same bounds");
-            }
+            let latencies = self.slices.intervals.iter().map(|interval| {
+                let latencies = interval.rows[place].histogram();
+                whole.add(&latencies).expect("all have the same bounds");
+                (interval, latencies)
+            });
+            let log = dir.join(format!("{name}.hlog"));
+            write_whole_with(&log, |file| write_hlog(file, latencies, self.started_at))?;
             write_whole(&dir.join(format!("{name}.hgrm")), &hgrm(&whole)?)?;
         }
         drop(locked);
@@ -172,8 +170,11 @@ const DIVISOR: f64 = 1_000_000.0;
 
 /// Writes the log without tags, because the name of the file already contains the kind.
 /// HdrHistogram's own log processor ignores lines with a tag unless its user asks for this tag.
-fn hlog(slices: &[(&Interval, Histogram<u64>)], began: SystemTime) -> io::Result<Vec<u8>> {
-    let mut file = Vec::new();
+fn write_hlog<'a>(
+    mut file: &mut dyn Write,
+    intervals: impl Iterator<Item = (&'a Interval, Histogram<u64>)>,
+    began: SystemTime,
+) -> io::Result<()> {
     let mut serializer = V2DeflateSerializer::new();
     let mut log = IntervalLogWriterBuilder::new()
         .add_comment("[Histogram log format version 1.3]")
@@ -181,11 +182,14 @@ fn hlog(slices: &[(&Interval, Histogram<u64>)], began: SystemTime) -> io::Result
         .with_start_time(began)
         .with_max_value_divisor(DIVISOR)
         .begin_log_with(&mut file, &mut serializer)?;
-    for (slice, latencies) in slices {
-        log.write_histogram(latencies, slice.at, slice.length, None)
-            .map_err(|error| io::Error::other(format!("{error:?}")))?;
+    for (interval, latencies) in intervals {
+        match log.write_histogram(&latencies, interval.at, interval.length, None) {
+            Ok(()) => (),
+            Err(IntervalLogWriterError::IoError(error)) => return Err(error),
+            Err(error) => return Err(io::Error::other(format!("{error:?}"))),
+        }
     }
-    Ok(file)
+    Ok(())
 }
 
 /// Number of steps in each half of the remaining distance to 100 %.

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::process::Command;
 
 use serde_json::Value;
-use test_support::Cluster;
+use test_support::{Cluster, built, has_python, output};
 
 use crate::command_line::{run, stdout};
 use crate::fake::{Act, Fakes};
@@ -80,4 +81,29 @@ fn a_user_without_rights_meets_no_limit_and_learns_the_keys() {
     for part in ["no rights for the keys that begin with", "NOT MET: no write succeeded"] {
         assert!(report.contains(part), "{report}");
     }
+}
+
+/// An unpacked histogram takes 0.3 MiB. So 300 short intervals show what a run of hours would need.
+#[test]
+fn saving_a_run_does_not_unpack_all_its_intervals_at_once() {
+    const PRINT_PEAK_KIB: &str = "import resource, subprocess, sys
+subprocess.run(sys.argv[1:], stdout=subprocess.DEVNULL, check=True)
+print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)";
+    if !has_python() {
+        return;
+    }
+    let fakes = Fakes::start(1);
+    let dir = tempfile::tempdir().unwrap();
+    let peak_mib = |interval: &str| {
+        let mut command = Command::new("python3");
+        command.args(["-c", PRINT_PEAK_KIB]).arg(built("raft-client"));
+        command.args(["--endpoints", &fakes.addr(1), "bench", "-c", "2", "-z", "3s"]);
+        command.args(["--interval", interval, "--out"]).arg(dir.path());
+        let output = output(&mut command);
+        assert!(output.status.success(), "{}", text(&output));
+        stdout(&output).trim().parse::<u64>().unwrap() >> 10
+    };
+    let few = peak_mib("1s");
+    let many = peak_mib("10ms");
+    assert!(many < few + 20, "{few} MiB for 3 intervals, and {many} MiB for 300");
 }
