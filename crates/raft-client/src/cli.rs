@@ -101,8 +101,8 @@ struct Arguments {
 
     /// Client addresses of one or more nodes.
     ///
-    /// These nodes know the other nodes. Takes precedence over --config [env: `RAFT_ENDPOINTS`, unless
-    /// --config is given].
+    /// These nodes know the other nodes. An address may begin with `http://` or `https://`. Takes
+    /// precedence over --config [env: `RAFT_ENDPOINTS`, unless --config is given].
     #[arg(
         long,
         global = true,
@@ -386,6 +386,10 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
             }
             _ => target.find_certificate(cert.as_deref())?,
         };
+        if target.requires_tls && target.certificate.is_none() {
+            let hint = "name your certificate with --cert or RAFT_CERT";
+            return Err(Failure::usage("an https:// endpoint needs TLS".to_owned(), Some(hint)));
+        }
         target.login = target::find_login(user.as_deref(), password_file.as_deref())?;
         target.tracer = trace.then(|| trace::tracer(format));
         Ok(target)

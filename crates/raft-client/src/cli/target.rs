@@ -23,6 +23,8 @@ pub(crate) struct ClusterTarget {
     pub(crate) nodes: Vec<(Option<u64>, String)>,
     /// Whether the user configured no cluster, so that the client tries the default addresses.
     pub(crate) is_assumed: bool,
+    /// Whether an endpoint is an `https://` URL.
+    pub(super) requires_tls: bool,
     /// The cluster file that the user named. The nodes may come from elsewhere.
     pub(crate) file: Option<PathBuf>,
     /// The cluster file that contains the nodes, if they come from a file.
@@ -60,6 +62,8 @@ impl ClusterTarget {
             endpoints = trimmed(variable.split(','));
         }
         endpoints.retain(|endpoint| !endpoint.is_empty());
+        let requires_tls = endpoints.iter().any(|endpoint| endpoint.starts_with("https://"));
+        let endpoints: Vec<String> = endpoints.iter().map(|it| address_of(it).to_owned()).collect();
         if let Some(why) = endpoints.iter().find_map(|it| address::check(it).err()) {
             let hint = "write client addresses, for example 127.0.0.1:7101,127.0.0.1:7102";
             return Err(Failure::usage(format!("{origin}: {why}"), Some(hint)));
@@ -68,6 +72,7 @@ impl ClusterTarget {
         let unnamed = |addrs: Vec<String>, spec| Self {
             nodes: addrs.into_iter().map(|addr| (None, addr)).collect(),
             is_assumed: false,
+            requires_tls,
             spec,
             file: file.clone(),
             source: None,
@@ -103,6 +108,7 @@ impl ClusterTarget {
         Ok(Self {
             nodes,
             is_assumed: false,
+            requires_tls,
             file,
             source: Some(config.path.clone()),
             spec: Some(config),
@@ -191,7 +197,11 @@ impl ClusterTarget {
             };
             Failure::usage(text, Some(hint))
         })?;
-        Ok(Some(if is_optional { certificate.or_without_tls() } else { certificate }))
+        Ok(Some(if is_optional && !self.requires_tls {
+            certificate.or_without_tls()
+        } else {
+            certificate
+        }))
     }
 
     pub(crate) fn options(&self) -> Options {
@@ -207,6 +217,14 @@ pub(super) fn find_login(
 ) -> Result<Option<Login>, Failure> {
     let hint = "name the user with --user, and its password with --password-file or RAFT_PASSWORD";
     Login::from_options(user, file).map_err(|error| Failure::usage(error.to_string(), Some(hint)))
+}
+
+/// The address of an endpoint, which may be a URL, as for `etcdctl`.
+fn address_of(endpoint: &str) -> &str {
+    match endpoint.split_once("://") {
+        Some(("http" | "https", address)) => address.strip_suffix('/').unwrap_or(address),
+        _ => endpoint,
+    }
 }
 
 /// Removes the spaces in a list of addresses.
