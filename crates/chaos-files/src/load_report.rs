@@ -66,6 +66,8 @@ pub struct LoadReport {
     pub dropped: u64,
     pub retries: u64,
     pub started_mono_us: u64,
+    #[serde(skip_serializing)]
+    pub elapsed_us: u64,
     pub ops_per_s: f64,
     pub latency_us: Latency,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -9,13 +9,13 @@ use std::path::{Path, PathBuf};
 
 use chaos_files::check::BusyMachine;
 use chaos_files::load_report::{LoadReport, Verification};
-use chaos_files::statistics::{Estimate, FASTER_WITH_FAULTS, RATE, SMALL_CHANGE, Trend};
+use chaos_files::statistics::{Estimate, RATE, Trend};
 use raft_console::fold::fold;
-use raft_console::numbers::{as_float, grouped, micros, rounded, three_digits};
+use raft_console::numbers::{as_float, grouped, micros};
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Value, json};
 
-use self::row::{ComparisonRow, Unit};
+use self::row::{ComparisonRow, Totals, Unit};
 use super::summary::Load;
 use super::verdict::show_lost_entries;
 use super::{COLUMNS, VALUES_ABOVE_MIN};
@@ -157,9 +157,6 @@ impl Comparison {
             notes
                 .extend(run.warnings.iter().map(|warning| format!("in the {name} run, {warning}")));
         }
-        if is_faster_with_faults(before, after) || is_faster_with_faults(after, before) {
-            notes.push(FASTER_WITH_FAULTS.to_owned());
-        }
         // A busy machine can explain why the second run is worse.
         let is_worse = rows.iter().any(|row| row.trend == Trend::Worse);
         if is_worse && let Some(percent) = after.busy_percent {
@@ -206,20 +203,15 @@ impl Comparison {
         };
         let mut out = format!("{:<24}{first:>12}{second:>12}{:>10}\n", "", "change");
         for row in &self.rows {
-            let shown = |value: f64| match row.unit {
-                Unit::Rate | Unit::Count => grouped(rounded(value)),
-                Unit::Micros if value == 0.0 => "0".to_owned(),
-                Unit::Micros => format!("{} ms", three_digits(rounded(value))),
-            };
             let word = match row.trend {
+                Trend::Same if row.change() != Some(0.0) => "  within noise",
                 Trend::Same | Trend::NotCompared => "",
                 Trend::TooFew => "  cannot tell",
                 Trend::Better => "  better",
                 Trend::Worse => "  WORSE",
             };
             let change = row.change().map_or("new".to_owned(), |it| format!("{:+.1}%", it * 100.0));
-            let before = shown(row.before);
-            let after = shown(row.after);
+            let [before, after] = row.cells();
             writeln!(out, "{:<24}{before:>12}{after:>12}{change:>10}{word}", row.label)
                 .expect("a string takes all");
         }
@@ -319,43 +311,47 @@ fn damage(run: &LoadReport) -> Option<u64> {
     Some(found.lost + found.applied_twice + found.unexpected + found.wrong_reads)
 }
 
-/// Compares the lengths of the outages.
-fn outages([before, after]: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
-    let classes = [("write", [before.writes, after.writes]), ("read", [before.reads, after.reads])];
+/// Compares the share of the time that outages took, and the longest outages.
+fn outages(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
+    let classes = [("write", both.map(|run| run.writes)), ("read", both.map(|run| run.reads))];
     let mut rows = Vec::new();
     for (class, services) in classes {
         let [Some(before), Some(after)] = services else { continue };
         // A run without outages may have had a pause of almost this length.
-        let least = before.outage_min.max(after.outage_min);
-        let figures = [
-            ("away", "total", [before.total, after.total]),
-            ("longest", "longest", [before.longest, after.longest]),
-        ];
-        for (name, label, both) in figures {
-            let estimates =
-                both.map(|length| Estimate::single(as_float(micros(length.max(least)))));
-            let row =
-                ComparisonRow::new(&format!("{class}s {name}"), Unit::Micros, estimates, noise);
-            let [before, after] = both.map(|length| as_float(micros(length)));
-            let label = format!("{class} outages ({label})");
-            rows.push(ComparisonRow { label, before, after, ..row });
-        }
+        let least = micros(before.outage_min.max(after.outage_min));
+
+        let totals = Totals {
+            parts: [before.total, after.total].map(micros),
+            wholes: both.map(|run| run.elapsed_us),
+            resolution: least,
+        };
+        let row = ComparisonRow::of_shares(&format!("{class}s away"), Unit::Micros, totals, noise);
+        rows.push(ComparisonRow { label: format!("time in {class} outages"), ..row });
+
+        let longest = [before.longest, after.longest].map(micros);
+        let estimates = longest.map(|length| Estimate::single(as_float(length.max(least))));
+        let row = ComparisonRow::new(&format!("{class}s longest"), Unit::Micros, estimates, noise);
+        let [before, after] = longest.map(as_float);
+        let label = format!("{class} outages (longest)");
+        rows.push(ComparisonRow { label, before, after, ..row });
     }
     rows
 }
 
-/// Compares the numbers of unsuccessful operations and of errors in the data.
+/// Compares the shares of unsuccessful operations, and the numbers of errors in the data.
 fn counts(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
-    let count = |name, counts: [u64; 2]| {
-        ComparisonRow::new(name, Unit::Count, counts.map(as_float).map(Estimate::single), noise)
+    let wholes = both.map(|run| run.ok + run.failed + run.unknown + run.dropped);
+    let share = |name, parts| {
+        ComparisonRow::of_shares(name, Unit::Count, Totals { parts, wholes, resolution: 0 }, noise)
     };
     let mut rows = vec![
-        count("failed", both.map(|run| run.failed)),
-        count("unknown", both.map(|run| run.unknown)),
-        count("dropped", both.map(|run| run.dropped)),
+        share("failed", both.map(|run| run.failed)),
+        share("unknown", both.map(|run| run.unknown)),
+        share("dropped", both.map(|run| run.dropped)),
     ];
     if let [Some(before), Some(after)] = both.map(damage) {
-        rows.push(count("lost or wrong", [before, after]));
+        let estimates = [before, after].map(as_float).map(Estimate::single);
+        rows.push(ComparisonRow::new("lost or wrong", Unit::Count, estimates, noise));
     }
     rows
 }
@@ -373,14 +369,6 @@ fn failovers(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
         ComparisonRow { trend: Trend::NotCompared, may_be_worse: false, ..row }
     };
     vec![row("failovers", Unit::Count, counts), row("longest failover", Unit::Micros, longest)]
-}
-
-fn is_faster_with_faults(calm: &LoadReport, chaos: &LoadReport) -> bool {
-    let stops_node =
-        |run: &LoadReport| run.events.iter().any(|it| it.kind == "kill" || it.kind == "pause");
-    let is_faster = chaos.ops_per_s > calm.ops_per_s * (1.0 + SMALL_CHANGE);
-    let is_closed_loop = chaos.schedule_lag_us.is_none();
-    is_faster && is_closed_loop && stops_node(chaos) && !stops_node(calm)
 }
 
 /// Compares the latencies of each kind of operation.

@@ -1,6 +1,7 @@
 //! A value of two runs, and its change.
 
 use chaos_files::statistics::{Estimate, Prefer, Trend, apparent_trend, trend};
+use raft_console::numbers::{as_float, grouped, rounded, three_digits};
 
 /// The unit of a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -12,6 +13,16 @@ pub(super) enum Unit {
     Count,
 }
 
+/// A value of two runs that grows with the length of a run.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Totals {
+    pub(super) parts: [u64; 2],
+    /// The duration or the number of operations of each run.
+    pub(super) wholes: [u64; 2],
+    /// The smallest part that a run can measure.
+    pub(super) resolution: u64,
+}
+
 #[derive(Clone, Debug)]
 pub(super) struct ComparisonRow {
     /// The name for programs.
@@ -21,6 +32,8 @@ pub(super) struct ComparisonRow {
     pub(super) before: f64,
     pub(super) after: f64,
     pub(super) unit: Unit,
+    /// For totals: their shares of their runs. These are compared and shown instead.
+    pub(super) shares: Option<[f64; 2]>,
     pub(super) trend: Trend,
     /// Whether the value makes the comparison inconclusive, unless another value is clearly worse.
     pub(super) may_be_worse: bool,
@@ -36,17 +49,51 @@ impl ComparisonRow {
             before,
             after,
             unit,
+            shares: None,
             trend: trend(both, prefer, noise),
             may_be_worse: apparent_trend([before, after], prefer, noise) == Trend::Worse,
         }
     }
 
+    /// Compares totals by their shares, so that a longer run is not worse for its length.
+    pub(super) fn of_shares(name: &str, unit: Unit, totals: Totals, noise: f64) -> Self {
+        let wholes = totals.wholes.map(|whole| as_float(whole.max(1)));
+        let [before, after] = totals.parts.map(as_float);
+        let shares = [before / wholes[0], after / wholes[1]];
+        // The shorter run cannot tell smaller shares apart.
+        let least = as_float(totals.resolution) / wholes[0].min(wholes[1]);
+        let estimates = shares.map(|share| Estimate::single(share.max(least)));
+        Self { before, after, shares: Some(shares), ..Self::new(name, unit, estimates, noise) }
+    }
+
+    /// The values of the two runs, for a table.
+    pub(super) fn cells(&self) -> [String; 2] {
+        if let Some(shares) = self.shares {
+            return shares.map(percent);
+        }
+        [self.before, self.after].map(|value| match self.unit {
+            Unit::Rate | Unit::Count => grouped(rounded(value)),
+            Unit::Micros if value == 0.0 => "0".to_owned(),
+            Unit::Micros => format!("{} ms", three_digits(rounded(value))),
+        })
+    }
+
     /// The relative change. `None` if the value was 0 and no longer is.
     pub(super) fn change(&self) -> Option<f64> {
-        match (self.before, self.after) {
-            (0.0, 0.0) => Some(0.0),
-            (0.0, _) => None,
-            (before, after) => Some(after / before - 1.0),
+        match self.shares.unwrap_or([self.before, self.after]) {
+            [0.0, 0.0] => Some(0.0),
+            [0.0, _] => None,
+            [before, after] => Some(after / before - 1.0),
         }
+    }
+}
+
+/// A share in percent. Only a share of 0 looks like 0.
+fn percent(share: f64) -> String {
+    match share * 100.0 {
+        0.0 => "0".to_owned(),
+        ..0.001 => "< 0.001 %".to_owned(),
+        percent @ ..1.0 => format!("{percent:.3} %"),
+        percent => format!("{percent:.1} %"),
     }
 }

@@ -40,13 +40,13 @@ fn change_must_exceed_noise_and_variation() {
     let rows: Vec<&str> = text.lines().collect();
     let expected = [
         "                              before       after    change",
-        "requests per second              970         980     +1.1%",
-        "write outages (total)         511 ms      511 ms     +0.0%",
+        "requests per second              970         980     +1.1%  within noise",
+        "time in write outages          4.3 %       4.3 %     +0.0%",
         "write outages (longest)       361 ms      361 ms     +0.0%",
-        "read outages (total)               0           0     +0.0%",
+        "time in read outages               0           0     +0.0%",
         "read outages (longest)             0           0     +0.0%",
         "failed                             0           0     +0.0%",
-        "unknown                            1           1     +0.0%",
+        "unknown                      0.009 %     0.009 %     +0.0%",
         "dropped                            0           0     +0.0%",
         "lost or wrong                      0           0     +0.0%",
         "put p50                      8.47 ms     9.00 ms     +6.3%  WORSE",
@@ -107,7 +107,7 @@ fn a_much_worse_tail_or_average_is_no_pass() {
 #[test]
 fn outages_failures_and_lost_data_are_worse() {
     let changes: [(&str, Change); 4] = [
-        ("read outages (total)", |json| json["reads"]["total_us"] = 2_000_000.into()),
+        ("time in read outages", |json| json["reads"]["total_us"] = 2_000_000.into()),
         ("write outages (longest)", |json| json["writes"]["longest_us"] = 5_000_000.into()),
         ("failed", |json| json["failed"] = 5.into()),
         ("dropped", |json| json["dropped"] = 900.into()),
@@ -226,7 +226,7 @@ fn a_few_very_slow_requests_are_no_pass() {
 }
 
 #[test]
-fn a_higher_rate_with_faults_is_explained() {
+fn a_higher_rate_with_faults_is_noise_and_gets_no_cause() {
     let calm = |rate: f64| {
         whole(|json| {
             json["events"] = json!([]);
@@ -235,9 +235,40 @@ fn a_higher_rate_with_faults_is_explained() {
         })
     };
     let text = |rate| Comparison::of(&calm(rate), &whole(|_| ()), NOISE).unwrap().text();
-    assert!(text(800.0).contains("note: the rate can be higher with faults"), "{}", text(800.0));
-    assert!(!text(960.0).contains("higher with faults"), "{}", text(960.0));
+    assert!(text(800.0).contains("%  within noise\ntime in write"), "{}", text(800.0));
+    assert!(!text(800.0).contains("with faults"), "{}", text(800.0));
     assert!(text(960.0).contains("\nlongest failover                   0      361 ms       new\n"));
+}
+
+/// The second run is twenty times as long, and has twenty times as much trouble.
+#[test]
+fn a_longer_run_is_not_worse_for_its_length() {
+    let lasting = |times: u64| {
+        whole(|json| {
+            json["elapsed_us"] = (times * 3_000_000).into();
+            json["writes"]["total_us"] = (times * 1_000_000).into();
+            json["ok"] = (times * 10_000).into();
+            json["failed"] = (times * 5).into();
+            json["unknown"] = times.into();
+        })
+    };
+    let comparison = Comparison::of(&lasting(1), &lasting(20), NOISE).unwrap();
+    assert_eq!(comparison.ending(), Ending::NoWorse, "{}", comparison.text());
+    let row = &serde_json::to_value(&comparison).unwrap()["rows"][1];
+    assert_eq!([&row["before"], &row["after"]], [1e6, 20e6], "programs still get the totals");
+    assert_eq!(row["verdict"], "same");
+}
+
+/// A run of a second cannot show a share below its shortest outage.
+#[test]
+fn outages_are_not_better_than_none() {
+    let short = whole(|json| {
+        json["elapsed_us"] = 1_000_000.into();
+        json["writes"]["total_us"] = 0.into();
+    });
+    let long = whole(|json| json["elapsed_us"] = 150_000_000.into());
+    let comparison = Comparison::of(&short, &long, NOISE).unwrap();
+    assert_eq!(serde_json::to_value(&comparison).unwrap()["rows"][1]["verdict"], "same");
 }
 
 #[test]
