@@ -63,13 +63,20 @@ impl Requests {
     ) -> Result<NodeReport, String> {
         let wait = if self.silence.lock().contains(id) { SILENT_WAIT } else { REQUEST_TIMEOUT };
         let wait = wait.min(wait_max);
-        match timeout(wait, self.spawn(id, request)).await {
-            Ok(Ok(Ok(report))) => Ok(report),
-            Ok(Ok(Err(status))) if status.code() == tonic::Code::Unavailable => {
+        let response = self.spawn(id, request);
+        let response = if wait < REQUEST_TIMEOUT {
+            timeout(wait, response).await.ok().and_then(Result::ok)
+        } else {
+            // The request has its own timeout, and records the silence before the next poll.
+            response.await.ok()
+        };
+        match response {
+            Some(Ok(report)) => Ok(report),
+            Some(Err(status)) if status.code() == tonic::Code::Unavailable => {
                 Err("not reachable".into())
             }
-            Ok(Ok(Err(status))) => Err(status.message().to_owned()),
-            Ok(Err(_)) | Err(_) => Err(format!("no answer in {} ms", wait.as_millis())),
+            Some(Err(status)) => Err(status.message().to_owned()),
+            None => Err(format!("no answer in {} ms", wait.as_millis())),
         }
     }
 
@@ -128,7 +135,6 @@ mod tests {
     async fn a_node_that_hangs_delays_only_one_poll() {
         let requests = Requests::default();
         assert_eq!(poll_without_response(&requests).await, "no answer in 2000 ms");
-        until("the timeout", async || requests.silence.lock().contains(NODE)).await;
         assert_eq!(poll_without_response(&requests).await, "no answer in 100 ms");
     }
 

@@ -21,6 +21,7 @@ impl Supervisor {
 
     /// Like [`Self::observe`], for a caller that cannot wait longer than `wait_max` for slow nodes.
     pub(crate) async fn observe_within(&mut self, wait_max: Duration) -> View {
+        self.note_frozen_nodes();
         let running = |id| {
             self.nodes[&id].membership != MemberStatus::Former
                 && self.cluster.process(id).is_running()
@@ -39,6 +40,14 @@ impl Supervisor {
         self.note_leader(&view);
         self.note_caught_up(&view);
         view
+    }
+
+    /// Notices the nodes that someone else has stopped with SIGSTOP, so that no poll waits for them.
+    pub(super) fn note_frozen_nodes(&self) {
+        let unpaused = self.nodes.keys().copied().filter(|id| !self.is_paused(*id));
+        for id in unpaused.filter(|id| self.is_seen_paused(*id)) {
+            self.poller.expect_silence(id);
+        }
     }
 
     pub(super) fn compare_hashes(&mut self, view: &View) {

@@ -155,6 +155,7 @@ impl Supervisor {
         let deadline = Instant::now() + time_limit;
         let mut comparison = StateComparison::default();
         while self.members_running() == nodes.len() && Instant::now() < deadline {
+            self.note_frozen_nodes();
             let view = self.poller.poll_nodes(among, REQUEST_TIMEOUT).await;
             self.compare_hashes(&view);
             comparison.note(&view, nodes.len());
