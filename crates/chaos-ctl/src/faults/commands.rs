@@ -299,7 +299,7 @@ impl FaultInjector {
         if paused.is_empty() {
             return Err(Failure::usage(format!("{} down, or already paused", are(&chosen))));
         }
-        let until = until(lasts, "resume");
+        let until = until(lasts, &format!("resume {}", names(&paused)));
         let line = |id: &NodeId| {
             let pid = self.supervisor.cluster().pid(*id).unwrap_or_default();
             let seen = self.supervisor.is_seen_paused(*id);

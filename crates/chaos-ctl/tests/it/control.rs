@@ -118,7 +118,7 @@ fn commands_stop_start_and_pause_nodes() {
     cluster.wait_until_healthy();
 
     let printed = cluster.succeed(&["pause", "n3"]);
-    assert!(printed.contains("SIGSTOP, seen stopped; until `chaos-ctl resume`"), "{printed}");
+    assert!(printed.contains("SIGSTOP, seen stopped; until `chaos-ctl resume n3`"), "{printed}");
     let paused = cluster.status()["nodes"][2].clone();
     assert_eq!((&paused["role"], paused["pid"].is_u64()), (&"stands still".into(), true));
     assert!(cluster.refused(&["pause", "n3"], 2).contains("already paused"));
