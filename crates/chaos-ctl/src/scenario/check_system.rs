@@ -74,6 +74,9 @@ impl Run {
             let record = inject(faults, &draw).await?;
             let took_effect = record.outcome == FaultOutcome::Installed;
             match draw.fault {
+                Fault::SlowDisk(_) if record.outcome == FaultOutcome::Skipped => {
+                    say("not run", &format!("the check of the files in $DATA: {}", record.reason));
+                }
                 _ if record.outcome == FaultOutcome::Skipped => {
                     say("not run", &format!("{}: {}", record.kind, record.reason));
                 }
