@@ -60,10 +60,18 @@ impl ComparisonRow {
         let wholes = totals.wholes.map(|whole| as_float(whole.max(1)));
         let [before, after] = totals.parts.map(as_float);
         let shares = [before / wholes[0], after / wholes[1]];
-        // The shorter run cannot tell smaller shares apart.
-        let least = as_float(totals.resolution) / wholes[0].min(wholes[1]);
-        let estimates = shares.map(|share| Estimate::single(share.max(least)));
-        Self { before, after, shares: Some(shares), ..Self::new(name, unit, estimates, noise) }
+        // A run cannot tell shares below its resolution apart.
+        let as_resolved_by = |whole: f64| {
+            let least = as_float(totals.resolution) / whole;
+            Self::new(name, unit, shares.map(|share| Estimate::single(share.max(least))), noise)
+        };
+        let mut row = as_resolved_by(wholes[0].min(wholes[1]));
+        // What only the longer run can resolve is no proof, but no pass either.
+        if row.trend == Trend::Same && as_resolved_by(wholes[0].max(wholes[1])).may_be_worse {
+            row.trend = Trend::TooFew;
+            row.may_be_worse = true;
+        }
+        Self { before, after, shares: Some(shares), ..row }
     }
 
     /// The values of the two runs, for a table.

@@ -259,16 +259,18 @@ fn a_longer_run_is_not_worse_for_its_length() {
     assert_eq!(row["verdict"], "same");
 }
 
-/// A run of a second cannot show a share below its shortest outage.
+/// A run of a second cannot show a share below its shortest outage. So the outages of a long run
+/// are neither better nor a pass.
 #[test]
-fn outages_are_not_better_than_none() {
+fn a_short_baseline_cannot_clear_the_outages_of_a_long_run() {
     let short = whole(|json| {
         json["elapsed_us"] = 1_000_000.into();
         json["writes"]["total_us"] = 0.into();
     });
     let long = whole(|json| json["elapsed_us"] = 150_000_000.into());
     let comparison = Comparison::of(&short, &long, NOISE).unwrap();
-    assert_eq!(serde_json::to_value(&comparison).unwrap()["rows"][1]["verdict"], "same");
+    assert_eq!(serde_json::to_value(&comparison).unwrap()["rows"][1]["verdict"], "unclear");
+    assert_eq!(comparison.ending(), Ending::Inconclusive, "{}", comparison.text());
 }
 
 #[test]
