@@ -3,7 +3,6 @@
 
 pub(crate) mod bench;
 pub(crate) mod exit_report;
-pub(crate) mod live_gaps;
 mod log_pipe;
 pub(crate) mod new_files;
 pub mod node_process;

@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::load_report::GapSummary;
 use crate::outage::Window;
 
 /// The name of the socket for [`BenchProgress`], in the directory of the event log.
@@ -11,8 +10,11 @@ pub const SOCKET: &str = "load.sock";
 /// The variable with the path of the event log, for a bench that has no cluster file.
 pub const EVENTS_VARIABLE: &str = "RAFT_BENCH_EVENTS";
 
-/// A bench with this variable writes each [`GapLine`] to its standard error.
-pub const GAPS_VARIABLE: &str = "RAFT_BENCH_LIVE_GAPS";
+/// The maximum number of pauses in a line. Only a supervisor that has stopped reading loses any.
+pub const PAUSES_MAX: usize = 1024;
+
+/// The maximum length of a line.
+pub const LINE_BYTES_MAX: usize = 64 << 10;
 
 /// A load with rests sends no writes for [`REST_US`] of each such period.
 const REST_PERIOD_US: u64 = 4_000_000;
@@ -25,7 +27,7 @@ pub fn is_rest(mono_us: u64) -> bool {
 }
 
 /// The results of a bench in a short interval. Times are on the monotonic clock.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BenchProgress {
     /// The end of the interval.
     pub mono_us: u64,
@@ -55,18 +57,9 @@ pub struct BenchProgress {
     pub failover: Option<Window>,
     /// The minimum length of an outage for this load. Older versions do not send it.
     pub outage_min_us: Option<u64>,
-}
-
-/// All pauses of the writes since the previous line. Times count from the start of the load.
-#[derive(Debug, Serialize, Deserialize)]
-#[serde(tag = "level", rename = "gaps")]
-pub struct GapLine {
-    /// The start of the load, on the monotonic clock.
-    pub started_mono_us: u64,
-    /// Every pause that began before this time has been reported.
-    pub complete_us: u64,
-    /// The minimum length of an outage for this load.
-    pub outage_min_us: u64,
-    /// The pauses.
-    pub gaps: Vec<GapSummary>,
+    /// The start of the load. Older versions do not send it.
+    pub started_us: Option<u64>,
+    /// The end and the length of each pause that ended in this interval, and lasted at least
+    /// [`SHORT_PAUSE_US`](crate::outage::SHORT_PAUSE_US). Older versions send only the longest.
+    pub pauses_us: Option<Vec<(u64, u64)>>,
 }

@@ -190,15 +190,6 @@ impl Bench {
         move || shared.progress()
     }
 
-    /// Internal, for `chaos-ctl run`: returns a function that reports the times without an
-    /// acknowledged write that have ended since its last call, as a line of JSON.
-    #[doc(hidden)]
-    pub fn watch_gaps(&self) -> impl FnMut() -> String + Send + use<> {
-        let shared = Arc::clone(&self.shared);
-        let mut reported = 0;
-        move || shared.new_gaps(&mut reported)
-    }
-
     /// Runs all operations, reads the acknowledged writes back if the plan requires it, and returns
     /// the summary.
     pub fn run(self) -> impl Future<Output = Summary> {

@@ -1,5 +1,5 @@
-//! Tracks how long the latest faults stopped the writes. The answers to commands, the event log and
-//! the live page all take their figures from here.
+//! Tracks how long the latest faults stopped the writes. The responses to commands, the event log,
+//! a scenario's output and the dashboard all take their numbers from here.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -44,6 +44,12 @@ pub(crate) enum SourceKind {
     },
 }
 
+impl SourceKind {
+    fn has_pid(self, pid: Option<i32>) -> bool {
+        pid.is_some() && self == Self::Bench { pid }
+    }
+}
+
 /// A fault with its effect. Faults that follow before the writes go on belong to it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct TrackedFault {
@@ -84,13 +90,26 @@ impl CostTracker {
         let mut costs = self.0.lock();
         costs.last_source += 1;
         let id = costs.last_source;
-        costs.sources.insert(id, (kind, LivePauses::default()));
+        let mut pauses = LivePauses::default();
+        if kind.has_pid(costs.preferred_pid) {
+            pauses.keep_from(0);
+        }
+        costs.sources.insert(id, (kind, pauses));
         PauseSource { tracker: self.clone(), id }
     }
 
-    /// Lets the pauses of this bench count, however many others write.
+    /// Lets the pauses of this bench count, however many others write. They are kept until the
+    /// caller releases them with [`LivePauses::keep_from`].
     pub(crate) fn prefer_bench(&self, pid: Option<i32>) {
         self.0.lock().preferred_pid = pid;
+        self.with_preferred(|pauses| pauses.keep_from(0));
+    }
+
+    /// Calls `read` with the pauses of the preferred bench. `None` if that bench is not connected.
+    pub(crate) fn with_preferred<T>(&self, read: impl FnOnce(&mut LivePauses) -> T) -> Option<T> {
+        let Costs { sources, preferred_pid, .. } = &mut *self.0.lock();
+        let (_, pauses) = sources.values_mut().find(|(kind, _)| kind.has_pid(*preferred_pid))?;
+        Some(read(pauses))
     }
 
     /// The number of benches that have had at least this many answers.
@@ -155,9 +174,7 @@ impl Costs {
             let rank = match *kind {
                 SourceKind::CommitIndex => None,
                 SourceKind::Bench { .. } if writes == 0 && waiting_us == 0 => return None,
-                SourceKind::Bench { pid } => {
-                    Some((pid.is_some() && pid == self.preferred_pid, writes))
-                }
+                SourceKind::Bench { .. } => Some((kind.has_pid(self.preferred_pid), writes)),
             };
             (now_us.saturating_sub(mono_us) < SILENCE_MAX_US).then_some((rank, *id))
         });

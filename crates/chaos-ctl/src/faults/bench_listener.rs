@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use chaos_files::progress::BenchProgress;
+use chaos_files::progress::{BenchProgress, LINE_BYTES_MAX};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::net::UnixStream;
 use tokio::task::JoinSet;
@@ -18,8 +18,6 @@ use crate::events::cost::{CostTracker, PauseSource, SourceKind};
 
 /// The maximum number of connections. More load generators have to wait, and are not measured.
 const BENCHES_MAX: usize = 16;
-/// The maximum length of a line. A bench that sends more is disconnected.
-const LINE_BYTES_MAX: u64 = 2048;
 
 /// The socket. Dropping it removes its file.
 #[derive(Debug)]
@@ -84,7 +82,7 @@ async fn receive(
     let mut line = Vec::new();
     loop {
         line.clear();
-        (&mut stream).take(LINE_BYTES_MAX).read_until(b'\n', &mut line).await?;
+        (&mut stream).take(LINE_BYTES_MAX as u64).read_until(b'\n', &mut line).await?;
         if line.is_empty() {
             return Ok(());
         }
@@ -110,7 +108,7 @@ mod tests {
     async fn send_lines(path: &Path) {
         let costs = CostTracker::default();
         let _listener = BenchListener::start(path, costs.clone(), None).unwrap();
-        for invalid in [b"{}\n".to_vec(), vec![b' '; 4096]] {
+        for invalid in [b"{}\n".to_vec(), vec![b' '; LINE_BYTES_MAX]] {
             let mut bench = UnixStream::connect(path).await.unwrap();
             bench.write_all(&invalid).await.unwrap();
             let answer = bench.read(&mut [0]).await;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use chaos_files::load_report::LoadReport;
-use chaos_files::progress::{EVENTS_VARIABLE, GAPS_VARIABLE};
+use chaos_files::progress::EVENTS_VARIABLE;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde::Deserialize;
@@ -29,8 +29,7 @@ pub(crate) struct Load {
     pub(crate) concurrency: usize,
     /// The size of each value. `None` for the default of the bench.
     pub(crate) value_bytes: Option<u64>,
-    /// The report and the log list intervals without an acknowledged write from this length on. `None`
-    /// for the default of the bench, which lists them only in the report.
+    /// The minimum length of the pauses that the report lists. `None` for the default of the bench.
     pub(crate) gaps_from: Option<Duration>,
     /// More arguments for the bench, among them those that say how it reaches the cluster.
     pub(crate) more: Vec<OsString>,
@@ -78,14 +77,10 @@ impl Load {
             add("--gaps-from", ms(from).into());
         }
 
-        let mut env = vec![(EVENTS_VARIABLE.to_owned(), self.events.display().to_string())];
-        if self.gaps_from.is_some() {
-            env.push((GAPS_VARIABLE.to_owned(), "1".to_owned()));
-        }
         let launch = Launch {
             program: self.client.clone(),
             args,
-            env,
+            env: vec![(EVENTS_VARIABLE.to_owned(), self.events.display().to_string())],
             stdout: Stdio::from(report),
             stderr: Stdio::from(log),
         };

@@ -101,8 +101,10 @@ impl Run {
             self.client_setup(bench.clone(), dir).start(&faults.supervisor, dir).await?;
         clients.begin_store_load(monotonic_us());
         let deadline = Instant::now() + faults.capabilities.system.file.timeout;
+        let costs = faults.supervisor.journal().costs.clone();
         let mut ending = EndReason::Done;
-        while ending == EndReason::Done && clients.are_starting() && Instant::now() < deadline {
+        while ending == EndReason::Done && clients.are_starting(&costs) && Instant::now() < deadline
+        {
             ending = faults.drive(sleep(Duration::from_millis(20))).await?;
         }
         if ending == EndReason::Done {

@@ -10,11 +10,13 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use chaos_files::outage::SHORT_PAUSE_US;
+
 use crate::NodeId;
+use crate::events::cost::CostTracker;
 use crate::exit::Failure;
 use crate::plan::LoadPlan;
 use crate::process::bench::{Bench, Load};
-use crate::process::live_gaps::LiveGaps;
 use crate::store_load::StoreLoad;
 use crate::supervisor::Supervisor;
 use crate::system::Operation;
@@ -52,7 +54,7 @@ pub(crate) struct ClientSetup {
 }
 
 /// The clients report times without an acknowledged write only from this length on.
-pub(crate) const GAPS_FROM: Duration = Duration::from_millis(2);
+pub(crate) const GAPS_FROM: Duration = Duration::from_micros(SHORT_PAUSE_US);
 
 impl ClientSetup {
     /// Starts all clients. `run_dir` is the directory of the run.
@@ -155,19 +157,12 @@ impl Clients {
         1 + usize::from(self.registers.is_some())
     }
 
-    /// The log of the list client, whose pauses decide what a fault cost.
-    pub(crate) fn list_log(&self) -> PathBuf {
-        self.lists.files.with_extension("log")
-    }
-
     /// Whether a bench still starts its clients, and has sent no load yet.
-    pub(crate) fn are_starting(&mut self) -> bool {
-        self.all_benches().any(|RunningBench { bench, files }| {
-            !bench.has_ended() && !LiveGaps::open(&files.with_extension("log")).read()
-        })
+    pub(crate) fn are_starting(&mut self, costs: &CostTracker) -> bool {
+        self.failure().is_none() && costs.benches_with(0) < self.benches()
     }
 
-    /// The pid of the list client.
+    /// The pid of the list client, whose pauses decide what a fault cost.
     pub(crate) fn list_pid(&self) -> Option<i32> {
         self.lists.bench.pid()
     }

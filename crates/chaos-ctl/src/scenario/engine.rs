@@ -84,11 +84,11 @@ impl Engine {
         let scheduled = plan.schedule().into();
         let has_own_times = faults.capabilities.system.file.own_timeout().is_some();
         faults.awaits_effects = has_own_times && scenario.guards.healthy_first;
-        let list_log = clients.list_log();
+        let costs = faults.supervisor.journal().costs.clone();
         Self {
             faults,
             clients,
-            narrator: Narrator::new(&list_log),
+            narrator: Narrator::new(costs),
             begun_us: monotonic_us(),
             lasted: Duration::ZERO,
             fault_count: 0,

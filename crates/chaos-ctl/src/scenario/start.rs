@@ -21,7 +21,6 @@ use crate::store_load;
 use crate::supervisor::certificates::secure;
 use crate::supervisor::cluster::{ClusterSetup, find_program};
 use crate::supervisor::{ReadyNodes, Supervisor};
-use crate::system::adapter::WarmUp;
 use crate::system::{self, System, SystemFile};
 use crate::verdict::results::write;
 
@@ -111,7 +110,7 @@ impl Run {
         if let Some(feed) = &self.feed {
             feed.attach(&mut faults);
             faults.accept_commands();
-        } else if setup.system.adapter().warm_up() == WarmUp::Answers {
+        } else {
             faults.listen_to_benches();
         }
         Ok(StartedRun { faults, dir, bench, took: Duration::ZERO, cpu: CpuTime::now(), lock })

@@ -1,39 +1,34 @@
 //! Says what each fault of a scenario cost, while the run goes on. The sentences follow from the same
 //! measurements and rules as the results at the end.
 
-use std::path::Path;
-
 use chaos_files::fault::{FaultOutcome, FaultResult};
-use chaos_files::outage::Pauses;
 
 use super::fault_results;
-use crate::events::micros;
+use crate::events::cost::CostTracker;
 use crate::faults::record::{FaultRecord, RecoveryTime};
-use crate::process::live_gaps::LiveGaps;
 
-/// A fault can share its outage with this number of earlier faults. Older faults and their gaps are
+/// A fault can share its outage with this number of earlier faults. Older faults and their pauses are
 /// left out, so that the work for a fault does not grow during a long run.
 const EARLIER_MAX: u32 = 8;
 
 /// Knows which faults have been reported.
 #[derive(Debug)]
 pub(crate) struct Narrator {
-    gaps: LiveGaps,
+    costs: CostTracker,
     /// The number of faults that have been reported. Faults are reported in the order in which they
     /// began.
     reported: u32,
 }
 
 impl Narrator {
-    /// `log` is the log of the list client.
-    pub(crate) fn new(log: &Path) -> Self {
-        Self { gaps: LiveGaps::open(log), reported: 0 }
+    /// The preferred bench of `costs` is the list client.
+    pub(crate) fn new(costs: CostTracker) -> Self {
+        Self { costs, reported: 0 }
     }
 
     /// When the list client began its load, on the monotonic clock. `None` if it has not said so yet.
-    pub(crate) fn load_begun_us(&mut self) -> Option<u64> {
-        self.gaps.read();
-        Some(self.gaps.load.started_mono_us).filter(|begun_us| *begun_us > 0)
+    pub(crate) fn load_begun_us(&self) -> Option<u64> {
+        self.costs.with_preferred(|live| live.latest().started_us)?
     }
 
     /// Whether this fault has been reported.
@@ -47,34 +42,29 @@ impl Narrator {
         ended: &[FaultRecord],
         active: &[&FaultRecord],
     ) -> Vec<FaultResult> {
-        if !self.gaps.read() {
-            return Vec::new();
-        }
+        let complete_us = self.costs.with_preferred(|live| live.current().from_us).unwrap_or(0);
         let from = self.reported;
         let record = |number| ended.iter().rfind(|record| record.number == Some(number));
-        while record(self.reported).and_then(over_at).is_some_and(|us| us < self.gaps.complete_us) {
+        while record(self.reported).and_then(over_at).is_some_and(|us| us < complete_us) {
             self.reported += 1;
         }
         if from == self.reported {
             return Vec::new();
         }
 
-        // Drop the gaps of old faults. Keep those before the first fault, which show what is usual.
         let oldest = from.saturating_sub(EARLIER_MAX);
-        let first_us = record(0).map_or(0, |it| it.at_us);
-        let oldest_us = record(oldest).map_or(0, |it| it.at_us);
-        let load = &mut self.gaps.load;
-        let started_us = load.started_mono_us;
-        load.gaps.retain(|gap| {
-            !(first_us + 1..oldest_us).contains(&(started_us + micros(gap.at + gap.length)))
+        let oldest_us = record(oldest).map_or(0, |record| record.at_us);
+        let pauses = self.costs.with_preferred(|live| {
+            live.keep_from(oldest_us);
+            live.since(oldest_us)
         });
-        let kept = ended.iter().filter(|it| it.number.is_some_and(|it| it == 0 || oldest <= it));
+        let kept = ended.iter().filter(|record| Some(oldest) <= record.number);
         // An active fault has no outcome yet, and may already be the cause of an outage.
         let active = active
             .iter()
             .map(|it| FaultRecord { outcome: FaultOutcome::Installed, ..(*it).clone() });
         let records: Vec<FaultRecord> = kept.cloned().chain(active).collect();
-        let mut results = fault_results::of(&records, Some(&Pauses::of(load)));
+        let mut results = fault_results::of(&records, pauses.as_ref());
         results.retain(|result| (from..self.reported).contains(&result.number));
         results
     }
@@ -91,12 +81,13 @@ fn over_at(record: &FaultRecord) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
-    use std::io::Write as _;
-
     use chaos_files::fault::FaultKind;
+    use chaos_files::progress::BenchProgress;
 
     use super::*;
     use crate::NodeId;
+    use crate::events::cost::SourceKind;
+    use crate::verdict::fault_text::sentence;
 
     const MS: u64 = 1000;
 
@@ -114,44 +105,59 @@ mod tests {
         }
     }
 
-    fn line(complete_ms: u64, gaps_ms: &[(u64, u64)]) -> String {
-        let gap = |(at, length): &(u64, u64)| serde_json::json!({"at_us": at * MS, "length_us": length * MS});
-        let gaps: Vec<_> = gaps_ms.iter().map(gap).collect();
-        let line = serde_json::json!({
-            "started_mono_us": 0, "complete_us": complete_ms * MS, "outage_min_us": 20 * MS, "gaps": gaps,
-        });
-        format!("{line}\n")
+    /// The progress until `end_ms`. Each pause has a start and a length.
+    fn progress(end_ms: u64, pauses_ms: &[(u64, u64)]) -> BenchProgress {
+        let pauses = pauses_ms.iter().map(|(at, length)| ((at + length) * MS, length * MS));
+        BenchProgress {
+            mono_us: end_ms * MS,
+            outage_min_us: Some(20 * MS),
+            pauses_us: Some(pauses.collect()),
+            ..BenchProgress::default()
+        }
+    }
+
+    /// Returns a function that passes progress to a narrator, and returns the new sentences.
+    fn narrator(costs: &CostTracker) -> impl FnMut(BenchProgress, &[FaultRecord]) -> String {
+        costs.prefer_bench(Some(7));
+        let bench = costs.add_source(SourceKind::Bench { pid: Some(7) });
+        let mut narrator = Narrator::new(costs.clone());
+        move |progress, ended| {
+            bench.record(&progress);
+            narrator.news(ended, &[]).iter().map(sentence).collect()
+        }
     }
 
     #[test]
     fn a_fault_is_told_once_when_its_outage_is_known() {
-        let mut log = tempfile::NamedTempFile::new().unwrap();
-        let mut narrator = Narrator::new(log.path());
-        let mut reported = |text: &str, ended: &[FaultRecord]| {
-            log.write_all(text.as_bytes()).unwrap();
-            narrator
-                .news(ended, &[])
-                .iter()
-                .map(super::super::fault_text::sentence)
-                .collect::<Vec<_>>()
-                .join("|")
-        };
+        let costs = CostTracker::default();
+        let mut reported = narrator(&costs);
         let mut ended = vec![kill(0)];
-        assert_eq!(reported(&line(1000, &[]), &ended), "", "the clients still wait");
-        let next = line(1900, &[(1000, 800)]);
-        let (begin, end) = next.split_at(30);
-        assert_eq!(reported(&format!("{{\"level\":\"progress\"}}\n{begin}"), &ended), "");
-        assert_eq!(reported(end, &ended), "n1 killed; writes stopped for 800 ms; n2 leads");
-        assert_eq!(reported(&line(1950, &[]), &ended), "");
+        let waiting = BenchProgress { waiting_us: 700 * MS, ..progress(1700, &[]) };
+        assert_eq!(reported(waiting, &ended), "");
+        let expected = "n1 killed; writes stopped for 800 ms; n2 leads";
+        assert_eq!(reported(progress(1900, &[(1000, 800)]), &ended), expected);
+        assert_eq!(reported(progress(1950, &[]), &ended), "");
         for number in 1..30 {
             let at = u64::from(number + 1) * 1000;
             let length = u64::from(number) + 10;
             ended.push(FaultRecord { recovery: RecoveryTime::NotYet, ..kill(number) });
-            assert_eq!(reported(&line(at + 700, &[(at, length)]), &ended), "", "not healthy yet");
+            assert_eq!(reported(progress(at + 700, &[(at, length)]), &ended), "", "not healthy");
             *ended.last_mut().unwrap() = kill(number);
             let expected = format!("n1 killed; writes stopped for {length} ms; n2 leads");
-            assert_eq!(reported(&line(at + 900, &[]), &ended), expected);
+            assert_eq!(reported(progress(at + 900, &[]), &ended), expected);
         }
-        assert!(narrator.gaps.load.gaps.len() <= 10, "old gaps are forgotten");
+        let kept = costs.with_preferred(|live| live.since(0)).unwrap();
+        let old = &fault_results::of(&[kill(0)], Some(&kept))[0];
+        assert_eq!(old.outage, None, "old pauses are dropped");
+    }
+
+    #[test]
+    fn outage_is_kept_until_a_long_fault_is_over() {
+        let costs = CostTracker::default();
+        let mut reported = narrator(&costs);
+        assert_eq!(reported(progress(1100, &[(1000, 40)]), &[]), "");
+        let long = FaultRecord { recovery: RecoveryTime::At(60_000 * MS), ..kill(0) };
+        let expected = "n1 killed; writes stopped for 40 ms; n2 leads";
+        assert_eq!(reported(progress(60_100, &[]), &[long]), expected);
     }
 }

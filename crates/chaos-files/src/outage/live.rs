@@ -10,7 +10,7 @@ use crate::progress::BenchProgress;
 
 /// Pauses are kept for this time after their end, and up to this number.
 const KEPT_US: u64 = 5_000_000;
-const KEPT_MAX: usize = 4096;
+const KEPT_MAX: usize = 50_000;
 /// The default of `bench --outages-from`. It applies if the progress has no `outage_min_us`.
 const FLOOR_US: u64 = 100_000;
 
@@ -74,30 +74,32 @@ pub struct LivePauses {
     latest: BenchProgress,
     /// The minimum length of an outage according to the pauses before the first fault.
     usual_us: Option<u64>,
+    /// The time from which pauses are kept for longer than [`KEPT_US`].
+    needed_from_us: Option<u64>,
 }
 
 impl LivePauses {
     /// Adds the progress of the load.
     pub fn record(&mut self, progress: &BenchProgress) {
-        let longest = Window::ending_at(progress.gap_end_us, progress.gap_us);
-        if longest.length_us() > 0 {
-            self.ended.push_back(longest);
-        }
-        if let Some(failover) = progress.failover {
-            if failover != longest {
-                self.ended.push_back(failover);
+        let longest = [(progress.gap_end_us, progress.gap_us)];
+        for &(end_us, length_us) in progress.pauses_us.as_deref().unwrap_or(&longest) {
+            let pause = Window::ending_at(end_us, length_us);
+            if length_us > 0 && Some(pause) != progress.failover {
+                self.ended.push_back(pause);
             }
-            self.failovers.insert(failover);
         }
+        self.ended.extend(progress.failover);
+        self.failovers.extend(progress.failover);
 
-        let kept_from_us = progress.mono_us.saturating_sub(KEPT_US);
+        let recent_from_us = progress.mono_us.saturating_sub(KEPT_US);
+        let kept_from_us = recent_from_us.min(self.needed_from_us.unwrap_or(u64::MAX));
         while let Some(&oldest) = self.ended.front()
             && (oldest.to_us < kept_from_us || self.ended.len() > KEPT_MAX)
         {
             self.ended.pop_front();
             self.failovers.remove(&oldest);
         }
-        self.latest = *progress;
+        self.latest = progress.clone();
     }
 
     /// The latest progress.
@@ -105,18 +107,35 @@ impl LivePauses {
         &self.latest
     }
 
-    /// The effect of a fault so far. `has_ended` tells whether the load has ended. The first call
-    /// determines the usual length of a pause, from the pauses before its fault.
-    pub fn effect(&mut self, fault: FaultSpan, has_ended: bool) -> WriteEffect {
-        let usual_us = self.usual_us.unwrap_or_else(|| self.usual_before(fault.at_us));
+    /// Keeps the pauses that end from this time on, even when they are no longer recent.
+    pub fn keep_from(&mut self, mono_us: u64) {
+        self.needed_from_us = Some(mono_us);
+    }
+
+    /// The pause that has not ended yet. All earlier pauses are known.
+    pub fn current(&self) -> Window {
+        Window::ending_at(self.latest.mono_us, self.latest.waiting_us)
+    }
+
+    /// The pauses that have ended since a fault. The first call determines the usual length of a
+    /// pause, from the pauses before its fault.
+    pub fn since(&mut self, fault_us: u64) -> Pauses {
+        let usual_us = self.usual_us.unwrap_or_else(|| self.usual_before(fault_us));
         self.usual_us = Some(usual_us);
-        let current = Window::ending_at(self.latest.mono_us, self.latest.waiting_us);
-        let all = self.ended.iter().copied().chain(Some(current).filter(|it| it.length_us() > 0));
-        let pauses = Pauses {
-            all: all.filter(|pause| fault.at_us < pause.to_us).collect(),
+        Pauses {
+            all: self.ended.iter().copied().filter(|pause| fault_us < pause.to_us).collect(),
             failovers: self.failovers.clone(),
             outage_min_us: usual_us.max(self.latest.outage_min_us.unwrap_or(0)),
-        };
+        }
+    }
+
+    /// The effect of a fault so far. `has_ended` tells whether the load has ended.
+    pub fn effect(&mut self, fault: FaultSpan, has_ended: bool) -> WriteEffect {
+        let mut pauses = self.since(fault.at_us);
+        let current = self.current();
+        if current.length_us() > 0 && fault.at_us < current.to_us {
+            pauses.all.push(current);
+        }
         // Every pause that can be an effect of the fault has ended.
         let is_complete = current.from_us > fault.at_us + EFFECT_MAX_US;
         match pauses.attribute(&[fault])[0].first {

@@ -142,7 +142,7 @@ fn live_minimum_follows_from_the_usual_interval() {
         let mut live = LivePauses::default();
         let mut progress = BenchProgress { gap_us: interval_ms * MS, ..BenchProgress::default() };
         for gap_end_us in (0..5).rev().map(|steps| (1000 - steps * interval_ms) * MS) {
-            live.record(&BenchProgress { mono_us: gap_end_us, gap_end_us, ..progress });
+            live.record(&BenchProgress { mono_us: gap_end_us, gap_end_us, ..progress.clone() });
         }
         progress.gap_us = 0;
         progress.waiting_us = waiting_ms * MS;

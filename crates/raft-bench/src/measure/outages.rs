@@ -86,7 +86,7 @@ enum SinceOk {
 /// Watches a class of operations: writes or reads.
 #[derive(Clone, Debug)]
 pub(crate) struct OutageTracker {
-    started: Instant,
+    pub(crate) started: Instant,
     /// Minimum length of a recorded gap.
     gap_min: Duration,
     pub(crate) ok: u64,

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use chaos_files::outage::Window;
-use chaos_files::progress::BenchProgress;
+use chaos_files::outage::{SHORT_PAUSE_US, Window};
+use chaos_files::progress::{BenchProgress, PAUSES_MAX};
 use hdrhistogram::Histogram;
 use raft_console::numbers::micros;
 use tokio::time::Instant;
@@ -26,6 +26,8 @@ pub(crate) struct RecentLoad {
     longest_gap: Option<(Duration, Instant)>,
     /// The longest such time that ended with another leader or term.
     failover: Option<(Duration, Instant)>,
+    /// All such times, except the very short ones.
+    pauses: Vec<(Duration, Instant)>,
 }
 
 impl RecentLoad {
@@ -40,6 +42,7 @@ impl RecentLoad {
             latencies: latencies.expect("bounds and digits are allowed"),
             longest_gap: None,
             failover: None,
+            pauses: Vec::new(),
         }
     }
 
@@ -52,6 +55,9 @@ impl RecentLoad {
         }
         self.writes += 1;
         self.longest_gap = self.longest_gap.max(Some((gap, now)));
+        if SHORT_PAUSE_US <= micros(gap) && self.pauses.len() < PAUSES_MAX {
+            self.pauses.push((gap, now));
+        }
     }
 
     /// Records that a time without an acknowledged write has ended with another leader or term.
@@ -79,6 +85,7 @@ impl RecentLoad {
             let nanos = self.latencies.value_at_quantile(quantile);
             (!self.latencies.is_empty()).then_some(nanos / 1000)
         };
+        let pauses = self.pauses.iter().map(|(length, end)| (mono_us(*end), micros(*length)));
         BenchProgress {
             mono_us: mono_us(now),
             length_us: micros(now.saturating_duration_since(self.since)),
@@ -94,6 +101,8 @@ impl RecentLoad {
             waiting_us: micros(writes.current_wait(now)),
             failover: self.failover.map(|(gap, end)| Window::ending_at(mono_us(end), micros(gap))),
             outage_min_us: Some(micros(writes.outage_min())),
+            started_us: Some(mono_us(writes.started)),
+            pauses_us: Some(pauses.collect()),
         }
     }
 }
@@ -103,13 +112,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn progress_has_the_longest_gap_and_the_failover() {
+    fn progress_has_the_pauses_and_the_failover() {
         let start = Instant::now();
         let ms = Duration::from_millis;
         let mut recent = RecentLoad::new(start);
         recent.done(start + ms(10), Kind::Put, 2_000_000, ms(3));
         recent.done(start + ms(58), Kind::Put, 48_000_000, ms(48));
-        recent.done(start + ms(60), Kind::Put, 2_000_000, ms(2));
+        recent.done(start + ms(60), Kind::Put, 2_000_000, ms(1));
         recent.done(start + ms(90), Kind::Get, 2_000_000, ms(500));
         recent.missed(true);
         recent.missed(false);
@@ -119,6 +128,7 @@ mod tests {
         writes.begin(start + ms(60));
         let line = recent.progress(start + ms(100), &writes, mono_us);
         assert_eq!(line.failover, Some(Window { from_us: 7_007_000, to_us: 7_010_000 }));
+        assert_eq!(line.pauses_us, Some(vec![(7_010_000, 3000), (7_058_000, 48_000)]));
         assert_eq!(line.outage_min_us, Some(100_000));
         assert_eq!((line.mono_us, line.length_us), (7_100_000, 100_000));
         assert_eq!((line.writes, line.reads, line.failed, line.unknown), (3, 1, 1, 1));

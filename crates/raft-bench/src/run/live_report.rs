@@ -2,16 +2,17 @@
 //! page, and takes the costs of its faults from it.
 //!
 //! The supervisor listens on a socket beside its event log. The bench sends a line of
-//! JSON for each tenth of a second. The bench never waits for the supervisor: if the socket is
+//! JSON for each tenth of a second. The load never waits for the supervisor: if the socket is
 //! full, the results become part of the next line.
 
 use std::convert::Infallible;
-use std::io::{self, ErrorKind};
+use std::io;
 use std::path::Path;
 use std::time::Duration;
 
 use chaos_files::progress::SOCKET;
 use chaos_files::socket::{SocketAddresses, check_supervisor};
+use tokio::io::AsyncWriteExt as _;
 use tokio::net::UnixStream;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 
@@ -31,11 +32,11 @@ pub(crate) async fn send(run: &RunState) -> Infallible {
         return std::future::pending().await;
     };
     loop {
-        if let Ok(supervisor) = connect(home).await {
+        if let Ok(mut supervisor) = connect(home).await {
             run.recorder().recent = Some(RecentLoad::new(Instant::now()));
-            let error = report(run, &supervisor).await;
+            let result = report(run, &mut supervisor).await;
             run.recorder().recent = None;
-            tracing::debug!(%error, "the supervisor does not take the progress any more");
+            tracing::debug!(?result, "the connection to the supervisor has ended");
         }
         sleep(SEARCH).await;
     }
@@ -52,31 +53,25 @@ async fn connect(home: &Path) -> io::Result<UnixStream> {
     Ok(stream)
 }
 
-/// Sends a line for each interval. Returns the reason why the supervisor takes no more lines.
-async fn report(run: &RunState, supervisor: &UnixStream) -> io::Error {
+/// Sends a line for each interval, until the connection fails.
+async fn report(run: &RunState, supervisor: &mut UnixStream) -> io::Result<()> {
+    let mono_us =
+        |at: Instant| run.started_mono_us + micros(at.saturating_duration_since(run.started));
     let mut ticks = interval(INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     ticks.tick().await;
     loop {
         ticks.tick().await;
         let now = Instant::now();
-        let mono_us =
-            |at: Instant| run.started_mono_us + micros(at.saturating_duration_since(run.started));
-        let line = {
+        let progress = {
             let mut recorder = run.recorder();
             recorder.beat(now);
-            recorder.recent.as_ref().map(|recent| recent.progress(now, &recorder.writes, mono_us))
+            let recent = recorder.recent.replace(RecentLoad::new(now));
+            recent.map(|recent| recent.progress(now, &recorder.writes, mono_us))
         };
-        let mut line = serde_json::to_vec(&line).expect("plain data becomes JSON");
+        let mut line = serde_json::to_vec(&progress)?;
         line.push(b'\n');
-        match supervisor.try_write(&line) {
-            Ok(sent) if sent == line.len() => {
-                run.recorder().recent = Some(RecentLoad::new(now));
-            }
-            Ok(_part) => return ErrorKind::WriteZero.into(),
-            Err(error) if error.kind() == ErrorKind::WouldBlock => (),
-            Err(error) => return error,
-        }
+        supervisor.write_all(&line).await?;
     }
 }
 

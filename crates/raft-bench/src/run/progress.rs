@@ -3,14 +3,11 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use chaos_files::load_report::GapSummary;
-use chaos_files::progress::GapLine;
 use tokio::time::Instant;
 
 use crate::measure::outages::LeaderTerm;
 use crate::measure::recorder::SLOT;
 use crate::run::RunState;
-use raft_console::numbers::micros;
 
 /// The progress of a run.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -47,25 +44,6 @@ pub struct Progress {
 }
 
 impl RunState {
-    /// The gaps after the first `reported` ones, as a line of JSON.
-    pub(crate) fn new_gaps(&self, reported: &mut usize) -> String {
-        let recorder = self.recorder();
-        let now = Instant::now();
-        let writes = &recorder.writes;
-        let gaps: Vec<GapSummary> =
-            writes.gaps.iter().skip(*reported).map(|it| (*it).into()).collect();
-        *reported += gaps.len();
-        let line = GapLine {
-            started_mono_us: self.started_mono_us,
-            complete_us: micros(
-                recorder.elapsed_until(now).saturating_sub(writes.current_wait(now)),
-            ),
-            outage_min_us: micros(writes.outage_min()),
-            gaps,
-        };
-        serde_json::to_string(&line).expect("plain data becomes JSON")
-    }
-
     pub(crate) fn progress(&self) -> Progress {
         let mut recorder = self.recorder();
         let now = Instant::now();

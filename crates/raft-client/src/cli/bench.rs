@@ -113,7 +113,6 @@ impl BenchArguments {
         let watch = bench.watch();
         let screen = if self.tui() { Some(self.open_screen(&bench, signals)?) } else { None };
         let leader_poller = LeaderPoller::new(bench.client().cloned());
-        let gaps = bench.watch_gaps();
         let running = bench.run();
         let region = live::Region::default();
         let notice_format = (!self.tui()).then_some(format);
@@ -126,7 +125,6 @@ impl BenchArguments {
         let mut summary = tokio::select! {
             summary = running => summary,
             never = progress => match never {},
-            never = live::report_gaps(gaps) => match never {},
             never = handle_signals(signals, &stop_handle, &region, notice_format) => match never {},
         };
         drop(region); // The report takes the place of the progress.

@@ -80,20 +80,6 @@ pub(super) async fn show(
     }
 }
 
-/// Writes the new gaps to standard error four times a second, if `chaos-ctl run` has asked for them
-/// with an internal variable. `chaos-ctl` then shows during the run what each fault cost.
-pub(super) async fn report_gaps(mut new_gaps: impl FnMut() -> String) -> Infallible {
-    if std::env::var_os(chaos_files::progress::GAPS_VARIABLE).is_none() {
-        return std::future::pending().await;
-    }
-    loop {
-        tokio::time::sleep(Duration::from_millis(250)).await;
-        if Stderr::is_idle() {
-            complain(&new_gaps());
-        }
-    }
-}
-
 pub(super) fn rate(now: &Progress, before: &Progress) -> u128 {
     let millis = now.elapsed.saturating_sub(before.elapsed).as_millis().max(1);
     u128::from(now.ok - before.ok) * 1000 / millis
