@@ -97,6 +97,7 @@ impl FaultInjector {
         let mut done = pin!(done);
         loop {
             self.end_what_is_over().await?;
+            self.supervisor.note_other_fault(self.list.has_other_fault());
             self.report_costs(false).await;
             // Random faults wait while another fault is active.
             self.supervisor.fault_timer.is_blocked = !self.list.active().is_empty();

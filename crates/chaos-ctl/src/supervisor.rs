@@ -9,6 +9,7 @@ pub(crate) mod cluster;
 mod expected_exit;
 mod fault_timer;
 mod final_hashes;
+mod health;
 mod members;
 mod nodes;
 mod polls;
@@ -23,6 +24,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use chaos_files::events::LeaderLoss;
+use chaos_files::progress::Health;
 use raft_api::cluster::ClusterSpec;
 use raft_sdk::health::StateHashes;
 use tokio::time::{sleep, sleep_until};
@@ -57,6 +59,7 @@ pub(crate) struct Supervisor {
     pub(crate) fault_timer: FaultTimer,
     hashes: StateHashes,
     catch_up: CatchUp,
+    health: health::HealthTracker,
     compared: shutdown::ComparisonResult,
     /// The file to which the states of all nodes are written.
     states: Option<states::States>,
@@ -202,6 +205,7 @@ impl Supervisor {
             fault_timer: FaultTimer::default(),
             hashes: StateHashes::default(),
             catch_up: CatchUp::default(),
+            health: health::HealthTracker::default(),
             compared: shutdown::ComparisonResult::default(),
             states: None,
             sink: None,
@@ -309,6 +313,7 @@ impl Supervisor {
         let now = Instant::now();
         self.poller.observer.check_clients()?;
         self.restart_due(now).await?;
+        self.update_health();
         if self.poll_due() <= now {
             self.observe_within(wait_max).await;
         }
@@ -321,7 +326,8 @@ impl Supervisor {
     /// When the nodes must be asked again.
     fn poll_due(&self) -> Instant {
         let joining = self.nodes.values().any(|node| matches!(node.phase, Phase::Joining { .. }));
-        let pause = match (&self.election, joining) {
+        let is_catching_up = joining || self.health.current() == Health::CatchingUp;
+        let pause = match (&self.election, is_catching_up) {
             (Some(_), _) => Duration::from_millis(20),
             (None, true) => Duration::from_millis(50),
             (None, false) if self.is_observed() => Duration::from_millis(100),

@@ -1,10 +1,11 @@
-//! The lines of JSON in which a bench reports to `chaos-ctl` while it runs.
+//! The lines of JSON that a running bench and `chaos-ctl` exchange.
 
 use serde::{Deserialize, Serialize};
 
+use crate::named::named_enum;
 use crate::outage::Window;
 
-/// The name of the socket for [`BenchProgress`], in the directory of the event log.
+/// The name of the socket for these lines, in the directory of the event log.
 pub const SOCKET: &str = "load.sock";
 
 /// The variable with the path of the event log, for a bench that has no cluster file.
@@ -62,4 +63,28 @@ pub struct BenchProgress {
     /// The end and the length of each pause that ended in this interval, and lasted at least
     /// [`SHORT_PAUSE_US`](crate::outage::SHORT_PAUSE_US). Older versions send only the longest.
     pub pauses_us: Option<Vec<(u64, u64)>>,
+}
+
+named_enum! {
+    /// The health of a cluster, as its supervisor sees it.
+    pub enum Health {
+        /// All members run, have caught up, and have a leader.
+        Healthy = "healthy",
+        /// A member is not running, or is paused.
+        NodeDown = "node_down",
+        /// All members run, and a fault such as a partition or a slow disk is active.
+        OtherFault = "other_fault",
+        /// All faults have ended, and a member is still behind.
+        CatchingUp = "catching_up",
+    }
+}
+
+/// The supervisor sends this line to a bench when it connects, and after each change. Older
+/// supervisors send nothing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HealthUpdate {
+    /// The current health.
+    pub health: Health,
+    /// The time of the change, on the monotonic clock.
+    pub since_us: u64,
 }

@@ -1,14 +1,18 @@
 //! Receives the progress of every `raft-client bench` that loads the cluster. Each bench connects to
-//! a socket in the run directory, and sends a line of JSON for each tenth of a second.
+//! a socket in the run directory, and sends a line of JSON for each tenth of a second. In return,
+//! it receives the health of the cluster.
 
+use std::convert::Infallible;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use chaos_files::progress::{BenchProgress, LINE_BYTES_MAX};
-use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
+use chaos_files::progress::{BenchProgress, HealthUpdate, LINE_BYTES_MAX};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
+use tokio::net::unix::{ReadHalf, WriteHalf};
+use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
@@ -31,16 +35,22 @@ impl BenchListener {
     pub(super) fn start(
         path: &Path,
         costs: CostTracker,
+        health: watch::Receiver<HealthUpdate>,
         sink: Option<Arc<dyn EventSink>>,
     ) -> io::Result<Self> {
         let (listener, guard) = PrivateListener::bind(path)?;
         let mut task = JoinSet::new();
-        task.spawn(serve(listener, costs, sink));
+        task.spawn(serve(listener, costs, health, sink));
         Ok(Self { _guard: guard, _task: task })
     }
 }
 
-async fn serve(listener: PrivateListener, costs: CostTracker, sink: Option<Arc<dyn EventSink>>) {
+async fn serve(
+    listener: PrivateListener,
+    costs: CostTracker,
+    health: watch::Receiver<HealthUpdate>,
+    sink: Option<Arc<dyn EventSink>>,
+) {
     let mut benches = JoinSet::new();
     loop {
         let has_room = benches.len() < BENCHES_MAX;
@@ -49,7 +59,7 @@ async fn serve(listener: PrivateListener, costs: CostTracker, sink: Option<Arc<d
                 Ok(stream) => {
                     let pid = stream.peer_cred().ok().and_then(|peer| peer.pid());
                     let source = costs.add_source(SourceKind::Bench { pid });
-                    benches.spawn(follow_bench(stream, source, sink.clone()));
+                    benches.spawn(follow_bench(stream, source, health.clone(), sink.clone()));
                 }
                 Err(error) => {
                     tracing::warn!(%error, "could not take a connection");
@@ -61,8 +71,18 @@ async fn serve(listener: PrivateListener, costs: CostTracker, sink: Option<Arc<d
     }
 }
 
-async fn follow_bench(stream: UnixStream, source: PauseSource, sink: Option<Arc<dyn EventSink>>) {
-    if let Err(error) = receive(stream, &source, sink.as_deref()).await {
+async fn follow_bench(
+    mut stream: UnixStream,
+    source: PauseSource,
+    health: watch::Receiver<HealthUpdate>,
+    sink: Option<Arc<dyn EventSink>>,
+) {
+    let (reader, writer) = stream.split();
+    let received = tokio::select! {
+        received = receive(reader, &source, sink.as_deref()) => received,
+        never = send_health(writer, health) => match never {},
+    };
+    if let Err(error) = received {
         tracing::debug!(%error, "a bench was disconnected");
     }
     let bench = source.id;
@@ -72,9 +92,25 @@ async fn follow_bench(stream: UnixStream, source: PauseSource, sink: Option<Arc<
     }
 }
 
+/// Sends the current health and its changes. An older bench never reads them, which blocks only
+/// this future.
+async fn send_health(
+    mut writer: WriteHalf<'_>,
+    mut health: watch::Receiver<HealthUpdate>,
+) -> Infallible {
+    loop {
+        let update = *health.borrow_and_update();
+        let line = serde_json::to_string(&update).expect("plain data becomes JSON") + "\n";
+        if writer.write_all(line.as_bytes()).await.is_err() || health.changed().await.is_err() {
+            // The last lines of the bench may still be unread.
+            return std::future::pending().await;
+        }
+    }
+}
+
 /// Reads lines until the bench closes the connection or sends an invalid line.
 async fn receive(
-    stream: UnixStream,
+    stream: ReadHalf<'_>,
     source: &PauseSource,
     sink: Option<&dyn EventSink>,
 ) -> io::Result<()> {
@@ -96,7 +132,6 @@ async fn receive(
 
 #[cfg(test)]
 mod tests {
-    use tokio::io::AsyncWriteExt as _;
     use tokio::time::timeout;
 
     use super::*;
@@ -107,12 +142,15 @@ mod tests {
 
     async fn send_lines(path: &Path) {
         let costs = CostTracker::default();
-        let _listener = BenchListener::start(path, costs.clone(), None).unwrap();
+        let (_sender, health) = watch::channel(HealthUpdate::default());
+        let _listener = BenchListener::start(path, costs.clone(), health, None).unwrap();
         for invalid in [b"{}\n".to_vec(), vec![b' '; LINE_BYTES_MAX]] {
             let mut bench = UnixStream::connect(path).await.unwrap();
             bench.write_all(&invalid).await.unwrap();
-            let answer = bench.read(&mut [0]).await;
-            assert!(matches!(answer, Ok(0) | Err(_)), "the bench is disconnected");
+            // This returns only if the supervisor closes the connection.
+            if let Err(error) = bench.read_to_end(&mut Vec::new()).await {
+                assert_eq!(error.kind(), io::ErrorKind::ConnectionReset);
+            }
         }
         assert!(!costs.has_bench(900_000));
         let mut bench = UnixStream::connect(path).await.unwrap();

@@ -123,8 +123,9 @@ impl FaultInjector {
     /// Begins to receive the pauses that load generators measure.
     pub(crate) fn listen_to_benches(&mut self) {
         let path = self.supervisor.cluster().run_dir().load_socket();
+        let health = self.supervisor.watch_health();
         let journal = self.supervisor.journal();
-        match BenchListener::start(&path, journal.costs.clone(), journal.sink.clone()) {
+        match BenchListener::start(&path, journal.costs.clone(), health, journal.sink.clone()) {
             Ok(listener) => self.manual.benches = Some(listener),
             Err(error) => tracing::warn!(%error, "load generators cannot report to the supervisor"),
         }

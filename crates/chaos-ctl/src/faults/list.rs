@@ -24,6 +24,11 @@ impl FaultList {
         &self.active
     }
 
+    /// Whether a fault is active that leaves its nodes running.
+    pub(super) fn has_other_fault(&self) -> bool {
+        self.active.iter().any(|fault| !matches!(fault.undo, Undo::Kill | Undo::Pause))
+    }
+
     pub(super) fn active_mut(&mut self) -> &mut [ActiveFault] {
         &mut self.active
     }

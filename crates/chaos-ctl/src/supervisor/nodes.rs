@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
 
 use chaos_files::events::LeaderLoss;
+use chaos_files::progress::Health;
 use chaos_files::states::Role;
 use nix::sys::signal::Signal;
 use tokio::time::timeout;
@@ -84,7 +85,7 @@ impl Supervisor {
             }
         }
 
-        let member_count = self.members().len();
+        let members = self.members();
         let mut left = self.members_responsive();
         left.retain(|id| !running.iter().any(|(ended, _)| ended == id));
         for &(id, pid) in &running {
@@ -99,9 +100,14 @@ impl Supervisor {
                     pid,
                     signal: signal.as_str().to_owned(),
                     running: left.len(),
-                    nodes: member_count,
+                    nodes: members.len(),
                 }
             });
+        }
+
+        // The exit of a large process takes a while.
+        if running.iter().any(|(id, _)| members.contains(id)) {
+            self.health.publish(Health::NodeDown);
         }
 
         let mut ended = Vec::new();
@@ -163,6 +169,7 @@ impl Supervisor {
         self.cluster.signal(id, Signal::SIGSTOP);
         self.journal.record(&Event::Pause { node: id.0, role, pid });
         self.expect_election(id, since, LeaderLoss::Pause);
+        self.update_health();
         true
     }
 

@@ -34,19 +34,22 @@ impl Supervisor {
         }
         self.compare_hashes(&view);
         self.catch_up.note(&view);
+        self.health.catch_up.note(&view);
         if self.is_observed() {
             self.record(&view, wait_max).await;
         }
         self.note_leader(&view);
         self.note_caught_up(&view);
+        self.update_health();
         view
     }
 
     /// Notices the nodes that someone else has stopped with SIGSTOP, so that no poll waits for them.
-    pub(super) fn note_frozen_nodes(&self) {
+    pub(super) fn note_frozen_nodes(&mut self) {
         let unpaused = self.nodes.keys().copied().filter(|id| !self.is_paused(*id));
-        for id in unpaused.filter(|id| self.is_seen_paused(*id)) {
-            self.poller.expect_silence(id);
+        self.health.frozen = unpaused.filter(|id| self.is_seen_paused(*id)).collect();
+        for id in &self.health.frozen {
+            self.poller.expect_silence(*id);
         }
     }
 

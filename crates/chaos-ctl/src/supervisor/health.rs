@@ -1,0 +1,77 @@
+//! Publishes the health of the cluster, by which a benchmark divides its run into phases.
+
+use std::collections::BTreeSet;
+use std::time::Instant;
+
+use chaos_files::progress::{Health, HealthUpdate};
+use tokio::sync::watch;
+
+use super::{Phase, Supervisor};
+use crate::NodeId;
+use crate::events::monotonic_us;
+use crate::observe::CatchUp;
+
+/// The published health, and those of its inputs that the supervisor does not track otherwise.
+#[derive(Debug, Default)]
+pub(super) struct HealthTracker {
+    published: watch::Sender<HealthUpdate>,
+    has_other_fault: bool,
+    /// The nodes that someone else has stopped with SIGSTOP.
+    pub(super) frozen: BTreeSet<NodeId>,
+    /// The progress of the nodes since the last fault ended.
+    pub(super) catch_up: CatchUp,
+}
+
+impl HealthTracker {
+    pub(super) fn current(&self) -> Health {
+        self.published.borrow().health
+    }
+
+    pub(super) fn publish(&mut self, health: Health) {
+        if health != self.current() {
+            self.catch_up.restart();
+            self.published.send_replace(HealthUpdate { health, since_us: monotonic_us() });
+        }
+    }
+}
+
+impl Supervisor {
+    pub(crate) fn watch_health(&self) -> watch::Receiver<HealthUpdate> {
+        self.health.published.subscribe()
+    }
+
+    /// Records whether a fault is active that leaves its nodes running.
+    pub(crate) fn note_other_fault(&mut self, is_active: bool) {
+        self.health.has_other_fault = is_active;
+        self.update_health();
+    }
+
+    pub(super) fn update_health(&mut self) {
+        self.health.publish(self.next_health());
+    }
+
+    /// After a fault, the cluster is healthy only when a later poll has shown it.
+    fn next_health(&self) -> Health {
+        let members = self.members();
+        let is_down = |id: &NodeId| {
+            self.is_down(*id) || self.is_paused(*id) || self.health.frozen.contains(id)
+        };
+        if members.iter().any(is_down) {
+            return Health::NodeDown;
+        }
+        if self.health.has_other_fault {
+            return Health::OtherFault;
+        }
+
+        let now = Instant::now();
+        let has_caught_up = |id: &NodeId| {
+            self.poller.observer.serves(*id, now, self.health.catch_up.keeps_up(*id, now))
+        };
+        let is_healthy = match self.health.current() {
+            Health::Healthy => members.iter().all(|id| matches!(self.nodes[id].phase, Phase::Up)),
+            Health::CatchingUp => self.is_healthy() && members.iter().all(has_caught_up),
+            Health::NodeDown | Health::OtherFault | Health::Other(_) => false,
+        };
+        if is_healthy { Health::Healthy } else { Health::CatchingUp }
+    }
+}
