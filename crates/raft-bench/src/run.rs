@@ -7,10 +7,10 @@
 
 mod final_lists;
 mod live_report;
-mod phase;
 mod prepare;
 pub(crate) mod progress;
 mod read_back;
+mod stage;
 pub(crate) mod stop;
 mod summarise;
 
@@ -31,8 +31,8 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use self::phase::Phase;
 use self::progress::Progress;
+use self::stage::Stage;
 use self::stop::StopHandle;
 use crate::check::history::{CallSpan, HistoryRecord, Journal};
 use crate::check::verify::Doubt;
@@ -114,14 +114,14 @@ impl Bench {
         Ok(())
     }
 
-    /// Runs all workers until the phase is over.
-    async fn work(shared: &Arc<RunState>, phase: &Arc<Phase>, workers: Vec<Worker>) -> Vec<Worker> {
+    /// Runs all workers until the stage is over.
+    async fn work(shared: &Arc<RunState>, stage: &Arc<Stage>, workers: Vec<Worker>) -> Vec<Worker> {
         let mut tasks = JoinSet::new();
         for mut worker in workers {
             let shared = Arc::clone(shared);
-            let phase = Arc::clone(phase);
+            let stage = Arc::clone(stage);
             tasks.spawn(async move {
-                shared.work(&phase, &mut worker).await;
+                shared.work(&stage, &mut worker).await;
                 worker
             });
         }
@@ -199,25 +199,25 @@ impl Bench {
     }
 
     async fn measure(mut self) -> Summary {
-        let phase = Arc::new(Phase::measurement(&self.shared));
+        let stage = Arc::new(Stage::measurement(&self.shared));
         let workers = std::mem::take(&mut self.workers);
         let workers = tokio::select! {
-            workers = Self::work(&self.shared, &phase, workers) => workers,
+            workers = Self::work(&self.shared, &stage, workers) => workers,
             never = self.shared.give_up() => match never {},
             never = self.shared.stop_without_rights() => match never {},
             never = self.shared.count_faults() => match never {},
-            never = phase.watch_stop() => match never {},
+            never = stage.watch_stop() => match never {},
             never = self.shared.detect_stalls() => match never {},
             never = live_report::send(&self.shared) => match never {},
         };
 
-        for queue in &phase.queues {
+        for queue in &stage.queues {
             let dropped = queue.finish().await;
             let mut recorder = self.shared.recorder();
             recorder.dropped += dropped;
             // With a rate, the last operation may end long before the run.
-            if let Some(duration) = phase.duration {
-                recorder.lasts_until = Instant::now().min(phase.started + duration);
+            if let Some(duration) = stage.duration {
+                recorder.lasts_until = Instant::now().min(stage.started + duration);
             }
         }
         self.shared.recorder().finish();
@@ -250,12 +250,12 @@ impl Plan {
 
 impl RunState {
     /// Runs the operations of a worker, each after the end of the previous operation.
-    async fn work(&self, phase: &Phase, worker: &mut Worker) {
+    async fn work(&self, stage: &Stage, worker: &mut Worker) {
         if let Some(scripts) = self.target.scripts()
             && scripts.running() <= worker.id
         {
             let starting = Box::pin(scripts.start_when_needed(worker.id));
-            if phase.ending.run_until_cancelled(starting).await.is_none() {
+            if stage.ending.run_until_cancelled(starting).await.is_none() {
                 return;
             }
         }
@@ -263,10 +263,10 @@ impl RunState {
         // All operations of the worker share this future. A new future for each operation would
         // have to join and leave the token's list of waiters.
         let mut aborted = pin!(self.abort.cancelled());
-        match phase.queue(is_reader) {
+        match stage.queue(is_reader) {
             None => {
-                while let Some(now) = self.claim(phase) {
-                    self.operate(phase, worker, now, now, aborted.as_mut()).await;
+                while let Some(now) = self.claim(stage) {
+                    self.operate(stage, worker, now, now, aborted.as_mut()).await;
                 }
             }
             Some(queue) => {
@@ -276,12 +276,12 @@ impl RunState {
                 while let Some(DueOperation { due_at, dropped }) = wait().await {
                     self.recorder().dropped += dropped;
                     if is_reader || !self.is_resting() {
-                        self.operate(phase, worker, due_at, Instant::now(), aborted.as_mut()).await;
+                        self.operate(stage, worker, due_at, Instant::now(), aborted.as_mut()).await;
                     }
                 }
             }
         }
-        phase.ending.cancel();
+        stage.ending.cancel();
     }
 
     fn is_resting(&self) -> bool {
@@ -307,7 +307,7 @@ impl RunState {
     /// Runs an operation: chooses it, sends it, and records its result.
     async fn operate(
         &self,
-        phase: &Phase,
+        stage: &Stage,
         worker: &mut Worker,
         due_at: Instant,
         sent: Instant,
@@ -321,7 +321,7 @@ impl RunState {
             recorder.highest_index
         };
 
-        let within = self.operation_timeout(phase, sent);
+        let within = self.operation_timeout(stage, sent);
         if let Some(keys) = &self.extras.written {
             keys.begin(&task.operation);
         }
@@ -385,10 +385,10 @@ impl RunState {
     /// The timeout of an operation that is sent now. It is limited so that the operation cannot
     /// delay the end of the run. An operation that is sent late still gets the whole timeout.
     /// Otherwise all operations would time out at once as soon as all workers were late.
-    fn operation_timeout(&self, phase: &Phase, now: Instant) -> Duration {
+    fn operation_timeout(&self, stage: &Stage, now: Instant) -> Duration {
         let all = self.plan.operation_timeout;
-        let Some(duration) = phase.duration else { return all };
-        let until_end = (phase.started + duration).saturating_duration_since(now);
+        let Some(duration) = stage.duration else { return all };
+        let until_end = (stage.started + duration).saturating_duration_since(now);
         // A system that is known to be slow gets more time.
         let grace = GRACE.max(2 * self.recorder().slowest);
         all.min(until_end + grace)
@@ -445,16 +445,16 @@ impl RunState {
         }
     }
 
-    /// Claims the right to send another operation. Returns the current time, or `None` if the phase
+    /// Claims the right to send another operation. Returns the current time, or `None` if the stage
     /// is over.
-    fn claim(&self, phase: &Phase) -> Option<Instant> {
+    fn claim(&self, stage: &Stage) -> Option<Instant> {
         let now = Instant::now();
-        let elapsed = now.saturating_duration_since(phase.started);
-        if phase.duration.is_some_and(|limit| limit <= elapsed) || self.stop.is_cancelled() {
+        let elapsed = now.saturating_duration_since(stage.started);
+        if stage.duration.is_some_and(|limit| limit <= elapsed) || self.stop.is_cancelled() {
             return None;
         }
-        let number = phase.begun.fetch_add(1, Ordering::Relaxed);
-        phase.requests.is_none_or(|requests| number < requests).then_some(now)
+        let number = stage.begun.fetch_add(1, Ordering::Relaxed);
+        stage.requests.is_none_or(|requests| number < requests).then_some(now)
     }
 
     pub(crate) fn recorder(&self) -> MutexGuard<'_, Recorder> {

@@ -13,7 +13,7 @@ use raft_sdk::{Client, ClientCertificate, ClientError, Observer, Options};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::phase::Phase;
+use super::stage::Stage;
 use super::{Bench, RunState};
 use crate::check::worker::Worker;
 use crate::load::operation::Kind;
@@ -161,10 +161,10 @@ impl Setup {
         let mut overrun = None;
         if !warmup.is_zero() {
             let arc = Arc::new(shared);
-            let phase = Arc::new(Phase::warmup(&arc));
-            workers = Bench::work(&arc, &phase, workers).await;
+            let stage = Arc::new(Stage::warmup(&arc));
+            workers = Bench::work(&arc, &stage, workers).await;
             workers.iter_mut().for_each(Worker::end_warmup);
-            let took = phase.started.elapsed();
+            let took = stage.started.elapsed();
             overrun = (warmup + OVERRUN < took).then_some((warmup, took));
             shared = Arc::into_inner(arc).expect("the workers have ended");
             settings.leader_term = shared.recorder().leader_term().or(settings.leader_term);

@@ -1,4 +1,4 @@
-//! A phase of a run: the warm-up or the measurement.
+//! A stage of a run: the warm-up or the measurement.
 
 use std::convert::Infallible;
 use std::sync::atomic::AtomicU64;
@@ -19,7 +19,7 @@ use crate::target::plan::GRACE;
 const BACKLOG_MAX: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
-pub(super) struct Phase {
+pub(super) struct Stage {
     pub(super) started: Instant,
     pub(super) duration: Option<Duration>,
     pub(super) requests: Option<u64>,
@@ -32,7 +32,7 @@ pub(super) struct Phase {
     pub(super) ending: CancellationToken,
 }
 
-impl Phase {
+impl Stage {
     /// The warm-up, from now on. It sends no overdue operations after its end.
     pub(super) fn warmup(run: &RunState) -> Self {
         Self::new(run, Instant::now(), None, Some(run.plan.warmup), Duration::ZERO)
