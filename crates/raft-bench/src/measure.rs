@@ -4,6 +4,7 @@ pub(crate) mod failover;
 pub(crate) mod intervals;
 pub(crate) mod latency;
 pub(crate) mod outages;
+pub(crate) mod phases;
 pub(crate) mod recent;
 pub(crate) mod recorder;
 pub(crate) mod stall;

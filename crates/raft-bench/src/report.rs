@@ -10,6 +10,7 @@ pub(crate) mod expect;
 pub(crate) mod files;
 mod heading;
 mod json;
+mod phases;
 pub(crate) mod summary;
 #[cfg(test)]
 mod tests;
@@ -76,7 +77,8 @@ fn write_report(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Resu
     chart::throughput(out, summary)?;
     cost(out, summary)?;
     failed_attempts(out, summary)?;
-    ending(out, summary, remarks)
+    ending(out, summary, remarks)?;
+    phases::write(out, &summary.phases)
 }
 
 /// Writes a part of the report, and folds its long lines between words.

@@ -17,6 +17,7 @@ mod init;
 mod machines;
 mod manual;
 mod no_file;
+mod phases;
 mod picture;
 mod process;
 mod readme;

@@ -320,6 +320,17 @@ impl OutageTracker {
         Duration::from_micros(outage_min_us(median_ns / 1000, micros(self.gap_min)))
     }
 
+    /// Whether a wait of this length is an outage, judging by the run so far.
+    pub(crate) fn is_outage(&self, wait: Duration) -> bool {
+        // The first comparison spares almost every request the calculation of a median.
+        self.gap_min <= wait && self.outage_min() <= wait
+    }
+
+    /// Whether no operation has been sent since the last of them succeeded.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.since.is_none()
+    }
+
     /// The gaps that are outages.
     pub(crate) fn outages(&self) -> impl Iterator<Item = &Gap> {
         let min = self.outage_min();

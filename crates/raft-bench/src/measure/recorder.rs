@@ -6,11 +6,13 @@
 
 use std::time::Duration;
 
+use chaos_files::progress::Health;
 use hdrhistogram::Histogram;
 use tokio::time::Instant;
 
 use super::intervals::{Intervals, histogram};
 use super::outages::{LeaderTerm, OutageTracker};
+use super::phases::{Phase, PhaseTracker};
 use super::recent::RecentLoad;
 use super::stall::{StallDetector, machine_slept};
 use crate::load::operation::{Kind, Mix, OpError};
@@ -61,6 +63,7 @@ pub(crate) struct Recorder {
     pub(crate) intervals: Intervals,
     pub(crate) writes: OutageTracker,
     pub(crate) reads: OutageTracker,
+    pub(crate) phases: PhaseTracker,
     /// Number of successful operations in each [`SLOT`] of the run.
     pub(crate) slots: Vec<u32>,
     /// Number of successful reads in each slot.
@@ -128,6 +131,7 @@ impl Recorder {
             intervals: Intervals::new(interval, kinds),
             writes: tracker.clone(),
             reads: tracker,
+            phases: PhaseTracker::default(),
             slots: Vec::new(),
             read_slots: Vec::new(),
             in_flight: 0,
@@ -167,10 +171,25 @@ impl Recorder {
     /// program and not for the cluster.
     pub(crate) fn begin(&mut self, kind: Kind, due_at: Instant, now: Instant) {
         self.beat(now);
+        self.advance_idle_phase(now);
         self.in_flight += 1;
         self.class(kind).begin(now);
         if let Some(lag) = &mut self.lag {
             lag.saturating_record(nanos(now.saturating_duration_since(due_at)));
+        }
+    }
+
+    /// Records the health that the supervisor reports. `since` counts from the start of the run.
+    pub(crate) fn set_health(&mut self, now: Instant, health: Option<Health>, since: Duration) {
+        self.beat(now);
+        self.advance_idle_phase(now);
+        self.phases.set_health(health, since);
+    }
+
+    /// Time without a waiting operation is no part of a failover or an outage.
+    fn advance_idle_phase(&mut self, now: Instant) {
+        if self.primary().is_idle() {
+            self.phases.advance(self.awake_until(now));
         }
     }
 
@@ -209,13 +228,28 @@ impl Recorder {
         self.intervals.row(kind).retries += retries;
         self.retries += retries;
 
-        let gap = self.writes.current_wait(now);
-        let failovers_before = self.writes.changes.len();
-        self.class(kind).done(now, leader_term);
-        self.class(kind).took(Duration::from_nanos(since_sent));
+        let class = self.class(kind);
+        let gap = class.current_wait(now);
+        let failovers_before = class.changes.len();
+        class.done(now, leader_term);
+        class.took(Duration::from_nanos(since_sent));
+        let is_failover = class.changes.len() > failovers_before;
+        let is_outage = class.is_outage(gap);
+
+        let is_primary = kind.is_read() == self.has_only_reads();
+        let awake = self.awake_until(now);
+        if is_primary && (is_failover || is_outage) {
+            let phase = if is_failover { Phase::Failover } else { Phase::Outage };
+            self.phases.end_interruption(phase, at, awake);
+        }
+        self.phases.record(due_at - self.started, Some(Duration::from_nanos(since_due)));
+        if is_primary {
+            self.phases.advance(awake);
+        }
+
         if let Some(recent) = &mut self.recent {
             recent.done(now, kind, since_due, gap);
-            if self.writes.changes.len() > failovers_before {
+            if is_failover && !kind.is_read() {
                 recent.failover(now, gap);
             }
         }
@@ -237,6 +271,7 @@ impl Recorder {
     /// attempt.
     pub(crate) fn missed(&mut self, now: Instant, kind: Kind, sent: Instant, error: &OpError) {
         self.end_operation(now);
+        self.phases.record(sent - self.started, None);
         let waited = nanos(self.stall_detector.awake(sent, now));
         let is_refusal = matches!(error, OpError::Refused(_) | OpError::Denied(_));
         if is_refusal {
@@ -276,6 +311,12 @@ impl Recorder {
         let end = self.last_end;
         self.writes.finish(end);
         self.reads.finish(end);
+        let primary = self.primary();
+        let is_outage = primary.ends_in_gap && primary.is_outage(primary.current_wait(end));
+        self.phases.finish(
+            self.stall_detector.awake(self.started, self.started + self.elapsed()),
+            is_outage,
+        );
         let leader_term = self.leader_term();
         self.intervals.finish(self.elapsed(), leader_term);
         self.is_over = true;
@@ -317,14 +358,19 @@ impl Recorder {
         self.stall_detector.awake(self.started, self.last_end)
     }
 
+    /// Time from the start until now, without the pauses of this program.
+    fn awake_until(&self, now: Instant) -> Duration {
+        (now - self.started).saturating_sub(self.stall_detector.total)
+    }
+
+    fn has_only_reads(&self) -> bool {
+        self.intervals.kinds.iter().all(|kind| kind.is_read())
+    }
+
     /// The class of operations whose outages the report shows first: writes, or reads if there are
     /// no writes.
     pub(crate) fn primary(&self) -> &OutageTracker {
-        if self.intervals.kinds.iter().all(|kind| kind.is_read()) {
-            &self.reads
-        } else {
-            &self.writes
-        }
+        if self.has_only_reads() { &self.reads } else { &self.writes }
     }
 
     /// The leader of the latest known term.

@@ -1,9 +1,10 @@
 //! The report that fits a screen: the load, every sign of a problem, and the main figures.
+//! After a fault, the phases follow. They come last, so that they never scroll out of view.
 
 use std::fmt;
 
 use super::summary::Summary;
-use super::{COLUMNS, chart, ending, folded, heading, problems};
+use super::{COLUMNS, chart, ending, folded, heading, phases, problems};
 
 /// A terminal has 24 rows. The command, two rows of warnings and the next prompt take the others.
 const ROWS_MAX: usize = 20;
@@ -12,7 +13,9 @@ const ROWS_MAX: usize = 20;
 /// that the report shows before its last figures.
 #[doc(hidden)]
 pub fn brief(summary: &Summary, remarks: &str) -> String {
-    report(summary, remarks).expect("a string takes all")
+    let mut out = report(summary, remarks).expect("a string takes all");
+    phases::write(&mut out, &summary.phases).expect("a string takes all");
+    out
 }
 
 /// Problems are never left out. The map of the availability gets the remaining rows.

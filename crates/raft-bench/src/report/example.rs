@@ -10,6 +10,7 @@ use crate::load::operation::Kind;
 use crate::measure::failover::FaultEvent;
 use crate::measure::intervals::Intervals;
 use crate::measure::latency::Bin;
+use crate::measure::phases::PhaseReport;
 use crate::target::cpu::{Cpu, NodeCpu};
 use crate::target::plan::System;
 
@@ -186,6 +187,7 @@ pub(in super::super) fn summary() -> Summary {
         read_gaps_left_out: 0,
         leader_changes: 1,
         failovers: vec![failover()],
+        phases: PhaseReport::default(),
         stalls: Vec::new(),
         events: vec![event],
         errors: [("connection_lost", 30), ("not_leader", 2)].into(),

@@ -19,6 +19,7 @@ use crate::load::operation::Kind;
 use crate::measure::failover::{Failover, FaultEvent};
 use crate::measure::intervals::{Interval, histogram};
 use crate::measure::latency::Bin;
+use crate::measure::phases::PhaseReport;
 use crate::target::cpu::Cpu;
 use crate::target::extras::Extras;
 use crate::target::plan::{Plan, System};
@@ -180,6 +181,8 @@ pub struct Summary {
     pub leader_changes: u64,
     /// All changes of the leader or of its term, with their effects.
     pub failovers: Vec<Failover>,
+    #[serde(flatten)]
+    pub(crate) phases: PhaseReport,
     /// Pauses of this program. Latencies and outages do not include them.
     pub stalls: Vec<Stall>,
     /// The faults of a chaos run during this run, from its event log.

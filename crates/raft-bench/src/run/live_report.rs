@@ -1,5 +1,6 @@
-//! Reports the load to the supervisor of the cluster while the run goes on. The supervisor shows it on its live
-//! page, and takes the costs of its faults from it.
+//! The connection to the supervisor of the cluster. The bench reports its progress, from which the
+//! supervisor takes its dashboard and the cost of each fault. The supervisor reports the health of
+//! the cluster, from which the bench takes its phases.
 //!
 //! The supervisor listens on a socket beside its event log. The bench sends a line of
 //! JSON for each tenth of a second. The load never waits for the supervisor: if the socket is
@@ -10,10 +11,11 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use chaos_files::progress::SOCKET;
+use chaos_files::progress::{HealthUpdate, LINE_BYTES_MAX, SOCKET};
 use chaos_files::socket::{SocketAddresses, check_supervisor};
-use tokio::io::AsyncWriteExt as _;
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
+use tokio::net::unix::{ReadHalf, WriteHalf};
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 
 use crate::measure::recent::RecentLoad;
@@ -34,7 +36,12 @@ pub(crate) async fn send(run: &RunState) -> Infallible {
     loop {
         if let Ok(mut supervisor) = connect(home).await {
             run.recorder().recent = Some(RecentLoad::new(Instant::now()));
-            let result = report(run, &mut supervisor).await;
+            let (reader, writer) = supervisor.split();
+            let result = tokio::select! {
+                result = report(run, writer) => result,
+                result = receive_health(run, reader) => result,
+            };
+            run.recorder().set_health(Instant::now(), None, run.started.elapsed());
             run.recorder().recent = None;
             tracing::debug!(?result, "the connection to the supervisor has ended");
         }
@@ -53,8 +60,21 @@ async fn connect(home: &Path) -> io::Result<UnixStream> {
     Ok(stream)
 }
 
+/// Records each change of the cluster's health, until the connection ends.
+async fn receive_health(run: &RunState, supervisor: ReadHalf<'_>) -> io::Result<()> {
+    let mut supervisor = BufReader::new(supervisor);
+    let mut line = Vec::new();
+    while (&mut supervisor).take(LINE_BYTES_MAX as u64).read_until(b'\n', &mut line).await? > 0 {
+        let HealthUpdate { health, since_us } = serde_json::from_slice(&line)?;
+        let since = Duration::from_micros(since_us.saturating_sub(run.started_mono_us));
+        run.recorder().set_health(Instant::now(), Some(health), since);
+        line.clear();
+    }
+    Ok(())
+}
+
 /// Sends a line for each interval, until the connection fails.
-async fn report(run: &RunState, supervisor: &mut UnixStream) -> io::Result<()> {
+async fn report(run: &RunState, mut supervisor: WriteHalf<'_>) -> io::Result<()> {
     let mono_us =
         |at: Instant| run.started_mono_us + micros(at.saturating_duration_since(run.started));
     let mut ticks = interval(INTERVAL);

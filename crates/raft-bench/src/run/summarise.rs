@@ -42,7 +42,6 @@ impl Bench {
         let ok = recorder.sum(|tally| tally.ok);
         let has_writes = recorder.tallies.iter().any(|it| !it.kind.is_read());
         let has_reads = recorder.tallies.iter().any(|it| it.kind.is_read());
-        let ended_early = shared.stop.is_cancelled();
         let stopped_itself = recorder.gave_up || shared.saw_faults.load(Ordering::Relaxed);
         let mut summary = Summary {
             schema: SCHEMA,
@@ -50,7 +49,7 @@ impl Bench {
             connections_used: self.connections_used(workers),
             cluster: self.cluster.clone(),
             client_debug_build: cfg!(debug_assertions),
-            interrupted: ended_early && !stopped_itself,
+            interrupted: shared.stop.is_cancelled() && !stopped_itself,
             gave_up: recorder.gave_up,
             lacks_rights: recorder.lacks_rights(),
             ok,
@@ -81,6 +80,7 @@ impl Bench {
             read_gaps_left_out: recorder.reads.gaps_left_out,
             leader_changes: primary.leader_changes(),
             failovers: failovers(&primary.changes, &events),
+            phases: recorder.phases.report(has_errors(&recorder, &errors)),
             stalls: recorder.stall_detector.stalls.clone(),
             events,
             forgotten: forgotten(&recorder, &errors),
@@ -125,6 +125,11 @@ fn errors_since(before: &Counters, faults: Vec<(FaultKind, u64)>) -> BTreeMap<&'
     let earlier = |kind| before.faults.iter().find(|(k, _)| *k == kind).map_or(0, |(_, n)| *n);
     let errors = faults.into_iter().map(|(kind, count)| (kind.name(), count - earlier(kind)));
     errors.filter(|(_, count)| *count > 0).collect()
+}
+
+/// Whether an attempt or a request has failed.
+fn has_errors(recorder: &Recorder, attempts: &BTreeMap<&'static str, u64>) -> bool {
+    !attempts.is_empty() || recorder.sum(|tally| tally.failed + tally.unknown) > 0
 }
 
 fn take_slices(recorder: &mut Recorder) -> Slices {

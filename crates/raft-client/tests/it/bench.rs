@@ -159,6 +159,11 @@ fn a_pipelined_run_survives_its_leader() {
     assert_eq!(output.status.code(), Some(0), "{}", String::from_utf8_lossy(&output.stdout));
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(number(&report, "/failovers/0/leader_before"), leader);
+    let phases = report["phases"].as_array().unwrap();
+    let names: Vec<_> =
+        phases.iter().map(|row| &row["phase"]).filter(|name| *name != "outage").collect();
+    assert_eq!(names, ["before", "failover", "after"]);
+    assert_eq!(phases.iter().map(|row| number(row, "/ok")).sum::<u64>(), number(&report, "/ok"));
     assert_eq!((number(&report, "/failed"), number(&report, "/unknown")), (0, 0));
     assert_eq!((number(&report, "/verify/lost"), number(&report, "/verify/applied_twice")), (0, 0));
     assert!(number(&report, "/ok") <= number(&report, "/verify/checked"));

@@ -14,6 +14,8 @@ pub(super) enum Topic {
     Co,
     /// Outages and availability.
     Outage,
+    /// The table of phases.
+    Phases,
     /// The table of failovers.
     Failover,
     /// The outcomes of an operation.
@@ -86,6 +88,22 @@ outage
               latencies do not include this time.
 ";
 
+const PHASES: &str = "\
+phases
+  A run that saw a fault reports its results for each state of the cluster.
+  A row is the sum of all times in that state.
+
+  healthy       All nodes run and have caught up.
+  failover      Requests wait for a new leader. They count here although they
+                succeed afterwards, so the write throughput is 0.
+  outage        The same without a new leader or term.
+  node down     A node is stopped or paused, and the others serve requests.
+  other fault   A fault such as a partition or a slow disk is active.
+  catching up   The fault has ended, and a node is still behind.
+  before        Without a connection to chaos-ctl, the state of the nodes is
+  after         unknown. The first failover or outage then divides the run.
+";
+
 const FAILOVER: &str = "\
 failover
   A change of the leader or of its term, as the answers show it. Durations are
@@ -149,6 +167,7 @@ pub(super) fn text(topic: Option<Topic>) -> String {
         Topic::Latency => LATENCY,
         Topic::Co => CO,
         Topic::Outage => OUTAGE,
+        Topic::Phases => PHASES,
         Topic::Failover => FAILOVER,
         Topic::Outcome => OUTCOME,
         Topic::Verify => VERIFY,

@@ -1,0 +1,60 @@
+//! The health that a supervisor reports, and the phases that a benchmark derives from it.
+
+use std::io::{BufRead as _, BufReader};
+use std::os::unix::net::UnixStream;
+use std::process::Stdio;
+
+use chaos_files::progress::{Health, HealthUpdate};
+use chaos_files::socket::SocketAddresses;
+use nix::sys::signal::Signal;
+use serde_json::Value;
+use test_support::{Cluster, TIME_LIMIT, built, finish, signal};
+
+#[test]
+fn bench_reports_the_phases_and_the_recovery_of_each_fault() {
+    let cluster = Cluster::supervised();
+    let chaos_ctl = |args: &[&str]| {
+        let output = cluster.run_chaos_ctl(args);
+        assert!(output.status.success(), "{output:?}");
+    };
+    let server = built("raft-server");
+    chaos_ctl(&["up", "--lab", "--detach", "--wait", "--bin", server.to_str().unwrap()]);
+
+    let addresses = SocketAddresses::of(&cluster.path(".raft/test/load.sock")).unwrap();
+    let socket = UnixStream::connect(&addresses.file).unwrap();
+    socket.set_read_timeout(Some(TIME_LIMIT)).unwrap();
+    let lines = BufReader::new(socket).lines().map(Result::unwrap);
+    let mut health = lines.map(|line| serde_json::from_str::<HealthUpdate>(&line).unwrap().health);
+    assert_eq!(health.next(), Some(Health::Healthy));
+
+    let load = ["bench", "--json", "--wait", "1m", "-c", "2", "-r", "20", "-z", "5m", "-w", "0s"];
+    let mut command = cluster.client(&load);
+    let mut bench = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let messages = BufReader::new(bench.stderr.take().unwrap()).lines().map(Result::unwrap);
+    let mut messages = messages.map(|line| serde_json::from_str::<Value>(&line).unwrap());
+    assert!(messages.any(|message| message["level"] == "progress"));
+
+    let faults = [
+        (["kill", "leader", "--restart-after", "500ms"], Health::NodeDown),
+        (["partition", "follower", "--for", "500ms"], Health::OtherFault),
+        (["pause", "follower", "--for", "500ms"], Health::NodeDown),
+    ];
+    for (fault, during) in faults {
+        chaos_ctl(&fault);
+        let seen: Vec<Health> = health.by_ref().take(3).collect();
+        assert_eq!(seen, [during, Health::CatchingUp, Health::Healthy], "{fault:?}");
+    }
+    // The response comes after the bench has measured this fault, which does not end.
+    chaos_ctl(&["kill", "follower"]);
+    signal(&bench, Signal::SIGINT);
+    let report: Value = serde_json::from_slice(&finish(bench).stdout).unwrap();
+    chaos_ctl(&["down"]);
+
+    let phases = report["phases"].as_array().unwrap();
+    for name in ["healthy", "failover", "node_down"] {
+        assert!(phases.iter().any(|row| row["phase"] == name), "{name}: {phases:?}");
+    }
+    assert_eq!(report["ok"], phases.iter().map(|row| row["ok"].as_u64().unwrap()).sum::<u64>());
+    assert_eq!(report["recoveries"].as_array().unwrap().len(), 3, "{report}");
+    assert_eq!(report["last_phase"], "node_down");
+}

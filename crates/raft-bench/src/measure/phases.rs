@@ -1,0 +1,259 @@
+//! Divides a run into phases, so that it shows what a fault cost without a second run.
+//!
+//! The client itself observes failovers and outages. The supervisor reports the health of the
+//! cluster between them. A wait turns out to be a failover only when it ends, so time and results
+//! stay pending until the next success.
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use chaos_files::load_report::Micros;
+use chaos_files::progress::Health;
+use raft_console::numbers::{as_float, micros};
+use serde::Serialize;
+
+/// The maximum number of recorded recoveries.
+const RECOVERIES_MAX: usize = 50_000;
+
+/// A state of the cluster.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Phase {
+    /// The time before the first failover or outage, if `chaos-ctl` does not report the health.
+    #[default]
+    Before,
+    /// All members run and have caught up.
+    Healthy,
+    /// Requests wait, and then succeed with another leader or term.
+    Failover,
+    /// Requests wait unusually long, and no new leader or term follows.
+    Outage,
+    /// A member is not running, or is paused.
+    NodeDown,
+    /// All members run, and a fault such as a partition or a slow disk is active.
+    OtherFault,
+    /// All faults have ended, and a member is still behind.
+    CatchingUp,
+    /// Any later time for which `chaos-ctl` does not report the health.
+    After,
+}
+
+impl Phase {
+    fn of(health: Option<Health>) -> Self {
+        match health {
+            Some(Health::Healthy) => Self::Healthy,
+            Some(Health::NodeDown) => Self::NodeDown,
+            Some(Health::OtherFault | Health::Other(_)) => Self::OtherFault,
+            Some(Health::CatchingUp) => Self::CatchingUp,
+            None => Self::After,
+        }
+    }
+
+    /// Whether the supervisor has reported a fault, or the recovery from it.
+    pub(crate) fn is_degraded(self) -> bool {
+        matches!(self, Self::NodeDown | Self::OtherFault | Self::CatchingUp)
+    }
+}
+
+/// The results of a phase, summed over all its occurrences.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct PhaseSummary {
+    /// The phase.
+    pub(crate) phase: Phase,
+    /// The total duration, without the pauses of this program.
+    #[serde(rename = "duration_us", with = "Micros")]
+    pub(crate) duration: Duration,
+    /// Number of successful requests. A request that waited through a failover or an outage belongs
+    /// to that phase. Any other request belongs to the phase in which it ended.
+    pub(crate) ok: u64,
+    /// Number of requests that failed or have an unknown outcome.
+    pub(crate) errors: u64,
+    /// Successful requests per second, without those that succeeded only after the phase.
+    pub(crate) ops_per_s: f64,
+    /// Average latency of the successful requests, if there are any.
+    pub(crate) mean_us: Option<u64>,
+    /// Maximum latency of the successful requests, if there are any.
+    pub(crate) max_us: Option<u64>,
+}
+
+/// A time in which the cluster was not healthy. Times count from the start of the run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct Recovery {
+    /// The start of the first fault, or 0 if it began before the run.
+    #[serde(rename = "fault_at_us", with = "Micros")]
+    pub(crate) fault_at: Duration,
+    /// When all members had caught up again.
+    #[serde(rename = "healthy_at_us", with = "Micros")]
+    pub(crate) healthy_at: Duration,
+}
+
+/// The phases of a run. They are empty if the run saw no fault.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct PhaseReport {
+    /// The results of each phase that occurred. Missing if the run saw no fault.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) phases: Vec<PhaseSummary>,
+    /// The phase in which the run ended. Missing if the run saw no fault.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) last_phase: Option<Phase>,
+    /// The completed recoveries that `chaos-ctl` reported: the first 50 000.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) recoveries: Vec<Recovery>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Tally {
+    duration: Duration,
+    ok: u64,
+    /// Those of `ok` that succeeded after their phase.
+    late: u64,
+    errors: u64,
+    latency_sum: Duration,
+    latency_max: Duration,
+}
+
+impl Tally {
+    fn add(&mut self, other: Self) {
+        self.duration += other.duration;
+        self.ok += other.ok;
+        self.late += other.late;
+        self.errors += other.errors;
+        self.latency_sum += other.latency_sum;
+        self.latency_max = self.latency_max.max(other.latency_max);
+    }
+
+    fn summary(&self, phase: Phase) -> PhaseSummary {
+        let seconds = self.duration.as_secs_f64();
+        let ops_per_s = if seconds > 0.0 { as_float(self.ok - self.late) / seconds } else { 0.0 };
+        PhaseSummary {
+            phase,
+            duration: self.duration,
+            ok: self.ok,
+            errors: self.errors,
+            ops_per_s: (ops_per_s * 10.0).round() / 10.0,
+            mean_us: micros(self.latency_sum).checked_div(self.ok),
+            max_us: (self.ok > 0).then(|| micros(self.latency_max)),
+        }
+    }
+}
+
+/// Assigns time and requests to phases. Times count from the start of the run.
+#[derive(Debug, Default)]
+pub(crate) struct PhaseTracker {
+    tallies: BTreeMap<Phase, Tally>,
+    /// The phase while requests succeed.
+    current: Phase,
+    /// The results that belong to no phase yet.
+    pending: Tally,
+    /// The time that belongs to a phase already, without the pauses of this program.
+    assigned: Duration,
+    /// The kind and the end of the latest failover or outage.
+    interruption: Option<(Phase, Duration)>,
+    degraded_since: Option<Duration>,
+    recoveries: Vec<Recovery>,
+}
+
+impl PhaseTracker {
+    /// Records the health from this time on. `None` if the supervisor has gone.
+    pub(crate) fn set_health(&mut self, health: Option<Health>, since: Duration) {
+        let phase = Phase::of(health);
+        if self.current == Phase::Before {
+            if health.is_none() {
+                return;
+            }
+            // The first update arrives a moment after the start, and also describes that moment.
+            if since.is_zero()
+                && let Some(tally) = self.tallies.remove(&Phase::Before)
+            {
+                self.tallies.insert(phase, tally);
+            }
+        }
+        self.current = phase;
+
+        if phase.is_degraded() {
+            self.degraded_since.get_or_insert(since);
+        } else if let Some(fault_at) = self.degraded_since.take()
+            && phase == Phase::Healthy
+            && self.recoveries.len() < RECOVERIES_MAX
+        {
+            self.recoveries.push(Recovery { fault_at, healthy_at: since });
+        }
+    }
+
+    /// Assigns all pending time and results to the current phase. `awake` is the time since the
+    /// start, without the pauses of this program.
+    pub(crate) fn advance(&mut self, awake: Duration) {
+        self.assign(self.current, awake);
+    }
+
+    /// Like [`Self::advance`], at the end of a failover or an outage.
+    pub(crate) fn end_interruption(&mut self, phase: Phase, now: Duration, awake: Duration) {
+        self.assign(phase, awake);
+        self.interruption = Some((phase, now));
+        if self.current == Phase::Before {
+            self.current = Phase::After;
+        }
+    }
+
+    fn assign(&mut self, phase: Phase, awake: Duration) {
+        let duration = awake.saturating_sub(self.assigned);
+        self.assigned += duration;
+        let pending = std::mem::take(&mut self.pending);
+        self.tallies.entry(phase).or_default().add(Tally { duration, ..pending });
+    }
+
+    /// Records a request that was due at this time. `latency` is `None` if it did not succeed.
+    pub(crate) fn record(&mut self, due: Duration, latency: Option<Duration>) {
+        let mut request = Tally::default();
+        match latency {
+            Some(latency) => {
+                request.ok = 1;
+                request.latency_sum = latency;
+                request.latency_max = latency;
+            }
+            None => request.errors = 1,
+        }
+        match self.interruption.filter(|(_, end)| due < *end) {
+            Some((phase, _)) => {
+                self.tallies.entry(phase).or_default().add(Tally { late: request.ok, ..request });
+            }
+            None => self.pending.add(request),
+        }
+    }
+
+    /// Assigns the rest of the run.
+    pub(crate) fn finish(&mut self, awake: Duration, is_outage: bool) {
+        if is_outage {
+            self.current = Phase::Outage;
+        }
+        self.advance(awake);
+    }
+
+    /// The phases of the finished run. A machine also stalls without a fault, so an outage alone
+    /// counts as a fault only together with failed attempts.
+    pub(crate) fn report(&self, has_failed_attempts: bool) -> PhaseReport {
+        let is_fault = |phase: &Phase| match phase {
+            Phase::Failover => true,
+            Phase::Outage => has_failed_attempts,
+            other => other.is_degraded(),
+        };
+        if !self.tallies.keys().any(is_fault) {
+            return PhaseReport::default();
+        }
+        let phases = self.tallies.iter().map(|(phase, tally)| tally.summary(*phase));
+        PhaseReport {
+            phases: phases
+                .filter(|row| !row.duration.is_zero() || row.ok + row.errors > 0)
+                .collect(),
+            last_phase: Some(self.current),
+            recoveries: self.recoveries.clone(),
+        }
+    }
+}

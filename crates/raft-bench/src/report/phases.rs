@@ -1,0 +1,182 @@
+//! The table of phases: what the faults cost, and when the cluster had recovered.
+
+use std::fmt::{self, Write as _};
+use std::time::Duration;
+
+use raft_console::numbers::{counted, grouped, milliseconds, rounded, seconds, span};
+
+use super::folded;
+use crate::measure::phases::{Phase, PhaseReport, PhaseSummary, Recovery};
+
+/// Writes nothing for a run without faults.
+pub(super) fn write(out: &mut String, report: &PhaseReport) -> fmt::Result {
+    let Some(last) = report.last_phase else { return Ok(()) };
+    table(out, &report.phases)?;
+    writeln!(out)?;
+    folded(out, 4, |out| {
+        cost(out, &report.phases)?;
+        recovery(out, &report.recoveries, last)
+    })
+}
+
+fn name(phase: Phase) -> &'static str {
+    match phase {
+        Phase::Before => "before",
+        Phase::Healthy => "healthy",
+        Phase::Failover => "failover",
+        Phase::Outage => "outage",
+        Phase::NodeDown => "node down",
+        Phase::OtherFault => "other fault",
+        Phase::CatchingUp => "catching up",
+        Phase::After => "after",
+    }
+}
+
+fn table(out: &mut String, phases: &[PhaseSummary]) -> fmt::Result {
+    writeln!(out)?;
+    let has_errors = phases.iter().any(|row| row.errors > 0);
+    let mut line = |[phase, duration, requests, throughput, average, max, errors]: [&str; 7]| {
+        write!(out, "{phase:<11} {duration:>9} {requests:>11} {throughput:>11}")?;
+        write!(out, " {average:>12} {max:>12}")?;
+        if has_errors {
+            write!(out, " {errors:>7}")?;
+        }
+        writeln!(out)
+    };
+    let latency = |micros: Option<u64>| match micros {
+        Some(micros) => milliseconds(Duration::from_micros(micros)),
+        None => "-".to_owned(),
+    };
+    line(["phase", "duration", "requests", "throughput", "avg latency", "max latency", "errors"])?;
+    for row in phases {
+        line([
+            name(row.phase),
+            &span(row.duration),
+            &grouped(row.ok + row.errors),
+            &format!("{}/s", grouped(rounded(row.ops_per_s))),
+            &latency(row.mean_us),
+            &latency(row.max_us),
+            &grouped(row.errors),
+        ])?;
+    }
+    Ok(())
+}
+
+fn cost(out: &mut String, phases: &[PhaseSummary]) -> fmt::Result {
+    let find = |phase| phases.iter().find(|row| row.phase == phase);
+    if let Some(failover) = find(Phase::Failover) {
+        let requests = counted(failover.ok + failover.errors, "request");
+        let outcome = match failover.errors {
+            0 => "none failed".to_owned(),
+            errors => format!("{} did not succeed", grouped(errors)),
+        };
+        writeln!(
+            out,
+            "failover took {} in total and delayed {requests}; {outcome}",
+            span(failover.duration)
+        )?;
+    }
+    let mean = |phase| find(phase)?.mean_us;
+    if let Some((down, healthy)) = mean(Phase::NodeDown).zip(mean(Phase::Healthy))
+        && down < healthy
+    {
+        writeln!(
+            out,
+            "lower latency with a node down is no gain: the data then has fewer replicas"
+        )?;
+    }
+    Ok(())
+}
+
+fn recovery(out: &mut String, recoveries: &[Recovery], last: Phase) -> fmt::Result {
+    let took = |recovery: &Recovery| recovery.healthy_at.saturating_sub(recovery.fault_at);
+    if let Some(latest) = recoveries.last() {
+        write!(out, "the cluster was whole again at {}", seconds(latest.healthy_at))?;
+        if recoveries.len() > 1 {
+            let longest = span(recoveries.iter().map(took).max().unwrap_or_default());
+            writeln!(out, "; the longest of {} recoveries took {longest}", recoveries.len())?;
+        } else if latest.fault_at.is_zero() {
+            writeln!(out, ", after a fault that began before the run")?;
+        } else {
+            writeln!(out, ", {} after the fault", span(took(latest)))?;
+        }
+    }
+    let fault = if recoveries.is_empty() { "" } else { " from a later fault" };
+    match last {
+        Phase::Healthy if recoveries.is_empty() => writeln!(out, "chaos-ctl saw no node go down"),
+        Phase::Healthy => Ok(()),
+        Phase::Before | Phase::After => writeln!(
+            out,
+            "whether all nodes recovered is unknown without a connection to chaos-ctl; \
+             check with `raft-client status`"
+        ),
+        _ => writeln!(out, "the run ended before the cluster had recovered{fault}: {}", name(last)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::example::MS;
+    use super::*;
+
+    fn row(phase: Phase, millis: u64, ok: u64, ops_per_s: f64, mean_us: u64) -> PhaseSummary {
+        let max_us = Some(2 * mean_us);
+        let mean_us = Some(mean_us);
+        PhaseSummary { phase, duration: MS(millis), ok, errors: 0, ops_per_s, mean_us, max_us }
+    }
+
+    fn leader_kill() -> PhaseReport {
+        PhaseReport {
+            phases: vec![
+                row(Phase::Healthy, 17_000, 8500, 500.0, 900),
+                row(Phase::Failover, 16, 8, 0.0, 8000),
+                row(Phase::NodeDown, 2800, 1400, 500.0, 950),
+                row(Phase::CatchingUp, 184, 92, 500.0, 2000),
+            ],
+            last_phase: Some(Phase::Healthy),
+            recoveries: vec![Recovery { fault_at: MS(10_000), healthy_at: MS(13_000) }],
+        }
+    }
+
+    fn text(report: &PhaseReport) -> String {
+        let mut out = String::new();
+        write(&mut out, report).unwrap();
+        assert!(out.lines().all(|line| line.len() <= 80), "{out}");
+        out
+    }
+
+    #[test]
+    fn table_is_followed_by_cost_and_recovery() {
+        let expected = "
+phase        duration    requests  throughput  avg latency  max latency
+healthy        17.0 s       8 500       500/s      0.90 ms      1.80 ms
+failover      16.0 ms           8         0/s      8.00 ms      16.0 ms
+node down      2.80 s       1 400       500/s      0.95 ms      1.90 ms
+catching up    184 ms          92       500/s      2.00 ms      4.00 ms
+
+failover took 16.0 ms in total and delayed 8 requests; none failed
+the cluster was whole again at 13.0 s, 3.00 s after the fault
+";
+        assert_eq!(text(&leader_kill()), expected);
+        assert_eq!(text(&PhaseReport::default()), "");
+    }
+
+    #[test]
+    fn sentences_claim_only_what_is_known() {
+        type Change = fn(&mut PhaseReport);
+        let table: [(Change, &str); 7] = [
+            (|run| run.last_phase = Some(Phase::NodeDown), "from a later fault: node down"),
+            (|run| run.last_phase = Some(Phase::After), "all nodes recovered is unknown"),
+            (|run| run.recoveries[0].fault_at = MS(0), "began before the run"),
+            (|run| run.recoveries.push(run.recoveries[0]), "longest of 2 recoveries took 3.00 s"),
+            (|run| run.recoveries.clear(), "saw no node go down"),
+            (|run| run.phases[1].errors = 2, "10 requests; 2 did not succeed"),
+            (|run| run.phases[2].mean_us = Some(700), "no gain"),
+        ];
+        for (change, expected) in table {
+            let mut report = leader_kill();
+            change(&mut report);
+            assert!(text(&report).contains(expected), "{expected}: {}", text(&report));
+        }
+    }
+}
