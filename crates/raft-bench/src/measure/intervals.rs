@@ -1,9 +1,9 @@
 //! The results of a run in intervals of time: numbers of operations, their outcomes and their
 //! latencies.
 //!
-//! Each interval keeps its own histograms in a compact serialised form. The percentiles of the
-//! whole run, or of any part of it, are calculated from the exact sum of these histograms, because
-//! percentiles cannot be averaged.
+//! The latencies are kept as serialized histograms. The percentiles of the whole run, or of any
+//! part of it, come from the exact sum of these histograms, because percentiles cannot be averaged.
+//! A histogram takes several KiB, so in a run of hours the later ones cover many intervals each.
 
 use std::time::Duration;
 
@@ -15,6 +15,12 @@ use crate::load::operation::Kind;
 
 /// An hour in nanoseconds. No operation has a longer timeout.
 pub(crate) const LATENCY_MAX: u64 = 3_600_000_000_000;
+
+/// Each interval has its own histograms until they take this much memory in total.
+const DETAILED_BYTES_MAX: usize = 32 << 20;
+
+/// The number of intervals that each later histogram covers.
+const MERGED_INTERVALS: u32 = 60;
 
 /// Creates an empty histogram for nanoseconds, with a precision of three digits.
 pub(crate) fn histogram() -> Histogram<u64> {
@@ -34,8 +40,6 @@ pub(crate) struct IntervalRow {
     pub(crate) p90: u64,
     pub(crate) p99: u64,
     pub(crate) max: u64,
-    /// Serialised histogram of the latencies of successful operations.
-    latencies: Vec<u8>,
 }
 
 /// An interval of the run.
@@ -52,14 +56,25 @@ pub(crate) struct Interval {
     pub(crate) leader_term: Option<LeaderTerm>,
 }
 
-impl IntervalRow {
-    pub(crate) fn histogram(&self) -> Histogram<u64> {
-        if self.latencies.is_empty() {
+/// The latencies of the successful operations in one or more consecutive intervals.
+#[derive(Clone, Debug)]
+pub(crate) struct PackedLatencies {
+    /// Start of the first interval, since the start of the run.
+    pub(crate) at: Duration,
+    pub(crate) length: Duration,
+    /// A serialized histogram for each kind of the mix, in the same order. Empty without latencies.
+    histograms: Vec<Vec<u8>>,
+}
+
+impl PackedLatencies {
+    /// The histogram of the kind at this place in the mix. It takes 0.3 MiB.
+    pub(crate) fn unpack(&self, place: usize) -> Histogram<u64> {
+        if self.histograms[place].is_empty() {
             return histogram();
         }
         Deserializer::new()
-            .deserialize(&mut &self.latencies[..])
-            .expect("was serialised by this process")
+            .deserialize(&mut &self.histograms[place][..])
+            .expect("was serialized by this process")
     }
 }
 
@@ -69,6 +84,13 @@ pub(crate) struct Intervals {
     pub(crate) every: Duration,
     pub(crate) kinds: Vec<Kind>,
     pub(crate) done: Vec<Interval>,
+    /// The latencies of the completed intervals, except those in `unpacked`.
+    pub(crate) packed: Vec<PackedLatencies>,
+    /// The memory that is left for histograms of single intervals.
+    detailed_bytes_left: usize,
+    /// For each kind, the latencies of the completed intervals since `packed_until`.
+    unpacked: Vec<Histogram<u64>>,
+    packed_until: Duration,
     /// Start of the current interval.
     at: Duration,
     rows: Vec<(IntervalRow, Histogram<u64>)>,
@@ -77,14 +99,28 @@ pub(crate) struct Intervals {
 impl Intervals {
     pub(crate) fn new(every: Duration, kinds: Vec<Kind>) -> Self {
         let rows = kinds.iter().map(|_| (IntervalRow::default(), histogram())).collect();
-        let done = Vec::new();
-        Self { every, kinds, done, at: Duration::ZERO, rows }
+        let unpacked = vec![histogram(); kinds.len()];
+        Self {
+            every,
+            kinds,
+            done: Vec::new(),
+            packed: Vec::new(),
+            detailed_bytes_left: DETAILED_BYTES_MAX,
+            unpacked,
+            packed_until: Duration::ZERO,
+            at: Duration::ZERO,
+            rows,
+        }
     }
 
     /// Completes all intervals that end before `now`, including those without operations.
     pub(crate) fn roll(&mut self, now: Duration, in_flight: u64, leader_term: Option<LeaderTerm>) {
         while self.at + self.every <= now {
             self.close(self.every, in_flight, leader_term);
+            let count = if self.detailed_bytes_left > 0 { 1 } else { MERGED_INTERVALS };
+            if self.packed_until + count * self.every <= self.at {
+                self.pack();
+            }
         }
     }
 
@@ -108,25 +144,29 @@ impl Intervals {
     /// Completes the last interval at the end of the run.
     pub(crate) fn finish(&mut self, end: Duration, leader_term: Option<LeaderTerm>) {
         self.roll(end, 0, leader_term);
+        self.pack();
         let rest = end.saturating_sub(self.at);
         if !rest.is_zero() {
             self.close(rest, 0, leader_term);
+            self.pack();
         }
     }
 
     fn close(&mut self, length: Duration, in_flight: u64, leader_term: Option<LeaderTerm>) {
         let mut rows = Vec::with_capacity(self.rows.len());
-        let mut serializer = V2Serializer::new();
-        for (row, latencies) in &mut self.rows {
+        for ((row, latencies), unpacked) in self.rows.iter_mut().zip(&mut self.unpacked) {
             let mut row = std::mem::take(row);
             if !latencies.is_empty() {
                 row.p50 = latencies.value_at_quantile(0.5);
                 row.p90 = latencies.value_at_quantile(0.9);
                 row.p99 = latencies.value_at_quantile(0.99);
                 row.max = latencies.max();
-                serializer.serialize(latencies, &mut row.latencies).expect("a vector takes all");
-                row.latencies.shrink_to_fit();
-                latencies.reset();
+                if unpacked.is_empty() {
+                    std::mem::swap(unpacked, latencies);
+                } else {
+                    unpacked.add(&*latencies).expect("both have the same bounds");
+                    latencies.reset();
+                }
             }
             rows.push(row);
         }
@@ -134,13 +174,36 @@ impl Intervals {
         self.at += length;
     }
 
-    /// The latencies of this kind in all chosen intervals.
-    pub(crate) fn sum(&self, kind: Kind, chosen: impl Fn(&Interval) -> bool) -> Histogram<u64> {
+    fn pack(&mut self) {
+        let at = std::mem::replace(&mut self.packed_until, self.at);
+        if at == self.at {
+            return;
+        }
+        let mut serializer = V2Serializer::new();
+        let mut histograms = Vec::with_capacity(self.unpacked.len());
+        for latencies in &mut self.unpacked {
+            let mut bytes = Vec::new();
+            if !latencies.is_empty() {
+                serializer.serialize(latencies, &mut bytes).expect("a vector takes all");
+                latencies.reset();
+            }
+            self.detailed_bytes_left = self.detailed_bytes_left.saturating_sub(bytes.len());
+            histograms.push(bytes);
+        }
+        self.packed.push(PackedLatencies { at, length: self.at.saturating_sub(at), histograms });
+    }
+
+    /// The latencies of this kind in the chosen parts of a finished run.
+    pub(crate) fn sum(
+        &self,
+        kind: Kind,
+        chosen: impl Fn(&PackedLatencies) -> bool,
+    ) -> Histogram<u64> {
         let mut sum = histogram();
         let Some(place) = self.kinds.iter().position(|it| *it == kind) else { return sum };
-        for interval in self.done.iter().filter(|interval| chosen(interval)) {
-            if !interval.rows[place].latencies.is_empty() {
-                sum.add(interval.rows[place].histogram()).expect("both have the same bounds");
+        for packed in self.packed.iter().filter(|packed| chosen(packed)) {
+            if !packed.histograms[place].is_empty() {
+                sum.add(packed.unpack(place)).expect("both have the same bounds");
             }
         }
         sum
@@ -150,6 +213,24 @@ impl Intervals {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn long_run_merges_its_later_histograms_and_loses_no_latency() {
+        let mut intervals = Intervals::new(Duration::from_secs(1), vec![Kind::Put]);
+        intervals.detailed_bytes_left = 100;
+        let mut whole = histogram();
+        for second in 0..130 {
+            intervals.roll(Duration::from_secs(second), 0, None);
+            intervals.record(Kind::Put, 1000 + second);
+            whole.record(1000 + second).unwrap();
+        }
+        intervals.finish(Duration::from_millis(129_500), None);
+        let lengths: Vec<_> =
+            intervals.packed.iter().map(|packed| packed.length.as_millis()).collect();
+        assert_eq!(lengths, [1000, 1000, 1000, 60_000, 60_000, 6000, 500]);
+        assert_eq!(intervals.sum(Kind::Put, |_| true), whole);
+        assert!(intervals.done.iter().map(|interval| interval.rows[0].max).eq(1000..1130));
+    }
 
     #[test]
     fn slices_add_up_to_the_whole() {

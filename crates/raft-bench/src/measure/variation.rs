@@ -1,12 +1,13 @@
 //! How much the rate and the latencies vary within a run.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use chaos_files::statistics::{self, RATE, SAMPLES, Variation};
 use hdrhistogram::Histogram;
 use raft_console::numbers::as_float;
 
-use super::intervals::{Interval, Intervals, histogram};
+use super::intervals::{Intervals, PackedLatencies, histogram};
 use super::latency::percentiles;
 
 /// Divides the complete intervals into parts, and compares their figures with those of the whole.
@@ -17,9 +18,9 @@ pub(crate) fn variation(intervals: &Intervals) -> Variation {
     }
     let part = |number: usize| number * count / SAMPLES..(number + 1) * count / SAMPLES;
     let parts: Vec<_> =
-        (0..SAMPLES).map(|it| figures(intervals, &intervals.done[part(it)])).collect();
+        (0..SAMPLES).filter_map(|number| figures(intervals, part(number))).collect();
     let mut ranges = Variation::new();
-    for (name, whole) in figures(intervals, &intervals.done[..count]) {
+    for (name, whole) in figures(intervals, 0..count).unwrap_or_default() {
         if whole > 0.0 {
             let range = statistics::variation(whole, parts.iter().map(|part| part[&name]));
             ranges.insert(name, range);
@@ -28,8 +29,8 @@ pub(crate) fn variation(intervals: &Intervals) -> Variation {
     ranges
 }
 
-/// The rate and the latencies in some consecutive intervals.
-fn figures(intervals: &Intervals, part: &[Interval]) -> BTreeMap<String, f64> {
+/// The rate and the latencies in some consecutive intervals. `None` if no histogram begins in them.
+fn figures(intervals: &Intervals, part: Range<usize>) -> Option<BTreeMap<String, f64>> {
     let mut figures = BTreeMap::new();
     let mut add = |prefix: &str, nanos: &Histogram<u64>| {
         let latency = percentiles(nanos);
@@ -38,17 +39,19 @@ fn figures(intervals: &Intervals, part: &[Interval]) -> BTreeMap<String, f64> {
             figures.insert(format!("{prefix}{name}"), as_float(us));
         }
     };
-    let starts = part[0].at..=part[part.len() - 1].at;
+    let starts = intervals.done[part.start].at..=intervals.done[part.end - 1].at;
+    let is_in_part = |packed: &PackedLatencies| starts.contains(&packed.at);
     let mut all = histogram();
     for kind in &intervals.kinds {
-        let nanos = intervals.sum(*kind, |interval| starts.contains(&interval.at));
+        let nanos = intervals.sum(*kind, is_in_part);
         add(&format!("{} ", kind.name()), &nanos);
         all.add(nanos).expect("all have the same bounds");
     }
     add("", &all);
-    let seconds: f64 = part.iter().map(|interval| interval.length.as_secs_f64()).sum();
+    let packed = intervals.packed.iter().filter(|packed| is_in_part(packed));
+    let seconds: f64 = packed.map(|packed| packed.length.as_secs_f64()).sum();
     figures.insert(RATE.to_owned(), as_float(all.len()) / seconds);
-    figures
+    (seconds > 0.0).then_some(figures)
 }
 
 #[cfg(test)]

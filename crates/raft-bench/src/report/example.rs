@@ -100,7 +100,13 @@ fn slices(slots: Vec<u32>) -> Slices {
         }
     }
     intervals.finish(MS(12_010), None);
-    Slices { kinds: intervals.kinds, intervals: intervals.done, slots, ..Slices::default() }
+    Slices {
+        kinds: intervals.kinds,
+        intervals: intervals.done,
+        packed: intervals.packed,
+        slots,
+        ..Slices::default()
+    }
 }
 
 fn failover() -> Failover {

@@ -11,7 +11,6 @@
 //! Percentiles of the whole run are calculated from the sum of its histograms, because percentiles
 //! cannot be averaged.
 
-use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::Path;
@@ -25,7 +24,7 @@ use serde_json::json;
 use super::summary::Summary;
 use crate::check::lock;
 use crate::load::operation::Kind;
-use crate::measure::intervals::{Interval, histogram};
+use crate::measure::intervals::{PackedLatencies, histogram};
 use crate::measure::outages::LeaderTerm;
 use raft_console::files::{write_whole, write_whole_with};
 use raft_console::numbers::micros;
@@ -62,16 +61,16 @@ impl Summary {
         let mut json = serde_json::to_vec_pretty(self)?;
         json.push(b'\n');
         write_whole(&dir.join(REPORT), &json)?;
-        write_whole(&dir.join("intervals.csv"), self.csv().as_bytes())?;
+        write_whole_with(&dir.join("intervals.csv"), |file| self.write_csv(file))?;
         write_whole(&dir.join("events.jsonl"), self.events_jsonl().as_bytes())?;
         for (place, kind) in self.slices.kinds.iter().enumerate() {
             let name = kind.name();
             // An unpacked histogram takes 0.3 MiB, so only one may exist at a time.
             let mut whole = histogram();
-            let latencies = self.slices.intervals.iter().map(|interval| {
-                let latencies = interval.rows[place].histogram();
+            let latencies = self.slices.packed.iter().map(|packed| {
+                let latencies = packed.unpack(place);
                 whole.add(&latencies).expect("all have the same bounds");
-                (interval, latencies)
+                (packed, latencies)
             });
             let log = dir.join(format!("{name}.hlog"));
             write_whole_with(&log, |file| write_hlog(file, latencies, self.started_at))?;
@@ -81,10 +80,9 @@ impl Summary {
         Ok(())
     }
 
-    fn csv(&self) -> String {
-        let mut csv = "t_s,length_s,op,ok,failed,unknown,retries,\
-                       p50_us,p90_us,p99_us,max_us,inflight,leader,term\n"
-            .to_owned();
+    fn write_csv(&self, csv: &mut dyn Write) -> io::Result<()> {
+        write!(csv, "t_s,length_s,op,ok,failed,unknown,retries,")?;
+        writeln!(csv, "p50_us,p90_us,p99_us,max_us,inflight,leader,term")?;
         for slice in &self.slices.intervals {
             let at = slice.at.as_secs_f64();
             let length = slice.length.as_secs_f64();
@@ -95,11 +93,10 @@ impl Summary {
                 let cells = cells.map(|cell| cell.to_string()).join(",");
                 let name = kind.name();
                 let in_flight = slice.in_flight;
-                writeln!(csv, "{at:.3},{length:.3},{name},{cells},{in_flight},{leader},{term}")
-                    .expect("a string takes all");
+                writeln!(csv, "{at:.3},{length:.3},{name},{cells},{in_flight},{leader},{term}")?;
             }
         }
-        csv
+        Ok(())
     }
 
     fn events_jsonl(&self) -> String {
@@ -172,7 +169,7 @@ const DIVISOR: f64 = 1_000_000.0;
 /// HdrHistogram's own log processor ignores lines with a tag unless its user asks for this tag.
 fn write_hlog<'a>(
     mut file: &mut dyn Write,
-    intervals: impl Iterator<Item = (&'a Interval, Histogram<u64>)>,
+    intervals: impl Iterator<Item = (&'a PackedLatencies, Histogram<u64>)>,
     began: SystemTime,
 ) -> io::Result<()> {
     let mut serializer = V2DeflateSerializer::new();

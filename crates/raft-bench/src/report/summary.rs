@@ -17,7 +17,7 @@ use super::expect::Judged;
 use super::json::{Misses, RoundTrips};
 use crate::load::operation::Kind;
 use crate::measure::failover::{Failover, FaultEvent};
-use crate::measure::intervals::{Interval, histogram};
+use crate::measure::intervals::{Interval, PackedLatencies, histogram};
 use crate::measure::latency::Bin;
 use crate::measure::phases::PhaseReport;
 use crate::target::cpu::Cpu;
@@ -224,6 +224,7 @@ pub struct Summary {
 pub(crate) struct Slices {
     pub(crate) kinds: Vec<Kind>,
     pub(crate) intervals: Vec<Interval>,
+    pub(crate) packed: Vec<PackedLatencies>,
     /// Number of successful operations in each tenth of a second.
     pub(crate) slots: Vec<u32>,
     /// Number of successful reads in each tenth of a second.
@@ -236,10 +237,10 @@ impl Slices {
     /// The latencies of this kind, or of all kinds.
     pub(crate) fn latencies(&self, kind: Option<Kind>) -> Histogram<u64> {
         let mut all = histogram();
-        for slice in &self.intervals {
-            for (row_kind, row) in self.kinds.iter().zip(&slice.rows) {
+        for packed in &self.packed {
+            for (place, row_kind) in self.kinds.iter().enumerate() {
                 if kind.is_none_or(|kind| kind == *row_kind) {
-                    all.add(row.histogram()).expect("all have the same bounds");
+                    all.add(packed.unpack(place)).expect("all have the same bounds");
                 }
             }
         }

@@ -12,7 +12,7 @@ use raft_sdk::{Counters, FaultKind};
 use super::Bench;
 use crate::check::worker::Worker;
 use crate::measure::failover::{FaultEvent, failovers};
-use crate::measure::intervals::{Interval, histogram};
+use crate::measure::intervals::{PackedLatencies, histogram};
 use crate::measure::latency::{bins, percentiles};
 use crate::measure::recorder::{KindTally, Recorder};
 use crate::measure::variation::variation;
@@ -136,6 +136,7 @@ fn take_slices(recorder: &mut Recorder) -> Slices {
     Slices {
         kinds: recorder.intervals.kinds.clone(),
         intervals: std::mem::take(&mut recorder.intervals.done),
+        packed: std::mem::take(&mut recorder.intervals.packed),
         // The live views still show the operations while the run reads its writes back.
         slots: recorder.slots.clone(),
         read_slots: std::mem::take(&mut recorder.read_slots),
@@ -180,7 +181,7 @@ fn op(tally: &KindTally, recorder: &Recorder, unsteady: &[(Duration, Duration)])
     let usual = raw.value_at_quantile(0.5);
     let is_closed_loop = tally.service.is_none();
     let is_correctable = is_closed_loop && usual > 0;
-    let is_steady = |slice: &Interval| {
+    let is_steady = |slice: &PackedLatencies| {
         unsteady.iter().all(|(from, to)| slice.at + slice.length <= *from || *to <= slice.at)
     };
     let steady = || percentiles(&recorder.intervals.sum(tally.kind, is_steady));

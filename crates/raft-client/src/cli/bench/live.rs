@@ -151,28 +151,30 @@ fn object(now: &Progress, before: &Progress, headline: &Headline) -> String {
 
 /// The progress in four lines, for a terminal.
 fn picture(now: &Progress, before: &Progress, goal: Goal, headline: &Headline) -> String {
-    let cells: Vec<u64> =
-        cells(now).iter().map(|cell| cell.iter().map(|count| u64::from(*count)).sum()).collect();
-    let shown = &cells[cells.len().saturating_sub(BARS)..];
+    let (_, cells) = cells(now, BARS);
+    let shown: Vec<u64> =
+        cells.iter().map(|cell| cell.iter().map(|count| u64::from(*count)).sum()).collect();
     let seconds = now.elapsed.as_secs_f64();
     let lines = [
         headline.text.clone(),
         format!("[{}] after {seconds:.1} s: {}", bar(part(now, goal)), totals(now)),
         speed(now, before),
-        format!("rate over time {}", sparkline(shown).replace(' ', "_")),
+        format!("rate over time {}", sparkline(&shown).replace(' ', "_")),
     ];
     lines.join("\n")
 }
 
-/// The run in half seconds, up to now: the number of successful operations in each tenth of a second.
-/// Intervals without operations may be missing in `slots`, and count as 0. The time in which the run
-/// reads its writes back is left out, because it has no operations.
-pub(super) fn cells(now: &Progress) -> Vec<Vec<u32>> {
+/// The latest half seconds of the run, and the position of the first. Each has the number of
+/// successful operations in each tenth of a second. The time in which the run reads its writes back
+/// is left out, because it has no operations.
+pub(super) fn cells(now: &Progress, count_max: usize) -> (usize, Vec<Vec<u32>>) {
     let tenths = if now.reading_back { 0 } else { now.elapsed.as_millis() / 100 };
     let tenths = usize::try_from(tenths).unwrap_or(0);
-    let mut slots = now.slots.clone();
-    slots.resize(tenths.max(slots.len()), 0);
-    slots.chunks_exact(SLOTS).map(<[u32]>::to_vec).collect()
+    let end = tenths.max(now.slots.len()) / SLOTS;
+    let begin = end.saturating_sub(count_max);
+    let count = |slot: usize| now.slots.get(slot).copied().unwrap_or(0);
+    let cell = |number: usize| (number * SLOTS..(number + 1) * SLOTS).map(count).collect();
+    (begin, (begin..end).map(cell).collect())
 }
 
 fn push(text: &mut String, more: std::fmt::Arguments<'_>) {

@@ -53,9 +53,8 @@ pub(super) struct Charts<'a> {
 
 impl<'a> Charts<'a> {
     pub(super) fn of(view: &'a View, now: &Progress, width: u16) -> Self {
-        let mut cells = cells(now);
-        let begin = cells.len().saturating_sub(usize::from(width.saturating_sub(LABELS)));
-        Self { cells: cells.split_off(begin), begin, view }
+        let (begin, cells) = cells(now, usize::from(width.saturating_sub(LABELS)));
+        Self { cells, begin, view }
     }
 
     pub(super) fn draw(&self, frame: &mut Frame<'_>, area: Rect) {
