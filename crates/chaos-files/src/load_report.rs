@@ -23,6 +23,9 @@ use crate::statistics::Variation;
 /// The name of the format.
 pub const SCHEMA: &str = "raft-bench/1";
 
+/// The directory for the benchmark results of clusters that have no run directory on this machine.
+pub const FALLBACK_HOME: &str = ".raft/other-clusters";
+
 /// If half of the operations were sent this much too late, the clients could not keep their rate.
 /// Shorter delays also follow from outages.
 pub const LAG_US_MIN: u64 = 100_000;

@@ -5,6 +5,7 @@ use std::fs::{self, File, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
 
+use chaos_files::load_report::FALLBACK_HOME;
 use clap::Args;
 use raft_api::cluster::ClusterSpec;
 use raft_console::numbers::binary_size;
@@ -152,7 +153,7 @@ fn dir_state(dir: &Path) -> DirState {
     }
     let node = |file: &PathBuf| file.file_name().is_some_and(|name| name == "LOCK");
     let marked = MARKS.iter().any(|mark| dir.join(mark).exists()) || locks.iter().any(node);
-    if marked { DirState::Dead } else { DirState::Foreign }
+    if marked || dir.ends_with(FALLBACK_HOME) { DirState::Dead } else { DirState::Foreign }
 }
 
 /// The lock file of the supervisor, and the lock files of nodes that were started without a supervisor.
@@ -171,6 +172,8 @@ fn is_locked(file: &Path) -> bool {
 fn kind(dir: &Path) -> &'static str {
     if dir.join("results.json").is_file() || dir.join("scenario.yaml").is_file() {
         "a run"
+    } else if dir.ends_with(FALLBACK_HOME) {
+        "benchmark results"
     } else {
         "a cluster and its data"
     }

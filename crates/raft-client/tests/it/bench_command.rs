@@ -1,13 +1,14 @@
 //! The command `bench` with test servers: its checks, its report and its end.
 
 use std::io::{BufRead as _, BufReader};
-use std::process::Output;
+use std::process::{Command, Output};
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use raft_api::pb::Refusal;
 use raft_client::Options;
 use raft_client::bench::{Bench, Kind, Mix, Plan, Reads, Shape, Sizes, System};
+use test_support::{built, output};
 
 use crate::command_line::{run, stderr, stdout};
 use crate::fake::{Act, Fakes};
@@ -255,7 +256,7 @@ fn a_bench_ends_on_time_though_nobody_answers() {
 #[test]
 fn a_bench_asks_why_nothing_is_acknowledged() {
     let mut fakes = Fakes::start(3);
-    let mut bench = std::process::Command::new(assert_cmd::cargo::cargo_bin!("raft-client"))
+    let mut bench = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"))
         .args([
             "--endpoints",
             &fakes.addrs().join(","),
@@ -325,7 +326,7 @@ fn signals_end_a_bench_with_a_report() {
     for signal in [Signal::SIGHUP, Signal::SIGINT, Signal::SIGTERM] {
         let fakes = Fakes::start(1);
         // The test may run under `nohup`, and then the program would ignore SIGHUP.
-        let bench = std::process::Command::new("env")
+        let bench = Command::new("env")
             .arg("--default-signal")
             .arg(assert_cmd::cargo::cargo_bin("raft-client"))
             .args(["--endpoints", &fakes.addr(1), "bench", "-c", "1", "-z", "10m", "-w", "0s"])
@@ -340,4 +341,33 @@ fn signals_end_a_bench_with_a_report() {
         assert_eq!(output.status.code(), Some(130), "{signal}: {}", stderr(&output));
         assert!(stdout(&output).contains("the run was interrupted"), "{signal}");
     }
+}
+
+#[test]
+fn runs_without_a_cluster_file_are_saved_if_the_directory_is_writable() {
+    let fakes = Fakes::start(1);
+    let dir = tempfile::tempdir().unwrap();
+    let client = |args: &[&str]| {
+        output(Command::new(built("raft-client")).args(args).current_dir(dir.path()))
+    };
+    let bench = || {
+        let output = client(&["--endpoints", &fakes.addr(1), "bench", "-n", "20"]);
+        assert!(output.status.success(), "{output:?}");
+        stdout(&output).to_owned()
+    };
+    let obstacle = dir.path().join(".raft");
+    std::fs::write(&obstacle, "").unwrap();
+    assert!(bench().contains("NOT SAVED"));
+    std::fs::remove_file(obstacle).unwrap();
+
+    bench();
+    bench();
+    let compare = || {
+        let output = client(&["--json", "bench", "compare"]);
+        assert!(stdout(&output).contains("raft-bench-compare/1"), "{output:?}");
+    };
+    compare();
+    // With a cluster file in the directory, `compare` finds another run directory first.
+    std::fs::write(dir.path().join("cluster.yaml"), "nodes: [{id: 1}]\n").unwrap();
+    compare();
 }

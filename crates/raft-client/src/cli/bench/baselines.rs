@@ -6,6 +6,7 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use chaos_files::load_report::FALLBACK_HOME;
 use raft_bench::{CompareError, Comparison, Ending, Expectation, Extras, Kept, Plan, Run, Summary};
 use raft_console::exit::ProgramExit;
 use raft_console::fold::fold;
@@ -86,7 +87,7 @@ impl Baselines<'_> {
             Failure::usage(format!("{what} {}: {why}", path.display()), None)
         };
         if let Some(name) = self.save {
-            let path = self.baseline_path(name)?;
+            let path = self.baseline_path(name);
             writable::check(&path, REPORT_BYTES)
                 .map_err(|why| unwritable("--save: could not write", &path, why))?;
         }
@@ -109,7 +110,9 @@ impl Baselines<'_> {
             writable::check(&out.join("bench.json"), FILES_BYTES)
                 .map_err(|why| unwritable("--out", out, why))?;
         }
-        if let Some((dir, name)) = self.new_dir() {
+        if let Some((dir, name)) = self.new_dir()
+            && self.local_home().is_some()
+        {
             writable::check(&dir.join(name).join("bench.json"), FILES_BYTES).map_err(|why| {
                 let hint =
                     "choose another directory with --out, or turn the files off with --no-files";
@@ -131,30 +134,25 @@ impl Baselines<'_> {
         if path.exists() {
             return Run::load(path).map_err(unusable);
         }
-        if let Some(home) = &self.home {
-            let candidates = [self.baseline_path(wanted)?, home.join("bench").join(wanted)];
+        for home in self.homes() {
+            let candidates = [baseline_in(home, wanted), home.join("bench").join(wanted)];
             if let Some(path) = candidates.iter().find(|path| path.exists()) {
                 return Run::load(path).map_err(unusable);
             }
         }
-        let hint = match (&self.home, self.names()) {
-            (None, _) => {
-                "to use a saved run, name the cluster file with --config. To use another run, \
-                          write the path of its directory or of its bench.json"
-                    .to_owned()
-            }
-            (Some(_), names) if names.is_empty() => {
-                "there are no saved runs yet: --save NAME saves a run".to_owned()
-            }
-            (Some(_), names) => format!("the saved runs are: {}", names.join(", ")),
+        let names = self.names();
+        let hint = if names.is_empty() {
+            "there are no saved runs yet: --save NAME saves a run".to_owned()
+        } else {
+            format!("the saved runs are: {}", names.join(", "))
         };
         Err(Failure::usage(format!("there is no run `{wanted}`"), Some(&hint)))
     }
 
     /// The directories of the last two runs on this cluster, the earlier one first.
     pub(super) fn last_two(&self) -> Result<[String; 2], Failure> {
-        let homes: Vec<PathBuf> = if let Some(home) = &self.home {
-            vec![home.clone()]
+        let homes: Vec<PathBuf> = if self.home.is_some() {
+            self.homes().map(Path::to_owned).collect()
         } else {
             // A stopped cluster without a cluster file is unknown, so search all run directories.
             std::fs::read_dir(".raft").into_iter().flatten().flatten().map(|it| it.path()).collect()
@@ -176,8 +174,8 @@ impl Baselines<'_> {
 
     /// The names of the saved baselines.
     fn names(&self) -> Vec<String> {
-        let dir = self.home.iter().map(|home| home.join("baselines"));
-        let files = dir.filter_map(|dir| std::fs::read_dir(dir).ok()).flatten();
+        let files =
+            self.homes().flat_map(|home| std::fs::read_dir(home.join("baselines"))).flatten();
         let name = |file: std::fs::DirEntry| {
             Some(file.file_name().to_str()?.strip_suffix(".json")?.to_owned())
         };
@@ -187,16 +185,23 @@ impl Baselines<'_> {
     }
 
     /// The file of a baseline.
-    fn baseline_path(&self, name: &str) -> Result<PathBuf, Failure> {
-        let home = self.home.as_ref().ok_or_else(|| {
-            Failure::usage(
-                format!("the directory of the baseline `{name}` is unknown"),
-                Some(
-                    "name the cluster file with --config: its run directory contains the baselines",
-                ),
-            )
-        })?;
-        Ok(home.join("baselines").join(format!("{name}.json")))
+    fn baseline_path(&self, name: &str) -> PathBuf {
+        baseline_in(self.home.as_deref().unwrap_or(FALLBACK_HOME.as_ref()), name)
+    }
+
+    /// The directories that may have runs of this cluster. A run with `--endpoints` does not know the
+    /// cluster's own directory.
+    fn homes(&self) -> impl Iterator<Item = &Path> {
+        self.home.as_deref().into_iter().chain([Path::new(FALLBACK_HOME)])
+    }
+
+    /// The cluster's run directory, if it exists on this machine.
+    fn local_home(&self) -> Option<&Path> {
+        self.home.as_deref().filter(|home| home.is_dir())
+    }
+
+    fn runs_dir(&self) -> PathBuf {
+        self.local_home().unwrap_or(FALLBACK_HOME.as_ref()).join("bench")
     }
 
     /// Writes the files, and compares the run with its expectations and its baseline.
@@ -253,7 +258,7 @@ impl Baselines<'_> {
 
         // Write the files last, so that the results are shown even if this fails.
         self.write_files(summary, &mut evaluation);
-        self.save_baseline(summary, &mut evaluation)?;
+        self.save_baseline(summary, &mut evaluation);
         Ok(evaluation)
     }
 
@@ -267,18 +272,25 @@ impl Baselines<'_> {
         let written = made.and_then(|dir| summary.write_files(&dir).map(|()| dir));
         match written {
             Ok(dir) => evaluation.name_place("saved the details in", &dir),
+            // A client must also work in a read-only working directory, as in a container.
+            Err(error) if self.out.is_none() && self.local_home().is_none() => {
+                evaluation.saved = false;
+                evaluation.say(format_args!(
+                    "NOT SAVED: could not write {FALLBACK_HOME}: {error}; choose a directory with --out"
+                ));
+            }
             Err(error) => evaluation.could_not_write(&wanted, &error),
         }
     }
 
     /// Saves the run as a baseline, if the user named one and the run was not interrupted.
-    fn save_baseline(&self, summary: &Summary, evaluation: &mut Evaluation) -> Result<(), Failure> {
-        let Some(name) = self.save else { return Ok(()) };
+    fn save_baseline(&self, summary: &Summary, evaluation: &mut Evaluation) {
+        let Some(name) = self.save else { return };
         if summary.interrupted || summary.gave_up {
             evaluation.saved = false;
             evaluation.say(format_args!("NOT SAVED as {name}: the run ended early"));
         } else {
-            let path = self.baseline_path(name)?;
+            let path = self.baseline_path(name);
             let replacement_note = if path.exists() { " instead of an older run" } else { "" };
             match save(&path, summary) {
                 Ok(()) => {
@@ -294,7 +306,6 @@ impl Baselines<'_> {
                 Err(error) => evaluation.could_not_write(&path, &error),
             }
         }
-        Ok(())
     }
 
     /// The directory in which a new directory for the files is created, and the new directory's
@@ -304,11 +315,14 @@ impl Baselines<'_> {
         if self.out.is_some() || self.no_files {
             return None;
         }
-        let home = self.home.as_ref().filter(|home| home.is_dir())?;
         let now = humantime::format_rfc3339_seconds(SystemTime::now()).to_string();
         let stamp: String = now.chars().filter(|it| it.is_ascii_digit() || *it == 'T').collect();
-        Some((home.join("bench"), stamp.replace('T', "-")))
+        Some((self.runs_dir(), stamp.replace('T', "-")))
     }
+}
+
+fn baseline_in(home: &Path, name: &str) -> PathBuf {
+    home.join("baselines").join(format!("{name}.json"))
 }
 
 /// The run without its warnings, which its own report shows.

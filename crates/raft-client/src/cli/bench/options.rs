@@ -299,7 +299,7 @@ pub(crate) struct BenchArguments {
 
     /// Directory for the files of the run: bench.json, intervals.csv, events.jsonl, and for each
     /// kind of operation an .hlog and an .hgrm file. They replace the files of an older run
-    /// [default: a new directory in .raft/NAME/bench, if the cluster file is known].
+    /// [default: a new directory in .raft/NAME/bench, or else in .raft/other-clusters/bench].
     #[arg(long, value_name = "DIR", conflicts_with = "no_files")]
     #[arg(help_heading = REPORT, hide_short_help = true)]
     out: Option<PathBuf>,
