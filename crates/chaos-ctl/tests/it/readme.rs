@@ -5,7 +5,7 @@ use std::process::{Child, Command, Stdio};
 
 use nix::sys::signal::Signal;
 use test_support::{
-    Cluster, Permit, built, console_commands, finish, has_python, root, signal, text,
+    Cluster, Permit, built, code_blocks, console_commands, finish, has_python, root, signal, text,
 };
 
 /// The commands of a page.
@@ -28,19 +28,15 @@ fn plan(command: &str) -> Plan {
         _ if command.starts_with("cargo ") || command.starts_with("export PATH") => Plan::Skip,
         _ if command.starts_with("python3 ") && !has_python() => Plan::Skip,
         _ if command.contains("--consistency stale") => Plan::Skip,
+        // The README names the demo twice.
+        _ if command.starts_with("scripts/local-cluster.sh demo  ") => Plan::Skip,
         "scripts/local-cluster.sh demo" => Plan::Run(format!("{command} --rounds 2")),
-        _ if command.contains("chaos-ctl up") => {
-            Plan::Background(command.replace("15-30s", "3s --kill-target leader"))
-        }
-        // The comparison fails if the second run is or looks worse, so only its output counts.
-        "raft-client bench compare" => {
-            Plan::Run(format!("sh -c '{command} | grep \"longest failover\"'"))
-        }
+        _ if command.contains("chaos-ctl up") => Plan::Background(command.replace("15-30s", "3s")),
         _ if command.contains("chaos-ctl run") => {
             Plan::Run(format!("{command} --rounds 1 --dir $RAFT_RUN_DIR"))
         }
         _ => {
-            let shorter = command.replace("-z 1m", "-z 2s").replace("-n 10000", "-n 1000");
+            let shorter = command.replace("-z 1m", "-z 2s").replace("-z 45s", "-z 2s");
             Plan::Run(shorter.replace(".raft/run-power-loss", "$RAFT_RUN_DIR"))
         }
     }
@@ -117,11 +113,31 @@ fn follow(page: &str, count: usize) {
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn the_commands_of_the_readme_work() {
-    follow("README.md", 12);
+    follow("README.md", 9);
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn the_commands_of_the_experiment_work() {
-    follow("docs/start/experiment.md", 12);
+    follow("docs/start/experiment.md", 10);
+}
+
+/// Debug binaries get a fifth of the load, for the same time.
+#[test]
+#[ignore = "long: scripts/check runs it"]
+fn the_experiment_of_the_readme_shows_a_failover_and_the_recovery() {
+    let _permit = Permit::load();
+    let cluster = Cluster::supervised();
+    let server = built("raft-server");
+    let readme = std::fs::read_to_string(root().join("README.md")).unwrap();
+    let commands = code_blocks(&readme, "sh")[0].replace("10000 --rate 500", "2000 --rate 100");
+    let mut printed = String::new();
+    for command in commands.lines() {
+        let output = finish(shell(&cluster, server.parent().unwrap(), command));
+        assert!(output.status.success(), "{command}: {output:?}");
+        printed += &text(&output.stdout);
+    }
+    for start in ["healthy  ", "failover  ", "node down  ", "the cluster was whole again"] {
+        assert!(printed.lines().any(|line| line.starts_with(start)), "{start}: {printed}");
+    }
 }
