@@ -229,14 +229,21 @@ impl State {
     }
 }
 
+/// Like `Vec::resize` with zeros. Test builds share an unoptimized instance of that method with a
+/// dependency, and it writes one byte at a time.
+fn set_len(bytes: &mut Vec<u8>, len: usize) {
+    bytes.truncate(len);
+    bytes.extend_from_slice(&vec![0; len - bytes.len()]);
+}
+
 impl Change {
     fn apply(&self, bytes: &mut Vec<u8>) {
         match self {
             Self::Write(at, data) => {
-                bytes.resize(bytes.len().max(at + data.len()), 0);
+                set_len(bytes, bytes.len().max(at + data.len()));
                 bytes[*at..at + data.len()].copy_from_slice(data);
             }
-            Self::Len(len) => bytes.resize(*len, 0),
+            Self::Len(len) => set_len(bytes, *len),
         }
     }
 

@@ -224,7 +224,6 @@ fn copy_overlap(target: &mut [u8], at: u64, data: &[u8], from: u64) {
     let skip = |ahead: u64| usize::try_from(ahead).unwrap_or(usize::MAX);
     let target = target.get_mut(skip(from.saturating_sub(at))..).unwrap_or_default();
     let data = data.get(skip(at.saturating_sub(from))..).unwrap_or_default();
-    for (to, byte) in target.iter_mut().zip(data) {
-        *to = *byte;
-    }
+    let len = target.len().min(data.len());
+    target.split_at_mut(len).0.copy_from_slice(data.split_at(len).0);
 }
