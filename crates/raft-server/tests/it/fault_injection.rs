@@ -50,11 +50,15 @@ pub(crate) async fn await_control(cluster: &Cluster, id: u64, generation: u64) {
 }
 
 /// Sets new keys until the node exits or refuses a write. Returns the acknowledged keys.
-async fn write_until_gone(mut kv: KvClient<Channel>, writer: u64) -> Vec<String> {
+async fn write_until_gone(
+    mut kv: KvClient<Channel>,
+    writer: u64,
+    value_bytes: usize,
+) -> Vec<String> {
     let mut acknowledged = Vec::new();
     loop {
         let key = format!("{writer}/{}", acknowledged.len());
-        let value = vec![b'v'; 700].into();
+        let value = vec![b'v'; value_bytes].into();
         let put = pb::PutRequest { key: key.clone().into(), value, session: None };
         match kv.put(put).await {
             Ok(done) => {
@@ -74,7 +78,7 @@ async fn write_until_power_loss(cluster: &mut Cluster) -> Vec<String> {
     let leader = cluster.leader().await;
     let mut writers = JoinSet::new();
     for writer in 0..8 {
-        writers.spawn(write_until_gone(cluster.kv(leader).await, writer));
+        writers.spawn(write_until_gone(cluster.kv(leader).await, writer, 700));
     }
     until("there is some load", async || cluster.status(leader).await.entries_persisted > 512)
         .await;
@@ -187,7 +191,7 @@ async fn a_failed_sync_ends_the_node() {
     let kv = cluster.kv(1).await;
     control(&cluster, 1, &json!({"generation": 1, "sync_error": true}));
     await_control(&cluster, 1, 1).await;
-    let acknowledged = write_until_gone(kv, 1).await;
+    let acknowledged = write_until_gone(kv, 1, 700).await;
     assert_eq!(acknowledged, [""; 0]);
     assert_eq!(cluster.ended(1).await.code(), Some(1));
     assert!(cluster.log(1).contains("(os error 5); exiting"), "{}", cluster.log(1));
@@ -205,7 +209,7 @@ async fn a_full_disk_refuses_until_there_is_space() {
     cluster.put("key", b"value").await;
     control(&cluster, 1, &json!({"generation": 1, "full": true}));
     await_control(&cluster, 1, 1).await;
-    let acknowledged = write_until_gone(cluster.kv(1).await, 1).await;
+    let acknowledged = write_until_gone(cluster.kv(1).await, 1, 10_000).await;
     assert_eq!(cluster.status(1).await.disk_space(), pb::DiskSpace::Short);
     assert!(ledger(&cluster, 1)["refused_full"].as_u64().unwrap() > 0);
     control(&cluster, 1, &json!({"generation": 2}));

@@ -268,14 +268,15 @@ async fn grow(cluster: &mut Cluster, survivor: u64, keys: u64) {
 
 /// Returns the numbers of the missing keys.
 async fn missing_keys(cluster: &Cluster, count: u64) -> Vec<u64> {
+    let mut clients = [cluster.kv(2).await, cluster.kv(3).await];
     let mut missing = Vec::new();
     for number in 0..count {
         let key = format!("key {number}");
         let request = pb::GetRequest { key: key.into(), consistency: 0 };
         let mut found = None;
         while found.is_none() {
-            for id in [2, 3] {
-                let answer = cluster.kv(id).await.get(request.clone()).await;
+            for client in &mut clients {
+                let answer = client.get(request.clone()).await;
                 let answer = answer.ok().map(tonic::Response::into_inner);
                 found = found.or(answer.filter(|a| a.header.as_ref().unwrap().success));
             }
