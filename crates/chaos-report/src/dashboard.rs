@@ -42,10 +42,10 @@ const CONTENT: &str = r#"<main>
 <li><b id="age">0 s</b><span>run time</span></li>
 </ul>
 <section id="actions" aria-label="Load and faults"><p class="acts">
-<button type="button" id="load" hidden disabled></button>
-<button type="button" class="lesson" data-lesson="leader" title="needs a leader, and no other fault" hidden disabled>▶ a leader is cut off</button>
-<button type="button" class="lesson" data-lesson="vote" title="needs a leader, and no other fault" hidden disabled>▶ a vote is refused</button>
-<button type="button" id="write" hidden disabled>write a key</button> "#;
+<button type="button" id="load" hidden></button>
+<button type="button" class="lesson" data-lesson="leader" title="needs a leader, and no other fault" hidden>▶ a leader is cut off</button>
+<button type="button" class="lesson" data-lesson="vote" title="needs a leader, and no other fault" hidden>▶ a vote is refused</button>
+<button type="button" id="write" hidden>write a key</button> "#;
 
 /// The sections that only the slow motion shows, besides its picture.
 const SLOW_MOTION: &str = r#"<section id="entries" hidden><h2>Logs</h2><div id="logs"></div><table id="writes"><tbody></tbody></table></section>

@@ -220,8 +220,8 @@ fn the_page_says_what_a_fault_has_cost() {
             ))
         });
         browser.text(tab, "#verdict", |text| text == "NO LEADER");
-        let kill = browser.value(tab, "document.querySelector('[data-do=kill]').disabled");
-        assert_eq!(kill, true, "there is no leader to kill");
+        let kill = browser.value(tab, "document.querySelector('[data-do=kill]').ariaDisabled");
+        assert_eq!(kill, "true", "there is no leader to kill");
     }
     browser.click(narrow, &format!("[data-do=start][data-target={killed}]"));
     browser.text(wide, "#cost", |text| text.contains("; writes stopped for "));

@@ -4,6 +4,7 @@
 #![cfg(test)]
 
 mod benchmarks;
+#[path = "../../../chaos-report/tests/it/devtools.rs"]
 mod browser;
 mod calm;
 mod client;

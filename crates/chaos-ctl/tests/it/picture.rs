@@ -154,7 +154,8 @@ pub(super) fn expect_votes_replayed(cluster: &Cluster) {
     let modes = seen_while_rewinding(&mut browser, &tab, ".node", "class");
     assert!(modes.contains("node is-candidate") && modes.contains("node is-leader"), "{modes:?}");
 
-    browser.click(&tab, "#replay .player button");
+    browser.value(&tab, "document.querySelector('#replay').scrollIntoView()");
+    browser.press(&tab, " ");
     browser.text(&tab, "#replay output", |text| text.ends_with(" ms"));
     assert!(browser.console.is_empty(), "{:?}", browser.console);
 }

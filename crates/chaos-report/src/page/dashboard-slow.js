@@ -14,14 +14,19 @@ function slowMotion(onTime) {
   const NAME_PX = 40, ENTRY_PX = 54;
   /** The picture is this far behind the nodes, so that the page knows of a message before it draws it. */
   const LAG_US = 250000;
+  /** A picture that is less far behind counts as live. */
+  const LIVE_US = 1e6;
   /** The slider reaches back this far. */
   const KEPT_US = 600e6;
   /** A page that has missed the first election plays it, from this time before its first step. */
   const LEAD_IN_US = 4e6;
+  /** @param {string} id */
   const by = function (id) { return document.getElementById(id); };
   /** @type {{frames: (Slow & Frame)[], messages: Message[]}} */
   const recording = { frames: [], messages: [] };
-  const drawPicture = raftPicture(by('raft'), recording, arrivalOf);
+  const drawPicture = raftPicture(document.querySelector('svg#raft'), recording, arrivalOf);
+  /** @type {Cue[]} */
+  const cues = [];
   let latest = 0;
   /** The supervisor's clock minus that of the page. */
   let offset = -Infinity;
@@ -37,11 +42,16 @@ function slowMotion(onTime) {
     grows: true,
     from: function () { return recording.frames.length ? recording.frames[0].at : latest; },
     to: present,
-    label: function (at) { return present() - at < LAG_US ? 'live' : ((present() - at) / 1e6).toFixed(0) + ' s ago'; },
+    label: function (at) { return isLive(at) ? 'live' : ((present() - at) / 1e6).toFixed(0) + ' s ago'; },
     draw: draw,
+    cues: () => cues,
+    onUserSeek: function () { catchesUp = false; },
   });
 
   function present() { return Math.max(Math.min(performance.now() * 1e3 + offset - LAG_US, latest), 0); }
+
+  /** @param {number} at */
+  function isLive(at) { return present() - at < LIVE_US; }
 
   /** A message that is late has waited in a cut link, or at a paused node. @param {Message} message */
   function arrivalOf(message) {
@@ -79,7 +89,7 @@ function slowMotion(onTime) {
 
   /** The sentence of a write is left out while it is the headline. @param {Slow} slow */
   function drawWrites(slow) {
-    by('writes').tBodies[0].replaceChildren(...slow.writes.map(function (it) {
+    by('writes').querySelector('tbody').replaceChildren(...slow.writes.map(function (it) {
       const stages = STAGES.map(function (name, place) { return make('span', it.stages[place] ? 'mark pass' : 'mark not-yet', name); });
       if (it.is_lost) stages.splice(2, 2, make('span', 'mark fail', 'never committed'));
       const text = make('div', '', it.text === slow.news ? '' : it.text);
@@ -92,7 +102,7 @@ function slowMotion(onTime) {
     if (catchesUp && firstElection.to + LEAD_IN_US < at) return goLive();
     drawPicture(at);
     onTime(at);
-    document.body.classList.toggle('is-past', at < present() - LAG_US);
+    document.body.classList.toggle('is-past', !isLive(at));
     const caption = catchesUp ? 'This is the recording of the first election.' : '';
     const frame = frameAt(recording, at);
     if (!frame) return;
@@ -121,7 +131,18 @@ function slowMotion(onTime) {
     player.seek(firstElection.from - LEAD_IN_US, true);
   }
 
-  for (const kind of ['input', 'click']) by('player').addEventListener(kind, function () { catchesUp = false; }, true);
+  /**
+   * Adds a cue if the headline or the lesson's caption has changed.
+   * @param {number} at @param {Slow|undefined} before @param {Slow} after
+   */
+  function addCue(at, before, after) {
+    const changed = [];
+    if (after.news !== before?.news) changed.push(after.news);
+    if (after.lesson !== before?.lesson) changed.push(after.lesson ?? '');
+    if (changed.length) cues.push({ at: at, words: changed.join('') });
+    while (cues.length && cues[0].at < at - KEPT_US) cues.shift();
+  }
+
   addEventListener('resize', function () { drawn = null; });
   return {
     goLive: goLive,
@@ -135,6 +156,7 @@ function slowMotion(onTime) {
     frame: function (at, slow) {
       if (!recording.frames.length) goLive();
       const before = recording.frames[recording.frames.length - 1];
+      addCue(at, before, slow);
       if (!before || JSON.stringify({ ...slow, at: before.at }) !== JSON.stringify(before)) recording.frames.push({ ...slow, at: at });
       while (recording.frames.length > 1 && recording.frames[1].at < at - KEPT_US) recording.frames.shift();
       while (recording.messages.length && recording.messages[0].sent < at - KEPT_US) recording.messages.shift();

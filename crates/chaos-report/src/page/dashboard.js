@@ -16,7 +16,7 @@
   const HEADER = { good: ['pass', 'LIVE'], degraded: ['degraded', 'DEGRADED'], bad: ['fail', 'NO LEADER'], neutral: ['harness', 'LIVE'] };
   const token = encodeURIComponent(document.documentElement.dataset.token);
   const by = function (id) { return document.getElementById(id); };
-  const chart = liveChart(by('live'));
+  const chart = liveChart(document.querySelector('svg#live'));
   const election = electionList(by('election'), time);
   const slow = slowMotion(election.draw);
   /** The commands without an answer yet. */
@@ -30,24 +30,27 @@
   /** @param {number} us */
   function time(us) { return us < 1e3 ? us + ' µs' : us < 1e6 ? (us / 1e3).toPrecision(3) + ' ms' : (us / 1e6).toPrecision(3) + ' s'; }
 
+  /** @param {string} selector @returns {NodeListOf<HTMLButtonElement>} */
+  function findButtons(selector) { return document.querySelectorAll(selector); }
+
   /** Enables the buttons that have an effect now. */
   function enable() {
-    for (const button of document.querySelectorAll('[data-do]')) {
+    for (const button of findButtons('[data-do]')) {
       const command = button.dataset.do + ' ' + button.dataset.target;
       const isUseful = !button.closest('.acts') || status && status.acts.includes(command);
-      button.disabled = isOver || pending.has(command) || !isUseful;
+      setDisabled(button, isOver || pending.has(command) || !isUseful);
     }
     // Only a cluster of `up` can have a load of the page. The links of a scenario depend on its faults.
     by('lab').hidden = isOver || !status || status.own_load === null || status.nodes.length < 3 || status.acts.includes('partition minority');
     by('write').hidden = !(status && status.slow);
-    by('write').disabled = isOver || by('write').hidden || !status.slow.can_write || pending.has('write');
-    for (const button of document.querySelectorAll('[data-lesson]')) {
+    setDisabled(by('write'), isOver || by('write').hidden || !status.slow.can_write || pending.has('write'));
+    for (const button of findButtons('[data-lesson]')) {
       button.hidden = by('write').hidden;
-      button.disabled = isOver || button.hidden || !status.slow.allows_lesson || pending.has('lesson');
+      setDisabled(button, isOver || button.hidden || !status.slow.allows_lesson || pending.has('lesson'));
     }
     const load = by('load'), runs = status && status.own_load;
     load.hidden = !status || status.own_load === null;
-    load.disabled = isOver || !status || pending.has('load');
+    setDisabled(load, isOver || !status || pending.has('load'));
     load.textContent = runs ? 'stop the load' : 'start a load';
   }
   /** @param {Status} next */
@@ -68,12 +71,13 @@
       by('cost').setAttribute('aria-busy', String(next.fault.tone === 'bad'));
       by('cost').textContent = next.fault.text;
     }
-    const body = by('nodes').tBodies[0];
+    const body = by('nodes').querySelector('tbody');
     next.nodes.forEach(function (it, place) {
       const row = body.rows[place] || body.insertRow(), buttons = it.node + ' ' + it.acts;
       // Buttons stay while they are useful, so that no click gets lost.
       if (row.dataset.buttons !== buttons) {
         row.dataset.buttons = buttons;
+        const hadFocus = row.contains(document.activeElement);
         row.textContent = '';
         const name = document.createElement('th');
         name.textContent = 'n' + it.node;
@@ -81,6 +85,7 @@
         row.insertCell();
         const cell = row.insertCell();
         for (const act of it.acts) cell.append(button(act, 'n' + it.node), ' ');
+        if (hadFocus) cell.querySelector('button')?.focus({ preventScroll: true });
       }
       const log = chart.log(it.node), detail = document.createElement('small');
       detail.textContent = log ? 'log ends at ' + log.last + ', committed ' + log.commit : '';
@@ -113,7 +118,7 @@
       const row = document.createElement('tr');
       for (const text of [(chart.since(line.mono_ns / 1e3) / 1e6).toFixed(2) + ' s', words]) row.insertCell().textContent = text;
       by('log').prepend(row);
-      while (by('log').rows && by('log').rows.length > LOG_MAX) by('log').deleteRow(-1);
+      while (by('log').childElementCount > LOG_MAX) by('log').lastElementChild.remove();
     }
     if (line.kind === 'verdict') finish(line.verdict, line.why);
     if (line.kind === 'stopped') finish('STOPPED', 'The cluster has stopped. To start it again, repeat the command in the terminal.');
@@ -131,7 +136,7 @@
   }
   /** Offers the report of the run. The page keeps it, because the server ends. @param {string} html */
   function link(html) {
-    const report = by('report');
+    const report = /** @type {HTMLAnchorElement} */ (by('report'));
     report.href = URL.createObjectURL(new Blob([html], { type: 'text/html' }));
     report.hidden = false;
   }
@@ -148,8 +153,8 @@
       .then(function (text) { said.textContent = text; pending.delete(command); enable(); });
   }
   document.addEventListener('click', function (event) {
-    const pressed = event.target.closest('button');
-    if (!pressed || pressed.closest('.player')) return;
+    const pressed = /** @type {Element} */ (event.target).closest('button');
+    if (!pressed || pressed.closest('.player, [aria-disabled=true]')) return;
     if (status && status.slow) slow.goLive();
     if (pressed.dataset.lesson) return send('lesson', '/lesson/' + pressed.dataset.lesson, {});
     if (pressed.id === 'write') return send('write', '/write', {});
@@ -176,7 +181,7 @@
   /** @param {MessageEvent} message */
   function take(message) {
     let line;
-    try { line = JSON.parse(message.data); } catch (error) { return; }
+    try { line = JSON.parse(message.data); } catch { return; }
     const at = line.mono_us || line.mono_ns / 1e3;
     if (!(at > 0)) return;
     chart.tick(at);

@@ -30,7 +30,10 @@ function recordMessage(recording, line, reason) {
   if (message) message.arrived = line.mono_us;
 }
 
-/** @param {Recording} recording @param {number} at @returns {Frame|undefined} */
+/**
+ * @template {Frame} F
+ * @param {{frames: F[]}} recording @param {number} at @returns {F|undefined}
+ */
 function frameAt(recording, at) {
   return recording.frames.findLast(function (it) { return it.at <= at; }) || recording.frames[0];
 }

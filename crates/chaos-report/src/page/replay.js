@@ -21,8 +21,8 @@
   const drawPicture = raftPicture(box.querySelector('svg'), recording, function (message) { return message.arrived; });
   /** @type {{real: number, shown: number}[]} The recorded times, in their order. */
   let times = [];
-  /** @type {number[]} The time of each row of the list in the replay. */
-  let rowTimes = [];
+  /** @type {Cue[]} The rows of the list, in the time of the replay. */
+  let cues = [];
 
   /** @param {number} us */
   function duration(us) { return (us / 1e3).toFixed(us < 1e5 ? 2 : 0) + ' ms'; }
@@ -49,12 +49,13 @@
 
   /** @param {Replay} replay */
   function load(replay) {
+    /** @param {{at: number}} it */
     const atOf = function (it) { return it.at; };
     stretch([...replay.frames.map(atOf), ...replay.steps.map(atOf), ...replay.messages.map(function (it) { return it.mono_us; })]);
     recording.frames = replay.frames.map(function (it) { return { ...it, at: shownTime(it.at) }; });
     recording.messages = [];
     for (const line of replay.messages) recordMessage(recording, { ...line, mono_us: shownTime(line.mono_us) }, line.words);
-    rowTimes = replay.steps.map(atOf).map(shownTime);
+    cues = replay.steps.map((step) => ({ at: shownTime(step.at), words: step.words }));
     list.replaceChildren(...replay.steps.map(function (step) {
       const row = document.createElement('tr');
       for (const text of ['+' + duration(step.at), step.words]) row.insertCell().textContent = text;
@@ -64,13 +65,17 @@
 
   const player = timePlayer(box.querySelector('.player'), {
     grows: false,
+    cues: () => cues,
     from: function () { return 0; },
     to: function () { return times[times.length - 1].shown + 2 * LONG_US; },
     label: function (at) { return realTime(at) < 0 ? 'before' : '+' + duration(realTime(at)); },
     draw: function (at) {
       drawPicture(at);
-      const present = rowTimes.findLastIndex(function (it) { return it <= at; });
-      for (const row of list.rows) row.className = row.sectionRowIndex < present ? '' : row.sectionRowIndex === present ? 'present' : 'future';
+      const current = cues.findLast((cue) => cue.at <= at);
+      cues.forEach(function (cue, place) {
+        list.rows[place].classList.toggle('present', cue.at === current?.at);
+        list.rows[place].classList.toggle('future', at < cue.at);
+      });
     },
   });
   choice.onchange = function () {
@@ -78,8 +83,8 @@
     player.seek(0, true);
   };
   list.onclick = function (event) {
-    const row = event.target.closest('tr');
-    if (row) player.seek(rowTimes[row.sectionRowIndex], false);
+    const row = /** @type {Element} */ (event.target).closest('tr');
+    if (row) player.seek(cues[row.sectionRowIndex].at, false);
   };
   load(replays[0]);
   player.seek(0, false);

@@ -13,8 +13,12 @@ const SCRIPTS: [&str; 3] =
     [include_str!("raft-picture.js"), include_str!("time-player.js"), include_str!("replay.js")];
 
 /// The controls of `time-player.js`.
-pub(crate) const PLAYER: &str = "<button type=\"button\">play</button><input type=\"range\" aria-label=\"time\">\
-    <output></output><button type=\"button\" hidden>now</button>";
+pub(crate) const PLAYER: &str = "<button type=\"button\">play</button>\
+    <button type=\"button\" aria-label=\"previous event\">‹ back</button>\
+    <button type=\"button\" aria-label=\"next event\">next ›</button>\
+    <input type=\"range\" aria-label=\"time\"><output aria-live=\"off\"></output>\
+    <button type=\"button\" hidden>now</button>\
+    <small><kbd>←</kbd> <kbd>→</kbd> step between events, <kbd>space</kbd> plays and pauses</small>";
 
 /// The replays of a page have at most this size. The first failovers get them.
 const BYTES_MAX: usize = 250_000;

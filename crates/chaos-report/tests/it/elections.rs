@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::support::{between, copy, report};
 
 /// The fault of the handmade run kills n1 at this time.
-const KILL_US: u64 = 5_001_000_000;
+pub(crate) const KILL_US: u64 = 5_001_000_000;
 
 #[test]
 fn a_close_up_has_the_true_times_of_the_steps() {
@@ -33,7 +33,6 @@ fn a_close_up_has_the_true_times_of_the_steps() {
     {
         assert!(page.contains(interval), "{interval}");
     }
-    assert!(page.find("id=\"near\"") < page.find("id=\"over-time\""));
 }
 
 #[test]

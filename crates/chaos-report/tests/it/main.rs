@@ -6,6 +6,7 @@ mod browser;
 mod compare;
 mod damage;
 mod dashboard;
+mod devtools;
 mod elections;
 mod foreign;
 mod golden;
@@ -14,6 +15,7 @@ mod long;
 mod numbers;
 mod outages;
 mod picture;
+mod player;
 #[path = "generated/released.rs"]
 mod released;
 mod sections;

@@ -1,4 +1,5 @@
-//! Drives pages in headless Chromium, through its debugging pipe.
+//! Drives pages in headless Chromium, through its debugging pipe. The tests of `chaos-ctl` share
+//! this file.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::path::Path;
@@ -27,6 +28,7 @@ impl Browser {
         let mut command = Command::new("sh");
         command.args(["-c", "exec \"$@\" 3<&0 4>&1 </dev/null >&2", "sh"]).arg(program);
         command.args(chromium_flags(profile)).arg("--remote-debugging-pipe");
+        command.arg("--disable-smooth-scrolling");
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
         let mut child = command.spawn().unwrap();
         let answers = BufReader::new(child.stdout.take().unwrap());
@@ -98,10 +100,26 @@ impl Browser {
         })
     }
 
+    /// Presses and releases a key. Unlike a scripted event, this triggers the default action.
+    pub(crate) fn press(&mut self, tab: &Tab, key: &str) {
+        let (code, text) = match key {
+            "Enter" => (13, "\r"),
+            " " => (32, " "),
+            "ArrowLeft" => (37, ""),
+            "ArrowRight" => (39, ""),
+            _ => panic!("unknown key {key:?}"),
+        };
+        for kind in ["keyDown", "keyUp"] {
+            let event =
+                json!({"type": kind, "key": key, "text": text, "windowsVirtualKeyCode": code});
+            self.command(Some(tab), "Input.dispatchKeyEvent", &event);
+        }
+    }
+
     /// Clicks on a button, as soon as it is there and enabled.
     pub(crate) fn click(&mut self, tab: &Tab, button: &str) {
         let expression = format!(
-            "(button => button && !button.disabled && (button.click(), true))(document.querySelector({button:?}))"
+            "(button => button && button.ariaDisabled !== 'true' && (button.click(), true))(document.querySelector({button:?}))"
         );
         wait_for(&format!("the button {button}"), || self.value(tab, &expression) == true);
     }
