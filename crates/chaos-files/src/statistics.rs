@@ -17,13 +17,6 @@ pub const NOISE: f64 = 0.5;
 /// their true median in 97 % of all cases.
 pub const SAMPLES: usize = 6;
 
-/// A figure that changes by at most this fraction has "no change".
-pub const SMALL_CHANGE: f64 = 0.05;
-
-/// Why a run at full speed can be faster with faults. docs/dev/measurements.md has the measurement.
-pub const FASTER_WITH_FAULTS: &str = "the rate can be higher with faults, because all nodes share this machine, and a \
-    node that is down leaves its processor time to the others";
-
 /// The name of the rate in a [`Variation`]. Latencies have names like `p99` and `put p99`.
 pub const RATE: &str = "op/s";
 

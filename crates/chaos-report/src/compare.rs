@@ -4,12 +4,9 @@ mod names;
 
 use std::path::{Path, PathBuf};
 
-use chaos_files::fault::{FaultKind, FaultResult};
-use chaos_files::load_report::{Latency, LoadReport};
+use chaos_files::load_report::{Latency, LoadReport, Verification};
 use chaos_files::results::Results;
-use chaos_files::statistics::{
-    self, Estimate, FASTER_WITH_FAULTS, NOISE, Prefer, SMALL_CHANGE, Trend,
-};
+use chaos_files::statistics::{self, Estimate, NOISE, Prefer, Trend};
 use raft_console::numbers::{grouped, rounded};
 use serde::Serialize;
 
@@ -77,7 +74,8 @@ pub struct Figure {
     pub before: Option<u64>,
     /// The figure of the second run.
     pub after: Option<u64>,
-    /// The change from the first run to the second: 0.1 is 10 % more.
+    /// The change from the first run to the second: 0.1 is 10 % more. For a count, it is the change
+    /// per fault or per write, because runs differ in length.
     pub change: Option<f64>,
     /// What the change means.
     pub verdict: Trend,
@@ -140,11 +138,7 @@ impl Comparison {
 
     /// Says from which difference on a figure is better or worse.
     pub fn limits(&self) -> String {
-        let ratio = 1.0 + NOISE;
-        format!(
-            "A figure counts as different if the higher value is more than {ratio:.1} times the lower one, and \
-             its variation within the runs does not explain the difference."
-        )
+        noise_rule()
     }
 
     /// The comparison as one JSON object.
@@ -179,19 +173,13 @@ pub(crate) fn against_calm(chaos: &Results) -> Vec<Figure> {
     select(&figures([calm, chaos], [None; 2]), &SHOWN_FIGURES[..CALM_FIGURES])
 }
 
-/// Internal: the reason, if a run at full speed was faster with faults than its calm run. `results` is the text of
-/// `results.json`.
-pub fn calm_note(results: &str) -> Option<&'static str> {
-    let chaos = Results::parse(results.as_bytes()).ok()?;
-    why_faster(chaos.calm.as_deref()?, &chaos)
-}
-
-pub(crate) fn why_faster(calm: &Results, chaos: &Results) -> Option<&'static str> {
-    let stops_node = |fault: &FaultResult| matches!(fault.kind, FaultKind::Kill | FaultKind::Pause);
-    let is_at_full_speed = chaos.clients().iter().any(|it| it.schedule_lag_us.is_none());
-    let is_faster = rate(chaos)?.value > rate(calm)?.value * (1.0 + SMALL_CHANGE);
-    let only_chaos_has_faults = calm.faults.is_empty() && chaos.faults.iter().any(stops_node);
-    (is_at_full_speed && is_faster && only_chaos_has_faults).then_some(FASTER_WITH_FAULTS)
+/// Explains the words of [`Figure::difference`].
+pub(crate) fn noise_rule() -> String {
+    format!(
+        "Values that differ by a factor of up to {:.1} are \"within noise\". A difference \"may be \
+         noise\" if the value varies as much within a run, or has too few samples.",
+        1.0 + NOISE
+    )
 }
 
 fn select(figures: &[Figure], names: &[&str]) -> Vec<Figure> {
@@ -223,13 +211,23 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
     };
     let counts = outages.each_ref().map(|it| Some(it.len() as u64));
     let without_write = results.map(|it| it.lists.as_ref().map(|it| it.longest_gap_us));
+    let faults = results.map(|it| it.faults.iter().filter(|it| it.took_effect()).count() as u64);
+    let lost = results.map(|it| it.writes_lost);
 
-    let plain = |name, title, both| Figure::new(name, title, both, Trend::NotCompared);
     let time = |name, title, both| Figure::judged(name, title, both, Prefer::Lower);
+    let mut longest_outage =
+        time("longest_outage_us", "longest outage of a fault", outage(Estimate::maximum));
+    // The maximum of a much larger sample is higher by chance alone.
+    let sizes = outages.each_ref().map(|it| real(it.len() as u64));
+    let size_trend = statistics::apparent_trend(sizes, Prefer::Lower, NOISE);
+    if size_trend != Trend::Same && size_trend == longest_outage.verdict {
+        longest_outage.verdict = Trend::TooFew;
+    }
+
     let mut figures = vec![
-        plain("write_outages", "faults with an outage", counts),
+        Figure::count("write_outages", "faults with an outage", counts, faults),
         time("median_outage_us", "median outage of a fault", outage(Estimate::median)),
-        time("longest_outage_us", "longest outage of a fault", outage(Estimate::maximum)),
+        longest_outage,
         Figure::judged(
             "operations_per_s",
             "requests per second",
@@ -238,11 +236,16 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
         ),
         time("latency_p50_us", "p50 latency", latency("p50", 0.5, |it| it.p50)),
         time("latency_p99_us", "p99 latency", latency("p99", 0.01, |it| it.p99)),
-        plain("leader_changes", "leader changes", leader_changes),
+        Figure::count("leader_changes", "leader changes", leader_changes, faults),
         time("latency_mean_us", "average latency", latency("mean", 0.5, |it| it.mean)),
         // A single value does not show how much equal runs differ.
-        plain("longest_without_write_us", "longest time without a write", without_write),
-        plain("writes_lost", "writes lost", results.map(|it| it.writes_lost)),
+        Figure::new(
+            "longest_without_write_us",
+            "longest time without a write",
+            without_write,
+            Trend::NotCompared,
+        ),
+        Figure::count("writes_lost", "writes lost", lost, results.map(writes_checked)),
     ];
     // Other programs on the machine slow a run down, and the variation within that run does not
     // show by how much.
@@ -262,7 +265,28 @@ fn rate(results: &Results) -> Option<Estimate> {
     Some(Estimate::rate(rate, count, &clients.first()?.variation))
 }
 
+/// The number of acknowledged writes that the clients read back.
+pub(crate) fn writes_checked(results: &Results) -> u64 {
+    match results.lists.as_ref().and_then(|it| it.verify.as_ref()) {
+        Some(Verification::Done(found)) => found.checked,
+        _ => 0,
+    }
+}
+
 impl Figure {
+    /// A count, whose change is that of its share of `totals`.
+    fn count(
+        name: &'static str,
+        title: &'static str,
+        both: [Option<u64>; 2],
+        totals: [u64; 2],
+    ) -> Self {
+        let figure = Self::new(name, title, both, Trend::NotCompared);
+        let change = figure.change.filter(|_| !totals.contains(&0));
+        let change = change.map(|it| (1.0 + it) * real(totals[0]) / real(totals[1]) - 1.0);
+        Self { change, ..figure }
+    }
+
     fn judged(
         name: &'static str,
         title: &'static str,
@@ -301,27 +325,35 @@ impl Figure {
         })
     }
 
-    /// The difference for readers: `+12 %, worse`, `25 times worse`, `no change`, `+20 %, no large change` or
-    /// `+70 %, cannot tell`. Counts have only the ratio, and the text is empty without a ratio.
+    /// The difference for readers: `+70 %, worse`, `25 times worse`, `no change`,
+    /// `+20 %, within noise`, `2.7 times as high, may be noise`, or `+10 % per fault` for a count.
+    /// The text is empty without a ratio.
     pub fn difference(&self) -> String {
         let Some(change) = self.change else { return String::new() };
-        let (ratio, comma) = match 1.0 + change {
-            ratio @ 10.0.. => (format!("{ratio:.0} times"), ""),
-            ratio @ 2.0.. => (format!("{ratio:.1} times"), ""),
-            // The sum turns -0 into +0.
-            _ => (format!("{:+.0} %", (change * 100.0).round() + 0.0), ","),
+        let factor = match 1.0 + change {
+            ratio @ 10.0.. => Some(format!("{ratio:.0} times")),
+            ratio @ 2.0.. => Some(format!("{ratio:.1} times")),
+            _ => None,
         };
-        let is_count = !self.name.ends_with("_us") && !self.name.ends_with("_per_s");
-        let trend = statistics::apparent_trend([1.0, 1.0 + change], Prefer::Lower, NOISE);
-        match self.verdict {
-            Trend::Better => format!("{ratio}{comma} better"),
-            Trend::Worse => format!("{ratio}{comma} worse"),
-            Trend::TooFew if trend == Trend::Same => "cannot tell".to_owned(),
-            Trend::TooFew => format!("{ratio}, cannot tell"),
-            Trend::NotCompared if is_count => ratio,
-            Trend::NotCompared if trend != Trend::Same => format!("{ratio}, not judged"),
-            _ if change.abs() <= SMALL_CHANGE => "no change".to_owned(),
-            Trend::Same | Trend::NotCompared => format!("{ratio}, no large change"),
+        let is_unchanged = change.abs() <= 0.005;
+        let amount = match &factor {
+            Some(factor) => format!("{factor} as high"),
+            None if is_unchanged => "no change".to_owned(),
+            None => format!("{:+.0} %", change * 100.0),
+        };
+        let judged = |word| match &factor {
+            Some(factor) => format!("{factor} {word}"),
+            None => format!("{amount}, {word}"),
+        };
+        match (self.name, self.verdict) {
+            ("write_outages" | "leader_changes", _) => format!("{amount} per fault"),
+            ("writes_lost", _) => format!("{amount} per write"),
+            _ if is_unchanged => amount,
+            (_, Trend::Better) => judged("better"),
+            (_, Trend::Worse) => judged("worse"),
+            (_, Trend::Same) => format!("{amount}, within noise"),
+            (_, Trend::TooFew) => format!("{amount}, may be noise"),
+            (_, Trend::NotCompared) => format!("{amount}, not judged"),
         }
     }
 }
@@ -364,7 +396,6 @@ fn notes(runs: &[Run; 2], [first, second]: &[String; 2]) -> Vec<String> {
             ));
         }
     }
-    notes.extend(why_faster(a, b).or(why_faster(b, a)).map(str::to_owned));
     let machine = |results: &Results| {
         ["cpu", "cores"].map(|name| results.environment.get(name).map(ToString::to_string))
     };

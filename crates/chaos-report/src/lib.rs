@@ -32,7 +32,7 @@ pub use chaos_files::load_report::LAG_US_MIN;
 pub use chaos_files::statistics::Trend;
 use chart::picture::{self, Scheme};
 #[doc(hidden)]
-pub use compare::{CALM_DIR, CALM_NAMES, calm_figures, calm_note};
+pub use compare::{CALM_DIR, CALM_NAMES, calm_figures};
 pub use compare::{Comparison, Figure, RunSummary};
 #[doc(hidden)]
 pub use costs::costs;

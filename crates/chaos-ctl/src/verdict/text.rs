@@ -9,8 +9,7 @@ use chaos_files::load_report::LoadReport;
 use chaos_files::outage::Spread;
 use chaos_files::results::{Results, StoreResult, Violation};
 use chaos_report::{
-    CALM_NAMES, LAG_US_MIN, calm_figures, calm_note, client_findings, client_groups, costs,
-    run_name,
+    CALM_NAMES, LAG_US_MIN, calm_figures, client_findings, client_groups, costs, run_name,
 };
 
 use super::check_text::{NOT_EXERCISED, NOT_PROMISED, ResultDetail, ShownCheck, check_lines};
@@ -56,7 +55,7 @@ pub(crate) fn results_text(
         return format!("\n{}\n\n{}", files(results, dir, width), usage_error(results, width));
     }
     let is_full = detail == ResultDetail::Full;
-    let table = calm_table(results, width);
+    let table = calm_table(results);
     let costs = if table.is_empty() { Vec::new() } else { costs(results) };
     let blocks = [
         if is_full { fault_lines(results, width) } else { String::new() },
@@ -178,14 +177,11 @@ fn lost_writes(results: &Results, width: TextWidth) -> String {
 }
 
 /// The figures of the calm run and of this run. Empty if there was no calm run.
-fn calm_table(results: &Results, width: TextWidth) -> String {
+fn calm_table(results: &Results) -> String {
     if results.calm.is_none() {
         return String::new();
     }
-    let json = results.json();
-    let mut lines = figure_lines(CALM_NAMES, &calm_figures(&json));
-    lines.extend(calm_note(&json).map(|note| width.fold(note, 0)));
-    lines.join("\n")
+    figure_lines(CALM_NAMES, &calm_figures(&results.json())).join("\n")
 }
 
 fn fault_lines(results: &Results, width: TextWidth) -> String {

@@ -55,11 +55,10 @@ fn the_same_load_runs_with_faults_and_without() {
     let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
     let lines: Vec<&str> =
         printed.lines().skip_while(|it| words(it) != "calm chaos change").collect();
-    let [_header, table @ .., "", cost, lost, "", verdict] = &lines[..] else {
+    let [_header, figures @ .., "", cost, lost, "", verdict] = &lines[..] else {
         panic!("{printed}")
     };
-    // If the run with faults was faster, an explanation follows the figures.
-    let figures = &table[..3];
+    assert_eq!(figures.len(), 3, "{printed}");
     assert!(cost.starts_with("1 leader kill: writes stopped for "), "{printed}");
     assert!(lost.starts_with("0 of ") && lost.ends_with(" lost, 0 applied twice"), "{printed}");
     assert!(!printed.contains("linearizable"), "passed checks need -v: {printed}");

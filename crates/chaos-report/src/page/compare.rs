@@ -5,7 +5,7 @@ use crate::Trend;
 use crate::chart::legend;
 use crate::chart::outages::{self, Row};
 use crate::chart::timeline::{self, Layout};
-use crate::compare::{CALM_NAMES, Comparison, Figure, against_calm, why_faster};
+use crate::compare::{CALM_NAMES, Comparison, Figure, against_calm, noise_rule};
 use crate::run::{Part, Run, clients};
 use crate::text::{Escaped, put, px};
 
@@ -57,9 +57,7 @@ pub(super) fn calm_and_chaos(out: &mut String, calm: &Part<Run>, chaos: &Run) {
         note(out, &format!("{why}, so no figure is called better or worse"));
     }
     table(out, &against_calm(&chaos.results), CALM_NAMES);
-    if let Some(why) = chaos.results.calm.as_ref().and_then(|it| why_faster(it, &chaos.results)) {
-        note(out, why);
-    }
+    put!(out, "<p class=\"lead\">{}</p>\n", noise_rule());
     match calm {
         Ok(calm) => {
             for why in calm.damage() {

@@ -44,12 +44,12 @@ fn clear_differences_are_better_or_worse() {
     });
     let comparison = compared(&before, &after);
     let judged = |name| trend(&comparison, name);
-    assert_eq!(judged("write_outages"), (Trend::NotCompared, "+0 %".to_owned()));
+    assert_eq!(judged("write_outages"), (Trend::NotCompared, "no change per fault".to_owned()));
     assert_eq!(judged("median_outage_us"), (Trend::Worse, "70 times worse".to_owned()));
     assert_eq!(judged("longest_outage_us"), (Trend::Worse, "57 times worse".to_owned()));
     // 45 operations per second of each type of clients, and then 5 and 45.
     assert_eq!(judged("operations_per_s"), (Trend::Worse, "-44 %, worse".to_owned()));
-    assert_eq!(judged("latency_p50_us"), (Trend::Same, "no change".to_owned()));
+    assert_eq!(judged("latency_p50_us"), (Trend::Same, "+4 %, within noise".to_owned()));
     assert_eq!(judged("latency_p99_us"), (Trend::Better, "-65 %, better".to_owned()));
     assert_eq!(comparison.runs()[1].system, "etcd");
     assert_eq!(comparison.names(), ["raft", "etcd"]);
@@ -68,7 +68,7 @@ fn few_faults_and_operations_are_not_judged() {
     let comparison = compared(&before, &after);
     for name in ["median_outage_us", "longest_outage_us", "operations_per_s", "latency_p99_us"] {
         let (trend, difference) = trend(&comparison, name);
-        assert!(trend == Trend::TooFew && difference.ends_with(", cannot tell"), "{name}");
+        assert!(trend == Trend::TooFew && difference.ends_with(", may be noise"), "{name}");
     }
     assert_eq!(comparison.notes(), ["the runs have different seeds, so their faults differ"]);
     let json = comparison.json();
@@ -150,7 +150,7 @@ fn a_busy_machine_allows_no_verdict() {
     let comparison = compared(&before, &after);
     assert!(comparison.figures().iter().all(|it| it.verdict == Trend::NotCompared));
     assert!(comparison.notes()[0].starts_with("etcd: other programs used 63 % of the processor"));
-    assert_eq!(trend(&comparison, "median_outage_us").1, "70 times, not judged");
+    assert_eq!(trend(&comparison, "median_outage_us").1, "70 times as high, not judged");
 }
 
 #[test]
@@ -167,19 +167,25 @@ fn the_runs_are_named_after_their_difference() {
 }
 
 #[test]
-fn a_higher_rate_with_faults_is_explained_only_at_full_speed() {
-    let calm = run(0, 0, |_| ());
-    let note = |rate: f64, lag: Value| {
-        let chaos = run(8, 13_000, |chaos| {
-            for clients in ["registers", "lists"] {
-                chaos[clients]["ops_per_s"] = rate.into();
-                chaos[clients]["schedule_lag_us"] = lag.clone();
-            }
-        });
-        compared(&calm, &chaos).notes().iter().any(|it| it.contains("can be higher with faults"))
-    };
-    assert!(note(55.0, Value::Null));
-    assert!(!note(45.0, Value::Null) && !note(55.0, json!({"p50": 10})));
+fn no_cause_is_guessed_for_a_gain() {
+    let chaos = run(8, 13_000, |chaos| chaos["registers"]["ops_per_s"] = 63.0.into());
+    let comparison = compared(&run(0, 0, |_| ()), &chaos);
+    assert_eq!(trend(&comparison, "operations_per_s").1, "+20 %, within noise");
+    assert!(comparison.notes().is_empty(), "{:?}", comparison.notes());
+}
+
+#[test]
+fn a_longer_run_is_not_worse_for_its_length() {
+    let [short, long] = [6, 60].map(|faults| {
+        run(faults, 13_000, |results| {
+            results["writes_lost"] = faults.into();
+            results["lists"]["verify"]["checked"] = (faults * 100).into();
+        })
+    });
+    let comparison = compared(&short, &long);
+    assert_eq!(trend(&comparison, "write_outages").1, "no change per fault");
+    assert_eq!(trend(&comparison, "writes_lost").1, "no change per write");
+    assert_eq!(trend(&comparison, "longest_outage_us").1, "4.0 times as high, may be noise");
 }
 
 #[test]
@@ -196,7 +202,7 @@ fn the_report_shows_the_calm_run_beside_the_run_with_faults() {
         figures.iter().map(|it| [it.title, &it.values().join("|"), &it.difference()].join("|"));
     let expected = [
         "requests per second|90|90|no change",
-        "average latency|1.00 ms|1.25 ms|+25 %, no large change",
+        "average latency|1.00 ms|1.25 ms|+25 %, within noise",
         "p99 latency|2.88 ms|2.88 ms|no change",
     ];
     assert_eq!(rows.collect::<Vec<_>>(), expected);
