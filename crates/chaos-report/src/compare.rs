@@ -12,7 +12,7 @@ use serde::Serialize;
 
 use crate::run::span::Span;
 use crate::run::states::States;
-use crate::run::{Run, clients};
+use crate::run::{Run, clients, throughput};
 use crate::text::{micros, real};
 use crate::{ReportError, page};
 
@@ -261,8 +261,7 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
 fn rate(results: &Results) -> Option<Estimate> {
     let clients = results.clients();
     let count = clients.iter().map(|it| it.ok).fold(0, u64::saturating_add);
-    let rate = clients.iter().map(|it| it.ops_per_s).sum();
-    Some(Estimate::rate(rate, count, &clients.first()?.variation))
+    Some(Estimate::rate(throughput::average(results), count, &clients.first()?.variation))
 }
 
 /// The number of acknowledged writes that the clients read back.

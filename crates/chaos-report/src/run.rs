@@ -10,6 +10,7 @@ mod messages;
 pub(crate) mod percentiles;
 pub(crate) mod span;
 pub(crate) mod states;
+pub(crate) mod throughput;
 
 use std::path::Path;
 
@@ -71,6 +72,9 @@ impl Run {
             && let Some(judgement) = &results.judgement
         {
             history.line_counts.expect(judgement.operations);
+        }
+        if let Ok(history) = &mut history {
+            throughput::add_second_load(history, dir, &results, span);
         }
 
         let events = events::read(&dir.join("events.jsonl"), span);

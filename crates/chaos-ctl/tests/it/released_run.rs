@@ -43,7 +43,7 @@ fn released_run_opens_in_verify_report_and_compare() {
         "10 of 10 checks passed",
         "hit the leader",
         ">Nodes<",
-        ">Answered<",
+        ">Throughput<",
     ] {
         assert!(page.contains(part), "{part}");
     }

@@ -1,11 +1,13 @@
 //! Draws the operations of the clients over time: answered operations, other outcomes, and
 //! latencies.
 
+use chaos_files::results::Results;
 use raft_console::numbers::rounded;
 
 use super::frame::{Frame, LEFT};
 use crate::run::history::{Bin, History};
 use crate::run::latency::Latencies;
+use crate::run::{clients, throughput};
 use crate::text::{self, micros, put, px, real};
 
 const HEIGHT: f64 = 130.0;
@@ -42,15 +44,14 @@ impl Scales {
     }
 }
 
-/// Draws the three rows for the group of clients with this name.
-pub(crate) fn draw(frame: &mut Frame, history: &History, clients: &str, scales: Scales) {
-    let bin = micros(frame.span.bin_us);
-    frame.title(
-        "Answered",
-        &format!("operations of the {clients} clients per second, in intervals of {bin}"),
-    );
+/// Draws the rows for throughput, errors and latency.
+pub(crate) fn draw(frame: &mut Frame, history: &History, results: &Results, scales: Scales) {
+    frame.title("Throughput", &throughput::caption(history, results));
     throughput(frame, history, scales.ok_most.max(1));
     not_ok(frame, history, scales.not_ok_most);
+    frame.y += 6.0;
+    let clients = clients::recorded(results).name;
+    frame.title("Latency", &format!("{clients} clients, from request to response, log scale"));
     latency(frame, history, scales.latency_us);
 }
 
@@ -89,7 +90,7 @@ fn throughput(frame: &mut Frame, history: &History, most: u64) {
 /// their own scale and a minimum height.
 fn not_ok(frame: &mut Frame, history: &History, most: u64) {
     frame.y += 3.0;
-    frame.side(frame.y + 16.0, "tick", "not ok");
+    frame.side(frame.y + 16.0, "tick", "errors");
     if most == 0 {
         let x = px(LEFT + 6.0);
         let y = px(frame.y + 16.0);
@@ -139,11 +140,6 @@ fn not_ok(frame: &mut Frame, history: &History, most: u64) {
 }
 
 fn latency(frame: &mut Frame, history: &History, range_us: Option<(u64, u64)>) {
-    frame.y += 12.0;
-    frame.title(
-        "Latency",
-        "of answered operations, logarithmic: p50, p99 and maximum in each interval",
-    );
     let Some((least, most)) = range_us else {
         put!(
             frame.body,

@@ -43,7 +43,7 @@ pub(crate) fn rows(run: &Run, layout: Layout) -> Rows {
         lanes::terms(&mut frame, states);
     }
     if let Ok(history) = &run.history {
-        load::draw(&mut frame, history, clients::recorded(&run.results).name, layout.scales);
+        load::draw(&mut frame, history, &run.results, layout.scales);
     }
     if let Ok(states) = &run.states {
         frame.y += 12.0;

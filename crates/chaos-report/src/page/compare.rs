@@ -6,7 +6,7 @@ use crate::chart::legend;
 use crate::chart::outages::{self, Row};
 use crate::chart::timeline::{self, Layout};
 use crate::compare::{CALM_NAMES, Comparison, Figure, against_calm, noise_rule};
-use crate::run::{Part, Run, clients};
+use crate::run::{Part, Run};
 use crate::text::{Escaped, put, px};
 
 /// Width of the plots of a timeline.
@@ -126,12 +126,6 @@ fn all_outages(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
 
 /// Both timelines, with the same scales.
 fn timelines(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
-    let [first, second] = runs.map(|run| clients::recorded(&run.results).name);
-    let name = if first == second { first.to_owned() } else { format!("{first} and the {second}") };
-    put!(
-        out,
-        "<p class=\"lead\">The charts show the {name} clients. The requests per second in the table are those of all clients.</p>\n"
-    );
     legend::paragraph(out, &runs);
     let scales = timeline::scales(&runs);
     out.push_str("<div class=\"pair\">\n");

@@ -2,7 +2,7 @@
 
 use super::{close, missing, note, open};
 use crate::chart::{legend, timeline};
-use crate::run::{Run, clients};
+use crate::run::Run;
 use crate::text::{self, Escaped, put};
 
 pub(super) fn section(out: &mut String, run: &Run) {
@@ -30,10 +30,10 @@ pub(super) fn section(out: &mut String, run: &Run) {
         "<div id=\"reading\" hidden></div></div></div>\n<p class=\"hint only-script\">Drag to zoom. Double-click or press Esc to see the whole run. Select a fault in the table below to zoom to it.</p>\n",
     );
     if run.history.is_ok() {
-        let name = clients::recorded(&run.results).name;
+        let bin = text::micros(run.span.bin_us);
         put!(
             out,
-            "<p class=\"hint\">The chart shows the {name} clients, whose operations are all recorded and checked. An operation is shown at the time of its answer, so operations that waited during an outage are at its end.</p>\n",
+            "<p class=\"hint\">Each step of the chart covers {bin}. A request counts at the time of its response, so requests that waited through an outage appear at its end.</p>\n",
         );
     }
     events(out, run);

@@ -71,9 +71,9 @@
     const bin = Math.floor(at.ms / bins.bin);
     let text = (at.ms / 1e3).toFixed(3) + ' s';
     if (bins.ok && bin < bins.ok.length) {
-      text += '   ' + Math.round(bins.ok[bin] * 1e3 / bins.bin) + '/s answered';
+      text += '   ' + Math.round(bins.ok[bin] * 1e3 / bins.bin) + ' requests/s';
       if (bins.failed) text += '   ' + bins.failed[bin] + ' failed, ' + bins.unknown[bin] + ' unknown';
-      if (bins.ok[bin]) text += '\np50 ' + us(bins.p50[bin]) + '   p99 ' + us(bins.p99[bin]) + '   max ' + us(bins.max[bin]);
+      if (bins.max[bin]) text += '\np50 ' + us(bins.p50[bin]) + '   p99 ' + us(bins.p99[bin]) + '   max ' + us(bins.max[bin]);
     }
     for (const [node, points] of bins.logs || []) {
       if (points[bin]) text += '\nn' + node + ' log ends at ' + points[bin][0] + ', committed ' + points[bin][1];

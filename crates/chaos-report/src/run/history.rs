@@ -4,6 +4,7 @@
 //! learned it, the operation counts when the client gave up, or, without that time, when the client
 //! sent the call.
 
+use std::ops::AddAssign;
 use std::path::Path;
 
 use chaos_files::fault::FaultResult;
@@ -32,6 +33,14 @@ pub(crate) struct OutcomeCounts {
 impl OutcomeCounts {
     pub(crate) fn not_ok(self) -> u64 {
         self.failed + self.unknown
+    }
+}
+
+impl AddAssign for OutcomeCounts {
+    fn add_assign(&mut self, other: Self) {
+        self.ok += other.ok;
+        self.failed += other.failed;
+        self.unknown += other.unknown;
     }
 }
 
@@ -65,6 +74,7 @@ impl Window {
 /// A bin of the whole run.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Bin {
+    /// Includes the second load, which [`super::throughput`] adds.
     pub(crate) outcomes: OutcomeCounts,
     /// Latencies of the operations that were answered.
     pub(crate) latencies: Latencies,
@@ -73,6 +83,8 @@ pub(crate) struct Bin {
 /// The operations of the clients, counted by time.
 pub(crate) struct History {
     pub(crate) bins: Vec<Bin>,
+    /// Whether the bins count only a part of the clients.
+    pub(crate) lacks_second_load: bool,
     pub(crate) windows: Vec<Window>,
     /// All operations, including those outside the span.
     pub(crate) total: OutcomeCounts,
@@ -110,6 +122,7 @@ impl History {
         let mut history = Self {
             answered: vec![false; usize::try_from(fine).expect("at most FINE_MAX")],
             bins: vec![Bin::default(); span.bins()],
+            lacks_second_load: false,
             windows,
             total: OutcomeCounts::default(),
             outside: 0,

@@ -13,7 +13,7 @@ const CLAIM: &str = "<th scope=\"row\">no acknowledged write lost</th>";
 #[test]
 fn missing_file_drops_only_its_section() {
     let parts = [
-        ("history.jsonl", "history.jsonl cannot be read: ", ">Answered<"),
+        ("history.jsonl", "history.jsonl cannot be read: ", ">Throughput<"),
         ("states.jsonl", "states.jsonl cannot be read: ", ">Nodes<"),
         ("events.jsonl", "events.jsonl cannot be read: ", "the scenario is over"),
         ("load/bench", "load/bench cannot be read: ", "put (44)"),
@@ -64,7 +64,7 @@ fn damaged_lines_are_left_out_and_counted() {
     let page = report(dir.path());
     assert!(page.contains("history.jsonl: 4 damaged lines left out, of 148"), "torn at both ends");
     assert!(page.contains("states.jsonl: 4 damaged lines left out, of 91"));
-    assert!(page.contains(">Answered<") && page.contains(">Nodes<"));
+    assert!(page.contains(">Throughput<") && page.contains(">Nodes<"));
 }
 
 #[test]
