@@ -1,6 +1,8 @@
 //! The live page of a run. The browser draws the same timeline as in the report, from events that
 //! the server of the page sends.
 
+use chaos_files::fault::FaultKind;
+
 use crate::chart::palette;
 use crate::page::STYLE;
 use crate::page::replay::PLAYER;
@@ -118,10 +120,11 @@ pub fn dashboard_page(token: &str) -> String {
     );
     out.push_str(CONTENT);
     for [act, target, words] in CLUSTER_BUTTONS {
-        let class = if act == "heal" { "" } else { " class=\"harm\"" };
+        let colour =
+            if act == "heal" { String::new() } else { palette::fault(FaultKind::named(act)) };
         put!(
             out,
-            "<button type=\"button\"{class} data-do=\"{act}\" data-target=\"{target}\">{words}</button> "
+            "<button type=\"button\" {colour} data-do=\"{act}\" data-target=\"{target}\">{words}</button> "
         );
     }
     out.push_str(

@@ -28,13 +28,15 @@ const FILE_LIST_BYTES: usize = 20 << 10;
 pub(crate) const LIGHT: &str = include_str!("page/light.css");
 pub(crate) const DARK: &str = include_str!("page/dark.css");
 /// The style of the charts, on a page and in a picture of their own.
-pub(crate) const CHART: &str = include_str!("page/chart.css");
+pub(crate) const CHART: &str =
+    concat!(include_str!("page/faults.css"), include_str!("page/chart.css"));
 
 pub(crate) const STYLE: &str = concat!(
     include_str!("page/light.css"),
     "@media (prefers-color-scheme:dark){",
     include_str!("page/dark.css"),
     "}\n",
+    include_str!("page/faults.css"),
     include_str!("page/chart.css"),
     include_str!("page/page.css"),
     include_str!("page/raft-picture.css")

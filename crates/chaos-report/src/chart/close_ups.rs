@@ -66,7 +66,8 @@ fn figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window) {
     }
 
     let floor = height - 16.0;
-    put!(out, "<path class=\"rule near\" d=\"M{} 0V{}\"/>", px(x(at_us)), px(floor));
+    let colour = palette::fault(fault.kind);
+    put!(out, "<path class=\"rule near\" {colour} d=\"M{} 0V{}\"/>", px(x(at_us)), px(floor));
     let step_us = if length_us <= 1_500_000 { 250_000 } else { 1_000_000 };
     let mut tick = 0;
     while at_us + tick < window.from_us + length_us {

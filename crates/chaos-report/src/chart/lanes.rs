@@ -1,7 +1,9 @@
 //! Draws the states of the nodes, the leader terms and the faults over time, in a lane for each
 //! node and each kind of fault.
 
-use chaos_files::fault::{FaultResult, ordinal};
+use std::collections::BTreeMap;
+
+use chaos_files::fault::{FaultKind, FaultResult, ordinal};
 use chaos_files::results::Results;
 
 use super::frame::{Frame, LEFT};
@@ -28,6 +30,9 @@ const LEADER_TERMS_MAX: usize = 600;
 
 /// Maximum number of faults in a lane.
 const FAULTS_MAX: usize = 1_000;
+
+/// Maximum number of lanes for faults.
+pub(super) const KINDS_MAX: usize = FaultKind::ALL.len();
 
 /// Maximum number of marked lost writes.
 const LOST_MAX: usize = 2_000;
@@ -93,12 +98,11 @@ pub(crate) fn nodes(frame: &mut Frame, states: &States, faults: &[FaultResult]) 
         for interval in &drawn {
             rect(frame, *node, *interval);
         }
-        let mut hits = String::new();
-        for fault in faults.iter().filter(|it| it.nodes.contains(node)).take(FAULTS_MAX) {
-            let [from, to] = during(frame, fault).map(|us| px(real(us) / 1e3));
-            put!(hits, "M{from} {}H{to}", px(NODE_HEIGHT - 1.5));
-        }
-        put!(frame.body, "<path class=\"hit\" d=\"{hits}\"/>");
+        let hits = faults.iter().filter(|it| it.nodes.contains(node));
+        let underlines = fault_paths(frame, "hit", hits, |x, width| {
+            format!("M{x} {}h{width}", px(NODE_HEIGHT - 1.5))
+        });
+        frame.body.push_str(&underlines);
         frame.body.push_str("</svg>\n");
 
         let named = drawn.len() <= NAMED_MAX;
@@ -207,9 +211,29 @@ fn during(frame: &Frame, fault: &FaultResult) -> [u64; 2] {
     [from, to.max(from)]
 }
 
+/// Draws a path for each kind of fault, in its colour. `shape` gets a fault's start and length.
+fn fault_paths<'a>(
+    frame: &Frame,
+    class: &str,
+    faults: impl IntoIterator<Item = &'a FaultResult>,
+    shape: impl Fn(&str, &str) -> String,
+) -> String {
+    let mut paths: BTreeMap<_, String> = BTreeMap::new();
+    for fault in faults.into_iter().take(FAULTS_MAX) {
+        let [from, to] = during(frame, fault);
+        let [x, width] = [from, to - from].map(|us| px(real(us) / 1e3));
+        paths.entry(fault.kind).or_default().push_str(&shape(&x, &width));
+    }
+    let mut out = String::new();
+    for (kind, path) in paths {
+        put!(out, "<path class=\"{class}\" {} d=\"{path}\"/>", palette::fault(kind));
+    }
+    out
+}
+
 /// Draws a lane for each kind of fault.
 pub(crate) fn faults(frame: &mut Frame, results: &Results) {
-    for (place, kind) in results.kinds().into_iter().take(16).enumerate() {
+    for kind in results.kinds().into_iter().take(KINDS_MAX) {
         frame.side(frame.y + 12.0, "tick", &shortened(kind.name()));
         frame.open(FAULT_HEIGHT);
         put!(
@@ -218,12 +242,12 @@ pub(crate) fn faults(frame: &mut Frame, results: &Results) {
             px(frame.length_ms()),
             px(FAULT_HEIGHT)
         );
+        put!(frame.body, "<g {}>", palette::fault(kind));
         let these = results.faults.iter().filter(|it| it.kind == kind);
         for fault in these.take(FAULTS_MAX) {
             let [from, to] = during(frame, fault);
             let x = px(real(from) / 1e3);
             let width = px(real(to - from) / 1e3);
-            let class = palette::curve(place);
             let height = px(FAULT_HEIGHT - 4.0);
             let doubt = if fault.took_effect() { "" } else { " doubtful" };
             let title = format!(
@@ -235,10 +259,11 @@ pub(crate) fn faults(frame: &mut Frame, results: &Results) {
             );
             put!(
                 frame.body,
-                "<path class=\"fault {class}{doubt}\" d=\"M{x} 2h{width}v{height}h-{width}z\"><title>{}</title></path>",
+                "<path class=\"fault{doubt}\" d=\"M{x} 2h{width}v{height}h-{width}z\"><title>{}</title></path>",
                 Escaped(title)
             );
         }
+        frame.body.push_str("</g>");
         frame.close(FAULT_HEIGHT);
         frame.y += 3.0;
     }
@@ -273,20 +298,13 @@ pub(crate) fn bands(frame: &Frame, faults: &[FaultResult], height: f64) -> Strin
     let mut behind = Frame::new(frame.span, frame.width, frame.prefix);
     behind.open(height);
     out.push_str(&behind.body);
-    let mut areas = String::new();
-    let mut rules = String::new();
-    for fault in faults.iter().take(FAULTS_MAX) {
-        let [from, to] = during(frame, fault);
-        let x = px(real(from) / 1e3);
-        let width = px(real(to - from) / 1e3);
-        let height = px(height);
-        put!(areas, "M{x} 0h{width}v{height}h-{width}z");
-        put!(rules, "M{x} 0V{height}");
-    }
-    put!(out, "<path class=\"band\" d=\"{areas}\"/>");
+    let height = px(height);
+    out += &fault_paths(frame, "band", faults, |x, width| {
+        format!("M{x} 0h{width}v{height}h-{width}z")
+    });
     // More lines would hide the rows that they are meant to explain.
     if faults.len() <= RULES_MAX {
-        put!(out, "<path class=\"rule\" d=\"{rules}\"/>");
+        out += &fault_paths(frame, "rule", faults, |x, _| format!("M{x} 0V{height}"));
     }
     out.push_str("</svg>\n");
     out

@@ -1,9 +1,11 @@
 //! Explains the colours of the timeline, each with its letter and its name.
 
-use super::palette;
+use std::collections::BTreeSet;
+
+use super::{lanes, palette};
 use crate::run::Run;
 use crate::run::states::Mode;
-use crate::text::{put, px, real};
+use crate::text::{Escaped, put, px, real};
 
 /// Size of a sample of a colour.
 const SAMPLE_WIDTH: f64 = 22.0;
@@ -66,7 +68,13 @@ impl Entry {
 /// Writes the legend as a paragraph of a page.
 pub(crate) fn paragraph(out: &mut String, runs: &[&Run]) {
     out.push_str("<p class=\"key\">");
-    for entry in entries(runs) {
+    let kinds: BTreeSet<_> = runs.iter().flat_map(|run| run.results.kinds()).collect();
+    let faults = kinds.into_iter().take(lanes::KINDS_MAX).map(|kind| Entry {
+        word: kind.name(),
+        letter: "",
+        fill: format!("class=\"fault\" {}", palette::fault(kind)),
+    });
+    for entry in faults.chain(entries(runs)) {
         put!(
             out,
             "<span><svg width=\"{}\" height=\"{}\" aria-hidden=\"true\">",
@@ -74,7 +82,7 @@ pub(crate) fn paragraph(out: &mut String, runs: &[&Run]) {
             px(SAMPLE_HEIGHT)
         );
         entry.sample(out);
-        put!(out, "</svg>{}</span>", entry.word);
+        put!(out, "</svg>{}</span>", Escaped(entry.word.replace('_', " ")));
     }
     out.push_str("</p>\n");
 }

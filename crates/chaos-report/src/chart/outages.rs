@@ -5,6 +5,7 @@ use chaos_files::fault::{FaultResult, ordinal};
 use chaos_files::results::Results;
 
 use super::axis::{decades, lines};
+use super::palette;
 use crate::text::{self, Escaped, micros, put, px, real};
 
 /// The minimum width of the names, and the width that a character of a longer name needs.
@@ -81,7 +82,9 @@ pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
     }
     out.push('\n');
     for (place, row) in rows.iter().enumerate() {
+        put!(out, "<g {}>", palette::fault(row.faults[0].kind));
         row.draw(&mut out, left, TOP + ROW * (real(place as u64) + 0.5), x);
+        out.push_str("</g>");
     }
     out.push_str("</svg>\n");
     Some(out)

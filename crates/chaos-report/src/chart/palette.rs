@@ -2,8 +2,10 @@
 //! a second sign: a letter, a pattern or a dash. `page.css` defines the colours for light and for
 //! dark mode.
 
+use chaos_files::fault::FaultKind;
+
 use crate::run::states::Mode;
-use crate::text::{put, px};
+use crate::text::{Escaped, put, px};
 
 /// Number of different curve styles. Further curves reuse them from the first on.
 pub(crate) const CURVES: usize = 6;
@@ -11,6 +13,11 @@ pub(crate) const CURVES: usize = 6;
 /// CSS class of a curve.
 pub(crate) fn curve(place: usize) -> String {
     format!("k{}", place % CURVES)
+}
+
+/// The attribute that gives an element the colour of a kind of fault, from `faults.css`.
+pub(crate) fn fault(kind: FaultKind) -> String {
+    format!("data-fault=\"{}\"", Escaped(kind.name()))
 }
 
 /// Defines the fill patterns of nodes that do not work. `unit` is the number of horizontal units in

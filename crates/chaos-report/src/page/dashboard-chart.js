@@ -16,7 +16,6 @@
 function liveChart(svg) {
   /** The letters of the roles, which the hint below the chart explains. */
   const LETTER = { leader: 'L', follower: 'F', candidate: 'C', learner: 'N', up: 'U', down: 'x', paused: 'P', silent: 'S', other: '?' };
-  const COLOUR = { kill: 'k0', pause: 'k1', partition: 'k2', link: 'k3', restart: 'k4' };
   const KEPT_US = 120e6;
   /** On a narrow screen, the chart shows less time. */
   const NARROW = 600, NARROW_US = 30e6;
@@ -216,7 +215,7 @@ function liveChart(svg) {
     }
     const top = y;
     if (samples.length) { throughput(y); y += PLOT + 42; latency(y); y += PLOT + 28; }
-    for (const it of faults) if (samples.length && it.from >= now - shown) make(svg, 'path', { class: 'moment', d: 'M' + x(it.from) + ' ' + top + 'V' + (y - 28) });
+    for (const it of faults) if (samples.length && it.from >= now - shown) make(svg, 'path', { class: 'rule near', 'data-fault': it.kind, d: 'M' + x(it.from) + ' ' + top + 'V' + (y - 28) });
     head(y - 6, 'Nodes');
     for (const id of Array.from(nodes.keys()).sort(function (a, b) { return a - b; })) { lane(y, id, nodes.get(id)); y += ROW; }
     if (logs.size) y = logLanes(y);
@@ -225,7 +224,7 @@ function liveChart(svg) {
     for (const kind of Array.from(new Set(faults.map(function (it) { return it.kind; }))).sort()) {
       side(y + 12, kind.replace(/_/g, ' '));
       well(y, 16);
-      for (const it of faults) if (it.kind === kind) block(y + 2, 12, it.from, Math.min(it.to, now), { class: 'fault ' + (COLOUR[kind] || 'k5') }, it.what);
+      for (const it of faults) if (it.kind === kind) block(y + 2, 12, it.from, Math.min(it.to, now), { class: 'fault', 'data-fault': kind }, it.what);
       y += 19;
     }
     make(svg, 'path', { class: 'axis', d: 'M' + left + ' ' + y + 'h' + wide });

@@ -102,7 +102,7 @@
     node.dataset.do = act;
     node.dataset.target = target;
     node.textContent = LABEL[act];
-    if (HARMFUL.includes(act)) node.className = 'harm';
+    if (HARMFUL.includes(act)) node.dataset.fault = act;
     return node;
   }
 

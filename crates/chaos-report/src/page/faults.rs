@@ -4,6 +4,7 @@ use chaos_files::fault::{FaultOutcome, FaultResult, ordinal};
 use chaos_files::results::{Results, value_text};
 
 use super::{NO_VALUE, cell, close, open};
+use crate::chart::palette;
 use crate::run::clients;
 use crate::text::{self, Escaped, micros, put, px, real};
 
@@ -88,9 +89,10 @@ fn row(out: &mut String, results: &Results, fault: &FaultResult, columns: &[Colu
     let number = ordinal(fault.number);
     put!(
         out,
-        "<tr id=\"fault-{number}\" data-a=\"{}\" data-b=\"{}\">",
+        "<tr id=\"fault-{number}\" data-a=\"{}\" data-b=\"{}\" {}>",
         px(real(at_us) / 1e3),
-        px(real(end_us) / 1e3)
+        px(real(end_us) / 1e3),
+        palette::fault(fault.kind)
     );
     cell(out, "Fault", "", format!("<a href=\"#fault-{number}\">{number}</a>"));
     cell(out, "At", "number", text::at(at_us));

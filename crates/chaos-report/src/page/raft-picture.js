@@ -105,8 +105,8 @@ function raftPicture(svg, recording, arrivalOf) {
         if (from === to) continue;
         const first = onLane(start, end, radius - 4, 0);
         const last = onLane(start, end, radius - 4, 1);
-        const look = isCut(frame, from, to) ? 'link cut' : 'link';
-        add(svg, 'line', { class: look, x1: first.x, y1: first.y, x2: last.x, y2: last.y });
+        const look = isCut(frame, from, to) ? { class: 'link cut', 'data-fault': 'partition' } : { class: 'link' };
+        add(svg, 'line', { ...look, x1: first.x, y1: first.y, x2: last.x, y2: last.y });
       }
     }
   }
