@@ -4,7 +4,8 @@ pub(crate) mod compare;
 mod environment;
 mod faults;
 mod integrity;
-mod over_time;
+mod key_numbers;
+mod overview;
 pub(crate) mod replay;
 mod verdict;
 mod violations;
@@ -21,7 +22,7 @@ use crate::text::{Escaped, put};
 /// extremely long texts in a run can make a page larger.
 const BYTES_MAX: usize = 1_000_000;
 
-/// The part of that size that is reserved for the list of files, without their copies.
+/// The part of that size that is reserved for the navigation and the list of files.
 const FILE_LIST_BYTES: usize = 20 << 10;
 
 /// The colours in light mode. In dark mode, [`DARK`] replaces most of them.
@@ -47,6 +48,21 @@ const SCRIPT: &str = include_str!("page/page.js");
 const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; \
     img-src data:; base-uri 'none'; form-action 'none'";
 
+/// The id of each section, and its label in the navigation.
+const SECTIONS: [(&str, &str); 11] = [
+    ("over-time", "Overview"),
+    ("violations", "What failed"),
+    ("calm", "Comparison"),
+    ("near", "Faults up close"),
+    ("claims", "Checks"),
+    ("faults", "Fault list"),
+    ("spreads", "Latency and outages"),
+    ("integrity", "Integrity"),
+    ("environment", "Environment"),
+    ("coverage", "Coverage"),
+    ("files", "Files"),
+];
+
 /// `calm` is the calm run that this run was compared with, if there is one.
 pub(crate) fn render(run: &Run, calm: Option<&Part<Run>>) -> String {
     let mut out = String::with_capacity(1 << 18);
@@ -56,14 +72,14 @@ pub(crate) fn render(run: &Run, calm: Option<&Part<Run>>) -> String {
         &format!("{}: {}", crate::run_name(results), verdict::Headline::of(results).word),
     );
     verdict::strip(&mut out, run);
-    out.push_str("<main>\n");
+    let header_end = out.len();
+    out.push_str("<main class=\"report\">\n");
+    overview::section(&mut out, run);
     violations::section(&mut out, results);
-    close_up_section(&mut out, run);
     if let Some(calm) = calm {
         compare::calm_and_chaos(&mut out, calm, run);
     }
-    over_time::section(&mut out, run);
-    verdict::tiles(&mut out, run);
+    close_up_section(&mut out, run);
     verdict::claims(&mut out, results);
     faults::table(&mut out, results);
     distribution_section(&mut out, run);
@@ -77,9 +93,21 @@ pub(crate) fn render(run: &Run, calm: Option<&Part<Run>>) -> String {
     let room = BYTES_MAX.saturating_sub(out.len() + script.len() + FILE_LIST_BYTES);
     environment::files(&mut out, &run.files, room);
     out.push_str("</main>\n");
+    out.insert_str(header_end, &navigation(&out));
     out.push_str(&script);
     out.push_str("</body>\n</html>\n");
     out
+}
+
+/// Links to those sections that the page has.
+fn navigation(page: &str) -> String {
+    let mut links = String::new();
+    for (id, label) in SECTIONS {
+        if page.contains(&format!("<section id=\"{id}\"")) {
+            put!(links, "<a href=\"#{id}\">{label}</a>");
+        }
+    }
+    format!("<nav aria-label=\"Sections\"><div>{links}</div></nav>\n")
 }
 
 /// Writes everything up to the first visible element of a page.

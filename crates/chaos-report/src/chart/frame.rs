@@ -105,8 +105,7 @@ impl Frame {
         let y = px(self.y);
         put!(
             self.body,
-            "<g id=\"{}axis\" data-y=\"{y}\"><path class=\"axis\" d=\"M{} {y}h{}\"/>",
-            self.prefix,
+            "<g class=\"time-axis\" data-y=\"{y}\"><path class=\"axis\" d=\"M{} {y}h{}\"/>",
             px(LEFT),
             px(self.width)
         );

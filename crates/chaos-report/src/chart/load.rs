@@ -10,7 +10,7 @@ use crate::run::latency::Latencies;
 use crate::run::{clients, throughput};
 use crate::text::{self, micros, put, px, real};
 
-const HEIGHT: f64 = 130.0;
+const HEIGHT: f64 = 110.0;
 const STRIP: f64 = 24.0;
 
 /// Selects a figure from a latency histogram, or `None` if the histogram is empty.

@@ -39,28 +39,29 @@ pub(crate) struct Rows {
 pub(crate) fn rows(run: &Run, layout: Layout) -> Rows {
     let mut frame = Frame::new(run.span, layout.width, layout.prefix);
     frame.y = 4.0;
-    if let Some(states) = run.states_with_leaders() {
-        lanes::terms(&mut frame, states);
-    }
     if let Ok(history) = &run.history {
         load::draw(&mut frame, history, &run.results, layout.scales);
+        // The axis at the bottom is not on the first screen.
+        frame.axis();
     }
-    if let Ok(states) = &run.states {
-        frame.y += 12.0;
-        let roles =
-            if run.states_with_leaders().is_some() { "with the reported roles; " } else { "" };
-        frame.title("Nodes", &format!("{roles}underlined during a fault"));
-        lanes::nodes(&mut frame, states, &run.results.faults);
-        logs::draw(&mut frame, &states.logs, layout.scales.missing_most);
-    }
-    frame.y += 8.0;
-    frame.title("Faults", "from start to end");
+    frame.title("Faults", if run.results.faults.is_empty() { "none" } else { "from start to end" });
     lanes::faults(&mut frame, &run.results);
     let lost = clients::lost_mono_us(&run.results);
     if !lost.is_empty() {
         frame.y += 8.0;
         frame.title("Lost writes", "at the time of their acknowledgement");
         lanes::lost_writes(&mut frame, &lost);
+    }
+    if let Ok(states) = &run.states {
+        frame.y += 8.0;
+        if run.states_with_leaders().is_some() {
+            frame.title("Nodes", "with the reported roles; underlined during a fault");
+            lanes::terms(&mut frame, states);
+        } else {
+            frame.title("Nodes", "underlined during a fault");
+        }
+        lanes::nodes(&mut frame, states, &run.results.faults);
+        logs::draw(&mut frame, &states.logs, layout.scales.missing_most);
     }
     let plots = frame.y;
     frame.axis();

@@ -91,15 +91,19 @@ fn table(out: &mut String, figures: &[Figure], names: [&str; 2]) {
         put!(out, "<tr><th scope=\"row\">{}</th>", figure.title);
         cell(out, &first, "number", before);
         cell(out, &second, "number", after);
-        let class = match figure.verdict {
-            Trend::Better => "better",
-            Trend::Worse => "worse",
-            Trend::Same | Trend::TooFew | Trend::NotCompared => "dim",
-        };
-        cell(out, "Difference", class, figure.difference());
+        cell(out, "Difference", trend_class(figure.verdict), figure.difference());
         out.push_str("</tr>\n");
     }
     out.push_str("</tbody></table>\n");
+}
+
+/// The CSS class of a difference.
+pub(super) fn trend_class(trend: Trend) -> &'static str {
+    match trend {
+        Trend::Better => "better",
+        Trend::Worse => "worse",
+        Trend::Same | Trend::TooFew | Trend::NotCompared => "dim",
+    }
 }
 
 /// The outages of both runs on one time axis, with two rows for each kind of fault.

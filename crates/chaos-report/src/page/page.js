@@ -14,7 +14,7 @@
   if (!svg) return;
   const left = +svg.dataset.left, wide = +svg.dataset.wide, long = +svg.dataset.long;
   const bins = JSON.parse(document.getElementById('bins').textContent);
-  const axis = document.getElementById('t-axis'), cross = document.getElementById('cross');
+  const cross = document.getElementById('cross');
   const brush = document.getElementById('brush'), reading = document.getElementById('reading');
   const plots = Array.from(svg.querySelectorAll('svg.z')), texts = Array.from(svg.querySelectorAll('.t'));
   const patterns = svg.querySelectorAll('pattern');
@@ -28,19 +28,21 @@
     const minutes = Math.floor(whole / 60) % 60 + ':' + two(whole % 60);
     return whole < 3600 ? minutes : Math.floor(whole / 3600) + ':' + minutes.padStart(5, '0');
   }
-  function add(name, attributes, text) {
+  /** @param {Element} axis @param {string} name @param {object} attributes @param {string} [text] */
+  function add(axis, name, attributes, text) {
     const node = document.createElementNS(svg.namespaceURI, name);
     for (const key in attributes) node.setAttribute(key, attributes[key]);
     if (text) node.textContent = text;
     axis.appendChild(node);
   }
-  function drawAxis() {
+  /** @param {SVGElement} axis */
+  function drawAxis(axis) {
     const y = +axis.dataset.y, step = steps.find(function (it) { return (to - from) / it <= 12; }) || steps[steps.length - 1];
     axis.textContent = '';
-    add('path', { class: 'axis', d: 'M' + left + ' ' + y + 'h' + wide });
+    add(axis, 'path', { class: 'axis', d: 'M' + left + ' ' + y + 'h' + wide });
     for (let at = Math.ceil(from / step) * step; at <= to; at += step) {
-      add('path', { class: 'axis', d: 'M' + px(at) + ' ' + y + 'v5' });
-      add('text', { class: 'tick mid', x: px(at), y: y + 18 }, clock(at, step));
+      add(axis, 'path', { class: 'axis', d: 'M' + px(at) + ' ' + y + 'v5' });
+      add(axis, 'text', { class: 'tick mid', x: px(at), y: y + 18 }, clock(at, step));
     }
   }
   function zoom(a, b) {
@@ -59,7 +61,7 @@
       text.style.display = seen ? '' : 'none';
       text.setAttribute('x', isTerm ? x0 + 4 : (x0 + x1) / 2);
     }
-    drawAxis();
+    svg.querySelectorAll('.time-axis').forEach(drawAxis);
   }
   function time(event) {
     const box = svg.getBoundingClientRect(), scale = svg.viewBox.baseVal.width / box.width;

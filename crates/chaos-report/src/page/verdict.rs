@@ -1,14 +1,13 @@
-//! The top of the page: the verdict, the main figures, and the checks.
+//! The verdict in the header of the page, and the checks behind it.
 
 use chaos_files::check::CheckResult;
-use chaos_files::load_report::LoadReport;
 use chaos_files::results::{Results, VerdictWord};
 use raft_console::exit::ProgramExit;
 
 use super::{cell, close, open};
 use crate::run::Run;
 use crate::run::span::Span;
-use crate::text::{self, Escaped, count, micros, put};
+use crate::text::{self, Escaped, micros, put};
 
 /// How the page names and colours the result of a run.
 pub(super) struct Headline {
@@ -65,8 +64,14 @@ pub(super) fn strip(out: &mut String, run: &Run) {
     let system = results.foreign_title().unwrap_or_default();
     let nodes =
         if results.nodes.is_empty() { String::new() } else { results.nodes.len().to_string() };
-    let facts =
-        [("system", &system), ("nodes", &nodes), ("seed", &seed), ("ended", &results.ended)];
+    let duration = micros(Span::of(results).length_us);
+    let facts = [
+        ("system", &system),
+        ("nodes", &nodes),
+        ("duration", &duration),
+        ("seed", &seed),
+        ("ended", &results.ended),
+    ];
     for (name, value) in facts.into_iter().filter(|(_, value)| !value.is_empty()) {
         put!(out, "<div><dt>{name}</dt><dd>{}</dd></div>\n", Escaped(value));
     }
@@ -80,36 +85,6 @@ pub(super) fn strip(out: &mut String, run: &Run) {
         );
     }
     out.push_str("</div>\n</header>\n");
-}
-
-/// The main figures of the run.
-pub(super) fn tiles(out: &mut String, run: &Run) {
-    let results = &run.results;
-    let mut tiles: Vec<(String, &str)> = Vec::new();
-    let clients = [&results.registers, &results.lists];
-    let sum = |of: &dyn Fn(&LoadReport) -> u64| {
-        clients.iter().filter_map(|it| it.as_ref()).map(of).fold(0, u64::saturating_add)
-    };
-    if results.registers.is_some() || results.lists.is_some() {
-        tiles.push((count(sum(&|it| it.ok)), "operations acknowledged"));
-        let failed = sum(&|it| it.failed);
-        let unknown = sum(&|it| it.unknown);
-        tiles.push((format!("{} / {}", count(failed), count(unknown)), "failed / unknown"));
-    }
-    let confirmed = results.faults.iter().filter(|fault| fault.took_effect()).count();
-    let all = results.faults.len();
-    let faults =
-        if confirmed == all { confirmed.to_string() } else { format!("{confirmed} of {all}") };
-    tiles.push((faults, "faults confirmed"));
-    if let Some(states) = run.states_with_leaders() {
-        tiles.push((states.leader_changes().to_string(), "leader changes"));
-    }
-    tiles.push((micros(Span::of(results).length_us), "duration"));
-    out.push_str("<ul class=\"tiles\">\n");
-    for (value, name) in tiles {
-        put!(out, "<li><b>{value}</b><span>{name}</span></li>\n");
-    }
-    out.push_str("</ul>\n");
 }
 
 /// The table of checks with their results. A collapsed list below says how each check works.

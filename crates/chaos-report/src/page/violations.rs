@@ -1,4 +1,4 @@
-//! The section on failed checks, which comes before anything else: which client wrote and which
+//! The section on failed checks, which follows the overview: which client wrote and which
 //! client read which value, and which writes were lost around which fault.
 
 use chaos_files::check::{Check, CheckId, CheckResult};
@@ -37,7 +37,7 @@ pub(super) fn section(out: &mut String, results: &Results) {
     };
     put!(
         out,
-        "<section class=\"violation {class}\" aria-label=\"{heading}\">\n<h2>{heading}</h2>\n"
+        "<section id=\"violations\" class=\"violation {class}\" aria-label=\"{heading}\">\n<h2>{heading}</h2>\n"
     );
 
     if let Some(judgement) = broken {

@@ -43,7 +43,7 @@ fn report_leaves_out_terms_and_roles_that_are_not_reported() {
     let page = report(dir.path());
     let header = between(&page, "<header", "</header>");
     assert!(header.contains("<dd>redis (APPENDFSYNC=everysec)</dd>"), "{header}");
-    assert!(page.contains("<b>1</b><span>leader changes") && page.contains("Write-once clients"));
+    assert!(page.contains(">1 leader change<") && page.contains("Write-once clients"));
     for absent in ["term 0", " t0<", "<th>Term", "<th>Election", "server build", "ppend clients"] {
         assert!(!page.contains(absent), "{absent}");
     }
@@ -62,12 +62,12 @@ fn report_of_appends_charts_the_only_clients() {
     });
     let page = report(dir.path());
     assert!(page.contains("count from the start of the clients, at 0.50 s of the run"));
-    assert!(page.contains("The chart shows the append clients"));
+    assert!(page.contains(">append clients, from request to response"));
     assert!(!page.contains("read-write") && !page.contains("no report"));
 }
 
 #[test]
-fn unpromised_loss_is_shown_first_and_beside_its_fault() {
+fn unpromised_loss_is_shown_beside_its_fault() {
     let dir = foreign(|results| {
         let lost = json!({"claim": "no acknowledged write lost", "verdict": "not_promised"});
         results["claims"].as_array_mut().unwrap().push(lost);
@@ -76,7 +76,7 @@ fn unpromised_loss_is_shown_first_and_beside_its_fault() {
         results["lists"]["lost_at_us"] = json!([900_000, 800_000]);
     });
     let page = report(dir.path());
-    let first = between(&page, "<main>", "</section>");
+    let first = between(&page, "<section id=\"violations\"", "</section>");
     assert!(first.contains("<h2>Failed, but not promised</h2>"), "{first}");
     assert!(first.contains("<li>2 writes from 0.80 s to 0.90 s, before fault #1 ("), "{first}");
     assert!(between(&page, "id=\"t-lost\"", "/>").contains("M800 0V16M900 0V16"));

@@ -14,6 +14,7 @@ mod hostile;
 mod long;
 mod numbers;
 mod outages;
+mod overview;
 mod picture;
 mod player;
 #[path = "generated/released.rs"]

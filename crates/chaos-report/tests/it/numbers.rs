@@ -69,7 +69,7 @@ fn the_costs_count_confirmed_faults() {
         assert!(page.contains(cost), "{cost}");
     }
     assert!(page.contains("<b>3 of 4</b><span>faults confirmed</span>"));
-    assert!(page.contains("<b>1</b><span>leader changes</span>"));
+    assert!(page.contains(">1 leader change<"));
 }
 
 /// The silence also counts reads. If all clients wait for a read, they send no writes, and no gap

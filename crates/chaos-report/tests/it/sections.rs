@@ -3,11 +3,11 @@
 use crate::support::{between, copy, report, results, set_results};
 
 #[test]
-fn the_close_ups_come_first() {
+fn the_overview_comes_first() {
     let page = report(copy().path());
     let ids = page.split("<section id=\"").skip(1).filter_map(|rest| rest.split('"').next());
     let ids: Vec<&str> = ids.collect();
-    assert_eq!(ids[..4], ["near", "over-time", "claims", "faults"]);
+    assert_eq!(ids[..4], ["over-time", "near", "claims", "faults"]);
     let methods = between(&page, "<details><summary>How each check works</summary>", "</details>");
     assert!(
         methods.contains("<dt>recovered</dt><dd>all nodes up and caught up under one leader</dd>")

@@ -1,12 +1,25 @@
-//! The section with the timeline of the run, its legend and its events.
+//! The first section: the key numbers, and the timeline with its legend and its events.
 
-use super::{close, missing, note, open};
+use chaos_files::load_report::LoadReport;
+
+use super::{close, key_numbers, missing, note, open};
 use crate::chart::{legend, timeline};
-use crate::run::Run;
+use crate::run::{Run, clients};
 use crate::text::{self, Escaped, put};
 
 pub(super) fn section(out: &mut String, run: &Run) {
-    open(out, "over-time", "Timeline");
+    open(out, "over-time", "Overview");
+    key_numbers::write(out, run);
+    let recorded = clients::recorded(&run.results).report;
+    if let Some(lag) = recorded.and_then(LoadReport::notable_lag_us).map(text::micros) {
+        note(
+            out,
+            &format!(
+                "The clients fell behind their rate. The latencies above include a median wait \
+                 of {lag} before sending; the chart does not."
+            ),
+        );
+    }
     for why in run.damage() {
         note(out, &why);
     }

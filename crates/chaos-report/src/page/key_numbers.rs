@@ -1,0 +1,87 @@
+//! The row of key numbers at the top of the overview.
+
+use chaos_files::load_report::LoadReport;
+use chaos_files::outage::Spread;
+use chaos_files::results::Results;
+use raft_console::numbers::rounded;
+
+use super::compare::trend_class;
+use crate::compare::{against_calm, writes_checked};
+use crate::run::{Run, clients, throughput};
+use crate::text::{count, counted, micros, put};
+
+/// Writes a tile for each number that the run has measured.
+pub(super) fn write(out: &mut String, run: &Run) {
+    out.push_str("<ul class=\"tiles\">\n");
+    performance(out, &run.results);
+    faults(out, run);
+    outcomes(out, &run.results);
+    out.push_str("</ul>\n");
+}
+
+/// All texts are markup.
+fn tile(out: &mut String, value: &str, name: &str, detail: &str) {
+    put!(out, "<li><b>{value}</b><span>{name}</span><small>{detail}</small></li>\n");
+}
+
+/// Throughput and latency, each compared with the calm run if there is one.
+fn performance(out: &mut String, results: &Results) {
+    let figures = against_calm(results);
+    let comparison = |name: &str| {
+        let Some(figure) = figures.iter().find(|it| it.name == name) else { return String::new() };
+        let [calm, _] = figure.values();
+        let class = trend_class(figure.verdict);
+        format!("{calm} without faults<em class=\"{class}\">{}</em>", figure.difference())
+    };
+    if !results.clients().is_empty() {
+        let average = count(rounded(throughput::average(results)));
+        tile(out, &average, "requests per second", &comparison("operations_per_s"));
+    }
+    let Some(LoadReport { latency_us, .. }) = clients::recorded(results).report else { return };
+    for (us, title, name) in [
+        (latency_us.mean, "average latency", "latency_mean_us"),
+        (latency_us.p99, "p99 latency", "latency_p99_us"),
+    ] {
+        if us > 0 {
+            tile(out, &micros(us), title, &comparison(name));
+        }
+    }
+}
+
+fn faults(out: &mut String, run: &Run) {
+    let all = run.results.faults.len();
+    let confirmed = run.results.faults.iter().filter(|fault| fault.took_effect()).count();
+    let value = if confirmed == all { all.to_string() } else { format!("{confirmed} of {all}") };
+    let changes = run.states_with_leaders().map(|it| counted(it.leader_changes(), "leader change"));
+    tile(out, &value, "faults confirmed", &changes.unwrap_or_default());
+
+    if let Some(outages) = Spread::of(run.results.outages().into_iter()) {
+        let median = match outages.count {
+            1 => String::new(),
+            count => format!("median of {count}: {}", micros(outages.median_us)),
+        };
+        tile(out, &micros(outages.max_us), "longest write outage", &median);
+    }
+}
+
+fn outcomes(out: &mut String, results: &Results) {
+    let clients = results.clients();
+    let sum = |of: fn(&LoadReport) -> u64| {
+        count(clients.iter().copied().map(of).fold(0, u64::saturating_add))
+    };
+    if !clients.is_empty() {
+        let errors = format!("{} / {}", sum(|it| it.failed), sum(|it| it.unknown));
+        tile(out, &errors, "failed / unknown", &format!("{} succeeded", sum(|it| it.ok)));
+    }
+    if let Some(lost) = results.writes_lost {
+        let value = match lost {
+            0 => count(lost),
+            _ => format!("<em class=\"worse\">{}</em>", count(lost)),
+        };
+        let checked = match writes_checked(results) {
+            0 => String::new(),
+            checked => format!("of {} checked", count(checked)),
+        };
+        tile(out, &value, "writes lost", &checked);
+    }
+}

@@ -1,0 +1,83 @@
+//! The first screen of the report: its layout, its throughput, and the colours of faults.
+
+use chaos_files::fault::FaultKind;
+use serde_json::{Value, json};
+use test_support::chromium;
+
+use crate::devtools::Browser;
+use crate::support::{between, copy, report, results, set_results};
+
+/// Lists the parts of the overview that are missing or not completely within the window.
+const OFF_SCREEN: &str = "
+    ['h1', 'nav', '.tiles', '#timeline .ok', '#timeline .p99', '#timeline .axis', '.key .fault']
+        .filter(part => {
+            const box = document.querySelector(part)?.getBoundingClientRect();
+            return !box || box.bottom > innerHeight || box.right > innerWidth;
+        })";
+
+#[test]
+fn the_overview_fits_the_first_screen() {
+    let Some(program) = chromium() else { return };
+    let dir = copy();
+    let passed = results(dir.path());
+    // The tallest overview: a failure with long texts, a comparison, and every kind of fault.
+    let mut failed = passed.clone();
+    failed["verdict"] = "FAIL".into();
+    failed["claims"][0]["verdict"] = "fail".into();
+    failed["why"] = "a long reason ".repeat(40).into();
+    failed["hint"] = "a long hint ".repeat(20).into();
+    failed["calm"] = passed.clone();
+    failed["faults"] = FaultKind::ALL.iter().map(|kind| json!({"kind": kind})).collect();
+
+    let mut browser = Browser::start(&program, &dir.path().join("profile"));
+    for results in [passed, failed] {
+        set_results(dir.path(), &results);
+        let path = chaos_report::write(dir.path()).unwrap();
+        let tab = browser.open(&format!("file://{}", path.display()), [1280, 800]);
+        browser.text(&tab, ".script h1", |text| !text.is_empty());
+        assert_eq!(browser.value(&tab, OFF_SCREEN), json!([]), "{}", results["verdict"]);
+        let links = "[...document.querySelectorAll('nav a')].map(link => link.hash)";
+        let sections = "[...document.querySelectorAll('section')].map(it => '#' + it.id)";
+        assert_eq!(browser.value(&tab, links), browser.value(&tab, sections));
+    }
+}
+
+#[test]
+fn the_throughput_chart_counts_both_loads() {
+    let dir = copy();
+    let mut results = results(dir.path());
+    results["lists"]["ok"] = 107.into();
+    results["lists"]["started_mono_us"] = 5_000_050_000_u64.into();
+    set_results(dir.path(), &results);
+    std::fs::create_dir(dir.path().join("load/lists")).unwrap();
+    let render = |rows: &str| {
+        let csv = format!("t_s,length_s,op,ok,failed,unknown,retries\n{rows}");
+        std::fs::write(dir.path().join("load/lists/intervals.csv"), csv).unwrap();
+        let page = report(dir.path());
+        let bins: Value = serde_json::from_str(between(&page, "id=\"bins\">", "<")).unwrap();
+        let ok: Vec<u64> = serde_json::from_value(bins["ok"].clone()).unwrap();
+        (ok, between(&page, ">Throughput<", "</text>").to_owned())
+    };
+
+    let (ok, title) = render("0.000,1.000,append,100,0,0,0\n2.000,0.100,append,7,0,0,0\n");
+    assert_eq!(ok.iter().sum::<u64>(), 129 + 107);
+    assert_eq!(ok[8..12], [15, 15, 5, 0]);
+    assert!(title.contains("all clients"), "{title}");
+
+    // A file that contradicts the results is ignored, and the chart says which part it shows.
+    for rows in ["", "0.000,1.000,append,100,0,0,0\n", "NaN,-1,append,107,0,0,0\n"] {
+        let (ok, title) = render(rows);
+        assert_eq!(ok.iter().sum::<u64>(), 129);
+        assert!(title.contains("read-write clients only: 45 of 90 requests"), "{title}");
+    }
+}
+
+#[test]
+fn each_kind_of_fault_has_a_colour_that_nothing_else_uses() {
+    for page in [report(copy().path()), chaos_report::dashboard_page("token")] {
+        for kind in FaultKind::ALL {
+            let colour = between(&page, &format!("[data-fault={kind}]{{--fault:"), "}");
+            assert_eq!(page.matches(colour).count(), 1, "{kind}");
+        }
+    }
+}
