@@ -10,13 +10,16 @@
     if (navigator.clipboard) navigator.clipboard.writeText(code.textContent).then(done, function () {});
     else if (document.execCommand('copy')) done();
   };
-  const svg = document.getElementById('timeline');
+  /** @type {?SVGSVGElement} */
+  const svg = document.querySelector('#timeline');
   if (!svg) return;
   const left = +svg.dataset.left, wide = +svg.dataset.wide, long = +svg.dataset.long;
   const bins = JSON.parse(document.getElementById('bins').textContent);
   const cross = document.getElementById('cross');
   const brush = document.getElementById('brush'), reading = document.getElementById('reading');
-  const plots = Array.from(svg.querySelectorAll('svg.z')), texts = Array.from(svg.querySelectorAll('.t'));
+  const plots = Array.from(svg.querySelectorAll('svg.z'));
+  /** @type {NodeListOf<SVGElement>} */
+  const texts = svg.querySelectorAll('.t');
   const patterns = svg.querySelectorAll('pattern');
   let from = 0, to = long, down = null;
   const px = function (ms) { return left + (ms - from) / (to - from) * wide; };
@@ -59,7 +62,7 @@
       let seen = b > a && (isTerm ? x0 >= free : x1 - x0 >= room);
       if (seen && isTerm) free = x0 + room + 2;
       text.style.display = seen ? '' : 'none';
-      text.setAttribute('x', isTerm ? x0 + 4 : (x0 + x1) / 2);
+      text.setAttribute('x', String(isTerm ? x0 + 4 : (x0 + x1) / 2));
     }
     svg.querySelectorAll('.time-axis').forEach(drawAxis);
   }
@@ -91,8 +94,8 @@
     const at = time(event);
     read(at);
     if (down) {
-      brush.setAttribute('x', Math.min(down.x, at.x));
-      brush.setAttribute('width', Math.abs(at.x - down.x));
+      brush.setAttribute('x', String(Math.min(down.x, at.x)));
+      brush.setAttribute('width', String(Math.abs(at.x - down.x)));
     }
   });
   svg.addEventListener('pointerleave', function () { reading.hidden = true; cross.style.display = 'none'; });
@@ -103,7 +106,7 @@
     if (!down) return;
     const at = time(event), a = down;
     down = null;
-    brush.setAttribute('width', 0);
+    brush.setAttribute('width', '0');
     if (Math.abs(at.x - a.x) > 6) zoom(Math.min(a.ms, at.ms), Math.max(a.ms, at.ms));
   });
   svg.addEventListener('dblclick', function () { zoom(0, long); });
@@ -119,7 +122,7 @@
   }
   addEventListener('hashchange', follow);
   follow();
-  for (const row of document.querySelectorAll('.faults tbody tr')) row.addEventListener('click', function (event) {
+  for (const row of document.querySelectorAll('.faults tbody tr')) row.addEventListener('click', function (/** @type {MouseEvent} */ event) {
     if (event.ctrlKey || event.metaKey || event.shiftKey || String(getSelection())) return;
     event.preventDefault();
     location.hash = row.id;
