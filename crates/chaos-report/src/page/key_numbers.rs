@@ -55,7 +55,7 @@ fn faults(out: &mut String, run: &Run) {
     let changes = run.states_with_leaders().map(|it| counted(it.leader_changes(), "leader change"));
     tile(out, &value, "faults confirmed", &changes.unwrap_or_default());
 
-    if let Some(outages) = Spread::of(run.results.outages().into_iter()) {
+    if let Some(outages) = Spread::of(run.results.outages()) {
         let median = match outages.count {
             1 => String::new(),
             count => format!("median of {count}: {}", micros(outages.median_us)),

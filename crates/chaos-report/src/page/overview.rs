@@ -1,7 +1,5 @@
 //! The first section: the key numbers, and the timeline with its legend and its events.
 
-use chaos_files::load_report::LoadReport;
-
 use super::{close, key_numbers, missing, note, open};
 use crate::chart::{legend, timeline};
 use crate::run::{Run, clients};
@@ -10,14 +8,11 @@ use crate::text::{self, Escaped, put};
 pub(super) fn section(out: &mut String, run: &Run) {
     open(out, "over-time", "Overview");
     key_numbers::write(out, run);
-    let recorded = clients::recorded(&run.results).report;
-    if let Some(lag) = recorded.and_then(LoadReport::notable_lag_us).map(text::micros) {
+    if has_queueing_delay(run) {
         note(
             out,
-            &format!(
-                "The clients fell behind their rate. The latencies above include a median wait \
-                 of {lag} before sending; the chart does not."
-            ),
+            "The clients fell behind their target rate. The latencies above include the time that \
+             requests waited to be sent; the chart does not.",
         );
     }
     for why in run.damage() {
@@ -34,9 +29,7 @@ pub(super) fn section(out: &mut String, run: &Run) {
     }
     out.push_str("<div class=\"together\">\n");
     legend::paragraph(out, &[run]);
-    out.push_str(
-        "<p class=\"lead only-narrow\">Scroll the timeline sideways to see the whole run →</p>\n",
-    );
+    out.push_str("<p class=\"lead only-narrow\">Scroll the timeline sideways →</p>\n");
     out.push_str("<div class=\"wide\">\n");
     out.push_str(&timeline::draw(run));
     out.push_str(
@@ -46,11 +39,21 @@ pub(super) fn section(out: &mut String, run: &Run) {
         let bin = text::micros(run.span.bin_us);
         put!(
             out,
-            "<p class=\"hint\">Each step of the chart covers {bin}. A request counts at the time of its response, so requests that waited through an outage appear at its end.</p>\n",
+            "<p class=\"hint\">Each step of the chart covers {bin}. A request counts at the time of its response, so requests that waited through an outage appear at its end. The last requests are the final reads of the checks, after the load has stopped.</p>\n",
         );
     }
     events(out, run);
     close(out);
+}
+
+/// Whether the latencies that the clients report are visibly higher than those in the chart.
+fn has_queueing_delay(run: &Run) -> bool {
+    let Some(report) = clients::recorded(&run.results).report else { return false };
+    let Ok(history) = &run.history else { return false };
+    // The margin covers the rounding of the clients' histogram.
+    let exceeds_chart =
+        history.bins.iter().all(|it| it.latencies.max_us < report.latency_us.p99 / 10 * 9);
+    report.notable_lag_us().is_some() || (exceeds_chart && history.line_counts.is_intact())
 }
 
 /// The event log of the run, collapsed.

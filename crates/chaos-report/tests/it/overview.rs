@@ -73,6 +73,17 @@ fn the_throughput_chart_counts_both_loads() {
 }
 
 #[test]
+fn a_latency_above_the_chart_is_explained() {
+    let dir = copy();
+    let note = "include the time that requests waited to be sent";
+    assert!(!report(dir.path()).contains(note));
+    let mut results = results(dir.path());
+    results["registers"]["latency_us"]["p99"] = 650_000.into();
+    set_results(dir.path(), &results);
+    assert!(report(dir.path()).contains(note));
+}
+
+#[test]
 fn each_kind_of_fault_has_a_colour_that_nothing_else_uses() {
     for page in [report(copy().path()), chaos_report::dashboard_page("token")] {
         for kind in FaultKind::ALL {
