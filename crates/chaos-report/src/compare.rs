@@ -177,7 +177,8 @@ pub(crate) fn against_calm(chaos: &Results) -> Vec<Figure> {
 pub(crate) fn noise_rule() -> String {
     format!(
         "Values that differ by a factor of up to {:.1} are \"within noise\". A difference \"may be \
-         noise\" if the value varies as much within a run, or has too few samples.",
+         noise\" if the value varies as much within a run, has too few samples, or comes from a \
+         busy machine.",
         1.0 + NOISE
     )
 }
@@ -351,8 +352,7 @@ impl Figure {
             (_, Trend::Better) => judged("better"),
             (_, Trend::Worse) => judged("worse"),
             (_, Trend::Same) => format!("{amount}, within noise"),
-            (_, Trend::TooFew) => format!("{amount}, may be noise"),
-            (_, Trend::NotCompared) => format!("{amount}, not judged"),
+            (_, Trend::TooFew | Trend::NotCompared) => format!("{amount}, may be noise"),
         }
     }
 }

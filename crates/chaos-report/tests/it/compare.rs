@@ -150,7 +150,7 @@ fn a_busy_machine_allows_no_verdict() {
     let comparison = compared(&before, &after);
     assert!(comparison.figures().iter().all(|it| it.verdict == Trend::NotCompared));
     assert!(comparison.notes()[0].starts_with("etcd: other programs used 63 % of the processor"));
-    assert_eq!(trend(&comparison, "median_outage_us").1, "70 times as high, not judged");
+    assert_eq!(trend(&comparison, "median_outage_us").1, "70 times as high, may be noise");
 }
 
 #[test]
