@@ -67,6 +67,12 @@ fn votes_in(steps: &[Value]) -> BTreeSet<String> {
     steps.iter().filter_map(vote).collect()
 }
 
+/// Lets the page keep up with the cluster. The tests of `chaos-report` cover its normal pace.
+fn skip_reading_time(browser: &mut Browser, tab: &Tab) {
+    browser.text(tab, ".slow-motion #cost", |text| !text.is_empty());
+    browser.value(tab, "void (readingMs = () => 0)");
+}
+
 /// Waits until an element contains a text. Split votes can need several elections, but the clock of the page runs on.
 fn await_text(browser: &mut Browser, tab: &Tab, element: &str, part: &str) {
     let mut seen = String::new();
@@ -92,6 +98,7 @@ fn the_lesson_replaces_the_entry_of_an_old_leader_and_can_be_rewound() {
         wait_for(&format!("{count} × {class} {name}"), || browser.value(&tab, &boxes) == count);
     };
 
+    skip_reading_time(&mut browser, &tab);
     await_text(&mut browser, &tab, "#election", "commits the first entry");
     browser.click(&tab, "[data-lesson=leader]");
     await_boxes(&mut browser, ".apart .entry:not(.committed)", "x=1", 1);
@@ -128,6 +135,7 @@ fn a_late_page_plays_the_first_election_and_says_why_a_vote_is_refused() {
     let tab = browser.open(&page.url(), [390, 800]);
     browser.text(&tab, "#lesson", |text| text.contains("recording of the first election"));
 
+    skip_reading_time(&mut browser, &tab);
     browser.click(&tab, "[data-lesson=vote]");
     let reason = "document.querySelector('#raft .reason')?.textContent ?? ''";
     let is_shown = |text: Value| text.as_str().unwrap().ends_with(" has a newer log");

@@ -66,6 +66,8 @@ function bindPlayerKeys(controls, actions) {
 function playhead(source) {
   /** A live view falls behind while its user reads, and catches up while nothing happens. */
   const CATCH_UP_SPEED = 3;
+  /** This long after its last text has been read, a live view skips to the present. */
+  const LINGER_MS = 2000;
   let at = 0;
   let unreadMs = 0;
   /** After a jump into the past, the playback has its normal speed until the next cue. */
@@ -101,6 +103,7 @@ function playhead(source) {
     if (unreadMs > 0) speed = next ? Math.min((next.at - at) / (unreadMs * 1e3), 1) : 1;
     at = Math.min(at + elapsedMs * 1e3 * speed, next ? next.at : source.to());
     unreadMs -= elapsedMs;
+    if (!next && idleSpeed > 1 && unreadMs < -LINGER_MS) at = source.to();
     if (at !== next?.at) return false;
 
     const reached = source.cues().filter((cue) => cue.at === at);
