@@ -28,22 +28,25 @@ fn tile(out: &mut String, value: &str, name: &str, detail: &str) {
 fn performance(out: &mut String, results: &Results) {
     let figures = against_calm(results);
     let comparison = |name: &str| {
-        let Some(figure) = figures.iter().find(|it| it.name == name) else { return String::new() };
+        let figure = figures.iter().find(|it| it.name == name)?;
         let [calm, _] = figure.values();
         let class = trend_class(figure.verdict);
-        format!("{calm} without faults<em class=\"{class}\">{}</em>", figure.difference())
+        Some(format!("{calm} without faults<em class=\"{class}\">{}</em>", figure.difference()))
     };
     if !results.clients().is_empty() {
         let average = count(rounded(throughput::average(results)));
-        tile(out, &average, "requests per second", &comparison("operations_per_s"));
+        let detail = comparison("operations_per_s").unwrap_or_else(|| "all clients".to_owned());
+        tile(out, &average, "requests per second", &detail);
     }
-    let Some(LoadReport { latency_us, .. }) = clients::recorded(results).report else { return };
+    let recorded = clients::recorded(results);
+    let Some(LoadReport { latency_us, .. }) = recorded.report else { return };
     for (us, title, name) in [
         (latency_us.mean, "average latency", "latency_mean_us"),
         (latency_us.p99, "p99 latency", "latency_p99_us"),
     ] {
         if us > 0 {
-            tile(out, &micros(us), title, &comparison(name));
+            let detail = comparison(name).unwrap_or_else(|| format!("{} clients", recorded.name));
+            tile(out, &micros(us), title, &detail);
         }
     }
 }
