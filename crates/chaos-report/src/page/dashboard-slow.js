@@ -14,6 +14,8 @@ function slowMotion(onTime) {
   const NAME_PX = 40, ENTRY_PX = 54;
   /** The picture is this far behind the nodes, so that the page knows of a message before it draws it. */
   const LAG_US = 250000;
+  /** A sentence waits this long for the next poll, which brings the state that it describes. */
+  const TEXT_DELAY_US = 200000;
   /** A picture that is less far behind counts as live. */
   const LIVE_US = 1e6;
   /** The slider reaches back this far. */
@@ -101,16 +103,17 @@ function slowMotion(onTime) {
   function draw(at) {
     if (catchesUp && firstElection.to + LEAD_IN_US < at) return goLive();
     drawPicture(at);
-    onTime(at);
+    onTime(at - TEXT_DELAY_US);
     document.body.classList.toggle('is-past', !isLive(at));
     const caption = catchesUp ? 'This is the recording of the first election.' : '';
     const frame = frameAt(recording, at);
     if (!frame) return;
-    const lesson = frame.lesson || caption;
+    const texts = frameAt(recording, at - TEXT_DELAY_US);
+    const lesson = texts.lesson || caption;
     if (by('lesson').textContent !== lesson) by('lesson').textContent = lesson;
+    if (by('cost').textContent !== texts.news) by('cost').textContent = texts.news;
     if (frame === drawn) return;
     drawn = frame;
-    if (by('cost').textContent !== frame.news) by('cost').textContent = frame.news;
     drawLogs(frame.nodes);
     drawWrites(frame);
   }
@@ -139,7 +142,7 @@ function slowMotion(onTime) {
     const changed = [];
     if (after.news !== before?.news) changed.push(after.news);
     if (after.lesson !== before?.lesson) changed.push(after.lesson ?? '');
-    if (changed.length) cues.push({ at: at, words: changed.join('') });
+    if (changed.length) cues.push({ at: at + TEXT_DELAY_US, words: changed.join('') });
     while (cues.length && cues[0].at < at - KEPT_US) cues.shift();
   }
 
