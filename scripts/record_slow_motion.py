@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Records the main lesson of the slow motion as the animation of the README.
 
-The script plays the lesson on real nodes. Then it moves the slider of the page through the recording, and takes a
-picture at each position. It needs Pillow (scripts/python-tools.txt) and Chromium (scripts/install-systems).
+The script plays the lesson on real nodes. Then it steps through the events of the recording, takes
+pictures between them, and holds each sentence as long as the page does.
+It needs Pillow (scripts/python-tools.txt) and Chromium (scripts/install-systems).
 """
 
 import argparse
@@ -18,16 +19,29 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from PIL import Image
 
 ROOT = Path(__file__).resolve().parent.parent
 WINDOW = {"width": 1100, "height": 800, "deviceScaleFactor": 1, "mobile": False}
-# The animation is twice as fast as the page.
-STEP_US, FRAME_MS, LAST_FRAME_MS = 200_000, 100, 4000
+FRAME_MS, LAST_FRAME_MS = 120, 4000
+# After an event, the animation runs in real time while its messages travel, and then faster.
+REAL_TIME_US, IDLE_SPEED = 1_000_000, 4
+SLIDER = "document.querySelector('#player input')"
+# Hides the controls, and the list of election steps, which repeats the headlines.
+STYLE = "#player, section:not(#slow, #entries) { display: none } .slow-motion #entries { grid-row: 3 / 5 }"
 BYTES_MAX = 1_000_000
+SCENES_MAX = 25
 WAIT_MAX_S = 240
+
+
+class Scene(NamedTuple):
+    """The time from one event to the next."""
+
+    start_us: int
+    end_us: int
+    reading_ms: int
 
 
 class Page:
@@ -91,32 +105,66 @@ def opened(chromium: str, url: str, directory: str) -> Iterator[Page]:
         yield Page(browser, url)
 
 
-def play_lesson(page: Page) -> range:
-    """Returns the positions of the slider during the lesson."""
+def seek(page: Page, at_us: int) -> None:
+    page.value(f"{SLIDER}.value = {at_us}; {SLIDER}.oninput()")
+
+
+def play_lesson(page: Page) -> int:
+    """Returns the position of the slider shortly before the lesson."""
     button = "document.querySelector('[data-lesson=leader]')"
-    present = "Number(document.querySelector('#player input').max)"
-    page.wait_until(f"{button}?.disabled === false")
+    page.wait_until(f"{button}?.ariaDisabled === 'false'")
     time.sleep(2)
-    start = page.value(present)
+    start_us = int(page.value(f"{SLIDER}.max"))
     time.sleep(3)
     page.value(f"{button}.click()")
-    page.wait_until("document.getElementById('writes').innerText.includes('x=1')")
-    page.wait_until("document.getElementById('cost').innerText.includes('now replaced')")
-    page.wait_until("document.getElementById('lesson').innerText.startsWith('The lesson')")
-    time.sleep(1)
-    return range(start, page.value(present), STEP_US)
+    # The nodes finish the lesson while the playback is paused.
+    seek(page, start_us)
+    time.sleep(5)
+    page.wait_until(f"{button}.ariaDisabled === 'false'")
+    time.sleep(2)
+    return start_us
 
 
-def pictures(page: Page, times: range) -> Iterator[Image.Image]:
-    page.value("document.querySelector('.acts').style.display = 'none'")
+def find_scenes(page: Page, start_us: int) -> Iterator[Scene]:
+    """Steps from event to event until the lesson's caption disappears."""
+    seek(page, start_us)
+    before = ["", ""]
+    for _ in range(SCENES_MAX):
+        texts = page.value("['cost', 'lesson'].map(id => document.getElementById(id).textContent)")
+        if before[1] and not texts[1]:
+            return
+        new_text = "".join(text for text in texts if text not in before)
+        page.value("document.querySelector('[aria-label=\"next event\"]').click()")
+        end_us = int(page.value(f"{SLIDER}.value"))
+        yield Scene(start_us, end_us, page.value(f"readingMs({json.dumps(new_text)})"))
+        start_us = end_us
+        before = texts
+    sys.exit("the lesson has too many events, as after a split vote; record it again")
+
+
+def record(page: Page, start_us: int) -> tuple[list[Image.Image], list[int]]:
+    """Returns the frames, and their durations in milliseconds."""
+    page.value(f"document.querySelector('style').append({json.dumps(STYLE)})")
+    scenes = list(find_scenes(page, start_us))
     top = page.value("document.getElementById('cost').getBoundingClientRect().top") - 8
-    bottom = page.value("document.getElementById('raft').getBoundingClientRect().bottom")
-    for at in [*times, times.stop]:
-        page.value(f"(slider => {{ slider.value = {at}; slider.oninput(); }})(document.querySelector('#player input'))")
-        yield page.picture({"x": 0, "y": top, "width": WINDOW["width"], "height": bottom - top})
+    height = page.value("document.getElementById('slow').getBoundingClientRect().bottom") + 8 - top
+
+    frames: list[Image.Image] = []
+    durations: list[int] = []
+    step_us = FRAME_MS * 1000
+    for scene in scenes:
+        idle_us = min(scene.start_us + REAL_TIME_US, scene.end_us)
+        times = [*range(scene.start_us, idle_us, step_us), *range(idle_us, scene.end_us, step_us * IDLE_SPEED)]
+        for at_us in times:
+            seek(page, at_us)
+            frames.append(page.picture({"x": 0, "y": top, "width": WINDOW["width"], "height": height}))
+        motion = [FRAME_MS] * (len(times) - 1)
+        durations += [max(scene.reading_ms - sum(motion), FRAME_MS), *motion]
+    durations[-1] += LAST_FRAME_MS
+    return frames, durations
 
 
-def save(frames: list[Image.Image], file: Path) -> None:
+def save(frames: list[Image.Image], durations: list[int], file: Path) -> None:
     # With one palette for all frames, a frame stores only the pixels that have changed.
     samples = frames[::10]
     sheet = Image.new("RGB", (samples[0].width, samples[0].height * len(samples)))
@@ -124,7 +172,7 @@ def save(frames: list[Image.Image], file: Path) -> None:
         sheet.paste(sample, (0, place * sample.height))
     palette = sheet.quantize(255)
     first, *others = (frame.quantize(palette=palette, dither=Image.Dither.NONE) for frame in frames)
-    first.save(file, save_all=True, append_images=others, duration=[FRAME_MS] * len(others) + [LAST_FRAME_MS], loop=0)
+    first.save(file, save_all=True, append_images=others, duration=durations, loop=0)
 
 
 def main() -> None:
@@ -138,11 +186,12 @@ def main() -> None:
         assert cluster.stdout
         url = cluster.stdout.readline().decode().split()[-1]
         with opened(options.chromium, url, directory) as page:
-            save(list(pictures(page, play_lesson(page))), options.out)
+            frames, durations = record(page, play_lesson(page))
+    save(frames, durations, options.out)
     size = options.out.stat().st_size
     if size > BYTES_MAX:
-        sys.exit(f"{options.out} has {size} bytes, which is too large for the README; split votes make it long, so record it again")
-    print(f"{options.out}: {size} bytes")
+        sys.exit(f"{options.out} has {size} bytes, which is too large for the README; record it again")
+    print(f"{options.out}: {size} bytes, {sum(durations) / 1000:.0f} s")
 
 
 if __name__ == "__main__":
