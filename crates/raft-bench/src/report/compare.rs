@@ -206,7 +206,7 @@ impl Comparison {
             let word = match row.trend {
                 Trend::Same if row.change() != Some(0.0) => "  within noise",
                 Trend::Same | Trend::NotCompared => "",
-                Trend::TooFew => "  cannot tell",
+                Trend::TooFew => "  may be noise",
                 Trend::Better => "  better",
                 Trend::Worse => "  WORSE",
             };
@@ -223,7 +223,7 @@ impl Comparison {
         .expect("a string takes all");
         if self.rows.iter().any(|row| row.trend == Trend::TooFew) {
             out.push_str(
-                "cannot tell: the runs are too short for this figure, or it varies too much\n",
+                "may be noise: the runs are too short for this figure, or it varies too much\n",
             );
         }
         for note in &self.notes {

@@ -50,8 +50,8 @@ fn change_must_exceed_noise_and_variation() {
         "dropped                            0           0     +0.0%",
         "lost or wrong                      0           0     +0.0%",
         "put p50                      8.47 ms     9.00 ms     +6.3%  WORSE",
-        "put p90                      15.7 ms     20.0 ms    +27.4%  cannot tell",
-        "put p99                      34.4 ms     3.00 ms    -91.3%  cannot tell",
+        "put p90                      15.7 ms     20.0 ms    +27.4%  may be noise",
+        "put p99                      34.4 ms     3.00 ms    -91.3%  may be noise",
     ];
     assert_eq!(rows[..13], expected);
     assert!(!text.contains("get p99.9"), "2000 values carry none: {text}");
@@ -142,7 +142,7 @@ fn few_operations_are_inconclusive() {
     let compared = |after: &Run| Comparison::of(&few(100.0), after, 0.03).unwrap();
     let slower = compared(&few(40.0));
     let text = slower.text();
-    let row = "requests per second              100          40    -60.0%  cannot tell\n";
+    let row = "requests per second              100          40    -60.0%  may be noise\n";
     assert!(text.contains(row) && !text.contains("WORSE"), "{text}");
     assert!(text.ends_with("may be worse; compare longer runs (-z 30s)\n"), "{text}");
     assert_eq!(slower.ending(), Ending::Inconclusive);
