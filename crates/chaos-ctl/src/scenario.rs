@@ -18,6 +18,7 @@ use std::time::{Duration, SystemTime};
 use anyhow::Context as _;
 use chaos_files::check::CheckId;
 use chaos_files::cpu_time::CpuTime;
+use chaos_files::progress::PROGRESS_FILE;
 use chaos_files::results::Results;
 use raft_api::cluster::ClusterSpec;
 
@@ -172,7 +173,12 @@ impl Run {
                 return Err(failure);
             }
         };
-        faults.supervisor.journal().costs.prefer_bench(clients.list_pid());
+        let costs = &faults.supervisor.journal().costs;
+        costs.prefer_bench(clients.list_pid());
+        match std::fs::File::create(dir.join(PROGRESS_FILE)) {
+            Ok(file) => costs.save_progress(file),
+            Err(error) => tracing::warn!(%error, "could not create {PROGRESS_FILE}"),
+        }
         faults.supervisor.journal().restart_clock(Duration::ZERO);
         let mut engine = Engine::new(faults, clients, self.scenario.clone(), self.seed);
         let acted = engine.act().await;

@@ -69,7 +69,6 @@ pub struct LoadReport {
     pub dropped: u64,
     pub retries: u64,
     pub started_mono_us: u64,
-    #[serde(skip_serializing)]
     pub elapsed_us: u64,
     pub ops_per_s: f64,
     pub latency_us: Latency,

@@ -8,6 +8,9 @@ use crate::outage::Window;
 /// The name of the socket for these lines, in the directory of the event log.
 pub const SOCKET: &str = "load.sock";
 
+/// The file in a run directory with the progress of the second load, which records no history.
+pub const PROGRESS_FILE: &str = "load/lists-progress.jsonl";
+
 /// The variable with the path of the event log, for a bench that has no cluster file.
 pub const EVENTS_VARIABLE: &str = "RAFT_BENCH_EVENTS";
 

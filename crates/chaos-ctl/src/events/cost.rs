@@ -2,6 +2,8 @@
 //! a scenario's output and the dashboard all take their numbers from here.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::fs::File;
+use std::io::Write as _;
 use std::sync::Arc;
 
 use chaos_files::events::Event;
@@ -29,6 +31,8 @@ struct Costs {
     answered: BTreeMap<u64, u64>,
     /// The bench whose pauses count, if it writes.
     preferred_pid: Option<i32>,
+    /// Receives the progress of the preferred bench, for the report.
+    progress_file: Option<File>,
     faults: VecDeque<TrackedFault>,
     leader: Option<u64>,
     is_stopping: bool,
@@ -73,6 +77,7 @@ impl PauseSource {
         let answered = costs.answered.entry(self.id).or_default();
         *answered = answered.saturating_add(progress.writes).saturating_add(progress.reads);
         costs.update(self.id, Some(progress));
+        costs.save(self.id, progress);
     }
 }
 
@@ -103,6 +108,11 @@ impl CostTracker {
     pub(crate) fn prefer_bench(&self, pid: Option<i32>) {
         self.0.lock().preferred_pid = pid;
         self.with_preferred(|pauses| pauses.keep_from(0));
+    }
+
+    /// Writes the further progress of the preferred bench to this file.
+    pub(crate) fn save_progress(&self, file: File) {
+        self.0.lock().progress_file = Some(file);
     }
 
     /// Calls `read` with the pauses of the preferred bench. `None` if that bench is not connected.
@@ -202,6 +212,21 @@ impl Costs {
         let span = FaultSpan { at_us, until_us: None, hit_leader, took_effect: true };
         let effect = if source.is_some() { WriteEffect::Pending } else { WriteEffect::Unknown };
         self.faults.push_back(TrackedFault { span, effect, last_us: at_us, source });
+    }
+
+    fn save(&mut self, id: u64, progress: &BenchProgress) {
+        let (kind, _) = self.sources[&id];
+        let Some(file) = &mut self.progress_file else { return };
+        if !kind.has_pid(self.preferred_pid) {
+            return;
+        }
+        // The final report of the bench has the pauses.
+        let progress = BenchProgress { pauses_us: None, ..*progress };
+        let line = serde_json::to_string(&progress).expect("plain data becomes JSON") + "\n";
+        if let Err(error) = file.write_all(line.as_bytes()) {
+            tracing::warn!(%error, "could not save the progress of the load");
+            self.progress_file = None;
+        }
     }
 
     /// Updates the faults that this source measures. Without progress, the source has ended.

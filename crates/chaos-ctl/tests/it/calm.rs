@@ -78,6 +78,7 @@ fn the_same_load_runs_with_faults_and_without() {
     expect(0, start(&cluster, &["report", "run"]));
     let page = std::fs::read_to_string(cluster.path("run/report.html")).unwrap();
     assert!(page.contains("Timeline of calm: ") && page.contains("Timeline of chaos: "));
+    assert!(page.contains("per second, all clients") && !page.contains("clients only"));
     let compared = expect(0, start(&cluster, &["compare", "run/calm", "run"]));
     assert!(words(&compared).contains(&words(figures[1])), "{compared}");
 

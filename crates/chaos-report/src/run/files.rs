@@ -10,7 +10,7 @@ const EMBEDDED_BYTES_MAX: u64 = 48 << 10;
 
 /// Folders of a run whose files the page lists. The data directories of the nodes are not among
 /// them.
-const FOLDERS: [&str; 5] = ["", "load", "load/bench", "load/lists", "logs"];
+const FOLDERS: [&str; 4] = ["", "load", "load/bench", "logs"];
 
 /// A file of the run.
 pub(crate) struct RawFile {

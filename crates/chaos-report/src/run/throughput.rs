@@ -1,13 +1,13 @@
 //! The requests of all clients over time.
 //!
 //! A run has two loads, and only the first records its operations in `history.jsonl`. The second
-//! writes counts per interval, which this module adds to the bins of the history.
+//! reports counts per interval, which this module adds to the bins of the history.
 
-use std::fs::File;
-use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::Path;
 
+use chaos_files::lines;
 use chaos_files::load_report::LoadReport;
+use chaos_files::progress::{BenchProgress, PROGRESS_FILE};
 use chaos_files::results::Results;
 use raft_console::numbers::rounded;
 
@@ -16,23 +16,20 @@ use super::history::{History, OutcomeCounts};
 use super::span::Span;
 use crate::text::{count, real};
 
-/// The intervals of the second load. Runs of older releases lack this file.
-const INTERVALS: &str = "load/lists/intervals.csv";
-const COLUMNS: &str = "t_s,length_s,op,ok,failed,unknown,";
-const LINE_BYTES_MAX: u64 = 1 << 10;
+/// A load reports ten times a second. A file that ends longer before its load is incomplete.
+const UNREPORTED_US_MAX: u64 = 1_000_000;
 
-/// A row of the file.
 struct Interval {
-    /// Time since the start of the load.
-    at_us: u64,
+    /// The end, on the monotonic clock.
+    to_us: u64,
     length_us: u64,
     outcomes: OutcomeCounts,
 }
 
-/// Adds the second load to the counts of the bins, if its intervals are available.
+/// Adds the second load to the counts of the bins. Runs of older releases lack its progress.
 pub(super) fn add_second_load(history: &mut History, dir: &Path, results: &Results, span: Span) {
     let [_, second] = results.clients()[..] else { return };
-    let Some(counts) = read(&dir.join(INTERVALS), second, span) else {
+    let Some(counts) = read(&dir.join(PROGRESS_FILE), second, span) else {
         history.lacks_second_load = true;
         return;
     };
@@ -59,49 +56,52 @@ pub(crate) fn average(results: &Results) -> f64 {
 
 /// The counts for each bin. `None` unless the file is intact and agrees with the load's report.
 fn read(path: &Path, report: &LoadReport, span: Span) -> Option<Vec<OutcomeCounts>> {
-    let mut reader = BufReader::new(File::open(path).ok()?);
-    let mut lines = std::iter::from_fn(|| {
-        let mut line = String::new();
-        let length = reader.by_ref().take(LINE_BYTES_MAX).read_line(&mut line).ok()?;
-        (length > 0).then_some(line)
+    // Only a corrupt report has larger counts, and they would overflow the bins.
+    u32::try_from(report.ok.max(report.failed).max(report.unknown)).ok()?;
+    let mut bins = vec![OutcomeCounts::default(); span.bins()];
+    let mut rest =
+        Some(OutcomeCounts { ok: report.ok, failed: report.failed, unknown: report.unknown });
+    let mut reported_us = report.started_mono_us;
+    let counts = lines::each(path, |line: BenchProgress| {
+        let ok = line.writes.saturating_add(line.reads);
+        let outcomes = OutcomeCounts { ok, failed: line.failed, unknown: line.unknown };
+        rest = rest.and_then(|rest| subtract(rest, outcomes));
+        if rest.is_some() {
+            Interval { to_us: line.mono_us, length_us: line.length_us, outcomes }
+                .spread(&mut bins, span);
+            reported_us = line.mono_us;
+        }
     });
-    if !lines.next()?.starts_with(COLUMNS) {
+
+    // Only the final report includes the requests after the last line.
+    let to_us = report.started_mono_us.saturating_add(report.elapsed_us);
+    let length_us = to_us.abs_diff(reported_us);
+    if !counts.ok()?.is_intact() || length_us > UNREPORTED_US_MAX {
         return None;
     }
+    Interval { to_us, length_us, outcomes: rest? }.spread(&mut bins, span);
+    Some(bins)
+}
 
-    let mut bins = vec![OutcomeCounts::default(); span.bins()];
-    let mut total = OutcomeCounts::default();
-    for line in lines {
-        let interval = Interval::parse(&line)?;
-        interval.spread(&mut bins, report.started_mono_us, span);
-        total += interval.outcomes;
-    }
-    (total.ok == report.ok).then_some(bins)
+fn subtract(all: OutcomeCounts, part: OutcomeCounts) -> Option<OutcomeCounts> {
+    Some(OutcomeCounts {
+        ok: all.ok.checked_sub(part.ok)?,
+        failed: all.failed.checked_sub(part.failed)?,
+        unknown: all.unknown.checked_sub(part.unknown)?,
+    })
 }
 
 impl Interval {
-    fn parse(line: &str) -> Option<Self> {
-        let cells: Vec<&str> = line.split(',').collect();
-        let [at, length, _op, ok, failed, unknown, ..] = cells[..] else { return None };
-        let micros = |cell: &str| {
-            let seconds: f64 = cell.parse().ok()?;
-            (seconds >= 0.0).then(|| rounded(seconds * 1e6))
-        };
-        let number = |cell: &str| cell.parse::<u32>().ok().map(u64::from);
-        let outcomes =
-            OutcomeCounts { ok: number(ok)?, failed: number(failed)?, unknown: number(unknown)? };
-        Some(Self { at_us: micros(at)?, length_us: micros(length)?.max(1), outcomes })
-    }
-
     /// Divides the counts among the bins that the interval overlaps. Rounding the running total,
     /// and not each share, keeps their sum exact.
-    fn spread(&self, bins: &mut [OutcomeCounts], started_mono_us: u64, span: Span) {
-        let from_us = started_mono_us.saturating_add(self.at_us);
+    fn spread(&self, bins: &mut [OutcomeCounts], span: Span) {
+        let length_us = self.length_us.max(1);
+        let from_us = self.to_us.saturating_sub(length_us);
         let Some(first) = span.bin(from_us.max(span.from_us)) else { return };
         for (place, bin) in bins.iter_mut().enumerate().skip(first) {
             let bin_from_us = span.from_us + place as u64 * span.bin_us;
             let [before, after] = [bin_from_us, bin_from_us + span.bin_us]
-                .map(|us| (real(us.saturating_sub(from_us)) / real(self.length_us)).min(1.0));
+                .map(|us| (real(us.saturating_sub(from_us)) / real(length_us)).min(1.0));
             let share = |all: u64| rounded(real(all) * after) - rounded(real(all) * before);
             let OutcomeCounts { ok, failed, unknown } = self.outcomes;
             *bin += OutcomeCounts { ok: share(ok), failed: share(failed), unknown: share(unknown) };

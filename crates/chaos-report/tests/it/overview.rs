@@ -1,6 +1,7 @@
 //! The first screen of the report: its layout, its throughput, and the colours of faults.
 
 use chaos_files::fault::FaultKind;
+use chaos_files::progress::{BenchProgress, PROGRESS_FILE};
 use serde_json::{Value, json};
 use test_support::chromium;
 
@@ -47,25 +48,31 @@ fn the_throughput_chart_counts_both_loads() {
     let dir = copy();
     let mut results = results(dir.path());
     results["lists"]["ok"] = 107.into();
+    results["lists"]["elapsed_us"] = 2_100_000.into();
     results["lists"]["started_mono_us"] = 5_000_050_000_u64.into();
     set_results(dir.path(), &results);
-    std::fs::create_dir(dir.path().join("load/lists")).unwrap();
-    let render = |rows: &str| {
-        let csv = format!("t_s,length_s,op,ok,failed,unknown,retries\n{rows}");
-        std::fs::write(dir.path().join("load/lists/intervals.csv"), csv).unwrap();
+    let render = |ends_and_writes: &[(u64, u64)]| {
+        let line = |&(end_s, writes): &(u64, u64)| {
+            let mono_us = 5_000_050_000 + end_s * 1_000_000;
+            let progress =
+                BenchProgress { mono_us, length_us: 1_000_000, writes, ..BenchProgress::default() };
+            serde_json::to_string(&progress).unwrap() + "\n"
+        };
+        let lines: String = ends_and_writes.iter().map(line).collect();
+        std::fs::write(dir.path().join(PROGRESS_FILE), lines).unwrap();
         let page = report(dir.path());
         let bins: Value = serde_json::from_str(between(&page, "id=\"bins\">", "<")).unwrap();
         let ok: Vec<u64> = serde_json::from_value(bins["ok"].clone()).unwrap();
         (ok, between(&page, ">Throughput<", "</text>").to_owned())
     };
 
-    let (ok, title) = render("0.000,1.000,append,100,0,0,0\n2.000,0.100,append,7,0,0,0\n");
+    let (ok, title) = render(&[(1, 100), (2, 0)]);
     assert_eq!(ok.iter().sum::<u64>(), 129 + 107);
     assert_eq!(ok[8..12], [15, 15, 5, 0]);
     assert!(title.contains("all clients"), "{title}");
 
     // A file that contradicts the results is ignored, and the chart says which part it shows.
-    for rows in ["", "0.000,1.000,append,100,0,0,0\n", "NaN,-1,append,107,0,0,0\n"] {
+    for rows in [&[][..], &[(1, 100)], &[(1, 100), (2, 8)]] {
         let (ok, title) = render(rows);
         assert_eq!(ok.iter().sum::<u64>(), 129);
         assert!(title.contains("read-write clients only: 45 of 90 requests"), "{title}");
