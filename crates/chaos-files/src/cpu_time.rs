@@ -5,6 +5,9 @@ use std::time::{Duration, Instant};
 
 use nix::sys::resource::{UsageWho, getrusage};
 
+/// The unit of `/proc/stat` (`USER_HZ`).
+const TICK: Duration = Duration::from_millis(10);
+
 /// The processor time that was used until a moment.
 #[derive(Clone, Copy, Debug)]
 pub struct CpuTime {
@@ -24,6 +27,8 @@ struct MachineTime {
     /// machines. The time for interrupts is not included, because much of it serves the connections
     /// of the run.
     used: u64,
+    /// The idle time, including waits for I/O.
+    idle: u64,
 }
 
 impl CpuTime {
@@ -46,8 +51,12 @@ impl CpuTime {
         let now = self.machine;
         let then = before.machine;
         let total = u128::from(now.total.saturating_sub(then.total)).max(1);
-        let used = u128::from(now.used.saturating_sub(then.used)) * 100 / total;
+        let sampled = u128::from(now.used.saturating_sub(then.used)) * 100 / total;
         let available = self.at.duration_since(before.at) * now.processors;
+        // The kernel samples the used time at its timer interrupts. A load at a fixed rate can run in
+        // step with them, and then looks much heavier. The idle time is measured, and limits the error.
+        let idle = u128::from(now.idle.saturating_sub(then.idle)) * TICK.as_micros() * 100;
+        let used = sampled.min(100_u128.saturating_sub(idle / available.as_micros().max(1)));
         let own = self.own.saturating_sub(before.own).as_micros() * 100;
         let own = own / available.as_micros().max(1);
         u32::try_from(used.saturating_sub(own)).unwrap_or(u32::MAX).min(100)
@@ -64,7 +73,12 @@ impl MachineTime {
         let [user, nice, system, idle, wait, irq, softirq, steal] = *ticks.first_chunk::<8>()?;
         let busy = user + nice + system + steal;
         let total = busy + idle + wait + irq + softirq;
-        Some(Self { processors: u32::try_from(processors).ok()?, total, used: busy })
+        Some(Self {
+            processors: u32::try_from(processors).ok()?,
+            total,
+            used: busy,
+            idle: idle + wait,
+        })
     }
 }
 
@@ -84,7 +98,7 @@ mod tests {
         let start = Instant::now();
         let time = |seconds, used, own| CpuTime {
             at: start + Duration::from_secs(seconds),
-            machine: MachineTime { processors: 2, total: 200 * seconds, used },
+            machine: MachineTime { processors: 2, total: 200 * seconds, used, idle: 0 },
             own: Duration::from_secs(own),
         };
         let before = time(0, 500, 10);
@@ -93,10 +107,23 @@ mod tests {
         assert_eq!(before.others_since(&before), 0);
     }
 
+    /// The load uses 30 % of two cores, but is running at three quarters of the timer interrupts.
+    #[test]
+    fn load_in_step_with_the_timer_is_no_other_program() {
+        let machine = MachineTime { processors: 2, total: 0, used: 0, idle: 0 };
+        let before = CpuTime { at: Instant::now(), machine, own: Duration::ZERO };
+        let after = CpuTime {
+            at: before.at + Duration::from_secs(10),
+            machine: MachineTime { total: 2900, used: 1500, idle: 1400, ..machine },
+            own: Duration::from_secs(6),
+        };
+        assert_eq!(after.others_since(&before), 0);
+    }
+
     #[test]
     fn the_times_of_the_machine_are_in_the_first_line() {
         let stat = "cpu  1 2 3 4 5 6 7 8 9 10\ncpu0 1 2\ncpu1 1 2\nintr 5\n";
-        let expected = MachineTime { processors: 2, total: 36, used: 14 };
+        let expected = MachineTime { processors: 2, total: 36, used: 14, idle: 9 };
         assert_eq!(MachineTime::of(stat), Some(expected));
         assert_eq!(MachineTime::of("cpu  1 2\n"), None);
         assert!(CpuTime::now().is_some());
