@@ -1,5 +1,7 @@
 //! The lines of JSON that a running bench and `chaos-ctl` exchange.
 
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
 
 use crate::named::named_enum;
@@ -81,6 +83,9 @@ named_enum! {
         CatchingUp = "catching_up",
     }
 }
+
+/// The supervisor repeats its [`HealthUpdate`] at this interval, so that a bench notices if it hangs.
+pub const HEARTBEAT: Duration = Duration::from_millis(500);
 
 /// The supervisor sends this line to a bench when it connects, and after each change. Older
 /// supervisors send nothing.

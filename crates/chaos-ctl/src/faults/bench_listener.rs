@@ -8,13 +8,13 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use chaos_files::progress::{BenchProgress, HealthUpdate, LINE_BYTES_MAX};
+use chaos_files::progress::{BenchProgress, HEARTBEAT, HealthUpdate, LINE_BYTES_MAX};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
 use tokio::net::unix::{ReadHalf, WriteHalf};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use crate::control::private_socket::{PrivateListener, SocketGuard};
 use crate::events::EventSink;
@@ -101,7 +101,9 @@ async fn send_health(
     loop {
         let update = *health.borrow_and_update();
         let line = serde_json::to_string(&update).expect("plain data becomes JSON") + "\n";
-        if writer.write_all(line.as_bytes()).await.is_err() || health.changed().await.is_err() {
+        if writer.write_all(line.as_bytes()).await.is_err()
+            || matches!(timeout(HEARTBEAT, health.changed()).await, Ok(Err(_)))
+        {
             // The last lines of the bench may still be unread.
             return std::future::pending().await;
         }
@@ -132,8 +134,6 @@ async fn receive(
 
 #[cfg(test)]
 mod tests {
-    use tokio::time::timeout;
-
     use super::*;
 
     /// A valid line that lacks the newest fields, and has an unknown one.

@@ -3,6 +3,7 @@
 use std::io::{BufRead as _, BufReader};
 use std::os::unix::net::UnixStream;
 use std::process::Stdio;
+use std::time::Instant;
 
 use chaos_files::progress::{Health, HealthUpdate};
 use chaos_files::socket::SocketAddresses;
@@ -24,7 +25,12 @@ fn bench_reports_the_phases_and_the_recovery_of_each_fault() {
     let socket = UnixStream::connect(&addresses.file).unwrap();
     socket.set_read_timeout(Some(TIME_LIMIT)).unwrap();
     let lines = BufReader::new(socket).lines().map(Result::unwrap);
-    let mut health = lines.map(|line| serde_json::from_str::<HealthUpdate>(&line).unwrap().health);
+    // Heartbeats keep arriving even if an expected change never does.
+    let deadline = Instant::now() + 3 * TIME_LIMIT;
+    let lines = lines.take_while(|_| Instant::now() < deadline);
+    let updates = lines.map(|line| serde_json::from_str::<HealthUpdate>(&line).unwrap().health);
+    let mut previous = None;
+    let mut health = updates.filter(|health| previous.replace(*health) != Some(*health));
     assert_eq!(health.next(), Some(Health::Healthy));
 
     let load = ["bench", "--json", "--wait", "1m", "-c", "2", "-r", "20", "-z", "5m", "-w", "0s"];

@@ -11,12 +11,12 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use chaos_files::progress::{HealthUpdate, LINE_BYTES_MAX, SOCKET};
+use chaos_files::progress::{HEARTBEAT, HealthUpdate, LINE_BYTES_MAX, SOCKET};
 use chaos_files::socket::{SocketAddresses, check_supervisor};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
 use tokio::net::unix::{ReadHalf, WriteHalf};
-use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
+use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
 
 use crate::measure::recent::RecentLoad;
 use crate::run::RunState;
@@ -28,10 +28,19 @@ const INTERVAL: Duration = Duration::from_millis(100);
 /// Interval between two searches for a supervisor.
 const SEARCH: Duration = Duration::from_secs(1);
 
+/// After this many missed heartbeats in a row, the health is unknown. Counting them, instead of
+/// measuring the time, keeps a pause of this program from looking like a silent supervisor.
+const MISSED_MAX: u64 = 6;
+
 /// Reports the load for as long as this future is polled, whenever a supervisor listens.
 pub(crate) async fn send(run: &RunState) -> Infallible {
     let Some(home) = run.plan.events.as_deref().and_then(Path::parent) else {
         return std::future::pending().await;
+    };
+    let set_health = |update: Option<HealthUpdate>| {
+        let since_us = update.map_or(0, |update| update.since_us);
+        let since = Duration::from_micros(since_us.saturating_sub(run.started_mono_us));
+        run.recorder().set_health(Instant::now(), update.map(|update| update.health), since);
     };
     loop {
         if let Ok(mut supervisor) = connect(home).await {
@@ -39,9 +48,9 @@ pub(crate) async fn send(run: &RunState) -> Infallible {
             let (reader, writer) = supervisor.split();
             let result = tokio::select! {
                 result = report(run, writer) => result,
-                result = receive_health(run, reader) => result,
+                result = receive_health(reader, set_health) => result,
             };
-            run.recorder().set_health(Instant::now(), None, run.started.elapsed());
+            set_health(None);
             run.recorder().recent = None;
             tracing::debug!(?result, "the connection to the supervisor has ended");
         }
@@ -60,17 +69,30 @@ async fn connect(home: &Path) -> io::Result<UnixStream> {
     Ok(stream)
 }
 
-/// Records each change of the cluster's health, until the connection ends.
-async fn receive_health(run: &RunState, supervisor: ReadHalf<'_>) -> io::Result<()> {
-    let mut supervisor = BufReader::new(supervisor);
+/// Passes on the cluster's health until the connection ends: `None` if the supervisor is silent.
+async fn receive_health(
+    supervisor: ReadHalf<'_>,
+    mut set_health: impl FnMut(Option<HealthUpdate>),
+) -> io::Result<()> {
+    let mut supervisor = BufReader::new(supervisor).take(LINE_BYTES_MAX as u64);
     let mut line = Vec::new();
-    while (&mut supervisor).take(LINE_BYTES_MAX as u64).read_until(b'\n', &mut line).await? > 0 {
-        let HealthUpdate { health, since_us } = serde_json::from_slice(&line)?;
-        let since = Duration::from_micros(since_us.saturating_sub(run.started_mono_us));
-        run.recorder().set_health(Instant::now(), Some(health), since);
+    let mut missed = 0;
+    loop {
+        let Ok(read) = timeout(HEARTBEAT, supervisor.read_until(b'\n', &mut line)).await else {
+            missed += 1;
+            if missed == MISSED_MAX {
+                set_health(None);
+            }
+            continue;
+        };
+        if read? == 0 {
+            return Ok(());
+        }
+        set_health(Some(serde_json::from_slice(&line)?));
+        missed = 0;
         line.clear();
+        supervisor.set_limit(LINE_BYTES_MAX as u64);
     }
-    Ok(())
 }
 
 /// Sends a line for each interval, until the connection fails.
@@ -100,6 +122,20 @@ mod tests {
     use tokio::net::UnixListener;
 
     use super::*;
+
+    #[tokio::test]
+    async fn health_is_unknown_while_the_supervisor_is_silent() {
+        let (mut supervisor, mut bench) = UnixStream::pair().unwrap();
+        supervisor.write_all(b"{\"health\":\"healthy\",\"since_us\":0}\n").await.unwrap();
+        let mut supervisor = Some(supervisor);
+        let mut updates = Vec::new();
+        let close_when_unknown = |update: Option<HealthUpdate>| {
+            updates.push(update);
+            supervisor.take_if(|_| update.is_none());
+        };
+        receive_health(bench.split().0, close_when_unknown).await.unwrap();
+        assert_eq!(updates, [Some(HealthUpdate::default()), None]);
+    }
 
     #[tokio::test]
     async fn supervisor_is_found_at_either_address() {
