@@ -238,6 +238,7 @@ impl FaultInjector {
             title: record.what.clone(),
         };
         self.supervisor.journal().record(&event);
+        self.supervisor.note_other_fault(true);
     }
 
     /// Records the end of a fault.

@@ -9,7 +9,7 @@ use tokio::sync::watch;
 use super::{Phase, Supervisor};
 use crate::NodeId;
 use crate::events::monotonic_us;
-use crate::observe::CatchUp;
+use crate::observe::{CatchUp, View};
 
 /// The published health, and those of its inputs that the supervisor does not track otherwise.
 #[derive(Debug, Default)]
@@ -19,12 +19,25 @@ pub(super) struct HealthTracker {
     /// The nodes that someone else has stopped with SIGSTOP.
     pub(super) frozen: BTreeSet<NodeId>,
     /// The progress of the nodes since the last fault ended.
-    pub(super) catch_up: CatchUp,
+    catch_up: CatchUp,
+    /// The members according to the last leader, if the system reports them. A user can remove a
+    /// member without the supervisor.
+    reported_members: Option<BTreeSet<NodeId>>,
 }
 
 impl HealthTracker {
     pub(super) fn current(&self) -> Health {
         self.published.borrow().health
+    }
+
+    pub(super) fn note(&mut self, view: &View) {
+        self.catch_up.note(view);
+        if let Some((leader, report)) = view.leader()
+            && let Some(status) = &report.details
+        {
+            let peers = status.peers.iter().map(|peer| NodeId(peer.id));
+            self.reported_members = Some(peers.chain([leader]).collect());
+        }
     }
 
     pub(super) fn publish(&mut self, health: Health) {
@@ -52,7 +65,10 @@ impl Supervisor {
 
     /// After a fault, the cluster is healthy only when a later poll has shown it.
     fn next_health(&self) -> Health {
-        let members = self.members();
+        let mut members = self.members();
+        if let Some(reported) = &self.health.reported_members {
+            members.retain(|id| reported.contains(id));
+        }
         let is_down = |id: &NodeId| {
             self.is_down(*id) || self.is_paused(*id) || self.health.frozen.contains(id)
         };
@@ -67,9 +83,12 @@ impl Supervisor {
         let has_caught_up = |id: &NodeId| {
             self.poller.observer.serves(*id, now, self.health.catch_up.keeps_up(*id, now))
         };
+        let are_up = members.iter().all(|id| matches!(self.nodes[id].phase, Phase::Up));
         let is_healthy = match self.health.current() {
-            Health::Healthy => members.iter().all(|id| matches!(self.nodes[id].phase, Phase::Up)),
-            Health::CatchingUp => self.is_healthy() && members.iter().all(has_caught_up),
+            Health::Healthy => are_up,
+            Health::CatchingUp => {
+                are_up && self.election.is_none() && members.iter().all(has_caught_up)
+            }
             Health::NodeDown | Health::OtherFault | Health::Other(_) => false,
         };
         if is_healthy { Health::Healthy } else { Health::CatchingUp }

@@ -34,7 +34,7 @@ impl Supervisor {
         }
         self.compare_hashes(&view);
         self.catch_up.note(&view);
-        self.health.catch_up.note(&view);
+        self.health.note(&view);
         if self.is_observed() {
             self.record(&view, wait_max).await;
         }

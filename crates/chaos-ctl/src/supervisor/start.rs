@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use chaos_files::progress::Health;
 use raft_console::units::HumanDuration;
 use tokio::time::sleep;
 
@@ -113,6 +114,7 @@ impl Supervisor {
                 self.leader = leader;
                 problems.extend(self.mark_removed_nodes(&view));
                 problems.extend(view.short_of(end));
+                self.health.publish(Health::CatchingUp);
                 return Ok(problems);
             }
             if deadline < Instant::now() {

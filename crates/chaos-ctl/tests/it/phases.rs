@@ -42,7 +42,7 @@ fn bench_reports_the_phases_and_the_recovery_of_each_fault() {
 
     let faults = [
         (["kill", "leader", "--restart-after", "500ms"], Health::NodeDown),
-        (["partition", "follower", "--for", "500ms"], Health::OtherFault),
+        (["partition", "follower", "--for", "250ms"], Health::OtherFault),
         (["pause", "follower", "--for", "500ms"], Health::NodeDown),
     ];
     for (fault, during) in faults {
@@ -54,6 +54,12 @@ fn bench_reports_the_phases_and_the_recovery_of_each_fault() {
     chaos_ctl(&["kill", "follower"]);
     signal(&bench, Signal::SIGINT);
     let report: Value = serde_json::from_slice(&finish(bench).stdout).unwrap();
+
+    // A node that is no longer a member may stay down.
+    let killed = report["events"].as_array().unwrap().last().unwrap()["node"].to_string();
+    let removal = cluster.run_client(&["set-config", "--remove", &killed]);
+    assert!(removal.status.success(), "{removal:?}");
+    assert!(health.any(|health| health == Health::Healthy));
     chaos_ctl(&["down"]);
 
     let phases = report["phases"].as_array().unwrap();
