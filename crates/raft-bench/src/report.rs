@@ -78,7 +78,7 @@ fn write_report(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Resu
     cost(out, summary)?;
     failed_attempts(out, summary)?;
     ending(out, summary, remarks)?;
-    phases::write(out, &summary.phases)
+    phases::write(out, &summary.phases, summary.failovers.len())
 }
 
 /// Writes a part of the report, and folds its long lines between words.

@@ -137,7 +137,7 @@ fn the_experiment_of_the_readme_shows_a_failover_and_the_recovery() {
         assert!(output.status.success(), "{command}: {output:?}");
         printed += &text(&output.stdout);
     }
-    for start in ["healthy  ", "failover  ", "node down  ", "the cluster was whole again"] {
+    for start in ["healthy  ", "failover  ", "node down  ", "the cluster had fully recovered"] {
         assert!(printed.lines().any(|line| line.starts_with(start)), "{start}: {printed}");
     }
 }

@@ -88,7 +88,7 @@ enum SinceOk {
 pub(crate) struct OutageTracker {
     pub(crate) started: Instant,
     /// Minimum length of a recorded gap.
-    gap_min: Duration,
+    pub(crate) gap_min: Duration,
     pub(crate) ok: u64,
     /// Number of operations in flight.
     waiting: u64,
@@ -322,8 +322,7 @@ impl OutageTracker {
 
     /// Whether a wait of this length is an outage, judging by the run so far.
     pub(crate) fn is_outage(&self, wait: Duration) -> bool {
-        // The first comparison spares almost every request the calculation of a median.
-        self.gap_min <= wait && self.outage_min() <= wait
+        self.outage_min() <= wait
     }
 
     /// Whether no operation has been sent since the last of them succeeded.

@@ -2,7 +2,8 @@
 //!
 //! The client itself observes failovers and outages. The supervisor reports the health of the
 //! cluster between them. A wait turns out to be a failover only when it ends, so time and results
-//! stay pending until the next success.
+//! stay pending until the next success. The threshold for outages depends on the whole run, so long
+//! waits are tallied by their length, and classified at the end.
 
 #[cfg(test)]
 mod tests;
@@ -65,7 +66,7 @@ impl Phase {
 pub(crate) struct PhaseSummary {
     /// The phase.
     pub(crate) phase: Phase,
-    /// The total duration, without the pauses of this program.
+    /// The total duration.
     #[serde(rename = "duration_us", with = "Micros")]
     pub(crate) duration: Duration,
     /// Number of successful requests. A request that waited through a failover or an outage belongs
@@ -73,7 +74,9 @@ pub(crate) struct PhaseSummary {
     pub(crate) ok: u64,
     /// Number of requests that failed or have an unknown outcome.
     pub(crate) errors: u64,
-    /// Successful requests per second, without those that succeeded only after the phase.
+    /// Number of successful requests that waited until the end of a failover or an outage.
+    pub(crate) delayed: u64,
+    /// Successful requests per second, without the delayed ones.
     pub(crate) ops_per_s: f64,
     /// Average latency of the successful requests, if there are any.
     pub(crate) mean_us: Option<u64>,
@@ -137,6 +140,7 @@ impl Tally {
             duration: self.duration,
             ok: self.ok,
             errors: self.errors,
+            delayed: self.late,
             ops_per_s: (ops_per_s * 10.0).round() / 10.0,
             mean_us: micros(self.latency_sum).checked_div(self.ok),
             max_us: (self.ok > 0).then(|| micros(self.latency_max)),
@@ -144,18 +148,30 @@ impl Tally {
     }
 }
 
+/// A time between two successes, ordered by severity.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Wait {
+    Short,
+    /// A possible outage. Whole milliseconds limit the number of tallies.
+    Long {
+        millis: u128,
+    },
+    Failover,
+}
+
 /// Assigns time and requests to phases. Times count from the start of the run.
 #[derive(Debug, Default)]
 pub(crate) struct PhaseTracker {
-    tallies: BTreeMap<Phase, Tally>,
+    tallies: BTreeMap<(Phase, Wait), Tally>,
     /// The phase while requests succeed.
     current: Phase,
     /// The results that belong to no phase yet.
     pending: Tally,
-    /// The time that belongs to a phase already, without the pauses of this program.
+    /// The time until which the run has been tallied.
     assigned: Duration,
-    /// The kind and the end of the latest failover or outage.
-    interruption: Option<(Phase, Duration)>,
+    /// The ends of earlier waits. Each wait is less severe than the one before it, so the first that a
+    /// request overlaps is also the most severe.
+    waits: Vec<(Duration, Wait)>,
     degraded_since: Option<Duration>,
     recoveries: Vec<Recovery>,
 }
@@ -169,10 +185,9 @@ impl PhaseTracker {
                 return;
             }
             // The first update arrives a moment after the start, and also describes that moment.
-            if since.is_zero()
-                && let Some(tally) = self.tallies.remove(&Phase::Before)
-            {
-                self.tallies.insert(phase, tally);
+            if since.is_zero() {
+                let tallies = std::mem::take(&mut self.tallies).into_iter();
+                self.tallies = tallies.map(|((_, wait), tally)| ((phase, wait), tally)).collect();
             }
         }
         self.current = phase;
@@ -187,26 +202,35 @@ impl PhaseTracker {
         }
     }
 
-    /// Assigns all pending time and results to the current phase. `awake` is the time since the
-    /// start, without the pauses of this program.
-    pub(crate) fn advance(&mut self, awake: Duration) {
-        self.assign(self.current, awake);
+    /// Assigns all pending time and results to the current phase.
+    pub(crate) fn advance(&mut self, now: Duration) {
+        let pending = std::mem::take(&mut self.pending);
+        self.assign(Wait::Short, now, pending);
     }
 
-    /// Like [`Self::advance`], at the end of a failover or an outage.
-    pub(crate) fn end_interruption(&mut self, phase: Phase, now: Duration, awake: Duration) {
-        self.assign(phase, awake);
-        self.interruption = Some((phase, now));
+    /// Assigns the pending results to a failover or a possible outage that ends now.
+    pub(crate) fn end_wait(&mut self, now: Duration, length: Duration, is_failover: bool) {
+        let wait =
+            if is_failover { Wait::Failover } else { Wait::Long { millis: length.as_millis() } };
+        // A pause of this program is no part of the wait.
+        self.assign(Wait::Short, now.saturating_sub(length), Tally::default());
+        let pending = std::mem::take(&mut self.pending);
+        self.assign(wait, now, pending);
+        self.waits.retain(|(_, earlier)| wait < *earlier);
+        self.waits.push((now, wait));
+    }
+
+    /// Records that the client has observed a failover or an outage.
+    pub(crate) fn note_interruption(&mut self) {
         if self.current == Phase::Before {
             self.current = Phase::After;
         }
     }
 
-    fn assign(&mut self, phase: Phase, awake: Duration) {
-        let duration = awake.saturating_sub(self.assigned);
+    fn assign(&mut self, wait: Wait, until: Duration, results: Tally) {
+        let duration = until.saturating_sub(self.assigned);
         self.assigned += duration;
-        let pending = std::mem::take(&mut self.pending);
-        self.tallies.entry(phase).or_default().add(Tally { duration, ..pending });
+        self.tallies.entry((self.current, wait)).or_default().add(Tally { duration, ..results });
     }
 
     /// Records a request that was due at this time. `latency` is `None` if it did not succeed.
@@ -220,34 +244,46 @@ impl PhaseTracker {
             }
             None => request.errors = 1,
         }
-        match self.interruption.filter(|(_, end)| due < *end) {
-            Some((phase, _)) => {
-                self.tallies.entry(phase).or_default().add(Tally { late: request.ok, ..request });
+        match self.waits.iter().find(|(end, _)| due < *end) {
+            Some(&(_, wait)) => {
+                self.assign(wait, self.assigned, Tally { late: request.ok, ..request });
             }
             None => self.pending.add(request),
         }
     }
 
     /// Assigns the rest of the run.
-    pub(crate) fn finish(&mut self, awake: Duration, is_outage: bool) {
+    pub(crate) fn finish(&mut self, end: Duration, is_outage: bool) {
         if is_outage {
             self.current = Phase::Outage;
         }
-        self.advance(awake);
+        self.advance(end);
     }
 
     /// The phases of the finished run. A machine also stalls without a fault, so an outage alone
     /// counts as a fault only together with failed attempts.
-    pub(crate) fn report(&self, has_failed_attempts: bool) -> PhaseReport {
+    pub(crate) fn report(&self, outage_min: Duration, has_failed_attempts: bool) -> PhaseReport {
+        let mut tallies: BTreeMap<Phase, Tally> = BTreeMap::new();
+        for (&(phase, wait), &tally) in &self.tallies {
+            let (phase, late) = match wait {
+                Wait::Failover => (Phase::Failover, tally.late),
+                Wait::Long { millis } if outage_min.as_millis() <= millis => {
+                    (Phase::Outage, tally.late)
+                }
+                Wait::Long { .. } | Wait::Short => (phase, 0),
+            };
+            tallies.entry(phase).or_default().add(Tally { late, ..tally });
+        }
+
         let is_fault = |phase: &Phase| match phase {
             Phase::Failover => true,
             Phase::Outage => has_failed_attempts,
             other => other.is_degraded(),
         };
-        if !self.tallies.keys().any(is_fault) {
+        if !tallies.keys().any(is_fault) && self.recoveries.is_empty() {
             return PhaseReport::default();
         }
-        let phases = self.tallies.iter().map(|(phase, tally)| tally.summary(*phase));
+        let phases = tallies.iter().map(|(phase, tally)| tally.summary(*phase));
         PhaseReport {
             phases: phases
                 .filter(|row| !row.duration.is_zero() || row.ok + row.errors > 0)

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 use super::intervals::{Intervals, histogram};
 use super::outages::{LeaderTerm, OutageTracker};
-use super::phases::{Phase, PhaseTracker};
+use super::phases::PhaseTracker;
 use super::recent::RecentLoad;
 use super::stall::{StallDetector, machine_slept};
 use crate::load::operation::{Kind, Mix, OpError};
@@ -189,7 +189,7 @@ impl Recorder {
     /// Time without a waiting operation is no part of a failover or an outage.
     fn advance_idle_phase(&mut self, now: Instant) {
         if self.primary().is_idle() {
-            self.phases.advance(self.awake_until(now));
+            self.phases.advance(now - self.started);
         }
     }
 
@@ -234,17 +234,17 @@ impl Recorder {
         class.done(now, leader_term);
         class.took(Duration::from_nanos(since_sent));
         let is_failover = class.changes.len() > failovers_before;
-        let is_outage = class.is_outage(gap);
 
         let is_primary = kind.is_read() == self.has_only_reads();
-        let awake = self.awake_until(now);
-        if is_primary && (is_failover || is_outage) {
-            let phase = if is_failover { Phase::Failover } else { Phase::Outage };
-            self.phases.end_interruption(phase, at, awake);
+        if is_primary && (is_failover || self.primary().gap_min <= gap) {
+            self.phases.end_wait(at, gap, is_failover);
+            if is_failover || self.primary().is_outage(gap) {
+                self.phases.note_interruption();
+            }
         }
         self.phases.record(due_at - self.started, Some(Duration::from_nanos(since_due)));
         if is_primary {
-            self.phases.advance(awake);
+            self.phases.advance(at);
         }
 
         if let Some(recent) = &mut self.recent {
@@ -313,10 +313,7 @@ impl Recorder {
         self.reads.finish(end);
         let primary = self.primary();
         let is_outage = primary.ends_in_gap && primary.is_outage(primary.current_wait(end));
-        self.phases.finish(
-            self.stall_detector.awake(self.started, self.started + self.elapsed()),
-            is_outage,
-        );
+        self.phases.finish(self.elapsed(), is_outage);
         let leader_term = self.leader_term();
         self.intervals.finish(self.elapsed(), leader_term);
         self.is_over = true;
@@ -356,11 +353,6 @@ impl Recorder {
     /// Time from the start to the end of the last operation, without the pauses of this program.
     pub(crate) fn awake(&self) -> Duration {
         self.stall_detector.awake(self.started, self.last_end)
-    }
-
-    /// Time from the start until now, without the pauses of this program.
-    fn awake_until(&self, now: Instant) -> Duration {
-        (now - self.started).saturating_sub(self.stall_detector.total)
     }
 
     fn has_only_reads(&self) -> bool {

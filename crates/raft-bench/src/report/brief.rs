@@ -14,7 +14,7 @@ const ROWS_MAX: usize = 20;
 #[doc(hidden)]
 pub fn brief(summary: &Summary, remarks: &str) -> String {
     let mut out = report(summary, remarks).expect("a string takes all");
-    phases::write(&mut out, &summary.phases).expect("a string takes all");
+    phases::write(&mut out, &summary.phases, summary.failovers.len()).expect("a string takes all");
     out
 }
 

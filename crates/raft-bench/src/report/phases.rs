@@ -9,12 +9,12 @@ use super::folded;
 use crate::measure::phases::{Phase, PhaseReport, PhaseSummary, Recovery};
 
 /// Writes nothing for a run without faults.
-pub(super) fn write(out: &mut String, report: &PhaseReport) -> fmt::Result {
+pub(super) fn write(out: &mut String, report: &PhaseReport, failovers: usize) -> fmt::Result {
     let Some(last) = report.last_phase else { return Ok(()) };
     table(out, &report.phases)?;
     writeln!(out)?;
     folded(out, 4, |out| {
-        cost(out, &report.phases)?;
+        cost(out, &report.phases, failovers)?;
         recovery(out, &report.recoveries, last)
     })
 }
@@ -62,19 +62,20 @@ fn table(out: &mut String, phases: &[PhaseSummary]) -> fmt::Result {
     Ok(())
 }
 
-fn cost(out: &mut String, phases: &[PhaseSummary]) -> fmt::Result {
+fn cost(out: &mut String, phases: &[PhaseSummary], failovers: usize) -> fmt::Result {
     let find = |phase| phases.iter().find(|row| row.phase == phase);
     if let Some(failover) = find(Phase::Failover) {
-        let requests = counted(failover.ok + failover.errors, "request");
+        let requests = counted(failover.delayed + failover.errors, "request");
         let outcome = match failover.errors {
             0 => "none failed".to_owned(),
             errors => format!("{} did not succeed", grouped(errors)),
         };
-        writeln!(
-            out,
-            "failover took {} in total and delayed {requests}; {outcome}",
-            span(failover.duration)
-        )?;
+        let time = span(failover.duration);
+        let took = match failovers {
+            1 => format!("the failover took {time}"),
+            _ => format!("{failovers} failovers took {time} in total"),
+        };
+        writeln!(out, "{took} and delayed {requests}; {outcome}")?;
     }
     let mean = |phase| find(phase)?.mean_us;
     if let Some((down, healthy)) = mean(Phase::NodeDown).zip(mean(Phase::Healthy))
@@ -82,7 +83,7 @@ fn cost(out: &mut String, phases: &[PhaseSummary]) -> fmt::Result {
     {
         writeln!(
             out,
-            "lower latency with a node down is no gain: the data then has fewer replicas"
+            "healthy and node down are not comparable: the latter writes fewer replicas"
         )?;
     }
     Ok(())
@@ -91,23 +92,25 @@ fn cost(out: &mut String, phases: &[PhaseSummary]) -> fmt::Result {
 fn recovery(out: &mut String, recoveries: &[Recovery], last: Phase) -> fmt::Result {
     let took = |recovery: &Recovery| recovery.healthy_at.saturating_sub(recovery.fault_at);
     if let Some(latest) = recoveries.last() {
-        write!(out, "the cluster was whole again at {}", seconds(latest.healthy_at))?;
+        write!(out, "the cluster had fully recovered at {}", seconds(latest.healthy_at))?;
         if recoveries.len() > 1 {
             let longest = span(recoveries.iter().map(took).max().unwrap_or_default());
-            writeln!(out, "; the longest of {} recoveries took {longest}", recoveries.len())?;
+            writeln!(out, "; longest of {} recoveries: {longest}", recoveries.len())?;
         } else if latest.fault_at.is_zero() {
-            writeln!(out, ", after a fault that began before the run")?;
+            writeln!(out, ", from a fault before the run")?;
         } else {
             writeln!(out, ", {} after the fault", span(took(latest)))?;
         }
     }
     let fault = if recoveries.is_empty() { "" } else { " from a later fault" };
     match last {
-        Phase::Healthy if recoveries.is_empty() => writeln!(out, "chaos-ctl saw no node go down"),
+        Phase::Healthy if recoveries.is_empty() => {
+            writeln!(out, "the cluster was healthy when the run ended")
+        }
         Phase::Healthy => Ok(()),
         Phase::Before | Phase::After => writeln!(
             out,
-            "whether all nodes recovered is unknown without a connection to chaos-ctl; \
+            "recovery is unknown, because chaos-ctl does not report to this run; \
              check with `raft-client status`"
         ),
         _ => writeln!(out, "the run ended before the cluster had recovered{fault}: {}", name(last)),
@@ -122,7 +125,17 @@ mod tests {
     fn row(phase: Phase, millis: u64, ok: u64, ops_per_s: f64, mean_us: u64) -> PhaseSummary {
         let max_us = Some(2 * mean_us);
         let mean_us = Some(mean_us);
-        PhaseSummary { phase, duration: MS(millis), ok, errors: 0, ops_per_s, mean_us, max_us }
+        let delayed = if phase == Phase::Failover { ok } else { 0 };
+        PhaseSummary {
+            phase,
+            duration: MS(millis),
+            ok,
+            errors: 0,
+            delayed,
+            ops_per_s,
+            mean_us,
+            max_us,
+        }
     }
 
     fn leader_kill() -> PhaseReport {
@@ -140,7 +153,7 @@ mod tests {
 
     fn text(report: &PhaseReport) -> String {
         let mut out = String::new();
-        write(&mut out, report).unwrap();
+        write(&mut out, report, 1).unwrap();
         assert!(out.lines().all(|line| line.len() <= 80), "{out}");
         out
     }
@@ -154,8 +167,8 @@ failover      16.0 ms           8         0/s      8.00 ms      16.0 ms
 node down      2.80 s       1 400       500/s      0.95 ms      1.90 ms
 catching up    184 ms          92       500/s      2.00 ms      4.00 ms
 
-failover took 16.0 ms in total and delayed 8 requests; none failed
-the cluster was whole again at 13.0 s, 3.00 s after the fault
+the failover took 16.0 ms and delayed 8 requests; none failed
+the cluster had fully recovered at 13.0 s, 3.00 s after the fault
 ";
         assert_eq!(text(&leader_kill()), expected);
         assert_eq!(text(&PhaseReport::default()), "");
@@ -166,12 +179,12 @@ the cluster was whole again at 13.0 s, 3.00 s after the fault
         type Change = fn(&mut PhaseReport);
         let table: [(Change, &str); 7] = [
             (|run| run.last_phase = Some(Phase::NodeDown), "from a later fault: node down"),
-            (|run| run.last_phase = Some(Phase::After), "all nodes recovered is unknown"),
-            (|run| run.recoveries[0].fault_at = MS(0), "began before the run"),
-            (|run| run.recoveries.push(run.recoveries[0]), "longest of 2 recoveries took 3.00 s"),
-            (|run| run.recoveries.clear(), "saw no node go down"),
+            (|run| run.last_phase = Some(Phase::After), "recovery is unknown"),
+            (|run| run.recoveries[0].fault_at = MS(0), "fault before the run"),
+            (|run| run.recoveries.push(run.recoveries[0]), "longest of 2 recoveries: 3.00 s"),
+            (|run| run.recoveries.clear(), "healthy when the run ended"),
             (|run| run.phases[1].errors = 2, "10 requests; 2 did not succeed"),
-            (|run| run.phases[2].mean_us = Some(700), "no gain"),
+            (|run| run.phases[2].mean_us = Some(700), "not comparable"),
         ];
         for (change, expected) in table {
             let mut report = leader_kill();

@@ -80,7 +80,7 @@ impl Bench {
             read_gaps_left_out: recorder.reads.gaps_left_out,
             leader_changes: primary.leader_changes(),
             failovers: failovers(&primary.changes, &events),
-            phases: recorder.phases.report(has_errors(&recorder, &errors)),
+            phases: recorder.phases.report(primary.outage_min(), has_errors(&recorder, &errors)),
             stalls: recorder.stall_detector.stalls.clone(),
             events,
             forgotten: forgotten(&recorder, &errors),

@@ -63,9 +63,9 @@ impl Script {
     /// Also checks that the phases add up to the whole run.
     fn finish(mut self) -> PhaseReport {
         self.recorder.finish();
-        let report = self.recorder.phases.report(true);
+        let report = self.recorder.phases.report(self.recorder.primary().outage_min(), true);
         let rows = || report.phases.iter();
-        assert_eq!(rows().map(|row| row.duration).sum::<Duration>(), self.recorder.awake());
+        assert_eq!(rows().map(|row| row.duration).sum::<Duration>(), self.recorder.elapsed());
         assert_eq!(rows().map(|row| row.ok).sum::<u64>(), self.recorder.sum(|tally| tally.ok));
         report
     }
@@ -164,7 +164,7 @@ fn lost_supervisor_is_no_recovery_and_own_pause_is_no_outage() {
     run.write(5, 1);
 
     let report = run.finish();
-    assert_eq!(rows(&report), [(Phase::NodeDown, 10, 11, 1), (Phase::After, 5, 5, 1)]);
+    assert_eq!(rows(&report), [(Phase::NodeDown, 3010, 11, 1), (Phase::After, 5, 5, 1)]);
     assert_eq!(report.recoveries, []);
 }
 
@@ -175,5 +175,19 @@ fn slow_request_alone_is_no_fault() {
     run.write(10, 1);
     run.write(1, 200);
     run.recorder.finish();
-    assert_eq!(run.recorder.phases.report(false), PhaseReport::default());
+    assert_eq!(run.recorder.phases.report(MS(100), false), PhaseReport::default());
+}
+
+/// After the first write, nothing says whether 200 ms are usual for this cluster.
+#[test]
+fn whole_run_decides_whether_a_wait_is_an_outage() {
+    let rows_with = |later_millis| {
+        let mut run = Script::new();
+        run.health(Health::NodeDown);
+        run.write(1, 200);
+        run.write(10, later_millis);
+        rows(&run.finish())
+    };
+    assert_eq!(rows_with(1), [(Phase::Outage, 200, 1, 200), (Phase::NodeDown, 10, 10, 1)]);
+    assert_eq!(rows_with(200), [(Phase::NodeDown, 2200, 11, 200)]);
 }
