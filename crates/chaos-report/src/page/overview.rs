@@ -8,6 +8,13 @@ use crate::text::{self, Escaped, put};
 pub(super) fn section(out: &mut String, run: &Run) {
     open(out, "over-time", "Overview");
     key_numbers::write(out, run);
+    let results = &run.results;
+    if results.busy.is_some() || results.calm.as_ref().is_some_and(|calm| calm.busy.is_some()) {
+        note(
+            out,
+            "Other programs kept the machine busy, so throughput and latency are unreliable.",
+        );
+    }
     if has_queueing_delay(run) {
         note(
             out,

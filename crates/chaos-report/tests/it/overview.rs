@@ -91,6 +91,17 @@ fn a_latency_above_the_chart_is_explained() {
 }
 
 #[test]
+fn a_busy_machine_is_named_beside_the_key_numbers() {
+    let dir = copy();
+    let mut results = results(dir.path());
+    results["not_recovered"] = false.into();
+    results["busy"] = json!({"percent": 40});
+    set_results(dir.path(), &results);
+    let page = report(dir.path());
+    assert!(between(&page, "id=\"over-time\"", "id=\"timeline\"").contains("machine busy"));
+}
+
+#[test]
 fn each_kind_of_fault_has_a_colour_that_nothing_else_uses() {
     for page in [report(copy().path()), chaos_report::dashboard_page("token")] {
         for kind in FaultKind::ALL {
