@@ -19,6 +19,9 @@ pub(crate) const LATENCY_MAX: u64 = 3_600_000_000_000;
 /// Each interval has its own histograms until they take this much memory in total.
 const DETAILED_BYTES_MAX: usize = 32 << 20;
 
+/// A smaller histogram counts with this size, because it takes just as long to sum up and to save.
+const HISTOGRAM_BYTES_MIN: usize = 4 << 10;
+
 /// The number of intervals that each later histogram covers.
 const MERGED_INTERVALS: u32 = 60;
 
@@ -187,7 +190,8 @@ impl Intervals {
                 serializer.serialize(latencies, &mut bytes).expect("a vector takes all");
                 latencies.reset();
             }
-            self.detailed_bytes_left = self.detailed_bytes_left.saturating_sub(bytes.len());
+            let size = bytes.len().max(HISTOGRAM_BYTES_MIN);
+            self.detailed_bytes_left = self.detailed_bytes_left.saturating_sub(size);
             histograms.push(bytes);
         }
         self.packed.push(PackedLatencies { at, length: self.at.saturating_sub(at), histograms });
@@ -217,7 +221,7 @@ mod tests {
     #[test]
     fn long_run_merges_its_later_histograms_and_loses_no_latency() {
         let mut intervals = Intervals::new(Duration::from_secs(1), vec![Kind::Put]);
-        intervals.detailed_bytes_left = 100;
+        intervals.detailed_bytes_left = 3 * HISTOGRAM_BYTES_MIN;
         let mut whole = histogram();
         for second in 0..130 {
             intervals.roll(Duration::from_secs(second), 0, None);
