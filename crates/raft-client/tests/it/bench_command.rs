@@ -330,6 +330,7 @@ fn signals_end_a_bench_with_a_report() {
             .arg("--default-signal")
             .arg(assert_cmd::cargo::cargo_bin("raft-client"))
             .args(["--endpoints", &fakes.addr(1), "bench", "-c", "1", "-z", "10m", "-w", "0s"])
+            .arg("--no-files")
             .stdout(std::process::Stdio::piped())
             .stderr(std::process::Stdio::piped())
             .spawn()
