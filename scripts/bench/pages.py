@@ -64,7 +64,7 @@ def generate(root: Path, figures: Run, page: str, text: str) -> str:
         if len(found) != 1:
             raise Refused(f"{page} must contain `{begin}` once, followed by `{end}`")
         if not part:
-            raise Refused(f"{source} has no figures for the part `{name}` of {page}", "docs/dev/benchmarks.md has the command for a complete run")
+            raise Refused(f"{source} has no figures for the part `{name}` of {page}", "docs/dev/running-benchmarks.md has the command for a complete run")
         text = f"{text[:found[0].start()]}{begin}\n\n{part}\n\n{end}{text[found[0].end():]}"
     return text
 

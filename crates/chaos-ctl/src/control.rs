@@ -228,7 +228,7 @@ mod tests {
     /// The documentation describes this protocol.
     #[test]
     fn the_documented_lines_are_read() {
-        let page = include_str!("../../../docs/dev/supervisor.md");
+        let page = include_str!("../../../docs/dev/chaos-supervisor.md");
         let line = |begin: &str| page.lines().map(str::trim).find(|it| it.starts_with(begin));
         let order: ControlCommand = serde_json::from_str(line("{\"order\"").unwrap()).unwrap();
         assert_eq!(order.to_string(), "pause leader --for 5s");

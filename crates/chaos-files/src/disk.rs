@@ -1,5 +1,5 @@
 //! The two files of a simulated disk. `chaos-ctl` writes the faults to `control.json`. The server, or the
-//! launcher of another system, counts their effects in `ledger.json`. docs/dev/laboratory-server.md describes both.
+//! launcher of another system, counts their effects in `ledger.json`. docs/dev/server-fault-injection.md describes both.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! The rule that decides what a fault cost. `docs/dev/measurements.md` explains it.
+//! The rule that decides what a fault cost. `docs/dev/benchmark-statistics.md` explains it.
 //!
 //! A *pause* is a time in which writes were pending and none was acknowledged. It is an *outage* if it
 //! is unusually long for its load. A *failover* is a pause that ends with another leader or term.

@@ -1,4 +1,4 @@
-//! The rule that tells a difference between two runs from noise. `docs/dev/measurements.md` explains it.
+//! The rule that tells a difference between two runs from noise. `docs/dev/benchmark-statistics.md` explains it.
 //!
 //! The seconds of a run are correlated, so their number says little about the precision of a figure. The
 //! rule therefore uses the range of the figure over a few long parts of the run. No run shows how the

@@ -5,7 +5,7 @@
 //! A *launcher* is the program `chaos-ctl` with a hidden first argument. It is the parent of a
 //! command, and ends all processes of that command. Through a seccomp filter, it redirects their
 //! connections to proxies, and keeps a copy of their durable data for a simulated power loss.
-//! docs/dev/launcher.md describes the design.
+//! docs/dev/syscall-interception.md describes the design.
 
 #![doc(hidden)]
 

@@ -5,7 +5,7 @@
 //! of numbered segment files. A frame is either complete or missing: its checksum covers its
 //! length, the segment's identity and the previous frame. The first frame of a segment begins with
 //! a summary of the log, so that older segments can be removed when none of their entries is
-//! needed. `docs/dev/formats.md` describes the format and the recovery.
+//! needed. `docs/dev/storage-formats.md` describes the format and the recovery.
 //!
 //! After a failed write or sync, the log refuses all further work, because the contents of the disk
 //! are unknown. Only a new process that reads the log again can determine which data is durable.

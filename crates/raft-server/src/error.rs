@@ -178,7 +178,7 @@ pub(crate) mod hint {
     pub(crate) const UNPLACED: &str = "set its address with --addr HOST:PORT";
     pub(crate) const RECORD: &str = "use a writable directory for --record";
     pub(crate) const FAULT_INJECTION: &str =
-        "docs/dev/laboratory-server.md describes fault injection";
+        "docs/dev/server-fault-injection.md describes fault injection";
     pub(crate) const THREAD: &str = "check the limit of processes: `ulimit -u`";
 
     pub(crate) fn lost(error: &OpenError, rejoin_commands: &str) -> String {

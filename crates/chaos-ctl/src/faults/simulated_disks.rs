@@ -2,7 +2,7 @@
 //!
 //! A node that is started with `--debug-faults DIR` reads its faults from `control.json` in this
 //! directory, and writes counters to `ledger.json`, which outlives its process.
-//! docs/dev/laboratory-server.md describes both files. For other systems, the launcher of a node uses the
+//! docs/dev/server-fault-injection.md describes both files. For other systems, the launcher of a node uses the
 //! same files.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,6 +1,6 @@
 //! Lets a part of the unsynced changes of a file reach the disk before a power loss.
 //!
-//! docs/dev/launcher.md names the source for each state that this module can leave.
+//! docs/dev/syscall-interception.md names the source for each state that this module can leave.
 
 use std::fs::File;
 use std::io;

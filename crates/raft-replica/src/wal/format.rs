@@ -1,4 +1,4 @@
-//! The format of a segment. All numbers are little-endian. `docs/dev/formats.md` describes it in
+//! The format of a segment. All numbers are little-endian. `docs/dev/storage-formats.md` describes it in
 //! tables.
 
 use raft_core::{ClusterId, Incarnation, NodeId};

@@ -1,5 +1,5 @@
 //! A node's disk for tests with injected faults. It loses unsynced data when the process ends, and
-//! fails on request. `docs/dev/laboratory-server.md` describes the files that control the disk and
+//! fails on request. `docs/dev/server-fault-injection.md` describes the files that control the disk and
 //! report its faults.
 
 mod control;

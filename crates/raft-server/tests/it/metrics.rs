@@ -187,7 +187,7 @@ async fn the_page_lists_all_metrics() {
         .collect();
 
     let own = include_str!("../../../../docs/reference/monitoring.md");
-    let of_etcd = include_str!("../../../../docs/dev/etcd.md");
+    let of_etcd = include_str!("../../../../docs/dev/etcd-compatibility.md");
     let page = [own, of_etcd].map(|page| page.split_once("\n## Metrics").unwrap().1).concat();
     let mut listed = BTreeMap::new();
     for row in page.lines().filter(|line| line.starts_with("| `")) {

@@ -11,7 +11,7 @@ use super::unfinished::UnfinishedFile;
 
 const SUFFIX: &str = ".backup";
 
-/// The beginning of a backup, as docs/dev/formats.md describes it for snapshots: 8 bytes that all
+/// The beginning of a backup, as docs/dev/storage-formats.md describes it for snapshots: 8 bytes that all
 /// snapshots have, the format version and the header's length, and 8 bytes with the hash of the
 /// cluster's name.
 const HEAD_BYTES: usize = 24;
