@@ -68,7 +68,8 @@ impl Browser {
         }
     }
 
-    /// Opens a page on a screen of this width and height.
+    /// Opens a page on a screen of this width and height, and waits until it has loaded. Before
+    /// that, an element can already have its text while it is still hidden and ignores input.
     pub(crate) fn open(&mut self, url: &str, [width, height]: [u32; 2]) -> Tab {
         let target = self.command(None, "Target.createTarget", &json!({"url": "about:blank"}));
         let params = json!({"targetId": target["targetId"], "flatten": true});
@@ -80,6 +81,8 @@ impl Browser {
         let screen = json!({"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600});
         self.command(Some(&tab), "Emulation.setDeviceMetricsOverride", &screen);
         self.command(Some(&tab), "Page.navigate", &json!({"url": url}));
+        let is_loaded = "location.protocol !== 'about:' && document.readyState === 'complete'";
+        wait_for("the page to load", || self.value(&tab, is_loaded) == true);
         tab
     }
 

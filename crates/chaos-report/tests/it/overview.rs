@@ -35,7 +35,6 @@ fn the_overview_fits_the_first_screen() {
         set_results(dir.path(), &results);
         let path = chaos_report::write(dir.path()).unwrap();
         let tab = browser.open(&format!("file://{}", path.display()), [1280, 800]);
-        browser.text(&tab, ".script h1", |text| !text.is_empty());
         assert_eq!(browser.value(&tab, OFF_SCREEN), json!([]), "{}", results["verdict"]);
         let links = "[...document.querySelectorAll('nav a')].map(link => link.hash)";
         let sections = "[...document.querySelectorAll('section')].map(it => '#' + it.id)";

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use serde_json::json;
-use test_support::{chromium, wait_for};
+use test_support::chromium;
 
 use crate::devtools::{Browser, Tab};
 use crate::elections::KILL_US;
@@ -39,8 +39,6 @@ fn open(dir: &Path, page: &str) -> Option<(Browser, Tab)> {
     let path = dir.join("mocked.html");
     std::fs::write(&path, page.replace("<head>", MOCKS)).unwrap();
     let tab = browser.open(&format!("file://{}", path.display()), [1280, 800]);
-    let is_loaded = "location.protocol === 'file:' && document.readyState === 'complete'";
-    wait_for("the page to load", || browser.value(&tab, is_loaded) == true);
     Some((browser, tab))
 }
 
