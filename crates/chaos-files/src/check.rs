@@ -24,13 +24,13 @@ named_enum! {
         Watches = "complete watches",
         Leases = "leases end on time",
         Locks = "one holder per lock",
-        /// It stands for all checks of the calm run that a run was compared with.
+        /// Summarises all checks of the baseline run.
         Calm = "the calm run passed",
     }
 }
 
 impl CheckId {
-    /// The checks for which not every system gives evidence.
+    /// The checks that not every system supports.
     pub const OPTIONAL: [Self; 8] = [
         Self::NoWriteTwice,
         Self::OneLeader,
@@ -42,13 +42,13 @@ impl CheckId {
         Self::Locks,
     ];
 
-    /// The name for readers.
+    /// The human-readable name.
     pub fn title(self) -> &'static str {
         match self {
-            Self::NoCrash => "no node exited by itself",
+            Self::NoCrash => "no node exited unexpectedly",
             Self::FaultsTookEffect => "the faults took effect",
             Self::EnoughLoad => "enough load before the faults",
-            Self::ShortOutages => "time without writes as expected",
+            Self::ShortOutages => "write outages within limits",
             other => other.name(),
         }
     }
@@ -82,7 +82,7 @@ pub struct Check {
     /// The observations that the result is based on.
     #[serde(default)]
     pub evidence: String,
-    /// The verdict on the run if the check fails. The file does not have it.
+    /// The run's verdict if this check fails. Not serialized.
     #[serde(skip)]
     pub code: ProgramExit,
 }
@@ -100,7 +100,7 @@ impl Check {
         Self { id, verdict, how: how.to_owned(), evidence, code }
     }
 
-    /// The verdict on the run that follows from this check.
+    /// The run's verdict according to this check.
     pub fn exit(&self) -> ProgramExit {
         match self.verdict {
             CheckResult::Fail => self.code,
@@ -116,7 +116,7 @@ impl Check {
         matches!(self.verdict, CheckResult::Fail | CheckResult::NotPromised)
     }
 
-    /// Changes a failure for slowness to `Unknown` if the machine was busy, because other programs
+    /// Downgrades a `TooSlow` failure to `Unknown` if the machine was busy, because other processes
     /// may have slowed the cluster down.
     pub fn excuse(&mut self, busy: Option<BusyMachine>) {
         if let Some(busy) = busy
@@ -128,7 +128,7 @@ impl Check {
     }
 }
 
-/// The summary of a run that passed. It names failed checks that the system does not promise.
+/// The summary of a passing run. It lists failed checks that the system does not promise.
 pub fn passed_text(checks: &[Check]) -> String {
     let failed = checks.iter().filter(|check| check.verdict == CheckResult::NotPromised);
     let failed: Vec<String> = failed.map(|check| format!("\"{}\"", check.id.title())).collect();
@@ -138,21 +138,20 @@ pub fn passed_text(checks: &[Check]) -> String {
     format!("the system kept its promises; failed, but not promised: {}", failed.join(", "))
 }
 
-/// A machine counts as busy only if other programs use at least this share of its processor time.
+/// A machine counts as busy only if other processes use at least this share of its CPU time.
 const BUSY_PERCENT_MIN: u32 = 15;
 
-/// Whether other programs, which used `others` percent of the processor time, left too few
-/// processors for the processes of a run: each node and each of the two clients can use one.
+/// Whether other processes, which used `others` percent of the CPU time, left too few cores for the
+/// run. Each node and each of the two clients can use one core.
 pub fn is_busy(others: u32, cores: usize, nodes: usize) -> bool {
     let free = cores.saturating_mul(100_usize.saturating_sub(others as usize));
     others >= BUSY_PERCENT_MIN && free < (nodes + 2) * 100
 }
 
-/// Other programs used so much processor time during a run that the cluster may have been slow
-/// because of them.
+/// Other processes used enough CPU time during a run that they may have slowed the cluster down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct BusyMachine {
-    /// Their share of the processor time.
+    /// Their share of the CPU time.
     pub percent: u32,
 }
 
@@ -165,7 +164,7 @@ impl BusyMachine {
 
 impl std::fmt::Display for BusyMachine {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "other programs used {} % of the processor time", self.percent)
+        write!(f, "other processes used {} % of the CPU time", self.percent)
     }
 }
 
@@ -187,8 +186,8 @@ mod tests {
     fn machine_is_busy_if_too_few_processors_are_free() {
         let busy = |others, cores| is_busy(others, cores, 3);
         assert!(busy(40, 2) && busy(15, 2) && busy(100, 64));
-        assert!(!busy(10, 2), "this is little");
-        assert!(!busy(40, 16), "nine processors are free");
-        assert!(busy(40, 8), "fewer than five processors are free");
+        assert!(!busy(10, 2), "below the threshold");
+        assert!(!busy(40, 16), "nine cores are free");
+        assert!(busy(40, 8), "fewer than five cores are free");
     }
 }

@@ -1,4 +1,4 @@
-//! The clock of all times in the files: the monotonic clock, which the processes of a machine share.
+//! The monotonic clock, which all processes on a machine share. All timestamps in the files use it.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Measures how much processor time other programs of this machine use during a run.
+//! Measures how much CPU time other processes on this machine use during a run.
 
 use std::fs;
 use std::time::{Duration, Instant};
@@ -8,26 +8,25 @@ use nix::sys::resource::{UsageWho, getrusage};
 /// The unit of `/proc/stat` (`USER_HZ`).
 const TICK: Duration = Duration::from_millis(10);
 
-/// The processor time that was used until a moment.
+/// A sample of cumulative CPU time.
 #[derive(Clone, Copy, Debug)]
 pub struct CpuTime {
     at: Instant,
     machine: MachineTime,
-    /// The time that this program and its ended children have used.
+    /// CPU time used by this process and its terminated children.
     own: Duration,
 }
 
-/// The processor time of the whole machine since its start, in ticks of the system's clock.
+/// Machine-wide CPU time since boot, in clock ticks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct MachineTime {
     processors: u32,
-    /// The time of all processors, used or not.
+    /// The total across all CPUs, busy or idle.
     total: u64,
-    /// The time that programs have used, and the time that the processors served other virtual
-    /// machines. The time for interrupts is not included, because much of it serves the connections
-    /// of the run.
+    /// Time used by processes, plus steal time. Interrupt time is excluded, because much of it is
+    /// spent on the run's connections.
     used: u64,
-    /// The idle time, including waits for I/O.
+    /// Idle time, including I/O wait.
     idle: u64,
 }
 
@@ -39,22 +38,23 @@ impl CpuTime {
         Some(Self { at: Instant::now(), machine, own })
     }
 
-    /// Counts the time of further processes as the time of this program.
+    /// Attributes the CPU time of additional processes to this process.
     #[must_use]
     pub fn including(self, time: Duration) -> Self {
         Self { own: self.own + time, ..self }
     }
 
-    /// The share of the processor time that other programs have used since an earlier moment, in
-    /// percent. Children that still run count as other programs.
+    /// The percentage of CPU time used by other processes since an earlier sample. Running children
+    /// count as other processes.
     pub fn others_since(&self, before: &Self) -> u32 {
         let now = self.machine;
         let then = before.machine;
         let total = u128::from(now.total.saturating_sub(then.total)).max(1);
         let sampled = u128::from(now.used.saturating_sub(then.used)) * 100 / total;
         let available = self.at.duration_since(before.at) * now.processors;
-        // The kernel samples the used time at its timer interrupts. A load at a fixed rate can run in
-        // step with them, and then looks much heavier. The idle time is measured, and limits the error.
+        // The kernel samples CPU usage on timer interrupts. A fixed-rate workload can run in
+        // lockstep with them, and then looks much heavier. Idle time is measured, so it bounds the
+        // error.
         let idle = u128::from(now.idle.saturating_sub(then.idle)) * TICK.as_micros() * 100;
         let used = sampled.min(100_u128.saturating_sub(idle / available.as_micros().max(1)));
         let own = self.own.saturating_sub(before.own).as_micros() * 100;
@@ -64,12 +64,13 @@ impl CpuTime {
 }
 
 impl MachineTime {
-    /// Reads the text of `/proc/stat`.
+    /// Parses `/proc/stat`.
     fn of(stat: &str) -> Option<Self> {
         let processors = stat.lines().skip(1).take_while(|line| line.starts_with("cpu")).count();
         let line = stat.lines().next()?.strip_prefix("cpu ")?;
-        let ticks: Vec<u64> = line.split_whitespace().map_while(|it| it.parse().ok()).collect();
-        // The times of guests, which follow, are part of the time of users.
+        let ticks: Vec<u64> =
+            line.split_whitespace().map_while(|field| field.parse().ok()).collect();
+        // The guest times that follow are already included in the user times.
         let [user, nice, system, idle, wait, irq, softirq, steal] = *ticks.first_chunk::<8>()?;
         let busy = user + nice + system + steal;
         let total = busy + idle + wait + irq + softirq;
@@ -107,7 +108,8 @@ mod tests {
         assert_eq!(before.others_since(&before), 0);
     }
 
-    /// The load uses 30 % of two cores, but is running at three quarters of the timer interrupts.
+    /// The workload uses 30 % of two cores, but is running at three quarters of the timer
+    /// interrupts.
     #[test]
     fn load_in_step_with_the_timer_is_no_other_program() {
         let machine = MachineTime { processors: 2, total: 0, used: 0, idle: 0 };

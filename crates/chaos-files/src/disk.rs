@@ -1,15 +1,16 @@
-//! The two files of a simulated disk. `chaos-ctl` writes the faults to `control.json`. The server, or the
-//! launcher of another system, counts their effects in `ledger.json`. docs/dev/server-fault-injection.md describes both.
+//! The two files of a simulated disk. `chaos-ctl` writes the faults to `control.json`. The server,
+//! or the launcher of another system, counts their effects in `ledger.json`.
+//! docs/dev/server-fault-injection.md describes both.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-/// The name of the file with the faults.
+/// The name of the file that configures the faults.
 pub const CONTROL_FILE: &str = "control.json";
 
-/// The name of the file with the counters.
+/// The name of the file that holds the counters.
 pub const LEDGER_FILE: &str = "ledger.json";
 
 /// The faults of a disk. By default there are none.
@@ -17,29 +18,29 @@ pub const LEDGER_FILE: &str = "ledger.json";
 #[serde(default)]
 #[expect(clippy::struct_excessive_bools, reason = "one for each key of the file")]
 pub struct Control {
-    /// Rises with each change. A server refuses a file without it.
+    /// Increases with each change. A server rejects a file without it.
     pub generation: Option<u64>,
-    /// The shortest and the longest delay that is added to each sync.
+    /// The minimum and maximum delay added to each fsync.
     pub slow_sync_ms: Option<[u64; 2]>,
-    /// Whether syncs hang.
+    /// Whether fsync hangs.
     pub sync_hangs: bool,
-    /// Limits `sync_hangs` to a sync that has more blocks than each of the last few syncs. Only a
+    /// Limits `sync_hangs` to an fsync that covers more blocks than each of the last few. Only the
     /// launcher supports this key.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub only_large: bool,
-    /// Whether syncs fail.
+    /// Whether fsync fails.
     pub sync_error: bool,
-    /// Whether syncs report success, and do nothing.
+    /// Whether fsync reports success without persisting anything.
     pub sync_lies: bool,
     /// Whether writes fail because the disk is full.
     pub full: bool,
     /// The probability that unsynced data reaches the disk early.
     pub writeback: f64,
-    /// A byte that is read wrongly.
+    /// A byte to corrupt on read.
     pub read_flip: Option<ReadFlip>,
     /// A new seed for the disk's random numbers.
     pub seed: Option<u64>,
-    /// The keys that this program does not know. A server refuses them, and a launcher ignores them.
+    /// Unknown keys. A server rejects them, and a launcher ignores them.
     #[serde(flatten)]
     pub unknown: BTreeMap<String, serde_json::Value>,
 }
@@ -56,40 +57,40 @@ pub struct ReadFlip {
     pub bits: std::num::NonZeroU8,
 }
 
-/// The counters of a disk since the start of its process.
+/// A disk's counters since process startup.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Ledger {
     /// The process that wrote the counters.
     pub pid: i32,
-    /// The generation of the control file that is in force.
+    /// The generation of the active control file.
     pub generation: u64,
     /// Invalid control files.
     pub rejected: u64,
-    /// Completed syncs.
+    /// Completed fsyncs.
     pub syncs: u64,
-    /// Syncs in progress, which no fault can stop any more.
+    /// In-flight fsyncs, which a fault can no longer stop.
     pub syncs_running: u64,
-    /// Syncs that a fault delayed.
+    /// Fsyncs delayed by a fault.
     pub syncs_slowed: u64,
     /// The sum of these delays.
     pub slowed_ms: u64,
-    /// Syncs that a fault made fail.
+    /// Fsyncs that failed because of a fault.
     pub syncs_failed: u64,
-    /// Syncs that did nothing.
+    /// Fsyncs that were silently skipped.
     pub syncs_lied: u64,
     /// Writes that failed because a fault made the disk full.
     pub refused_full: u64,
     /// Reads of a flipped byte.
     pub reads_flipped: u64,
-    /// The bytes that are unsynced now.
+    /// Bytes that are currently unsynced.
     pub unsynced_bytes: u64,
-    /// The created, renamed or removed files that are unsynced now.
+    /// File creations, renames and removals that are currently unsynced.
     pub unsynced_names: u64,
 }
 
 impl Ledger {
-    /// The ledger with which this process begins.
+    /// The initial ledger for this process.
     pub fn of_this_process() -> Self {
         Self { pid: std::process::id().cast_signed(), ..Self::default() }
     }

@@ -7,22 +7,22 @@ use crate::named::named_enum;
 use crate::states::Role;
 use crate::step::ElectionStep;
 
-/// A line of the file. A reader that shows events of every kind takes a JSON map for `E`.
+/// A line of the file. To read events of any type, use a JSON map for `E`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct EventLine<E = Event> {
     /// The time on the monotonic clock.
     #[serde(default)]
     pub mono_ns: u64,
-    /// The time since the start of the run, which the terminal and the live page show.
+    /// The time since the run started, as shown in the terminal and the dashboard.
     #[serde(default)]
     pub at_us: u64,
-    /// The time on the wall clock.
+    /// The wall-clock time.
     #[serde(default)]
     pub wall: String,
-    /// The program that wrote the line.
+    /// The tool that wrote the line.
     #[serde(default)]
     pub src: String,
-    /// The kind of the event and its fields.
+    /// The event type and its fields.
     #[serde(flatten)]
     pub event: E,
 }
@@ -33,18 +33,18 @@ named_enum! {
         Kill = "kill",
         Pause = "pause",
         Crash = "crash",
-        /// It exited because of a fault on its disk.
+        /// It exited because of a disk fault.
         Fault = "fault",
         /// A command stopped it.
         Order = "order",
-        /// It was cut off from a majority.
+        /// It was partitioned from the quorum.
         Partition = "partition",
-        /// The fault `restart` stopped it.
+        /// A `restart` fault stopped it.
         HandOver = "hand-over",
     }
 }
 
-/// Defines the events so that a reader accepts unknown kinds and missing fields.
+/// Defines the events so that readers accept unknown types and missing fields.
 macro_rules! events {
     ($(#[$doc:meta])* pub enum Event { $($(#[$kind_doc:meta])* $kind:ident {
         $($(#[$field_doc:meta])* $field:ident: $type:ty,)*
@@ -54,7 +54,7 @@ macro_rules! events {
         #[serde(tag = "kind", rename_all = "snake_case")]
         pub enum Event {
             $($(#[$kind_doc])* $kind { $($(#[$field_doc])* #[serde(default)] $field: $type,)* },)*
-            /// An event that this version does not know.
+            /// An event unknown to this version.
             #[serde(other)]
             Other,
         }
@@ -64,7 +64,7 @@ macro_rules! events {
 events! {
     /// An event of a run.
     pub enum Event {
-        /// The run began.
+        /// The run started.
         Begin {
             /// The name of the cluster.
             cluster: String,
@@ -74,7 +74,7 @@ events! {
             nodes: usize,
             /// The seed of the random faults, if there are any.
             seed: Option<u64>,
-            /// The pid of the supervisor.
+            /// The supervisor's PID.
             pid: u32,
         },
         /// The cluster is ready: its nodes follow a leader.
@@ -86,12 +86,12 @@ events! {
             /// The term of the leader, or 0 if the system does not report terms.
             term: u64,
         },
-        /// The user gave a command in another terminal.
+        /// The user issued a command from another terminal.
         Order {
             /// The command as it was typed.
             what: String,
         },
-        /// The supervisor refused a command.
+        /// The supervisor rejected a command.
         Refused {
             /// The command as it was typed.
             what: String,
@@ -100,84 +100,84 @@ events! {
         },
         /// The supervisor killed a node.
         Kill {
-            /// The id of the node.
+            /// The node ID.
             node: u64,
-            /// The role of the node at that moment.
+            /// The node's role at the time.
             role: Role,
-            /// The pid of the node.
+            /// The node's PID.
             pid: i32,
             /// The name of the signal.
             signal: String,
-            /// The number of nodes that still run and are not paused.
+            /// The number of nodes that are still running and not paused.
             running: usize,
-            /// The number of all nodes.
+            /// The total number of nodes.
             nodes: usize,
         },
         /// The supervisor sent SIGTERM to a node.
         Terminate {
-            /// The id of the node.
+            /// The node ID.
             node: u64,
-            /// The role of the node at that moment.
+            /// The node's role at the time.
             role: Role,
-            /// The pid of the node.
+            /// The node's PID.
             pid: i32,
         },
         /// The supervisor suspended a node with SIGSTOP.
         Pause {
-            /// The id of the node.
+            /// The node ID.
             node: u64,
-            /// The role of the node at that moment.
+            /// The node's role at the time.
             role: Role,
-            /// The pid of the node.
+            /// The node's PID.
             pid: i32,
         },
-        /// A suspended node continues.
+        /// A suspended node was resumed.
         Resume {
-            /// The id of the node.
+            /// The node ID.
             node: u64,
             /// How long the node was suspended.
             paused_us: u64,
         },
-        /// A fault began. Faults with an event of their own, such as `Kill`, have no such event.
+        /// A fault was injected. Not emitted for faults with a dedicated event, such as `Kill`.
         Fault {
-            /// The number of the fault in the run.
+            /// The fault's sequence number.
             number: u32,
-            /// The kind of the fault.
+            /// The fault type.
             fault: FaultKind,
             /// A description of the fault.
             what: String,
-            /// The description without the fault's duration, for the live page. Not in the file.
+            /// The description without the fault's duration, for the dashboard. Not serialized.
             #[serde(skip)]
             title: String,
         },
         /// A fault ended.
         Over {
-            /// The number of the fault in the run.
+            /// The fault's sequence number.
             number: u32,
-            /// The kind of the fault.
+            /// The fault type.
             fault: FaultKind,
             /// Whether the fault took effect.
             outcome: FaultOutcome,
             /// The evidence that the fault took effect, or the reason why it did not.
             evidence: String,
         },
-        /// A node exited as expected: after a command, or because of a fault on its disk.
+        /// A node exited as expected, after a command or a disk fault.
         Ended {
-            /// The id of the node.
+            /// The node ID.
             node: u64,
-            /// The pid of the node.
+            /// The node's PID.
             pid: i32,
             /// The exit code or the signal.
             cause: String,
-            /// Whether the process died of a signal, without an exit code. Not in the file.
+            /// Whether the process was killed by a signal, and so has no exit code. Not serialized.
             #[serde(skip)]
             is_signal: bool,
         },
-        /// A new node was started. It waits until it is added to the cluster.
+        /// A new node was started, and is waiting to be added to the cluster.
         Join {
-            /// The id of the node.
+            /// The node ID.
             node: u64,
-            /// The pid of the node.
+            /// The node's PID.
             pid: i32,
         },
         /// The leader confirmed a membership change.
@@ -186,45 +186,45 @@ events! {
             before: Vec<u64>,
             /// The voters after the change.
             after: Vec<u64>,
-            /// The time from the request to the answer.
+            /// The request latency.
             took_us: u64,
         },
         /// A removed node has learnt that it is no longer a member.
         Told {
-            /// The id of the node.
+            /// The node ID.
             node: u64,
             /// The time since the change.
             after_us: u64,
         },
         /// There is a new leader, or the same leader in a new term.
         Leader {
-            /// The id of the leader.
+            /// The leader's ID.
             node: u64,
             /// The term of the leader, or 0 if the system does not report terms.
             term: u64,
-            /// The time from the loss of the previous leader until this leader was first seen. `None`
-            /// if no loss was seen.
+            /// The time from the loss of the previous leader until this leader was first seen.
+            /// `None` if no loss was seen.
             after_us: Option<u64>,
             /// How the previous leader was lost.
             cause: Option<LeaderLoss>,
         },
-        /// A node has reported a step. Only runs that record or show the states have this event.
+        /// A node reported an election step. Emitted only if the run records or shows node states.
         Step {
             /// The step, with the time at which the node took it.
             step: ElectionStep,
         },
-        /// A node was started again.
+        /// A node was restarted.
         Start {
-            /// The id of the node.
+            /// The node ID.
             node: u64,
-            /// The pid of the node.
+            /// The node's PID.
             pid: i32,
             /// How long the node was down.
             down_us: u64,
         },
         /// A restarted node has applied all entries that were committed when it started.
         Healthy {
-            /// The id of the node.
+            /// The node ID.
             node: u64,
             /// The number of entries that the node applied in this time.
             entries: u64,
@@ -233,35 +233,35 @@ events! {
             /// The time until the next fault, if the whole cluster is healthy now.
             next_us: Option<u64>,
         },
-        /// A node exited although no command or fault had caused it.
+        /// A node exited unexpectedly: no command or fault caused it.
         Crash {
-            /// The id of the node.
+            /// The node ID.
             node: u64,
-            /// The pid of the node.
+            /// The node's PID.
             pid: i32,
             /// The exit code or the signal.
             cause: String,
-            /// How long the node had run.
+            /// The node's uptime.
             uptime_us: u64,
             /// The last lines of the node's log.
             tail: Vec<String>,
-            /// The time until the node is started again, if it will be.
+            /// The delay before the node is restarted, if it will be.
             restart_us: Option<u64>,
         },
         /// A node did not exit after SIGTERM, and was killed.
         Hung {
-            /// The id of the node.
+            /// The node ID.
             node: u64,
-            /// The pid of the node.
+            /// The node's PID.
             pid: i32,
             /// The time from SIGTERM to the kill.
             after_us: u64,
         },
         /// Two nodes have applied the same entries, but have different states.
         Diverged {
-            /// The id of the first node.
+            /// The first node's ID.
             node: u64,
-            /// The id of the second node.
+            /// The second node's ID.
             other: u64,
             /// The index that both nodes have applied.
             index: u64,
@@ -274,11 +274,11 @@ events! {
         Note {
             /// The text.
             text: String,
-            /// Whether the text says what a fault cost.
+            /// Whether the text reports the cost of a fault.
             #[serde(skip_serializing_if = "std::ops::Not::not")]
             is_cost: bool,
         },
-        /// The run ends.
+        /// The run is stopping.
         Stop {
             /// The reason.
             reason: String,

@@ -1,4 +1,4 @@
-//! The kinds of faults, and what became of a fault.
+//! Fault types and outcomes.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::named::named_enum;
 use crate::outage::Window;
 
 named_enum! {
-    /// The kind of a fault. Scenarios use the same names.
+    /// A fault type. Scenarios use the same names.
     pub enum FaultKind {
         Kill = "kill",
         PowerLoss = "power_loss",
@@ -58,7 +58,7 @@ named_enum! {
     }
 }
 
-/// The number of faults of a kind, by outcome.
+/// The number of faults of one type, by outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct OutcomeCounts {
@@ -74,15 +74,15 @@ pub struct OutcomeCounts {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct FaultResult {
-    /// The number of the fault in the run, from 0.
+    /// The fault's zero-based sequence number.
     pub number: u32,
-    /// The kind.
+    /// The fault type.
     pub kind: FaultKind,
     /// A description of the fault and its nodes.
     pub what: String,
-    /// The nodes that it hit.
+    /// The affected nodes.
     pub nodes: Vec<u64>,
-    /// When it began.
+    /// When it was injected.
     pub at_mono_us: u64,
     /// When it ended.
     pub until_mono_us: Option<u64>,
@@ -96,15 +96,15 @@ pub struct FaultResult {
     pub leader_after: Option<u64>,
     /// Its term.
     pub term_after: Option<u64>,
-    /// The causes of the elections after the fault, for readers.
+    /// The human-readable causes of the elections that followed the fault.
     pub election: String,
-    /// The longest write outage from the start of the fault to its end. `None` if there was none, or
-    /// if it was not measured.
+    /// The longest write outage from the start of the fault to its end. `None` if there was none,
+    /// or if it was not measured.
     pub gap_us: Option<u64>,
     /// The outage that began with the fault. A later one may be longer.
     pub first_gap_us: Option<u64>,
-    /// The longest time without an acknowledged write during the fault, even if it was no outage.
-    /// Times below 2 ms count as 2 ms. `None` if it was not measured.
+    /// The longest time without an acknowledged write during the fault, even if it was not an
+    /// outage. Times below 2 ms count as 2 ms. `None` if it was not measured.
     pub pause_us: Option<u64>,
     /// The number of an earlier fault, if `gap_us` is the same outage as for that fault.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -117,13 +117,13 @@ pub struct FaultResult {
     pub pause: Option<Window>,
     /// The longest other outage until the next fault. `None` if there was none.
     pub later_gap_us: Option<u64>,
-    /// The longest other time without an acknowledged write until the next fault. `None` if the next
-    /// fault began at once.
+    /// The longest other time without an acknowledged write until the next fault. `None` if the
+    /// next fault followed immediately.
     #[serde(skip)]
     pub later_pause_us: Option<u64>,
     /// How long a membership change took to complete, or a process to exit.
     pub took_us: Option<u64>,
-    /// The time until the cluster was healthy again. `None` if the next fault began before.
+    /// The time until the cluster was healthy again. `None` if the next fault came first.
     pub whole_us: Option<u64>,
     /// Whether the next fault began before the cluster was healthy again.
     pub overtaken: bool,
@@ -131,42 +131,43 @@ pub struct FaultResult {
     pub outcome: FaultOutcome,
     /// Why it was skipped, or why its outcome is uncertain.
     pub reason: String,
-    /// For each file that lost only some of its unsynced changes in a power loss: what it kept.
+    /// Torn writes: what survived in each file that lost only some of its unsynced changes in a
+    /// power loss.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub torn: Vec<String>,
-    /// The files whose creation, renaming or removal a power loss has undone, with `strict_names`.
+    /// With `strict_names`, the files whose creation, rename or removal was undone by a power loss.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub undone_names: Vec<String>,
-    /// The evidence that it took effect, as counters with their names.
+    /// The evidence that it took effect, as named counters.
     pub evidence: BTreeMap<String, Value>,
 }
 
 impl FaultResult {
-    /// Whether the fault has reached its nodes, even if its intended effect is not confirmed. An
-    /// outage counts only for such a fault.
+    /// Whether the fault reached its nodes, even if its intended effect is unconfirmed. Outages are
+    /// only attributed to such faults.
     pub fn has_evidence(&self) -> bool {
         self.took_effect() || !self.evidence.is_empty()
     }
 
-    /// Whether the fault had the effect that it should have.
+    /// Whether the fault had its intended effect.
     pub fn took_effect(&self) -> bool {
         self.outcome == FaultOutcome::Installed
     }
 
-    /// The longest write outage during the fault. `None` if there was none, if the fault did not take
-    /// effect, or if the outage counts for an earlier fault.
+    /// The longest write outage during the fault. `None` if there was none, if the fault did not
+    /// take effect, or if the outage is attributed to an earlier fault.
     pub fn outage_us(&self) -> Option<u64> {
         if self.has_evidence() && self.same_outage_as.is_none() { self.gap_us } else { None }
     }
 }
 
-/// The number of a fault for readers, who count from 1.
+/// The one-based fault number shown to users.
 pub fn ordinal(number: u32) -> u64 {
     u64::from(number) + 1
 }
 
 impl FaultOutcome {
-    /// The outcome for readers.
+    /// The human-readable outcome.
     pub fn title(self) -> &'static str {
         match self {
             Self::Installed => "confirmed",

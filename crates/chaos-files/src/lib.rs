@@ -1,7 +1,7 @@
-//! The files of a run, the rule for outages, and the statistics that compare runs.
+//! Run file formats, outage attribution, and statistics for comparing runs.
 //!
-//! The load generator, the laboratory and the report share these definitions. This crate is internal to
-//! the project.
+//! The load generator, `chaos-ctl` and the report share these definitions. This crate is internal
+//! to the project.
 
 #![doc(hidden)]
 

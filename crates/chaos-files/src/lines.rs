@@ -1,4 +1,4 @@
-//! Reads files with one JSON value a line, and holds one line at a time in memory.
+//! A streaming JSON Lines reader, which holds one line in memory at a time.
 
 use std::fs::File;
 use std::io::{BufRead as _, BufReader, Read as _};
@@ -6,22 +6,22 @@ use std::path::Path;
 
 use serde::de::DeserializeOwned;
 
-/// A longer line is damaged, because a run writes only much shorter lines.
+/// Longer lines are treated as corrupt, because a run only writes much shorter ones.
 const LINE_BYTES_MAX: u64 = 1 << 20;
 
-/// Numbers of lines in a file.
+/// A file's line counts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LineCounts {
-    /// All lines, including the damaged ones.
+    /// All lines, including corrupt ones.
     pub read: u64,
     /// Lines that could not be parsed.
     pub damaged: u64,
-    /// Lines that the run wrote and the file no longer has.
+    /// Lines that the run wrote, but that are missing from the file.
     pub missing: u64,
 }
 
 impl LineCounts {
-    /// Whether no line is damaged or missing.
+    /// Whether no line is corrupt or missing.
     pub fn is_intact(self) -> bool {
         self.damaged == 0 && self.missing == 0
     }

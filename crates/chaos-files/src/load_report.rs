@@ -1,7 +1,7 @@
-//! `bench.json`, the report of a bench.
+//! `bench.json`, the benchmark report.
 //!
-//! The load generator writes the file from its `Summary`, which consists of the same parts as
-//! [`LoadReport`]. One of its tests compares both field by field.
+//! The load generator writes the file from its `Summary`, which shares its component types with
+//! [`LoadReport`]. One of its tests compares the two field by field.
 
 mod json;
 mod parts;
@@ -26,19 +26,19 @@ pub const SCHEMA: &str = "raft-bench/1";
 /// The directory for the benchmark results of clusters that have no run directory on this machine.
 pub const FALLBACK_HOME: &str = ".raft/other-clusters";
 
-/// If half of the operations were sent this much too late, the clients could not keep their rate.
-/// Shorter delays also follow from outages.
+/// If the median schedule lag reaches this value, the clients could not sustain their rate. Outages
+/// alone can cause a shorter lag.
 pub const LAG_US_MIN: u64 = 100_000;
 
-/// A fault that `chaos-ctl` has injected during a bench.
+/// A fault that `chaos-ctl` injected during a benchmark.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct FaultSummary {
-    /// The kind of the fault, such as `kill`.
+    /// The fault type, such as `kill`.
     pub kind: String,
 }
 
-/// A change of the leader that a bench has seen.
+/// A leader change observed by a benchmark.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct FailoverSummary {
@@ -46,8 +46,8 @@ pub struct FailoverSummary {
     pub outage_us: u64,
 }
 
-/// The report of a bench, as all readers see it. `docs/bench.schema.json` describes the fields, and
-/// older versions lack some of them. `results.json` contains the report without its long lists.
+/// A parsed benchmark report. `docs/bench.schema.json` describes the fields; older versions omit
+/// some of them. `results.json` embeds the report without its long lists.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 #[expect(missing_docs, reason = "the published schema describes the fields")]
@@ -110,22 +110,23 @@ pub struct LoadReport {
     pub history_error: Option<String>,
 }
 
-/// The results of a kind of operation.
+/// The results for one operation type.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct OpReport {
-    /// The name of the kind.
+    /// The operation name.
     pub op: String,
     /// The number of successful operations.
     pub ok: u64,
     /// Their latencies.
     pub latency_us: Latency,
-    /// With a rate: their latencies from the first attempt on, instead of from the due time.
+    /// For a fixed-rate run, their service times: measured from the first attempt, not the
+    /// scheduled time.
     pub service_us: Option<Latency>,
 }
 
 impl LoadReport {
-    /// Parses a whole `bench.json`. The error is a sentence.
+    /// Parses a complete `bench.json`. The error is human-readable.
     pub fn parse(text: &str) -> Result<Self, String> {
         let report: Self = serde_json::from_str(text).map_err(|error| error.to_string())?;
         if report.schema == SCHEMA {
@@ -135,12 +136,12 @@ impl LoadReport {
         }
     }
 
-    /// The number of answered operations of this kind.
+    /// The number of successful operations of this type.
     pub fn answered(&self, kind: &str) -> u64 {
-        self.ops.iter().filter(|it| it.op == kind).map(|it| it.ok).sum()
+        self.ops.iter().filter(|report| report.op == kind).map(|report| report.ok).sum()
     }
 
-    /// The median wait before an operation was sent, if the clients could not keep their rate.
+    /// The median schedule lag, if the clients could not sustain their rate.
     pub fn notable_lag_us(&self) -> Option<u64> {
         self.schedule_lag_us.map(|lag| lag.p50).filter(|lag_us| *lag_us >= LAG_US_MIN)
     }

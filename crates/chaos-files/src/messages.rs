@@ -1,13 +1,13 @@
-//! `messages.jsonl`, which has the messages of elections as the nodes report them.
+//! `messages.jsonl`, the election messages as reported by the nodes.
 
 use serde::{Deserialize, Serialize};
 
 use crate::step::VoteRefusal;
 
-/// The name of the file in the directory of a run.
+/// The file name within the run directory.
 pub const FILE_NAME: &str = "messages.jsonl";
 
-/// A node has sent or received a message. So a message that has arrived has two lines.
+/// A message that a node sent or received. A delivered message therefore has two lines.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MessageLine {
@@ -15,17 +15,17 @@ pub struct MessageLine {
     pub mono_us: u64,
     /// The node that reports the message: its sender or its recipient.
     pub node: u64,
-    /// The kind, as in `TraceMessage` of the nodes' API.
+    /// The message type, as in the node API's `TraceMessage`.
     pub kind: String,
     /// The sender.
     pub from: u64,
     /// The recipient.
     pub to: u64,
-    /// The term that the message concerns.
+    /// The term that the message refers to.
     pub term: u64,
-    /// The last entry of an append or of its answer, or the round of a heartbeat.
+    /// The last index of an AppendEntries request or response, or the heartbeat round.
     pub index: u64,
-    /// Why the sender refuses its vote. Only the sender reports it.
+    /// Why the sender rejected the vote request. Only the sender reports it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refusal: Option<VoteRefusal>,
 }

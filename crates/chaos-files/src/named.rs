@@ -1,13 +1,13 @@
-//! Enums that are serialized as names, and that accept the unknown names of later versions.
+//! Forward-compatible enums, which are serialized as names and accept unknown ones.
 
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 
-/// Limits for the unknown names that a process keeps.
+/// Bounds on the unknown names that a process interns.
 const UNKNOWN_NAMES_MAX: usize = 256;
 const UNKNOWN_NAME_BYTES_MAX: usize = 256;
 
-/// Keeps an unknown name until the process ends, so that the enums can be `Copy`.
+/// Interns an unknown name for the lifetime of the process, so that the enums can be `Copy`.
 pub(crate) fn intern(name: &str) -> &'static str {
     static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
     let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
@@ -18,8 +18,8 @@ pub(crate) fn intern(name: &str) -> &'static str {
     names.get(name).copied().unwrap_or("other")
 }
 
-/// Defines an enum with the name of each value in files. The further variant `Other` has a name that
-/// a later version wrote. The first variant is the default, and values are ordered by their names.
+/// Defines an enum with a serialized name for each variant. An extra variant, `Other`, holds names
+/// written by later versions. The first variant is the default, and values are ordered by name.
 macro_rules! named_enum {
     ($(#[$doc:meta])* pub enum $type:ident {
         $(#[$first_doc:meta])* $first:ident = $first_name:literal,
@@ -30,15 +30,15 @@ macro_rules! named_enum {
         pub enum $type {
             #[doc = concat!("`", $first_name, "`.")] $(#[$first_doc])* #[default] $first,
             $(#[doc = concat!("`", $name, "`.")] $(#[$variant_doc])* $variant,)*
-            /// A name that this version does not know.
+            /// A name unknown to this version.
             Other(&'static str),
         }
 
         impl $type {
-            /// All values that this version knows.
+            /// All values known to this version.
             pub const ALL: &[Self] = &[Self::$first, $(Self::$variant),*];
 
-            /// The name in files.
+            /// The serialized name.
             pub const fn name(self) -> &'static str {
                 match self {
                     Self::$first => $first_name,
@@ -49,7 +49,7 @@ macro_rules! named_enum {
 
             /// The value with this name.
             pub fn named(name: &str) -> Self {
-                let known = Self::ALL.iter().copied().find(|it| it.name() == name);
+                let known = Self::ALL.iter().copied().find(|value| value.name() == name);
                 known.unwrap_or_else(|| Self::Other($crate::named::intern(name)))
             }
         }

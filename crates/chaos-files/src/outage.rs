@@ -1,7 +1,8 @@
-//! The rule that decides what a fault cost. `docs/dev/benchmark-statistics.md` explains it.
+//! Attributes outages to faults. See `docs/dev/benchmark-statistics.md`.
 //!
-//! A *pause* is a time in which writes were pending and none was acknowledged. It is an *outage* if it
-//! is unusually long for its load. A *failover* is a pause that ends with another leader or term.
+//! A *pause* is a period in which writes were pending and none was acknowledged. It is an *outage*
+//! if it is unusually long for its workload. A *failover* is a pause that ends with a new leader or
+//! term.
 
 mod live;
 #[cfg(test)]
@@ -18,11 +19,11 @@ use raft_console::numbers::micros;
 /// A pause can be the direct effect of a fault only if it begins within this time after the fault.
 pub const EFFECT_MAX_US: u64 = 300_000;
 
-/// The shortest pause that the clients of a scenario report. Shorter pauses count as this long.
+/// The shortest pause that a scenario's clients report. Shorter pauses are rounded up to it.
 pub const SHORT_PAUSE_US: u64 = 2000;
 
-/// The minimum length of an outage for a load with this median interval between two writes. No outage
-/// is shorter than `floor_us`.
+/// The outage threshold for a workload with this median interval between writes. It is at least
+/// `floor_us`.
 pub fn outage_min_us(median_us: u64, floor_us: u64) -> u64 {
     median_us.saturating_mul(20).max(floor_us)
 }
@@ -52,8 +53,8 @@ impl Window {
         fault_us < self.to_us && self.from_us <= fault_us.saturating_add(EFFECT_MAX_US)
     }
 
-    /// Whether this pause began together with a fault at this time, or later. The last write before a
-    /// fault is acknowledged a moment earlier, so the pause begins a little before the fault.
+    /// Whether this pause began together with a fault at this time, or later. The last write before
+    /// a fault is acknowledged a moment earlier, so the pause begins a little before the fault.
     fn begins_with(self, fault_us: u64) -> bool {
         let moment = SHORT_PAUSE_US.max(self.length_us() / 8);
         fault_us < self.to_us && fault_us <= self.from_us + moment
@@ -64,7 +65,7 @@ impl Window {
     }
 }
 
-/// A fault, as far as the rule needs to know it.
+/// The properties of a fault that matter for attribution.
 #[derive(Clone, Copy, Debug)]
 pub struct FaultSpan {
     /// The start, on the monotonic clock.
@@ -77,35 +78,36 @@ pub struct FaultSpan {
     pub took_effect: bool,
 }
 
-/// The pauses that belong to a fault. A fault counts as over when the next fault begins.
+/// The pauses attributed to a fault. A fault is considered finished when the next one starts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct FaultCost {
     /// The outage that began with the fault. Every view shows it as the cost of the fault.
     pub first: Option<Window>,
     /// The longest outage during the fault.
     pub outage: Option<Window>,
-    /// The place of an earlier fault in the list, if it has the same `outage`.
+    /// The index of an earlier fault with the same `outage`.
     pub same_outage_as: Option<usize>,
-    /// The longest pause during the fault, even if it is no outage.
+    /// The longest pause during the fault, even if it is not an outage.
     pub pause: Option<Window>,
     /// The longest other pause from the end of the fault to the next fault, if it is an outage.
     pub later_outage: Option<Window>,
-    /// The length of that pause, even if it is no outage. `None` if the next fault began at once.
+    /// The length of that pause, even if it is not an outage. `None` if the next fault followed
+    /// immediately.
     pub later_pause_us: Option<u64>,
 }
 
-/// The pauses of one load.
+/// The pauses of one workload.
 #[derive(Clone, Debug, Default)]
 pub struct Pauses {
     all: Vec<Window>,
-    /// Those of `all` that ended with another leader or term.
+    /// The subset of `all` that ended with a new leader or term.
     failovers: BTreeSet<Window>,
-    /// Shorter pauses are usual for the load.
+    /// Shorter pauses are normal for the workload.
     outage_min_us: u64,
 }
 
 impl Pauses {
-    /// The pauses of the writes in the report of a bench.
+    /// The write pauses in a benchmark report.
     pub fn of(load: &LoadReport) -> Self {
         let outage_min_us = load.writes.map_or(0, |writes| micros(writes.outage_min));
         let window = |gap: &GapSummary| load.window(gap.at, gap.length);
@@ -116,8 +118,8 @@ impl Pauses {
         }
     }
 
-    /// Attributes the pauses to faults, which must be in the order in which they began. A whole pause
-    /// counts even if it overlaps a fault only in part, because an effect may outlast its fault.
+    /// Attributes the pauses to faults, which must be sorted by start time. A pause counts in full
+    /// even if it only partly overlaps a fault, because an effect may outlast its fault.
     pub fn attribute(&self, faults: &[FaultSpan]) -> Vec<FaultCost> {
         let Some(first) = faults.first() else { return Vec::new() };
         let outage_min_us = self.outage_min_us.max(recurring_us(&self.all, first.at_us));
@@ -128,8 +130,8 @@ impl Pauses {
         costs
     }
 
-    /// The cost of the first fault that has no entry in `costs` yet. `min_us` is the minimum length
-    /// of an outage.
+    /// The cost of the first fault that has no entry in `costs` yet. `min_us` is the outage
+    /// threshold.
     fn next_cost(&self, faults: &[FaultSpan], costs: &[FaultCost], min_us: u64) -> FaultCost {
         let fault = faults[costs.len()];
         let later = faults[costs.len()..].iter().filter(|other| fault.at_us < other.at_us);
@@ -164,7 +166,7 @@ impl Pauses {
         };
         // A pause that outlasts the start of the next fault belongs to that fault.
         let after =
-            self.all.iter().copied().filter(|it| until_us < it.to_us && it.to_us <= next_us);
+            self.all.iter().copied().filter(|gap| until_us < gap.to_us && gap.to_us <= next_us);
         let after = longest(after.filter(is_new));
         FaultCost {
             first,
@@ -178,8 +180,8 @@ impl Pauses {
     }
 }
 
-/// Pauses below this length are usual, because similar ones recurred before the first fault. A virtual
-/// machine with a CPU quota stands still several times a second.
+/// Pauses below this length are normal, because similar ones recurred before the first fault. A
+/// virtual machine with a CPU quota is throttled several times a second.
 fn recurring_us(pauses: &[Window], first_fault_us: u64) -> u64 {
     let before = pauses.iter().filter(|pause| pause.to_us <= first_fault_us);
     let mut lengths: Vec<u64> = before.map(|pause| pause.length_us()).collect();
@@ -191,7 +193,7 @@ fn longest(pauses: impl Iterator<Item = Window>) -> Option<Window> {
     pauses.max_by_key(|pause| pause.length_us())
 }
 
-/// The distribution of many durations.
+/// A distribution of durations.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Spread {
@@ -199,9 +201,9 @@ pub struct Spread {
     pub count: usize,
     /// The smallest value.
     pub min_us: u64,
-    /// The median. If two values are in the middle, it is the higher value.
+    /// The median, or the upper median for an even count.
     pub median_us: u64,
-    /// The smallest value that is not below 90 % of all values.
+    /// The 90th percentile, by the nearest-rank method.
     pub p90_us: u64,
     /// The largest value.
     pub max_us: u64,

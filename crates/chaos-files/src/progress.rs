@@ -1,4 +1,4 @@
-//! The lines of JSON that a running bench and `chaos-ctl` exchange.
+//! The JSON Lines protocol between a running benchmark and `chaos-ctl`.
 
 use std::time::Duration;
 
@@ -7,13 +7,14 @@ use serde::{Deserialize, Serialize};
 use crate::named::named_enum;
 use crate::outage::Window;
 
-/// The name of the socket for these lines, in the directory of the event log.
+/// The name of the socket, which is next to the event log.
 pub const SOCKET: &str = "load.sock";
 
-/// The file in a run directory with the progress of the second load, which records no history.
+/// The progress file of the second workload, which records no history. Relative to the run
+/// directory.
 pub const PROGRESS_FILE: &str = "load/lists-progress.jsonl";
 
-/// The variable with the path of the event log, for a bench that has no cluster file.
+/// The environment variable that locates the event log for a benchmark without a cluster file.
 pub const EVENTS_VARIABLE: &str = "RAFT_BENCH_EVENTS";
 
 /// The maximum number of pauses in a line. Only a supervisor that has stopped reading loses any.
@@ -22,17 +23,17 @@ pub const PAUSES_MAX: usize = 1024;
 /// The maximum length of a line.
 pub const LINE_BYTES_MAX: usize = 64 << 10;
 
-/// A load with rests sends no writes for [`REST_US`] of each such period.
+/// A workload with rests sends no writes for [`REST_US`] of each period.
 const REST_PERIOD_US: u64 = 4_000_000;
 const REST_US: u64 = 1_200_000;
 
-/// Whether this time is in a rest, in which a load with rests sends no writes. All processes of a
-/// run share the monotonic clock, so they rest together.
+/// Whether a workload with rests suspends its writes at this time. All processes in a run share the
+/// monotonic clock, so their rests coincide.
 pub fn is_rest(mono_us: u64) -> bool {
     mono_us % REST_PERIOD_US < REST_US
 }
 
-/// The results of a bench in a short interval. Times are on the monotonic clock.
+/// Benchmark results for one short interval. Times are on the monotonic clock.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BenchProgress {
     /// The end of the interval.
@@ -41,7 +42,7 @@ pub struct BenchProgress {
     pub length_us: u64,
     /// Acknowledged writes.
     pub writes: u64,
-    /// Answered reads.
+    /// Successful reads.
     pub reads: u64,
     /// Operations that did not take effect.
     pub failed: u64,
@@ -49,11 +50,11 @@ pub struct BenchProgress {
     pub unknown: u64,
     /// The median latency. `None` if no operation succeeded.
     pub p50_us: Option<u64>,
-    /// The 99th percentile of the latency.
+    /// The p99 latency.
     pub p99_us: Option<u64>,
     /// The highest latency.
     pub max_us: Option<u64>,
-    /// The longest pause of the writes that ended in this interval, or 0.
+    /// The longest write pause that ended in this interval, or 0.
     pub gap_us: u64,
     /// The end of this pause.
     pub gap_end_us: u64,
@@ -61,9 +62,9 @@ pub struct BenchProgress {
     pub waiting_us: u64,
     /// The longest failover that ended in this interval.
     pub failover: Option<Window>,
-    /// The minimum length of an outage for this load. Older versions do not send it.
+    /// The outage threshold for this workload. Older versions do not send it.
     pub outage_min_us: Option<u64>,
-    /// The start of the load. Older versions do not send it.
+    /// When the workload started. Older versions do not send it.
     pub started_us: Option<u64>,
     /// The end and the length of each pause that ended in this interval, and lasted at least
     /// [`SHORT_PAUSE_US`](crate::outage::SHORT_PAUSE_US). Older versions send only the longest.
@@ -73,22 +74,23 @@ pub struct BenchProgress {
 named_enum! {
     /// The health of a cluster, as its supervisor sees it.
     pub enum Health {
-        /// All members run, have caught up, and have a leader.
+        /// All members are running, have caught up since the last fault, and have a leader.
         Healthy = "healthy",
         /// A member is not running, or is paused.
         NodeDown = "node_down",
-        /// All members run, and a fault such as a partition or a slow disk is active.
+        /// All members are running, and a fault such as a partition or a slow disk is active.
         OtherFault = "other_fault",
         /// All faults have ended, and a member is still behind.
         CatchingUp = "catching_up",
     }
 }
 
-/// The supervisor repeats its [`HealthUpdate`] at this interval, so that a bench notices if it hangs.
+/// The supervisor resends its [`HealthUpdate`] at this interval, so that a benchmark can detect a
+/// hang.
 pub const HEARTBEAT: Duration = Duration::from_millis(500);
 
-/// The supervisor sends this line to a bench when it connects, and after each change. Older
-/// supervisors send nothing.
+/// Sent by the supervisor when a benchmark connects, and after each change. Older supervisors send
+/// nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HealthUpdate {
     /// The current health.

@@ -1,4 +1,4 @@
-//! `results.json`, the verdict on a run with its evidence. Readers accept missing and unknown fields.
+//! `results.json`, a run's verdict and evidence. Readers accept missing and unknown fields.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -14,14 +14,14 @@ use crate::named::named_enum;
 use crate::outage::Spread;
 use crate::sentences;
 
-/// The name of the file in the directory of a run.
+/// The file name within the run directory.
 pub const FILE_NAME: &str = "results.json";
 
 /// The schema of the file.
 pub const SCHEMA: &str = "raft-chaos/1";
 
 named_enum! {
-    /// The verdict on a run in one word. The exit code tells more.
+    /// A run's verdict in one word. The exit code is more specific.
     pub enum VerdictWord {
         Inconclusive = "INCONCLUSIVE",
         Pass = "PASS",
@@ -54,40 +54,40 @@ pub struct Results {
     /// The path of its system file. `None` for a built-in system.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub system_file: Option<String>,
-    /// The values of the settings of the system file.
+    /// The system file's settings.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub settings: BTreeMap<String, String>,
-    /// The seed of the faults and of the load.
+    /// The seed for the faults and the workload.
     pub seed: Option<u64>,
-    /// The command that repeats the run.
+    /// The command that reproduces the run.
     pub command: String,
     /// When the run ended, on the wall clock.
     pub ended: String,
-    /// When the load began.
+    /// When the workload started.
     pub begun_mono_us: u64,
-    /// When the load ended.
+    /// When the workload finished.
     pub ended_mono_us: u64,
-    /// The path of the server program.
+    /// The path of the server binary.
     pub program: String,
     /// Whether the servers were debug builds.
     pub debug_build: bool,
-    /// The ids of the nodes.
+    /// The node IDs.
     pub nodes: Vec<u64>,
     /// The verdict in one word.
     pub verdict: VerdictWord,
     /// The reason for the verdict.
     pub why: String,
-    /// How the user can correct a wrong system file or client.
+    /// How to fix a faulty system file or client.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hint: Option<String>,
     /// The exit code of the run.
     pub code: Option<u8>,
-    /// Tells a cluster that did not recover from a slow one, which has the same exit code.
+    /// Distinguishes a cluster that did not recover from a slow one, which has the same exit code.
     pub not_recovered: Option<bool>,
     /// The checks, the most important first.
     #[serde(rename = "claims")]
     pub checks: Vec<Check>,
-    /// The faults, in the order in which they began.
+    /// The faults, sorted by start time.
     pub faults: Vec<FaultResult>,
     /// The earliest sign of a failed check.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -101,43 +101,42 @@ pub struct Results {
     pub gaps: Option<Spread>,
     /// The same for the faults that hit the leader.
     pub leader_gaps: Option<Spread>,
-    /// The same for the outages after the faults, for example when a node returned.
+    /// The same for the outages after the faults, for example when a node rejoined.
     pub later_gaps: Option<Spread>,
     /// The result of the linearizability checker.
     pub judgement: Option<HistoryResult>,
     /// The result of checking transactions, watches, leases and locks, if they were checked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub store: Option<StoreResult>,
-    /// The result of checking the Raft logs. `None` if they are not in the directory of the run.
+    /// The result of checking the Raft logs. `None` if they are not in the run directory.
     pub logs: Option<LogSummary>,
-    /// The report of the client of the shared keys.
+    /// The report of the register (shared-key) client.
     pub registers: Option<LoadReport>,
     /// The report of the list client.
     pub lists: Option<LoadReport>,
     /// The number of acknowledged writes that are missing. `None` if they were not read back.
     pub writes_lost: Option<u64>,
-    /// The kinds of faults that the run exercised, and those that it did not.
+    /// Which fault types the run did and did not exercise.
     pub coverage: Coverage,
-    /// The numbers of lines in files that `verify` reads again.
+    /// Line counts of the files that `verify` rereads.
     pub lines: BTreeMap<String, u64>,
-    /// The comparison of the state hashes, for readers.
+    /// A human-readable comparison of the state hashes.
     pub hashes: String,
-    /// The counts of the events, for readers.
+    /// Human-readable event counts.
     pub summary: String,
-    /// Properties of the machine, for readers.
+    /// Human-readable properties of the machine.
     pub environment: BTreeMap<String, Value>,
-    /// The results of the same load without faults, if the run was compared with them. The verdict
-    /// then covers both runs.
+    /// The results of the fault-free baseline, if the run was compared with one. The verdict then
+    /// covers both runs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub calm: Option<Box<Results>>,
-    /// The load by other programs, if it may have slowed the cluster down.
+    /// CPU usage by other processes, if it may have slowed the cluster down.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub busy: Option<BusyMachine>,
-    /// Whether the busy machine is the only reason why the run does not pass. Not in the file.
+    /// Whether the busy machine is the only reason why the run does not pass. Not serialized.
     #[serde(skip)]
     pub is_speed_open: bool,
-    /// The verdict. In results that were read, it is a failure, a pass, a usage error, or
-    /// inconclusive.
+    /// The verdict. In parsed results, it is a failure, a pass, a usage error, or inconclusive.
     #[serde(skip)]
     pub exit: ProgramExit,
 }
@@ -163,7 +162,7 @@ pub struct HistoryResult {
     pub operations: u64,
     /// The number of keys.
     pub keys: u64,
-    /// The number of operations with an answer.
+    /// The number of operations that received a response.
     pub answered: u64,
     /// The number of operations that never took effect.
     pub failed: u64,
@@ -171,24 +170,24 @@ pub struct HistoryResult {
     pub unknown_writes: u64,
     /// How many of these took effect, if this is known.
     pub took_effect: Option<u64>,
-    /// A sentence for users. For a violation, it names the operations and their answers.
+    /// A human-readable summary. For a violation, it lists the operations and their responses.
     pub words: String,
-    /// For a violation: the operations and the conclusion of `words`, as separate texts.
+    /// For a violation, `words` split into operations and conclusion.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub violation: Option<Violation>,
-    /// An error in the log indexes of the servers, although all answers were right.
+    /// An error in the log indexes that the servers reported, although all responses were correct.
     pub wrong_hint: Option<String>,
-    /// Why the history or its proof is incomplete. Then the result cannot be a pass.
+    /// Why the history or its proof is incomplete. If set, the check cannot pass.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub incomplete: Option<String>,
-    /// Whether the client was a script. Then no violation may depend on its answer `fail`.
+    /// Whether the client was a script. If so, no violation may depend on its `fail` responses.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_script: bool,
-    /// How to correct the client, if its answer `fail` left the verdict undecided.
+    /// How to fix the client, if a `fail` response left the verdict undecided.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub client_hint: Option<String>,
-    /// What was added to the times of the history, so that those in `words` count from the start of the
-    /// run. `None` if they count from the start of the history.
+    /// The offset added to the history's timestamps to make those in `words` relative to the start
+    /// of the run. `None` if they are relative to the start of the history.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub offset_us: Option<i64>,
     /// When the last operation of a violation ended, on the clock of `words`.
@@ -196,17 +195,18 @@ pub struct HistoryResult {
     pub violation_us: Option<u64>,
 }
 
-/// Operations whose answers contradict each other.
+/// Operations whose responses contradict each other.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Violation {
-    /// Each operation with its answer and its time.
+    /// Each operation with its response and time.
     pub operations: Vec<String>,
     /// Why no order explains them.
     pub conclusion: String,
 }
 
 impl Violation {
-    /// A line for each operation, followed by the conclusion. The middle of a long list is left out.
+    /// A line for each operation, followed by the conclusion. The middle of a long list is left
+    /// out.
     pub fn lines(&self) -> Vec<String> {
         const SHOWN_MAX: usize = 12;
         const FIRST: usize = 3;
@@ -223,7 +223,7 @@ impl Violation {
 }
 
 impl HistoryResult {
-    /// The result of the check. It covers the answers of the servers and the log indexes in them.
+    /// The result of the check. It covers the servers' responses and the log indexes in them.
     pub fn result(&self) -> CheckResult {
         match (self.verdict, &self.wrong_hint, &self.incomplete) {
             (HistoryVerdict::Violation, ..) | (_, Some(_), _) => CheckResult::Fail,
@@ -232,8 +232,8 @@ impl HistoryResult {
         }
     }
 
-    /// The result as a sentence, including the reason if something is missing. Of a long violation, it has only the
-    /// conclusion.
+    /// The result as a sentence, including the reason if something is missing. A long violation is
+    /// reduced to its conclusion.
     pub fn sentence(&self) -> String {
         const LINE_MAX: usize = 200;
         if let Some(violation) = &self.violation
@@ -266,23 +266,24 @@ pub struct StoreResult {
 pub struct StoreViolation {
     /// The name of the rule, such as `missed_event`.
     pub rule: String,
-    /// What is wrong, for readers.
+    /// A human-readable description.
     pub text: String,
-    /// The calls that show it, for readers.
+    /// The calls that demonstrate it, in human-readable form.
     pub calls: Vec<String>,
-    /// When the last of these calls began, since the start of the load.
+    /// When the last of these calls was invoked, relative to the start of the workload.
     pub at_us: u64,
 }
 
 impl StoreResult {
     /// The calls of each violation, one on each line, followed by the conclusion.
     pub fn account(&self) -> Vec<&str> {
-        let lines = self.violations.iter().flat_map(|it| it.calls.iter().chain([&it.text]));
+        let lines =
+            self.violations.iter().flat_map(|found| found.calls.iter().chain([&found.text]));
         lines.map(String::as_str).collect()
     }
 }
 
-/// What the run found in the Raft logs. With it, the logs can be checked again.
+/// What the run found in the Raft logs. Used to recheck them later.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LogSummary {
@@ -296,24 +297,24 @@ pub struct LogSummary {
     pub found: u64,
 }
 
-/// The kinds of faults that a run exercised, and those that it did not.
+/// Which fault types a run did and did not exercise.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Coverage {
-    /// The number of faults of each kind, by outcome.
+    /// The number of faults of each type, by outcome.
     pub kinds: BTreeMap<FaultKind, OutcomeCounts>,
-    /// Kinds of faults in the scenario that did not take effect, with the reasons.
+    /// The scenario's fault types that did not take effect, with the reasons.
     pub not_exercised: Vec<String>,
 }
 
-/// The moment at which a check has first failed.
+/// The moment at which a check first failed.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Symptom {
     /// The check.
     pub check: CheckId,
     /// The time on the monotonic clock. For a lost write, the time of its acknowledgement.
     pub mono_us: u64,
-    /// The same time in UTC, for a search in the logs of the nodes.
+    /// The same time in UTC, for searching the node logs.
     pub wall: String,
 }
 
@@ -325,12 +326,12 @@ impl Results {
         Ok(results)
     }
 
-    /// The results in the directory of a run. `None` if they are missing or damaged.
+    /// Loads the results from a run directory. `None` if they are missing or corrupt.
     pub fn of_run(dir: &Path) -> Option<Self> {
         Self::parse(&std::fs::read(dir.join(FILE_NAME)).ok()?).ok()
     }
 
-    /// Computes the fields that the file does not have.
+    /// Derives the fields that are not in the file.
     fn complete(&mut self) {
         self.faults.sort_by_key(|fault| (fault.at_mono_us, fault.number));
         self.writes_lost = self.writes_lost.or_else(|| self.lists.as_ref()?.writes_lost());
@@ -365,8 +366,8 @@ impl Results {
         self.not_recovered = Some(exit == ProgramExit::NotRecovered);
     }
 
-    /// Records that the results could not be written. A run that passed fails then, because it
-    /// cannot be checked again. Other verdicts stay.
+    /// Records that the results could not be written. This fails a passing run, because it cannot
+    /// be rechecked. Other verdicts are unchanged.
     pub fn not_written(&mut self, error: &str) {
         if self.exit == ProgramExit::Done {
             self.set_verdict(ProgramExit::Internal, error.to_owned());
@@ -377,7 +378,7 @@ impl Results {
 
     /// The results as one line of JSON.
     pub fn json(&self) -> String {
-        serde_json::to_string(self).expect("plain data becomes JSON")
+        serde_json::to_string(self).expect("plain data serializes to JSON")
     }
 
     /// Whether the system under test is not our server.
@@ -390,7 +391,7 @@ impl Results {
         self.checks.iter().filter(|check| check.verdict == CheckResult::NotPromised)
     }
 
-    /// The name of a foreign system with its settings. `None` for our server.
+    /// The name and settings of a third-party system. `None` for our server.
     pub fn foreign_title(&self) -> Option<String> {
         self.is_foreign().then(|| system_title(self.system.name(), &self.settings))
     }
@@ -402,17 +403,20 @@ impl Results {
         outages
     }
 
-    /// The faults of this kind that have an outage of their own.
+    /// The faults of this type that have an outage attributed to them.
     pub fn with_outage(&self, kind: FaultKind) -> Vec<&FaultResult> {
-        self.faults.iter().filter(|it| it.kind == kind && it.outage_us().is_some()).collect()
+        self.faults
+            .iter()
+            .filter(|fault| fault.kind == kind && fault.outage_us().is_some())
+            .collect()
     }
 
-    /// The reports of both clients, as far as there are any.
+    /// The reports of both clients, where available.
     pub fn clients(&self) -> Vec<&LoadReport> {
         [&self.registers, &self.lists].into_iter().flatten().collect()
     }
 
-    /// The kinds of the faults, without repetition, in the order of their first fault.
+    /// The distinct fault types, in order of first occurrence.
     pub fn kinds(&self) -> Vec<FaultKind> {
         let mut kinds = Vec::new();
         for fault in &self.faults {
@@ -424,15 +428,15 @@ impl Results {
     }
 }
 
-/// The name of a system with its settings that are not empty: `redis (APPENDFSYNC=always)`.
+/// A system's name with its non-empty settings: `redis (APPENDFSYNC=always)`.
 pub fn system_title(name: &str, settings: &BTreeMap<String, String>) -> String {
-    // The results name the program in a field of its own.
+    // The results have a separate field for the binary.
     let set = settings.iter().filter(|(name, value)| !value.is_empty() && *name != "PROGRAM");
     let set: Vec<String> = set.map(|(name, value)| format!("{name}={value}")).collect();
     if set.is_empty() { name.to_owned() } else { format!("{name} ({})", set.join(", ")) }
 }
 
-/// Formats a value as text. A string loses its quotes.
+/// Formats a value as text. Strings are not quoted.
 pub fn value_text(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }

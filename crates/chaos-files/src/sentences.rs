@@ -1,13 +1,13 @@
-//! Versions up to 0.1.2 wrote some results only as sentences for people. This module extracts the
-//! data from these sentences. No other code may parse a sentence.
+//! Extracts data from results that versions up to 0.1.2 wrote only as human-readable sentences. No
+//! other code may parse a sentence.
 
 use crate::check::{BusyMachine, CheckId, CheckResult};
 use crate::results::{HistoryVerdict, Results, Violation, value_text};
 
-/// A longer list of operations does not fit a line.
+/// A longer list of operations does not fit on a line.
 const LINE_MAX: usize = 200;
 
-/// Fills the fields that the file of such an old version lacks.
+/// Fills in the fields that are missing from a legacy file.
 pub(crate) fn convert(results: &mut Results) {
     if results.not_recovered.is_none() {
         convert_recovery_and_machine(results);
@@ -28,7 +28,7 @@ fn convert_recovery_and_machine(results: &mut Results) {
     let mut failed = results.checks.iter().filter(|check| check.verdict == CheckResult::Fail);
     results.not_recovered = Some(failed.any(|check| match check.id {
         CheckId::Recovered => check.evidence.starts_with("the cluster did not become healthy"),
-        // A calm run has no expected times, so it cannot have failed for being slow.
+        // A baseline run has no timing expectations, so it cannot have failed for being slow.
         other => other == CheckId::Calm,
     }));
     let number = |name: &str| {
@@ -54,10 +54,10 @@ pub fn in_short(words: &str) -> &str {
         return words;
     }
     let conclusion = words.rsplit_once(": ").map(|(_, conclusion)| conclusion);
-    conclusion.filter(|it| it.len() <= LINE_MAX).unwrap_or("see the violations")
+    conclusion.filter(|text| text.len() <= LINE_MAX).unwrap_or("see the violations")
 }
 
 /// The evidence of a check, without the name of the check.
 pub fn without_name<'a>(claim: &str, words: &'a str) -> &'a str {
-    words.strip_prefix(claim).and_then(|it| it.strip_prefix(": ")).unwrap_or(words)
+    words.strip_prefix(claim).and_then(|rest| rest.strip_prefix(": ")).unwrap_or(words)
 }

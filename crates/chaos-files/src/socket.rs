@@ -1,8 +1,9 @@
-//! How clients reach the Unix sockets of a supervisor.
+//! Addressing and peer credential checks for the supervisor's Unix sockets.
 //!
-//! Each socket has two addresses. Its file also works across network namespaces, and is the only
-//! address that releases up to 0.1.3 know. Its abstract name works on every file system, such as a
-//! virtual machine's shared folder. Neither need have permissions, so both ends check their peer.
+//! Each socket has two addresses. Its path works even across network namespaces, and is the only
+//! address that releases up to 0.1.3 support. Its abstract name works on every file system, such as
+//! a virtual machine's shared folder. Neither necessarily enforces permissions, so both ends check
+//! their peer.
 
 use std::fs::File;
 use std::io;
@@ -17,9 +18,9 @@ use nix::unistd::{Uid, geteuid};
 pub struct SocketAddresses {
     /// A path through the open directory, because the kernel allows only about 100 bytes.
     pub file: PathBuf,
-    /// The name in the abstract namespace, after a null byte, as tokio takes it.
+    /// The name in the abstract namespace, with the leading null byte that tokio expects.
     pub abstract_name: PathBuf,
-    /// While the directory is open, no other directory gets its inode number.
+    /// Keeping the directory open prevents reuse of its inode number.
     _dir: File,
 }
 

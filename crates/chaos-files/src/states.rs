@@ -1,4 +1,4 @@
-//! `states.jsonl`, which has the state of each node about ten times a second.
+//! `states.jsonl`, the state of each node, sampled about ten times a second.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,7 +10,7 @@ named_enum! {
         Down = "down",
         Up = "up",
         Paused = "paused",
-        /// The process runs, but does not answer.
+        /// The process is running, but unresponsive.
         Silent = "silent",
     }
 }
@@ -18,26 +18,26 @@ named_enum! {
 named_enum! {
     /// The role of a node.
     pub enum Role {
-        /// The node did not answer. Only states have this role.
+        /// The node did not respond. Used only in states.
         Unknown = "",
         Leader = "leader",
         Follower = "follower",
         PreCandidate = "pre-candidate",
         Candidate = "candidate",
         Learner = "learner",
-        /// The node claims to lead, but there is a later term. Only events have this role.
+        /// The node claims to be leader, but its term is stale. Used only in events.
         FormerLeader = "former leader",
-        /// The node did not answer. Only events have this role.
+        /// The node did not respond. Used only in events.
         Silent = "silent node",
     }
 }
 
-/// The state of a node at a moment. The role and the numbers are empty unless the node is up.
+/// A sample of a node's state. The role and the numbers are empty unless the node is up.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub struct StateLine {
     /// The time on the monotonic clock.
     pub mono_us: u64,
-    /// The id of the node.
+    /// The node ID.
     pub node: u64,
     /// The state of its process.
     pub state: NodeState,
@@ -56,10 +56,10 @@ pub struct StateLine {
     /// The index of its last entry, if the system reports it.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub last: u64,
-    /// The number of bytes of snapshots that its process has received.
+    /// Snapshot bytes received by its process.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub snapshot_bytes: u64,
-    /// Whether faults of links keep it from a majority, whatever the state of its process.
+    /// Whether link faults cut it off from a quorum, regardless of its process state.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_cut_off: bool,
 }
@@ -70,12 +70,12 @@ fn is_zero(number: &u64) -> bool {
 }
 
 impl StateLine {
-    /// The line in the file, without its end.
+    /// The serialized line, without the trailing newline.
     pub fn json(&self) -> String {
-        serde_json::to_string(self).expect("plain data becomes JSON")
+        serde_json::to_string(self).expect("plain data serializes to JSON")
     }
 
-    /// Whether a node that answered lacks its role, or a leader its term.
+    /// Whether a responsive node is missing its role, or a leader its term.
     pub fn is_incomplete(&self) -> bool {
         let lacks_role = self.state == NodeState::Up && self.role == Role::Unknown;
         let lacks_term = self.role == Role::Leader && self.term == 0;

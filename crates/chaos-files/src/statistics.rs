@@ -1,48 +1,50 @@
-//! The rule that tells a difference between two runs from noise. `docs/dev/benchmark-statistics.md` explains it.
+//! Distinguishes real differences between two runs from noise. See
+//! `docs/dev/benchmark-statistics.md`.
 //!
-//! The seconds of a run are correlated, so their number says little about the precision of a figure. The
-//! rule therefore uses the range of the figure over a few long parts of the run. No run shows how the
-//! machine changes between runs, so a difference must also exceed a fixed limit.
+//! Per-second samples are autocorrelated, so their count says little about a metric's precision. As
+//! in the method of batch means, the run is therefore split into a few long batches, and the
+//! metric's range across them is used. A single run cannot show how the machine varies between
+//! runs, so a difference must also exceed a fixed threshold.
 
 use std::collections::BTreeMap;
 
 use raft_console::numbers::{as_float, rounded};
 use serde::Serialize;
 
-/// The default for the fixed limit: the higher figure must exceed the lower one by this fraction.
-/// Equal runs on a shared machine have differed by 38 %.
+/// The default noise threshold: the higher value must exceed the lower one by this fraction.
+/// Identical runs on a shared machine have differed by 38 %.
 pub const NOISE: f64 = 0.5;
 
-/// The number of parts of a run, and the minimum number of outages. The range of six values contains
-/// their true median in 97 % of all cases.
+/// The number of batches per run, and the minimum number of outages. The range of six samples
+/// contains the true median with 97 % probability.
 pub const SAMPLES: usize = 6;
 
-/// The name of the rate in a [`Variation`]. Latencies have names like `p99` and `put p99`.
+/// The key for throughput in a [`Variation`]. Latencies have keys like `p99` and `put p99`.
 pub const RATE: &str = "op/s";
 
-/// Minimum number of operations for a comparison of rates and latencies.
+/// Minimum number of operations needed to compare throughput and latency.
 const OPERATIONS_MIN: u64 = 1_000;
 
 /// Minimum number of operations above a percentile. With fewer, a single pause can determine the
 /// percentile, because the pause delays an operation of each worker.
 const TAIL_MIN: f64 = 100.0;
 
-/// If a run has no measured variation, its rate counts as uncertain by this factor. The ranges of a
-/// rate and of half that rate then narrowly miss each other, so half the rate counts as worse.
+/// The uncertainty factor assumed for throughput if a run has no measured variation. It is just
+/// small enough that halved throughput has a disjoint range, and so counts as worse.
 const RATE_FACTOR: f64 = 1.4;
 
 /// Like [`RATE_FACTOR`], for latencies.
 const LATENCY_FACTOR: f64 = 2.0;
 
-/// A figure that rests on single events is uncertain by this factor. It is also the limit for the
-/// variation of a run, because the outages of a run must not hide their own effect.
+/// The uncertainty factor for a metric based on individual events. It also caps a run's variation,
+/// so that outages cannot hide their own effect.
 const EVENT_FACTOR: f64 = 3.0;
 
-/// For each figure, its lowest and its highest value in the parts of a run, as multiples of its value in
-/// the whole run. Empty for short runs and older versions.
+/// Each metric's minimum and maximum across a run's batches, as multiples of its overall value.
+/// Empty for short runs and older versions.
 pub type Variation = BTreeMap<String, [f64; 2]>;
 
-/// What the difference of two figures means.
+/// The result of comparing a metric between two runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Trend {
@@ -50,24 +52,24 @@ pub enum Trend {
     Better,
     /// The second run is worse.
     Worse,
-    /// Chance can explain the difference.
+    /// The difference is within the noise.
     Same,
-    /// The figure rests on too few faults or operations, or varies too much within a run.
+    /// The metric is based on too few faults or operations, or varies too much within a run.
     TooFew,
-    /// The figure is neither good nor bad, or one run has no such figure.
+    /// The metric is neither good nor bad, or is missing from one run.
     NotCompared,
 }
 
-/// Which values of a figure are the better ones.
+/// Which direction is better for a metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Prefer {
-    /// As for rates.
+    /// As for throughput.
     Higher,
     /// As for latencies.
     Lower,
 }
 
-/// A figure of a run, and the range in which an equal run may measure it.
+/// A measurement, and the range in which an identical run's result may fall.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Estimate {
     /// The measured value.
@@ -77,7 +79,7 @@ pub struct Estimate {
 }
 
 impl Estimate {
-    /// A rate that was measured over this number of operations.
+    /// Throughput measured over this number of operations.
     pub fn rate(value: f64, operations: u64, variation: &Variation) -> Self {
         Self::varying(value, variation.get(RATE), RATE_FACTOR).of_operations(operations)
     }
@@ -93,12 +95,12 @@ impl Estimate {
         estimate.of_operations(operations)
     }
 
-    /// A figure that rests on single events, such as the total length of a few outages.
+    /// A metric based on individual events, such as the total length of a few outages.
     pub fn single(value: f64) -> Self {
         Self::varying(value, None, EVENT_FACTOR)
     }
 
-    /// The median of a sorted list, with its confidence interval of 95 %.
+    /// The median of a sorted list, with its 95 % confidence interval.
     pub fn median(sorted: &[u64]) -> Option<Self> {
         let count = sorted.len();
         let value = as_float(*sorted.get(sorted.len() / 2)?);
@@ -129,7 +131,7 @@ impl Estimate {
     }
 }
 
-/// Judges the change of a figure. It counts if it exceeds `noise` and the two ranges do not overlap.
+/// Classifies a change. It is significant if it exceeds `noise` and the two ranges do not overlap.
 pub fn trend([before, after]: [Estimate; 2], prefer: Prefer, noise: f64) -> Trend {
     let Some([before_low, before_high]) = before.range else { return Trend::TooFew };
     let Some([after_low, after_high]) = after.range else { return Trend::TooFew };
@@ -140,7 +142,7 @@ pub fn trend([before, after]: [Estimate; 2], prefer: Prefer, noise: f64) -> Tren
     }
 }
 
-/// Judges the change of a figure by `noise` alone.
+/// Classifies a change by `noise` alone.
 pub fn apparent_trend([before, after]: [f64; 2], prefer: Prefer, noise: f64) -> Trend {
     if before.max(after) <= before.min(after) * (1.0 + noise) {
         Trend::Same
@@ -161,7 +163,7 @@ pub fn variation(whole: f64, parts: impl Iterator<Item = f64>) -> [f64; 2] {
 mod tests {
     use super::*;
 
-    /// The next of a fixed sequence of numbers with a standard normal distribution.
+    /// Draws a deterministic sample from the standard normal distribution.
     fn normal(state: &mut u64) -> f64 {
         let uniform = |_| {
             *state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
@@ -170,8 +172,8 @@ mod tests {
         (0..12).map(uniform).sum::<f64>() - 6.0
     }
 
-    /// The rate of a run on a shared machine. As in measured runs, the whole run deviates by about
-    /// 12 %, and its correlated seconds by about 20 %.
+    /// Simulates throughput on a shared machine. As in real runs, the whole run deviates by about
+    /// 12 %, and its correlated per-second samples by about 20 %.
     fn run(state: &mut u64, rate: f64, seconds: usize) -> Estimate {
         let level = 0.08 * normal(state);
         let mut deviation = 0.2 * normal(state);
@@ -185,10 +187,11 @@ mod tests {
         Estimate::rate(mean(&rates), 10_000, &[(RATE.to_owned(), range)].into())
     }
 
-    /// In how many of 1000 pairs of runs the trend is among the `wanted` ones.
+    /// Counts how many of 1000 pairs of runs have a `wanted` trend.
     fn count(rates: [f64; 2], seconds: usize, wanted: &[Trend]) -> usize {
         let mut state = 7;
-        let pair = |_| trend(rates.map(|it| run(&mut state, it, seconds)), Prefer::Higher, NOISE);
+        let pair =
+            |_| trend(rates.map(|rate| run(&mut state, rate, seconds)), Prefer::Higher, NOISE);
         (0..1000).map(pair).filter(|trend| wanted.contains(trend)).count()
     }
 
@@ -220,12 +223,13 @@ mod tests {
             (2_000.0, Trend::Better),
         ];
         for (after, expected) in table {
-            let both = [1_000.0, after].map(|it| Estimate::rate(it, 10_000, &Variation::new()));
+            let both =
+                [1_000.0, after].map(|value| Estimate::rate(value, 10_000, &Variation::new()));
             assert_eq!(trend(both, Prefer::Higher, NOISE), expected, "{after}");
         }
     }
 
-    /// Two equal runs of ten seconds had these values of p99.9, because one had two pauses.
+    /// Two identical ten-second runs had these p99.9 values, because one had two pauses.
     #[test]
     fn percentile_needs_enough_operations_above_it() {
         let table = [(999, Trend::TooFew), (18_000, Trend::TooFew), (100_000, Trend::Worse)];
@@ -241,7 +245,7 @@ mod tests {
     fn outages_are_compared_by_their_ranks() {
         let judge = |before: &[u64], after: &[u64]| {
             [Estimate::median, Estimate::maximum]
-                .map(|of| trend([before, after].map(|it| of(it).unwrap()), Prefer::Lower, NOISE))
+                .map(|of| trend([before, after].map(|run| of(run).unwrap()), Prefer::Lower, NOISE))
         };
         let long = [100, 101, 102, 103, 104, 105];
         assert_eq!(judge(&[1, 2, 3, 4, 5], &long), [Trend::TooFew; 2]);

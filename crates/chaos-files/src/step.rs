@@ -1,4 +1,4 @@
-//! A step of a node in an election, as the node reports it.
+//! Election steps, as reported by the nodes.
 
 use serde::{Deserialize, Serialize};
 
@@ -24,7 +24,7 @@ named_enum! {
 }
 
 named_enum! {
-    /// Why a node refuses its vote.
+    /// Why a node rejects a vote request.
     pub enum VoteRefusal {
         NewerLog = "newer_log",
         Leads = "leads",
@@ -38,7 +38,7 @@ named_enum! {
 }
 
 impl VoteRefusal {
-    /// The words that follow "because". `node` is the node that refuses.
+    /// The clause that follows "because". `node` is the rejecting node.
     pub fn reason(self, node: u64) -> String {
         let what = match self {
             Self::NewerLog => "has a newer log",
@@ -47,7 +47,7 @@ impl VoteRefusal {
             Self::VotedForItself => "has voted for itself",
             Self::VotedForOther => "has voted for another node",
             Self::Campaigns => "is a candidate too",
-            Self::LaterTerm => "has reached that term before",
+            Self::LaterTerm => "has already reached that term",
             Self::OtherMember => "has replaced an older member",
             Self::Other(name) => name,
         };
@@ -55,45 +55,47 @@ impl VoteRefusal {
     }
 }
 
-/// A step with its time.
+/// A timestamped step.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ElectionStep {
     /// When the node took the step, on the monotonic clock.
     pub mono_us: u64,
-    /// The id of the node.
+    /// The node ID.
     pub node: u64,
-    /// The kind of the step.
+    /// The step type.
     pub kind: StepKind,
-    /// The term that the step concerns.
+    /// The term that the step refers to.
     pub term: u64,
-    /// The candidate or the leader that the step concerns, if that is another node.
+    /// The candidate or leader involved, if that is another node.
     pub peer: u64,
     /// The last committed entry, or the first truncated one.
     pub index: u64,
-    /// The reason, if the step is a refusal and the node reports it.
+    /// The reason, if the step is a rejection and the node reports one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refusal: Option<VoteRefusal>,
 }
 
 impl ElectionStep {
-    /// The step in words.
+    /// A human-readable description.
     pub fn sentence(&self) -> String {
         let Self { node, term, peer, index, .. } = self;
         let what = match self.kind {
-            StepKind::Timeout => "has heard no leader for an election timeout".to_owned(),
-            StepKind::ExitNoticed => format!("notices that the process of n{peer} has exited"),
+            StepKind::Timeout => "has not heard from a leader for an election timeout".to_owned(),
+            StepKind::ExitNoticed => format!("notices that n{peer}'s process has exited"),
             StepKind::PreVoteRequest => "asks who would vote for it (pre-vote)".to_owned(),
             StepKind::PreVote => format!("would vote for n{peer}"),
             StepKind::PreVoteRefused => format!("would not vote for n{peer}"),
-            StepKind::VoteRequest => format!("votes for itself in term {term}, and asks for votes"),
+            StepKind::VoteRequest => format!("votes for itself in term {term}, and requests votes"),
             StepKind::Vote => format!("votes for n{peer}"),
-            StepKind::VoteRefused => format!("refuses its vote to n{peer}"),
-            StepKind::Leader => format!("has a majority of the votes, and leads term {term}"),
+            StepKind::VoteRefused => format!("rejects n{peer}'s vote request"),
+            StepKind::Leader => format!("wins a majority of the votes, and leads term {term}"),
             StepKind::FirstCommit => "commits the first entry of its term".to_owned(),
             StepKind::Follower => format!("follows n{peer}"),
-            StepKind::QuorumLost => "hears no majority, and stops leading".to_owned(),
-            StepKind::Truncation => format!("replaces its entries from {index} on by the leader's"),
+            StepKind::QuorumLost => "loses its quorum, and steps down".to_owned(),
+            StepKind::Truncation => {
+                format!("replaces its entries from index {index} with the leader's")
+            }
             StepKind::Other(name) => name.replace('_', " "),
         };
         match self.refusal {

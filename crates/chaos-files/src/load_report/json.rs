@@ -1,4 +1,4 @@
-//! Forms of values in `bench.json` that differ from their types.
+//! Custom serde representations for `bench.json`.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 pub struct Micros;
 
 impl Micros {
-    /// Writes a duration.
+    /// Serializes a duration.
     pub fn serialize<S: Serializer>(duration: &Duration, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_u64(micros(*duration))
     }
@@ -24,7 +24,7 @@ impl Micros {
     }
 }
 
-/// An error message in an object of its own.
+/// An error message wrapped in an object.
 #[derive(Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(description = ""))]
 pub(super) struct ErrorObject {

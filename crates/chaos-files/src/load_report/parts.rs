@@ -1,4 +1,4 @@
-//! The parts of `bench.json` that the library of the load generator also offers.
+//! The types in `bench.json` that the load generator library re-exports.
 
 use std::time::Duration;
 
@@ -18,9 +18,9 @@ pub struct Cluster {
     pub name: String,
     /// Number of known nodes.
     pub nodes: usize,
-    /// Number of nodes that answered.
+    /// Number of nodes that responded.
     pub up: usize,
-    /// The leader's id, or 0 if it is unknown.
+    /// The leader's ID, or 0 if unknown.
     pub leader: u64,
     /// The leader's term.
     pub term: u64,
@@ -28,7 +28,7 @@ pub struct Cluster {
     pub debug_build: bool,
 }
 
-/// Percentiles of latencies in microseconds.
+/// Latency percentiles in microseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
@@ -68,17 +68,17 @@ impl Latency {
     }
 }
 
-/// Availability of the cluster for writes or for reads.
+/// The cluster's write or read availability.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub struct Service {
-    /// Fraction of the time without outages. Times in which no operation was sent do not count.
+    /// Fraction of the time without outages, excluding periods in which no operation was sent.
     /// `None` if no operation was sent.
     #[cfg_attr(feature = "schema", schemars(range(min = 0, max = 1)))]
     pub available: Option<f64>,
-    /// Number of outages. In an outage, operations were pending and none succeeded for longer than
-    /// is usual for this load.
+    /// Number of outages: unusually long periods for this workload in which operations were pending
+    /// and none succeeded.
     pub outages: u64,
     /// Minimum length of an outage.
     #[serde(rename = "outage_min_us", with = "Micros")]
@@ -89,25 +89,25 @@ pub struct Service {
     /// Total length of all outages.
     #[serde(rename = "total_us", with = "Micros")]
     pub total: Duration,
-    /// The longest time in which operations were pending and none succeeded, even if it was no
-    /// outage.
+    /// The longest period in which operations were pending and none succeeded, even if it was not
+    /// an outage.
     #[serde(rename = "longest_gap_us", with = "Micros")]
     pub longest_gap: Duration,
-    /// Total time in which no operation was sent, except the usual pauses of the load. Whether the
-    /// cluster was available then is unknown.
+    /// Total time in which no operation was sent, excluding the workload's normal idle gaps.
+    /// Availability during this time is unknown.
     #[serde(rename = "unasked_us", with = "Micros")]
     pub unasked: Duration,
-    /// The longest time in which no operation was sent.
+    /// The longest period in which no operation was sent.
     #[serde(rename = "longest_unasked_us", with = "Micros")]
     pub longest_unasked: Duration,
 }
 
-/// A time in which operations were pending and none succeeded.
+/// A period in which operations were pending and none succeeded.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub struct GapSummary {
-    /// Start of the gap, since the start of the run.
+    /// Start time, relative to the start of the run.
     #[serde(rename = "at_us", with = "Micros")]
     pub at: Duration,
     /// Length of the gap.
@@ -117,14 +117,15 @@ pub struct GapSummary {
     pub leader_before: u64,
     /// Term of this leader.
     pub term_before: u64,
-    /// The leader that served the operation at the end of the gap, or 0 if it is unknown or the run ended first.
+    /// The leader that served the operation at the end of the gap, or 0 if it is unknown or the run
+    /// ended first.
     pub leader_after: u64,
     /// Term of this leader, or 0 if the run ended first.
     pub term_after: u64,
 }
 
 impl GapSummary {
-    /// Internal. Whether the gap ended with another leader or term.
+    /// Internal. Whether the gap ended with a new leader or term.
     #[doc(hidden)]
     pub fn is_failover(&self) -> bool {
         let has_ended = self.term_after != 0;
@@ -132,23 +133,23 @@ impl GapSummary {
     }
 }
 
-/// A pause of this program.
+/// A stall of the load generator itself.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub struct Stall {
-    /// Start of the pause, since the start of the run.
+    /// Start time, relative to the start of the run.
     #[serde(rename = "at_us", with = "Micros")]
     pub at: Duration,
-    /// Length of the pause.
+    /// Length of the stall.
     #[serde(rename = "length_us", with = "Micros")]
     pub length: Duration,
-    /// Whether the machine was suspended. Its monotonic clock, which measures all other times,
-    /// stops then, too.
+    /// Whether the machine was suspended. This also stops the monotonic clock, which measures all
+    /// other times.
     pub asleep: bool,
 }
 
-/// The result of reading back.
+/// The result of the read-back.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(untagged)]
@@ -159,7 +160,7 @@ pub enum Verification {
     Undone(#[serde(with = "ErrorObject")] String),
 }
 
-/// The results of reading back, and of the checked reads during the run.
+/// The results of the read-back, and of the reads checked during the run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 pub struct VerifyResult {
@@ -168,10 +169,10 @@ pub struct VerifyResult {
     pub checked: u64,
     /// Number of acknowledged writes that are missing.
     pub lost: u64,
-    /// Number of times that a write was applied again.
+    /// Number of duplicate applications of a write.
     pub applied_twice: u64,
-    /// Number of other errors: failed writes that took effect, damaged or foreign content, and
-    /// acknowledged writes in a wrong order.
+    /// Number of other errors: failed writes that took effect, corrupt or foreign content, and
+    /// reordered acknowledged writes.
     pub unexpected: u64,
     /// Number of writes with unknown outcome that took effect.
     #[serde(default)]
@@ -181,7 +182,7 @@ pub struct VerifyResult {
     #[serde(default)]
     #[cfg_attr(feature = "schema", schemars(!default))]
     pub reads: u64,
-    /// Number of checked reads that returned old or wrong data.
+    /// Number of checked reads that returned stale or incorrect data.
     #[serde(default)]
     #[cfg_attr(feature = "schema", schemars(!default))]
     pub wrong_reads: u64,
@@ -197,7 +198,7 @@ impl VerifyResult {
         self.lost + self.applied_twice + self.unexpected + self.wrong_reads == 0
     }
 
-    /// Internal. Describes an error, if it is among the first.
+    /// Internal. Records a finding, unless the limit has been reached.
     #[doc(hidden)]
     pub fn find(&mut self, what: impl FnOnce() -> String) {
         if self.findings.len() < FINDINGS_MAX {
@@ -205,7 +206,7 @@ impl VerifyResult {
         }
     }
 
-    /// Internal. Adds descriptions of errors, and keeps the first.
+    /// Internal. Appends findings, up to the limit.
     #[doc(hidden)]
     pub fn note(&mut self, findings: impl IntoIterator<Item = String>) {
         self.findings.extend(findings);

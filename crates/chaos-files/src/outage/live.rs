@@ -1,4 +1,4 @@
-//! Attributes pauses to a fault while the load still runs, and describes the result.
+//! Attributes pauses to a fault while the workload is still running, and describes the result.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
@@ -8,16 +8,16 @@ use raft_console::numbers::HumanMicros;
 use super::{EFFECT_MAX_US, FaultSpan, Pauses, Window, outage_min_us, recurring_us};
 use crate::progress::BenchProgress;
 
-/// Pauses are kept for this time after their end, and up to this number.
+/// Retention limits for finished pauses, by age and by count.
 const KEPT_US: u64 = 5_000_000;
 const KEPT_MAX: usize = 50_000;
 /// The default of `bench --outages-from`. It applies if the progress has no `outage_min_us`.
 const FLOOR_US: u64 = 100_000;
 
-/// The effect of a fault on the writes. It is displayed as a part of a sentence.
+/// A fault's effect on writes. Displays as a sentence fragment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WriteEffect {
-    /// No load was measured.
+    /// No workload was measured.
     Unknown,
     /// The measurement is not complete yet.
     Pending,
@@ -25,9 +25,9 @@ pub enum WriteEffect {
     None,
     /// There was an outage of this many microseconds.
     Stopped(u64),
-    /// The outage has lasted so long, and goes on.
+    /// The outage is ongoing, and has lasted this long.
     StillStopped(u64),
-    /// The outage had lasted so long when the measurement ended.
+    /// The outage had lasted this long when the measurement ended.
     StoppedAtEnd(u64),
 }
 
@@ -54,9 +54,9 @@ impl WriteEffect {
 impl fmt::Display for WriteEffect {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
-            Self::Unknown => f.write_str("no load ran, so the cost is unknown"),
+            Self::Unknown => f.write_str("no workload was running, so the cost is unknown"),
             Self::Pending => f.write_str("the cost is not known yet"),
-            Self::None => f.write_str("writes had no outage"),
+            Self::None => f.write_str("there was no write outage"),
             Self::Stopped(us) => write!(f, "writes stopped for {}", HumanMicros(us)),
             Self::StillStopped(us) => {
                 write!(f, "writes have been stopped for {}", HumanMicros(us).rounded())
@@ -66,20 +66,20 @@ impl fmt::Display for WriteEffect {
     }
 }
 
-/// The recent pauses of a load that still runs.
+/// The recent pauses of a running workload.
 #[derive(Debug, Default)]
 pub struct LivePauses {
     ended: VecDeque<Window>,
     failovers: BTreeSet<Window>,
     latest: BenchProgress,
-    /// The minimum length of an outage according to the pauses before the first fault.
+    /// The outage threshold, derived from the pauses before the first fault.
     usual_us: Option<u64>,
     /// The time from which pauses are kept for longer than [`KEPT_US`].
     needed_from_us: Option<u64>,
 }
 
 impl LivePauses {
-    /// Adds the progress of the load.
+    /// Records a progress update.
     pub fn record(&mut self, progress: &BenchProgress) {
         let longest = [(progress.gap_end_us, progress.gap_us)];
         for &(end_us, length_us) in progress.pauses_us.as_deref().unwrap_or(&longest) {
@@ -107,12 +107,12 @@ impl LivePauses {
         &self.latest
     }
 
-    /// Keeps the pauses that end from this time on, even when they are no longer recent.
+    /// Retains pauses that end at or after this time, regardless of age.
     pub fn keep_from(&mut self, mono_us: u64) {
         self.needed_from_us = Some(mono_us);
     }
 
-    /// The pause that has not ended yet. All earlier pauses are known.
+    /// The ongoing pause. All earlier pauses are known.
     pub fn current(&self) -> Window {
         Window::ending_at(self.latest.mono_us, self.latest.waiting_us)
     }
@@ -129,7 +129,7 @@ impl LivePauses {
         }
     }
 
-    /// The effect of a fault so far. `has_ended` tells whether the load has ended.
+    /// The effect of a fault so far. `has_ended` is true if the workload has finished.
     pub fn effect(&mut self, fault: FaultSpan, has_ended: bool) -> WriteEffect {
         let mut pauses = self.since(fault.at_us);
         let current = self.current();
@@ -139,10 +139,10 @@ impl LivePauses {
         // Every pause that can be an effect of the fault has ended.
         let is_complete = current.from_us > fault.at_us + EFFECT_MAX_US;
         match pauses.attribute(&[fault])[0].first {
-            Some(it) if it == current && has_ended => WriteEffect::StoppedAtEnd(it.length_us()),
-            Some(it) if it == current => WriteEffect::StillStopped(it.length_us()),
-            Some(it) if is_complete || has_ended || self.failovers.contains(&it) => {
-                WriteEffect::Stopped(it.length_us())
+            Some(gap) if gap == current && has_ended => WriteEffect::StoppedAtEnd(gap.length_us()),
+            Some(gap) if gap == current => WriteEffect::StillStopped(gap.length_us()),
+            Some(gap) if is_complete || has_ended || self.failovers.contains(&gap) => {
+                WriteEffect::Stopped(gap.length_us())
             }
             None if is_complete => WriteEffect::None,
             None if has_ended => WriteEffect::Unknown,

@@ -1,4 +1,4 @@
-//! Cases of the rule, and its agreement between a finished and a running load.
+//! Tests outage attribution, and that live and final results agree.
 
 use super::*;
 use crate::progress::BenchProgress;
@@ -12,7 +12,7 @@ fn window(&(from, to): &Span) -> Window {
     Window { from_us: from * MS, to_us: to * MS }
 }
 
-/// Pauses below 20 ms are usual for this load.
+/// Pauses below 20 ms are normal for this workload.
 fn pauses(plain: &[Span], failovers: &[Span]) -> Pauses {
     let mut all: Vec<Window> = plain.iter().chain(failovers).map(window).collect();
     all.sort_unstable();
@@ -37,20 +37,20 @@ fn ms(pause: Option<Window>) -> u64 {
     pause.map_or(0, Window::length_us) / MS
 }
 
-/// The effect that the live views show at the end, if the load reports every 100 ms.
+/// The final effect shown by the live views, if the workload reports every 100 ms.
 fn live_effect(pauses: &Pauses, fault: FaultSpan) -> WriteEffect {
     let mut live = LivePauses::default();
     for mono_us in (1..50).map(|tick| tick * 100 * MS) {
         let interval = mono_us - 100 * MS + 1..=mono_us;
-        let mut ended = pauses.all.iter().copied().filter(|it| interval.contains(&it.to_us));
-        let current = pauses.all.iter().find(|it| (it.from_us..it.to_us).contains(&mono_us));
+        let mut ended = pauses.all.iter().copied().filter(|gap| interval.contains(&gap.to_us));
+        let current = pauses.all.iter().find(|gap| (gap.from_us..gap.to_us).contains(&mono_us));
         let gap = longest(ended.clone());
         live.record(&BenchProgress {
             mono_us,
             gap_us: gap.map_or(0, Window::length_us),
             gap_end_us: gap.map_or(0, |gap| gap.to_us),
             waiting_us: current.map_or(0, |pause| mono_us - pause.from_us),
-            failover: ended.find(|it| pauses.failovers.contains(it)),
+            failover: ended.find(|gap| pauses.failovers.contains(gap)),
             outage_min_us: Some(pauses.outage_min_us),
             ..BenchProgress::default()
         });
@@ -119,9 +119,10 @@ fn live_effect_equals_final_cost_at_any_time_of_the_fault() {
 fn outage_of_two_faults_counts_for_the_first() {
     let faults = [on_follower(1000, 4000), on_leader(1500, 4000), on_leader(5000, 6000)];
     let costs = pauses(&[(1100, 1945), (5000, 5040), (6100, 6200)], &[]).attribute(&faults);
-    let outages: Vec<_> = costs.iter().map(|it| (ms(it.outage), it.same_outage_as)).collect();
+    let outages: Vec<_> = costs.iter().map(|cost| (ms(cost.outage), cost.same_outage_as)).collect();
     assert_eq!(outages, [(845, None), (845, Some(0)), (40, None)]);
-    let later: Vec<_> = costs.iter().map(|it| (ms(it.later_outage), it.later_pause_us)).collect();
+    let later: Vec<_> =
+        costs.iter().map(|cost| (ms(cost.later_outage), cost.later_pause_us)).collect();
     assert_eq!(later, [(0, None), (0, Some(SHORT_PAUSE_US)), (100, Some(100 * MS))]);
 }
 
@@ -129,7 +130,8 @@ fn outage_of_two_faults_counts_for_the_first() {
 fn outage_belongs_to_the_fault_that_began_with_it() {
     let mut faults = [on_follower(1000, 4000), on_leader(2000, 3000)];
     let pauses = pauses(&[(1200, 1210), (1999, 2047)], &[]);
-    let outages = |faults: &[FaultSpan]| [0, 1].map(|it| ms(pauses.attribute(faults)[it].outage));
+    let outages =
+        |faults: &[FaultSpan]| [0, 1].map(|index| ms(pauses.attribute(faults)[index].outage));
     assert_eq!(outages(&faults), [0, 48]);
     faults[1].took_effect = false;
     assert_eq!(outages(&faults)[0], 48);
