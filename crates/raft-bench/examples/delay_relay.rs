@@ -1,10 +1,12 @@
-//! Relays TCP connections on this machine with a delay, for benchmarks of distant members.
+//! A local TCP proxy that adds latency, for cross-region benchmarks.
 //!
-//! Each argument `FROM:TO` relays a port of 127.0.0.1 to another one. Each line of the input sets the round
-//! trip in milliseconds, and the program confirms it with the same line. It ends with its input.
+//! Each `FROM:TO` argument forwards one port on 127.0.0.1 to another. Each line on stdin sets the
+//! round-trip time in milliseconds, and is echoed as confirmation. The process exits when stdin
+//! closes.
 //!
-//! The links of `chaos-net` do not suit a benchmark. They keep at most 256 KiB in flight, and their timers
-//! count whole milliseconds. Here each direction has its own threads, which sleep for the exact time.
+//! The links of `chaos-net` do not suit a benchmark. They keep at most 256 KiB in flight, and their
+//! timers count whole milliseconds. Here each direction has its own threads, which sleep for the
+//! exact time.
 
 use std::error::Error;
 use std::io::{self, Read as _, Write as _};
@@ -14,21 +16,21 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// One direction of a connection keeps at most 32 MiB in flight. With a round trip of 130 ms, this allows
-/// about 500 MiB/s.
+/// One direction of a connection keeps at most 32 MiB in flight. With a round trip of 130 ms, this
+/// allows about 500 MiB/s.
 const CHUNK_BYTES_MAX: usize = 32 << 10;
 const CHUNKS_MAX: usize = 1024;
 
 /// The delay of each direction.
 static DELAY_US: AtomicU64 = AtomicU64::new(0);
 
-/// The bytes of one read, and the time at which the receiver gets them.
+/// The bytes from one read, and their delivery time.
 struct Chunk {
     bytes: Vec<u8>,
     due: Instant,
 }
 
-/// Reads until the sender or the receiver ends the stream.
+/// Reads until either side closes the stream.
 fn receive(mut sender: &TcpStream, in_flight: &SyncSender<Chunk>) {
     let mut buffer = vec![0; CHUNK_BYTES_MAX];
     while let Ok(count @ 1..) = sender.read(&mut buffer) {
@@ -39,7 +41,7 @@ fn receive(mut sender: &TcpStream, in_flight: &SyncSender<Chunk>) {
     }
 }
 
-/// Writes each chunk when it is due, and then passes on the end of the stream.
+/// Writes each chunk when it is due, then propagates EOF.
 #[expect(clippy::disallowed_methods, reason = "the delay is the purpose of this program")]
 fn deliver(in_flight: Receiver<Chunk>, mut receiver: &TcpStream) -> io::Result<()> {
     for chunk in in_flight {
@@ -49,19 +51,19 @@ fn deliver(in_flight: Receiver<Chunk>, mut receiver: &TcpStream) -> io::Result<(
     receiver.shutdown(Shutdown::Write)
 }
 
-/// Carries one direction of a connection.
+/// Forwards one direction of a connection.
 fn carry(sender: &TcpStream, receiver: &TcpStream) {
     let (entrance, exit) = sync_channel(CHUNKS_MAX);
     thread::scope(|threads| {
         threads.spawn(move || receive(sender, &entrance));
         if deliver(exit, receiver).is_err() {
-            // This ends the read of the other thread. It fails if the sender is gone, too.
+            // Unblocks the other thread's read. This fails if the sender is gone too.
             drop(sender.shutdown(Shutdown::Both));
         }
     });
 }
 
-/// Relays a connection until both directions have ended.
+/// Relays a connection until both directions are closed.
 fn relay(client: &TcpStream, port: u16) -> io::Result<()> {
     let target = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
     client.set_nodelay(true)?;

@@ -1,4 +1,4 @@
-//! Checks that the answers of the system are correct.
+//! Checks that the system's responses are correct.
 
 pub(crate) mod final_reads;
 pub(crate) mod history;
@@ -17,8 +17,8 @@ use raft_console::numbers::micros;
 /// Maximum number of lost writes whose times the report contains.
 const LOSSES_MAX: usize = 1000;
 
-/// The times at which lost writes were acknowledged, in microseconds since the start of the run. Of
-/// many lost writes, it contains an even sample.
+/// The times at which lost writes were acknowledged, in microseconds since the start of the run. If
+/// there are many, they are sampled evenly.
 #[derive(Debug, Default)]
 pub(crate) struct Losses(pub(crate) Vec<u64>);
 

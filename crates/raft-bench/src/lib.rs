@@ -1,12 +1,12 @@
-//! A load generator that measures a cluster through failovers.
+//! A load generator that benchmarks a cluster across failovers.
 //!
-//! A run continues after all connections are lost: each operation is repeated until its timeout,
-//! and the report contains the times in which no operation succeeded. The measurement starts when
-//! the leader is known, the session and the connections are open, and the warm-up is over.
+//! A run survives the loss of all connections: each operation is retried until it times out, and
+//! the report lists the periods in which no operation succeeded. Measurement starts once the leader
+//! is known, the session and the connections are open, and the warm-up has finished.
 //!
-//! Without a rate, the loop is closed: each worker sends its next operation after the answer to the
-//! previous operation. With a rate, the loop is open: operations have due times, and their
-//! latencies begin at these times (see [`ArrivalRate`]).
+//! Without a rate, the workload is closed-loop: each worker waits for a response before sending its
+//! next operation. With a rate, it is open-loop: latency is measured from each operation's
+//! scheduled time, which avoids coordinated omission (see [`ArrivalRate`]).
 
 mod check;
 mod load;

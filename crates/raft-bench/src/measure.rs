@@ -1,4 +1,4 @@
-//! Records latencies, rates and outages.
+//! Records latency, throughput and outages.
 
 pub(crate) mod failover;
 pub(crate) mod intervals;

@@ -1,4 +1,4 @@
-//! The report for people. It has at most 80 columns and shows only measured values.
+//! The human-readable report. It fits in 80 columns and shows only measured values.
 
 mod answer;
 mod brief;
@@ -49,12 +49,12 @@ pub fn text(summary: &Summary) -> String {
     detailed(summary, "")
 }
 
-/// Internal to the program `raft-client`. Formats the whole report. `remarks` are lines that the
-/// report shows before its last figures.
+/// Internal to `raft-client`. Formats the full report. `remarks` are lines to show before the
+/// headline results.
 #[doc(hidden)]
 pub fn detailed(summary: &Summary, remarks: &str) -> String {
     let mut out = String::new();
-    write_report(&mut out, summary, remarks).expect("a string takes all");
+    write_report(&mut out, summary, remarks).expect("writing to a String cannot fail");
     out
 }
 
@@ -70,7 +70,7 @@ fn write_report(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Resu
     let list_gaps = if summary.load.has_clients() { gaps_without_leaders } else { gaps };
     list_gaps(out, "outages", &summary.gaps, summary.writes.or(summary.reads))?;
     if summary.writes.is_some() {
-        list_gaps(out, "outages of reads", &summary.read_gaps, summary.reads)?;
+        list_gaps(out, "read outages", &summary.read_gaps, summary.reads)?;
     }
     latencies(out, summary)?;
     chart::histogram(out, &summary.histogram, &summary.latency_us)?;
@@ -81,7 +81,7 @@ fn write_report(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Resu
     phases::write(out, &summary.phases, summary.failovers.len())
 }
 
-/// Writes a part of the report, and folds its long lines between words.
+/// Writes a section of the report, and word-wraps its long lines.
 fn folded(
     out: &mut String,
     indent: usize,
@@ -92,12 +92,12 @@ fn folded(
     part.lines().try_for_each(|line| writeln!(out, "{}", fold(line, COLUMNS, indent)))
 }
 
-/// The end of every report: the errors, the checks of the run, and the main figures.
+/// The end of every report: errors, checks and headline results.
 fn ending(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Result {
     let mut checks = String::new();
     folded(&mut checks, 4, |out| {
         if !summary.messages.is_empty() {
-            writeln!(out, "the first operations that did not succeed")?;
+            writeln!(out, "first errors")?;
         }
         for message in &summary.messages {
             writeln!(out, "  {message}")?;
@@ -120,7 +120,7 @@ fn ending(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Result {
     folded(out, answer::NAME_COLUMNS, |out| answer::write(out, summary))
 }
 
-/// The name of a node. The number 0 stands for an unknown node.
+/// A node's name. 0 means an unknown node.
 fn node_name(node: u64) -> String {
     if node == 0 { "?".to_owned() } else { format!("n{node}") }
 }
@@ -142,18 +142,15 @@ fn counts(out: &mut String, summary: &Summary) -> fmt::Result {
     writeln!(out, "{}\n  {counts:<50}{rate:>24}", "-".repeat(76))
 }
 
-/// The reasons not to trust the figures or the cluster.
+/// Reasons not to trust the results or the cluster.
 fn problems(out: &mut String, summary: &Summary) -> fmt::Result {
     if summary.interrupted {
         writeln!(out, "  the run was interrupted")?;
     }
     if summary.lacks_rights {
-        writeln!(
-            out,
-            "  the run ended early: its user has no rights for the keys that begin with bench/"
-        )?;
+        writeln!(out, "  the run ended early: permission denied for the key prefix bench/")?;
     } else if summary.gave_up {
-        writeln!(out, "  the run ended early: the cluster acknowledged nothing any more")?;
+        writeln!(out, "  the run ended early: the cluster stopped acknowledging requests")?;
     }
     stalls(out, summary)?;
     for sign in &summary.forgotten {
@@ -177,7 +174,7 @@ fn answers_without_effect(out: &mut String, summary: &Summary) -> fmt::Result {
         let writes = if summary.duplicates == 1 { "write was" } else { "writes were" };
         writeln!(
             out,
-            "  {} repeated {writes} recognised by the session, not applied again",
+            "  {} retried {writes} deduplicated by the session",
             grouped(summary.duplicates)
         )?;
     }
@@ -188,24 +185,21 @@ fn answers_without_effect(out: &mut String, summary: &Summary) -> fmt::Result {
     Ok(())
 }
 
-/// Reports the pauses of this program before all other results, because they may explain unusual
+/// Reports stalls of this process before all other results, because they may explain unusual
 /// values.
 fn stalls(out: &mut String, summary: &Summary) -> fmt::Result {
     let Some(longest) = summary.stalls.iter().max_by_key(|stall| stall.length) else {
         return Ok(());
     };
-    let why = if longest.asleep {
-        "its machine was suspended"
-    } else {
-        "stopped, or without processor time (z)"
-    };
+    let why =
+        if longest.asleep { "its machine was suspended" } else { "stopped, or starved of CPU (z)" };
     let at = seconds(longest.at);
     let length = span(longest.length);
     let times = match summary.stalls.len() {
         1 => format!("for {length} at {at}"),
         times => format!("{times} times, longest {length} at {at}"),
     };
-    writeln!(out, "  THE BENCH WAS PAUSED {times}")?;
+    writeln!(out, "  THE BENCHMARK WAS PAUSED {times}")?;
     writeln!(out, "    {why}; latencies and outages exclude it")
 }
 
@@ -227,10 +221,7 @@ fn services(out: &mut String, summary: &Summary) -> fmt::Result {
         writeln!(out, "  {name:<7}available {percent:.2}%   {what}")?;
         if !idle_time.is_zero() {
             let idle_time = span(idle_time);
-            writeln!(
-                out,
-                "    no {singular} was open for {idle_time}; the figure does not include this time"
-            )?;
+            writeln!(out, "    excludes {idle_time} in which no {singular} was in flight")?;
         }
     }
     let gap = milliseconds(summary.longest_gap);
@@ -250,7 +241,7 @@ fn outages_in_words(service: &Service) -> String {
     match service.outages {
         0 => "no outage".to_owned(),
         1 => format!("1 outage of {longest}"),
-        outages => format!("{outages} outages, longest {longest}, together {total}"),
+        outages => format!("{outages} outages, longest {longest}, total {total}"),
     }
 }
 
@@ -311,7 +302,7 @@ fn latencies(out: &mut String, summary: &Summary) -> fmt::Result {
             (" service", op.service_us),
         ];
         for (name, latency) in views {
-            if let Some(latency) = latency.filter(|it| it.count > 0 && *it != op.latency_us) {
+            if let Some(latency) = latency.filter(|view| view.count > 0 && *view != op.latency_us) {
                 latency_row(out, name, &latency, 0)?;
             }
         }
@@ -330,7 +321,7 @@ fn latencies(out: &mut String, summary: &Summary) -> fmt::Result {
     Ok(())
 }
 
-/// The processor time per operation, if any operation succeeded.
+/// The CPU time per operation, if any operation succeeded.
 fn cost(out: &mut String, summary: &Summary) -> fmt::Result {
     let Summary { cpu, ok, .. } = summary;
     if *ok == 0 || cpu.client.is_zero() {
@@ -363,8 +354,8 @@ fn latency_row(out: &mut String, name: &str, latency: &Latency, unsuccessful: u6
     writeln!(out, "{max:>8}{mean:>8}{:>11}", grouped(latency.count))
 }
 
-/// Whether the run ended during this gap, so that no answer named a term after it. Not for loads
-/// with client programs, whose answers never name a term.
+/// Whether the run ended during this gap, so that no later response reported a term. Not valid for
+/// client programs, which never report terms.
 fn lasts_until_end(gap: &GapSummary) -> bool {
     gap.term_after == 0
 }
@@ -398,7 +389,7 @@ fn gaps(
         let GapSummary { leader_before, term_before, .. } = **gap;
         let leader = node_name(leader_before);
         let (leaders, terms) = if lasts_until_end(gap) {
-            (format!("{leader} > none"), format!("{term_before}, not ended"))
+            (format!("{leader} > none"), format!("{term_before}, ongoing"))
         } else {
             (leader, term_before.to_string())
         };
@@ -408,7 +399,7 @@ fn gaps(
     }
     let left_out = all - gaps.len();
     if left_out > 0 {
-        writeln!(out, "  the {LINES_MAX} longest; {left_out} shorter ones left out")?;
+        writeln!(out, "  showing the {LINES_MAX} longest; {left_out} more omitted")?;
     }
     Ok(())
 }
@@ -436,7 +427,7 @@ fn gaps_without_leaders(
 fn failed_attempts(out: &mut String, summary: &Summary) -> fmt::Result {
     if !summary.errors.is_empty() {
         let recovered = summary.failed + summary.unknown == 0;
-        let how = if recovered { ", all repeated successfully" } else { "" };
+        let how = if recovered { ", all retried successfully" } else { "" };
         writeln!(out, "\nfailed attempts{how}")?;
         let mut line = String::new();
         for (kind, count) in &summary.errors {
@@ -473,7 +464,7 @@ fn verification(out: &mut String, summary: &Summary, verify: &Verification) -> f
     } else if summary.load.writes_once() {
         writeln!(out, "verify {checked} acknowledged writes: {lost} lost")?;
     } else {
-        // An overwritten value cannot be checked, and a repeated put leaves no trace.
+        // An overwritten value cannot be checked, and a duplicate put leaves no trace.
         writeln!(out, "verify the last acknowledged write to each of {checked} keys: {lost} lost")?;
     }
     if summary.warmup_writes > 0 {

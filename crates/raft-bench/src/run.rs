@@ -1,9 +1,10 @@
-//! A run of the benchmark, from its preparation to its summary.
+//! A benchmark run, from preparation to summary.
 //!
-//! [`Bench::prepare`] finds the cluster and runs the warm-up. [`Bench::run`] then starts a task for
-//! each worker. A worker chooses an operation, sends it to the [`Target`], and gives the result to
-//! the shared [`Recorder`]. Monitors run beside the workers, and may end the run early. When all
-//! workers have ended, the run creates its summary, and reads its writes back if the plan says so.
+//! [`Bench::prepare`] discovers the cluster and runs the warm-up. [`Bench::run`] then spawns a task
+//! for each worker. A worker chooses an operation, sends it to the [`Target`], and passes the
+//! result to the shared [`Recorder`]. Monitors run alongside the workers, and may stop the run
+//! early. Once all workers have finished, the run builds its summary, and reads its writes back if
+//! the plan requires it.
 
 mod final_lists;
 mod live_report;
@@ -51,22 +52,22 @@ use crate::target::scripts::PAUSE;
 use crate::target::{OpAnswer, Target};
 use raft_sdk::{Client, Consistency, Counters, ReadFrom};
 
-/// Time for which a run continues after the last expected fault.
+/// How long a run continues after the last expected fault.
 const AFTERMATH: Duration = Duration::from_secs(1);
 
 /// Interval at which a run checks whether it has seen all expected faults.
 const FAULTS_CHECK: Duration = Duration::from_millis(100);
 
-/// Interval at which a run checks whether the cluster denies all operations of a kind.
+/// Interval at which a run checks for missing permissions.
 const RIGHTS_CHECK: Duration = Duration::from_secs(1);
 
-/// A run of the benchmark, from its preparation to its summary.
+/// A benchmark run, from preparation to summary.
 #[derive(Debug)]
 pub struct Bench {
     pub(crate) shared: Arc<RunState>,
     pub(crate) cluster: Cluster,
     pub(crate) counters_before: Counters,
-    /// Processor time that was used before the run.
+    /// CPU time used before the run.
     pub(crate) meter: Meter,
     /// Whether the requests went to the leader itself at the start.
     reaches_leader: bool,
@@ -80,21 +81,21 @@ pub(crate) struct RunState {
     pub(crate) target: Target,
     pub(crate) plan: Plan,
     pub(crate) extras: Extras,
-    /// Time limit for a read after the load.
+    /// Timeout for a read after the workload.
     wait: Duration,
-    /// Round-trip times of requests that the leader answered at once, in nanoseconds.
+    /// Round-trip times of requests that the leader serves locally, in nanoseconds.
     pub(crate) round_trips: Option<Histogram<u64>>,
     workload: Workload,
     recorder: Arc<Mutex<Recorder>>,
     journal: Option<Journal>,
     pub(crate) started: Instant,
-    /// The same moment on the monotonic clock of the machine.
+    /// The same instant on the machine's monotonic clock.
     pub(crate) started_mono_us: u64,
-    /// The same moment as a date.
+    /// The same instant in wall-clock time.
     started_at: SystemTime,
     /// Cancelled when no new operation may start.
     pub(crate) stop: CancellationToken,
-    /// Cancelled when the operations in flight must end, too.
+    /// Cancelled to abort in-flight operations too.
     abort: CancellationToken,
     /// Whether the run is reading its writes back.
     pub(crate) reading_back: Arc<AtomicBool>,
@@ -105,16 +106,16 @@ pub(crate) struct RunState {
 }
 
 impl Bench {
-    /// Creates the file for the history, if the plan contains a path for it.
+    /// Creates the history file, if the plan specifies one.
     pub fn open_history(&mut self) -> io::Result<()> {
         let Some(path) = self.shared.plan.history.clone() else { return Ok(()) };
         let journal = Journal::create(&path)?;
-        let shared = Arc::get_mut(&mut self.shared).expect("the run has not begun");
+        let shared = Arc::get_mut(&mut self.shared).expect("the run has not started");
         shared.journal = Some(journal);
         Ok(())
     }
 
-    /// Runs all workers until the stage is over.
+    /// Runs all workers until the stage completes.
     async fn work(shared: &Arc<RunState>, stage: &Arc<Stage>, workers: Vec<Worker>) -> Vec<Worker> {
         let mut tasks = JoinSet::new();
         for mut worker in workers {
@@ -146,7 +147,7 @@ impl Bench {
         }
     }
 
-    /// The client that sends the load over the first connection. `None` if another system is under load.
+    /// The client for the first connection. `None` if another system is under test.
     pub fn client(&self) -> Option<&Client> {
         match &self.shared.target {
             Target::Raft(raft) => Some(raft.client()),
@@ -167,7 +168,7 @@ impl Bench {
         &self.cluster
     }
 
-    /// Returns a handle that can end the run early.
+    /// Returns a handle that can stop the run early.
     pub fn stop_handle(&self) -> StopHandle {
         let RunState { stop, abort, stop_read_back, reading_back, .. } = &*self.shared;
         StopHandle {
@@ -235,8 +236,8 @@ impl Bench {
 }
 
 impl Plan {
-    /// Number of operations that can be in flight at once. Each of them has its own [`Worker`], so a
-    /// pipeline of 10 multiplies the workers by 10.
+    /// Maximum number of operations in flight. Each has its own [`Worker`], so a pipeline depth of
+    /// 10 multiplies the workers by 10.
     pub(crate) fn workers(&self) -> usize {
         let needed = usize::try_from(self.requests.unwrap_or(u64::MAX)).unwrap_or(usize::MAX);
         self.concurrency.saturating_mul(self.pipeline.max(1)).min(needed)
@@ -249,7 +250,7 @@ impl Plan {
 }
 
 impl RunState {
-    /// Runs the operations of a worker, each after the end of the previous operation.
+    /// Runs a worker's operations sequentially.
     async fn work(&self, stage: &Stage, worker: &mut Worker) {
         if let Some(scripts) = self.target.scripts()
             && scripts.running() <= worker.id
@@ -272,7 +273,7 @@ impl RunState {
             Some(queue) => {
                 let longest_gap = || self.recorder().longest_gap(Instant::now());
                 let wait =
-                    async || queue.take(longest_gap).await.expect("a timer can be waited for");
+                    async || queue.take(longest_gap).await.expect("waiting on a timer cannot fail");
                 while let Some(DueOperation { due_at, dropped }) = wait().await {
                     self.recorder().dropped += dropped;
                     if is_reader || !self.is_resting() {
@@ -288,7 +289,7 @@ impl RunState {
         self.extras.has_rests && is_rest(monotonic_us())
     }
 
-    /// The times of a request and its answer, for the history.
+    /// The invocation and response times, for the history.
     fn span(&self, called: Instant, returned: Instant) -> CallSpan {
         let since_start = |at: Instant| {
             let since = at.saturating_duration_since(self.started);
@@ -370,8 +371,8 @@ impl RunState {
         }
     }
 
-    /// Ends the run if a client program has violated the protocol, and otherwise lets its worker
-    /// pause. The built-in clients need no pause here, because they pause between their attempts.
+    /// Aborts the run if a client program has violated the protocol, and otherwise backs off. The
+    /// built-in clients already back off between attempts.
     async fn on_client_error(&self) {
         let Some(scripts) = self.target.scripts() else { return };
         if scripts.has_wrong_client() {
@@ -382,9 +383,9 @@ impl RunState {
         self.stop.run_until_cancelled(sleep(PAUSE)).await;
     }
 
-    /// The timeout of an operation that is sent now. It is limited so that the operation cannot
-    /// delay the end of the run. An operation that is sent late still gets the whole timeout.
-    /// Otherwise all operations would time out at once as soon as all workers were late.
+    /// The timeout for an operation sent now, capped so that it cannot delay the end of the run. An
+    /// operation sent late still has the full timeout. Otherwise, every operation would time out
+    /// immediately once all workers fell behind.
     fn operation_timeout(&self, stage: &Stage, now: Instant) -> Duration {
         let all = self.plan.operation_timeout;
         let Some(duration) = stage.duration else { return all };
@@ -394,7 +395,7 @@ impl RunState {
         all.min(until_end + grace)
     }
 
-    /// Records regularly that this program is running.
+    /// Periodically records that this process is running.
     async fn detect_stalls(&self) -> Infallible {
         loop {
             let now = Instant::now();
@@ -418,7 +419,7 @@ impl RunState {
         }
     }
 
-    /// Ends the run if the user lacks the rights for its keys.
+    /// Stops the run if the user does not have permission for its keys.
     async fn stop_without_rights(&self) -> Infallible {
         loop {
             sleep(RIGHTS_CHECK).await;
@@ -430,7 +431,7 @@ impl RunState {
         }
     }
 
-    /// Ends the run after it has seen all expected faults.
+    /// Stops the run after it has seen all expected faults.
     async fn count_faults(&self) -> Infallible {
         let Some(expected) = self.plan.faults else { return std::future::pending().await };
         loop {
@@ -445,8 +446,7 @@ impl RunState {
         }
     }
 
-    /// Claims the right to send another operation. Returns the current time, or `None` if the stage
-    /// is over.
+    /// Claims the next operation. Returns the current time, or `None` if the stage has finished.
     fn claim(&self, stage: &Stage) -> Option<Instant> {
         let now = Instant::now();
         let elapsed = now.saturating_duration_since(stage.started);
@@ -462,13 +462,13 @@ impl RunState {
     }
 }
 
-/// The error of an operation that had less time than planned, because the run ended. If the cluster
-/// completed other operations for most of this time, the end of the run is the reason. `silence` is
-/// the time since the last successful operation.
+/// The error for an operation whose timeout was cut short by the end of the run. If the cluster was
+/// completing other operations for most of that time, the error blames the end of the run.
+/// `silence` is the time since the last success.
 fn cut_short(error: OpError, waited: Duration, silence: Duration) -> OpError {
     match error {
         OpError::Failed(_) if silence < waited / 2 => {
-            OpError::Failed("the run ended before an answer came".to_owned())
+            OpError::Failed("the run ended before a response arrived".to_owned())
         }
         error => error,
     }
@@ -478,12 +478,12 @@ fn cut_short(error: OpError, waited: Duration, silence: Duration) -> OpError {
 mod tests {
     use super::*;
 
-    /// The cluster is the reason only if it completed no other operations.
+    /// The cluster is blamed only if it completed no other operations.
     #[test]
     fn the_end_of_the_run_is_not_blamed_on_the_cluster() {
         let second = Duration::from_secs(1);
         let no_leader = || OpError::Failed("no leader was found in 6s".to_owned());
-        let ended = OpError::Failed("the run ended before an answer came".to_owned());
+        let ended = OpError::Failed("the run ended before a response arrived".to_owned());
         assert_eq!(cut_short(no_leader(), 6 * second, second), ended);
         assert_eq!(cut_short(no_leader(), 6 * second, 5 * second), no_leader());
         let refused = OpError::Refused("the command is too large".to_owned());

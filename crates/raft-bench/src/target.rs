@@ -1,4 +1,4 @@
-//! The cluster under load. It runs an operation and returns the result.
+//! The cluster under test. It executes an operation and returns the result.
 
 pub(crate) mod calibration;
 pub(crate) mod clean;
@@ -34,13 +34,13 @@ use raft_sdk::{
 /// Settings for gets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Reads {
-    /// Consistency of the answers.
+    /// The read consistency.
     pub consistency: Consistency,
     /// The nodes that receive the gets.
     pub from: ReadFrom,
 }
 
-/// The answer to a successful operation.
+/// The response to a successful operation.
 #[derive(Clone, Debug)]
 pub(crate) struct OpAnswer {
     pub(crate) outcome: OpResult,
@@ -48,14 +48,14 @@ pub(crate) struct OpAnswer {
     pub(crate) attempts: u32,
     /// The log index of the operation.
     pub(crate) index: Option<u64>,
-    /// The node that answered, if the answer names it.
+    /// The responding node, if the response identifies it.
     pub(crate) node: Option<u64>,
 }
 
-/// The cluster under load.
+/// The cluster under test.
 #[derive(Debug)]
 pub(crate) enum Target {
-    /// A cluster of this project.
+    /// A `raft-server` cluster.
     Raft(Raft),
     /// An etcd cluster, for comparison.
     Etcd(Etcd),
@@ -63,15 +63,15 @@ pub(crate) enum Target {
     Scripts(Arc<Scripts>),
 }
 
-/// A cluster of this project.
+/// A `raft-server` cluster.
 #[derive(Debug)]
 pub(crate) struct Raft {
-    /// One for each connection. Each has its own session, and finds the leader by itself.
+    /// One per connection. Each has its own session, and discovers the leader independently.
     clients: Vec<Client>,
     pub(crate) reads: Reads,
 }
 
-/// Number of connections that are opened at the same time before a run.
+/// Number of connections opened concurrently before a run.
 const CONNECTS_MAX: usize = 32;
 
 impl Target {
@@ -89,8 +89,8 @@ impl Target {
         }
     }
 
-    /// Runs an operation until it has a result, its time is over, or `abandoned` completes.
-    /// The number `client` selects the connection, or the process of a client program.
+    /// Runs an operation until it completes, it times out, or `abandoned` resolves. `client`
+    /// selects the connection or the client process.
     pub(crate) async fn execute(
         &self,
         client: usize,
@@ -98,7 +98,7 @@ impl Target {
         within: Duration,
         abandoned: impl Future<Output = ()>,
     ) -> Result<OpAnswer, OpError> {
-        // The boxes keep the state of a worker small, so that the workers fit into the processor's cache.
+        // Boxing keeps each worker's future small, so that the workers fit in the CPU cache.
         let done = match self {
             Self::Raft(raft) => return raft.execute(client, operation, within, abandoned).await,
             Self::Etcd(etcd) => {
@@ -113,17 +113,16 @@ impl Target {
         done.unwrap_or_else(|| {
             let is_read = operation.kind().is_read();
             let to_error = if is_read { OpError::Failed } else { OpError::Unknown };
-            Err(to_error("the run ended before an answer came".to_owned()))
+            Err(to_error("the run ended before a response arrived".to_owned()))
         })
     }
 
-    /// Sends a request that the leader answers without asking other nodes. This measures the
-    /// round-trip time.
+    /// Measures the round-trip time with a request that the leader serves locally.
     pub(crate) async fn round_trip(&self) -> Result<(), String> {
         match self {
             Self::Raft(raft) => raft.round_trip().await,
             Self::Etcd(etcd) => etcd.round_trip().await,
-            Self::Scripts(_) => Err("a client has no empty request".to_owned()),
+            Self::Scripts(_) => Err("client programs do not support empty requests".to_owned()),
         }
     }
 
@@ -162,13 +161,13 @@ impl Raft {
         Self { clients: [vec![first], others].concat(), reads }
     }
 
-    /// The client for all requests besides the load.
+    /// The client for all requests outside the workload.
     pub(crate) fn client(&self) -> &Client {
         &self.clients[0]
     }
 
-    /// Finds the cluster and its leader, and opens the connections. `within` is the time limit for
-    /// each client, not for all together.
+    /// Discovers the cluster and its leader, and opens the connections. `within` is a per-client
+    /// timeout.
     pub(crate) async fn ready(&self, within: Duration) -> Result<Cluster, ClientError> {
         let leader = self.client().ready(within).await?;
         for batch in self.clients[1..].chunks(CONNECTS_MAX) {
@@ -220,7 +219,7 @@ impl Raft {
         let Applied { result, receipt } = done.map_err(|error| op_error(&error))?;
         let outcome = match Reply::decode(&result) {
             Ok(Reply::Invalid(why)) => {
-                return Err(OpError::Refused(format!("the store refused the write: {why}")));
+                return Err(OpError::Refused(format!("the store rejected the write: {why}")));
             }
             Ok(Reply::Cas { swapped: true, .. }) => OpResult::Swapped,
             Ok(Reply::Cas { swapped: false, actual }) => OpResult::Mismatch(actual),
@@ -240,7 +239,7 @@ impl Raft {
         let Reads { consistency, from } = self.reads;
         let asking = client.query_from(query.encode(), consistency, from, within);
         let Some(found) = unless(abandoned, asking).await else {
-            return Err(OpError::Failed("the run ended before an answer came".to_owned()));
+            return Err(OpError::Failed("the run ended before a response arrived".to_owned()));
         };
         let Found { value, receipt } = found.map_err(|error| op_error(&error))?;
         match Answer::decode(&value) {
@@ -251,7 +250,8 @@ impl Raft {
     }
 }
 
-/// Returns the result of the work, or `None` if `abandoned` completes first. Abandoned work does not begin.
+/// Returns the result of `work`, or `None` if `abandoned` completes first. Already abandoned work
+/// is never started.
 async fn unless<T>(
     abandoned: impl Future<Output = ()>,
     work: impl Future<Output = T>,
@@ -269,7 +269,7 @@ async fn unless<T>(
 
 fn answered(outcome: OpResult, receipt: &Receipt) -> OpAnswer {
     let Receipt { leader, term, attempts, index, .. } = *receipt;
-    // A node that answers from its own state may not know the leader.
+    // A node that serves a local read may not know the leader.
     let leader_term = (leader != 0).then_some(LeaderTerm { leader, term });
     OpAnswer { outcome, leader_term, attempts, index: Some(index), node: Some(receipt.node) }
 }
@@ -290,7 +290,7 @@ fn op_error(error: &ClientError) -> OpError {
 }
 
 fn invalid_answer(why: &dyn Display) -> String {
-    format!("invalid answer from the store: {why}")
+    format!("invalid response from the store: {why}")
 }
 
 async fn describe_cluster(client: &Client, leader: &LeaderInfo) -> Cluster {
@@ -313,7 +313,7 @@ mod tests {
 
     use super::*;
 
-    /// Otherwise a client program would get a request whose answer nobody waits for.
+    /// Otherwise a client program would receive a request whose response nobody awaits.
     #[tokio::test]
     async fn abandoned_work_does_not_begin() {
         assert_eq!(unless(ready(()), ready("begun")).await, None);

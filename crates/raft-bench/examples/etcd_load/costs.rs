@@ -22,13 +22,14 @@ use tokio::time::{Instant, sleep};
 
 use crate::{Failure, MESSAGE_BYTES_MAX, call, connect, receive};
 
-/// The program repeats an operation for at least this time.
+/// Each operation is repeated for at least this long.
 const MEASURED_MIN: Duration = Duration::from_millis(300);
 
 /// The number of concurrent requests.
 const CLIENTS: u32 = 50;
 
-/// The keys of `prepare`, in their order. A million changes follow the first mark, and 110 000 the second.
+/// The keys that `prepare` writes, in order. A million changes follow the first mark, and 110 000
+/// the second.
 const SMALL: Keys = Keys { prefix: "cost/small/", count: 10_000, value_bytes: 256 };
 const CHANGING: Keys = Keys { prefix: "cost/changing/", count: 10_000, value_bytes: 32 };
 const FIRST_MARK: &str = "cost/mark/1";
@@ -43,7 +44,7 @@ const PODS: Keys = Keys { prefix: "cost/pods/", count: CLIENTS, value_bytes: 420
 pub(crate) enum Operation {
     /// Writes the keys for all other operations into an empty store.
     Prepare,
-    /// A get of a present value.
+    /// A get of a current value.
     Get,
     /// A get of a value from a million changes ago.
     GetOld,
@@ -57,9 +58,9 @@ pub(crate) enum Operation {
     Resume,
     /// A put.
     Put,
-    /// A put beside 10 000 watchers of other ranges.
+    /// A put with 10 000 watchers on other ranges.
     PutBesideWatchers,
-    /// A transaction of Kubernetes, which compares a revision and puts 4 KB.
+    /// A Kubernetes transaction, which compares a revision and puts 4 KB.
     Update,
     /// A second without requests, with 5 000 watch streams.
     Idle,
@@ -83,7 +84,7 @@ impl Keys {
     }
 }
 
-/// Measures the operation on the member at `endpoint`. `pid` is the process of that member.
+/// Measures the operation on the member at `endpoint`, whose process ID is `pid`.
 pub(crate) async fn measure(
     endpoint: &str,
     pid: i32,
@@ -104,19 +105,21 @@ pub(crate) async fn measure(
     while began.elapsed() < MEASURED_MIN {
         let numbers = count..count + CLIENTS;
         count += match operation {
-            Operation::Prepare => unreachable!("it has returned"),
-            Operation::Get => all(numbers.map(|it| get(member, CHANGING.key(it), 0))).await?,
+            Operation::Prepare => unreachable!("handled above"),
+            Operation::Get => {
+                all(numbers.map(|number| get(member, CHANGING.key(number), 0))).await?
+            }
             Operation::GetOld => {
-                all(numbers.map(|it| get(member, CHANGING.key(it), first))).await?
+                all(numbers.map(|number| get(member, CHANGING.key(number), first))).await?
             }
             Operation::List => all([list(member, SMALL, 0)]).await?,
             Operation::ListLarge => all([list(member, LARGE, 0)]).await?,
             Operation::ListOld => all([list(member, SMALL, second)]).await?,
             Operation::Resume => all((0..200).map(|_| resume(member, second))).await?,
             Operation::Put | Operation::PutBesideWatchers => {
-                all(numbers.map(|it| put(member, WRITTEN.put(it)))).await?
+                all(numbers.map(|number| put(member, WRITTEN.put(number)))).await?
             }
-            Operation::Update => 10 * all(numbers.map(|it| update(member, it, 10))).await?,
+            Operation::Update => 10 * all(numbers.map(|number| update(member, number, 10))).await?,
             Operation::Idle => sleep_seconds(2).await,
         };
     }
@@ -124,7 +127,7 @@ pub(crate) async fn measure(
     Ok(json!({ "passed": true, "operations": count, "cpu_us": cpu_per_op.as_secs_f64() * 1e6 }))
 }
 
-/// Runs operations at the same time, and returns their number.
+/// Runs operations concurrently, and returns their count.
 async fn all<T>(
     operations: impl IntoIterator<Item = impl Future<Output = Result<T, Failure>>>,
 ) -> Result<u32, Failure> {
@@ -169,7 +172,7 @@ async fn prepare(member: &Channel) -> Result<(), Failure> {
 /// Writes each key several times, with 100 keys in a transaction.
 async fn fill(member: &Channel, keys: Keys, times: u32) -> Result<(), Failure> {
     let write = |number: u32| {
-        let puts = (100 * number..100 * (number + 1)).map(|it| Op::RequestPut(keys.put(it)));
+        let puts = (100 * number..100 * (number + 1)).map(|key| Op::RequestPut(keys.put(key)));
         txn(member, TxnRequest { success: puts.map(op).collect(), ..TxnRequest::default() })
     };
     for first in (0..times * keys.count / 100).step_by(10) {
@@ -197,7 +200,7 @@ async fn txn(member: &Channel, request: TxnRequest) -> Result<TxnResponse, Failu
 /// Returns the revision of the key's last change up to this revision.
 async fn get(member: &Channel, key: Bytes, revision: i64) -> Result<i64, Failure> {
     let found = range(member, RangeRequest { key, revision, ..RangeRequest::default() }).await?;
-    Ok(found.kvs.first().ok_or("a key is missing: run the operation `prepare`")?.mod_revision)
+    Ok(found.kvs.first().ok_or("key not found: run `prepare` first")?.mod_revision)
 }
 
 async fn revision_of(member: &Channel, mark: &'static str) -> Result<i64, Failure> {
@@ -264,7 +267,7 @@ async fn watch(member: &Channel, watchers: Vec<WatchCreateRequest>) -> Result<Bi
     for create in watchers {
         stream.put(&WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) });
     }
-    stream.flush().await.or(Err("the stream has ended"))?;
+    stream.flush().await.or(Err("the stream was closed"))?;
     for _ in 0..count {
         receive(&mut stream).await?;
     }
@@ -275,10 +278,11 @@ async fn watch(member: &Channel, watchers: Vec<WatchCreateRequest>) -> Result<Bi
 async fn resume(member: &Channel, start_revision: i64) -> Result<(), Failure> {
     let create = WatchCreateRequest { key: LAST_MARK.into(), start_revision, ..Default::default() };
     let events = receive(&mut watch(member, vec![create]).await?).await?.events;
-    if events.len() == 1 { Ok(()) } else { Err("a watcher got other events".into()) }
+    if events.len() == 1 { Ok(()) } else { Err("a watcher received unexpected events".into()) }
 }
 
-/// Opens streams whose watchers get no events. Their ranges are no prefixes, and lie before all written keys.
+/// Opens streams whose watchers receive no events. Their ranges are not prefixes, and sort before
+/// all written keys.
 async fn watch_other_ranges(
     endpoint: &str,
     streams: u32,
@@ -291,8 +295,9 @@ async fn watch_other_ranges(
     let mut connections = Vec::new();
     for first in (0..streams).step_by(100) {
         let member = connect(endpoint).await?;
-        let open =
-            |it: u32| watch(&member, (it * watchers..(it + 1) * watchers).map(watcher).collect());
+        let open = |stream: u32| {
+            watch(&member, (stream * watchers..(stream + 1) * watchers).map(watcher).collect())
+        };
         let opened = try_join_all((first..streams.min(first + 100)).map(open)).await?;
         connections.push((member, opened));
     }

@@ -1,6 +1,8 @@
-//! Measures the puts, gets or watches of any cluster with etcd's API, without TLS, and prints the result
-//! as JSON. The program fails if a request fails, if a watcher misses or repeats an event, or if the term
-//! changes. It also measures the CPU time that a member needs for requests on a large store.
+//! Benchmarks puts, gets or watches on any etcd-compatible cluster, without TLS, and prints the
+//! result as JSON.
+//!
+//! The run fails if a request fails, if a watch event is missed or duplicated, or if the term
+//! changes. The tool can also measure a member's CPU time per request on a large store.
 
 mod costs;
 mod member;
@@ -29,14 +31,14 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 use tonic::codegen::http::uri::PathAndQuery;
 
-/// The allocator of `raft-client`. The client shares the processors with the servers that it measures.
+/// The same allocator as `raft-client`. The client shares CPUs with the servers that it measures.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 type Failure = Box<dyn Error>;
 
-/// How long the watchers wait for missing events after the last put. The time limit of the whole
-/// run is the duration of the load plus three times this value.
+/// How long the watchers wait for missing events after the last put. The overall timeout is the
+/// workload's duration plus three times this value.
 const TIME_LIMIT: Duration = Duration::from_secs(30);
 
 /// Maximum number of puts in flight. At this limit, further puts are sent late.
@@ -44,7 +46,7 @@ const PUTS_MAX: usize = 1_000;
 
 const MESSAGE_BYTES_MAX: usize = 1 << 30;
 
-/// Measures a cluster through etcd's API.
+/// Benchmarks a cluster through the etcd API.
 #[derive(Debug, Parser)]
 #[command(subcommand_precedence_over_arg = true)]
 struct Arguments {
@@ -54,10 +56,10 @@ struct Arguments {
     /// The number of keys.
     #[arg(long, global = true, default_value_t = 1_000, value_parser = clap::value_parser!(u32).range(1..))]
     keys: u32,
-    /// The duration of the load, such as 10 or 0.5.
+    /// The workload's duration, such as 10 or 0.5.
     #[arg(long = "seconds", default_value = "10", value_parser = seconds)]
     duration: Duration,
-    /// The size of a value in bytes. It begins with the time of its put.
+    /// The value size in bytes. Each value starts with its put's timestamp.
     #[arg(long, default_value_t = 256, value_parser = clap::value_parser!(u32).range(8..))]
     value_size: u32,
     #[command(subcommand)]
@@ -66,21 +68,21 @@ struct Arguments {
 
 #[derive(Clone, Copy, Debug, Subcommand)]
 enum Load {
-    /// Measures the rate of puts at all members in turn, as etcd's clients send them. Each client sends its
-    /// next put when it has the answer. `raft-client bench` measures puts at the leader.
+    /// Measures closed-loop put throughput, round-robin across all members like etcd's clients.
+    /// `raft-client bench` sends its puts to the leader.
     Puts {
         /// The number of clients. They share one connection to each member.
         #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
         clients: u32,
     },
-    /// Measures the rate of puts or of linearizable gets at one member, and counts the errors.
+    /// Measures put or linearizable get throughput on one member, and counts the errors.
     Member(member::MemberLoad),
-    /// Puts at the leader at a fixed rate, and measures the time until the events reach the watchers at
-    /// the followers.
+    /// Sends puts to the leader at a fixed rate, and measures how long the events take to reach
+    /// watchers on the followers.
     Watches(WatchLoad),
-    /// Measures the CPU time of a single member on this machine for one operation.
+    /// Measures a single local member's CPU time per operation.
     Cost {
-        /// The process of the member.
+        /// The member's process ID.
         #[arg(long)]
         pid: i32,
         operation: costs::Operation,
@@ -100,7 +102,7 @@ struct WatchLoad {
     rate: u32,
 }
 
-/// What all parts of a run share.
+/// State shared across a run.
 struct Run {
     arguments: Arguments,
     /// The keys are new, so the version of a key counts its puts.
@@ -111,16 +113,16 @@ struct Run {
 /// A stream whose watchers have been created.
 struct Reader {
     stream: BidiStream,
-    /// The version of the last event, for each watch id.
+    /// The version of the last event, by watch ID.
     versions: Vec<i64>,
     /// Number of events that have yet to arrive.
     missing: u64,
-    /// The microseconds from a put to its event.
+    /// Put-to-event latency in microseconds.
     latency: Histogram<u64>,
 }
 
 fn seconds(text: &str) -> Result<Duration, &'static str> {
-    let number = text.parse::<f64>().ok().filter(|it| (0.001..=1e6).contains(it));
+    let number = text.parse::<f64>().ok().filter(|number| (0.001..=1e6).contains(number));
     number.map(Duration::from_secs_f64).ok_or("expected a number from 0.001 to 1000000")
 }
 
@@ -183,7 +185,8 @@ impl Run {
         u64::try_from(self.origin.elapsed().as_micros()).expect("a run is short")
     }
 
-    /// Opens a stream with its share of the watchers. The watchers of a key are in different streams.
+    /// Opens a stream with its share of the watchers. The watchers of a key are in different
+    /// streams.
     async fn open(&self, load: WatchLoad, endpoint: &str, number: u32) -> Result<Reader, Failure> {
         let WatchLoad { watchers, streams, .. } = load;
         let keys = u64::from(self.arguments.keys);
@@ -195,10 +198,10 @@ impl Run {
         for watcher in first(number)..first(number + 1) {
             let create = WatchCreateRequest { key: self.key(watcher), ..Default::default() };
             stream.put(&WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) });
-            stream.flush().await.or(Err("the stream has ended"))?;
+            stream.flush().await.or(Err("the stream was closed"))?;
             let response = receive(&mut stream).await?;
             if !response.created || usize::try_from(response.watch_id) != Ok(versions.len()) {
-                return Err(format!("unexpected answer to a create request: {response:?}").into());
+                return Err(format!("unexpected response to a create request: {response:?}").into());
             }
             versions.push(0);
             missing += self.puts(load) / keys + u64::from(watcher % keys < self.puts(load) % keys);
@@ -206,7 +209,7 @@ impl Run {
         Ok(Reader { stream, versions, missing, latency: histogram() })
     }
 
-    /// Sends all puts. Returns the microseconds until their answers, and the time for all of them.
+    /// Sends all puts. Returns their latencies in microseconds, and the total duration.
     async fn write(
         &self,
         load: WatchLoad,
@@ -262,7 +265,9 @@ impl Run {
     async fn measure(&self) -> Result<Value, Failure> {
         let endpoints = &self.arguments.endpoints;
         let before = statuses(endpoints).await?;
-        let leads = |it: &StatusResponse| it.header.is_some_and(|head| head.member_id == it.leader);
+        let leads = |status: &StatusResponse| {
+            status.header.is_some_and(|head| head.member_id == status.leader)
+        };
         let at = before.iter().position(leads).ok_or("no endpoint is the leader")?;
         let mut result = match self.arguments.load {
             Load::Cost { pid, operation } => costs::measure(&endpoints[at], pid, operation).await?,
@@ -287,7 +292,8 @@ impl Run {
 
     async fn measure_puts(&self, clients: u32, endpoints: &[String]) -> Result<Value, Failure> {
         let channels = try_join_all(endpoints.iter().map(|endpoint| connect(endpoint))).await?;
-        let mut puts = channels.iter().cycle().zip(0..).map(|(it, number)| self.put(it, number));
+        let mut puts =
+            channels.iter().cycle().zip(0..).map(|(channel, number)| self.put(channel, number));
         let mut open: FuturesUnordered<_> = puts.by_ref().take(clients as usize).collect();
         let mut latency = histogram();
         let start = Instant::now();
@@ -306,9 +312,11 @@ impl Run {
 
     async fn measure_watches(&self, load: WatchLoad, leader: &str) -> Result<Value, Failure> {
         let endpoints = &self.arguments.endpoints;
-        let followers = endpoints.iter().filter(|&it| it != leader || endpoints.len() == 1);
+        let followers =
+            endpoints.iter().filter(|&endpoint| endpoint != leader || endpoints.len() == 1);
         let streams = followers.cycle().zip(0..load.streams);
-        let mut readers = try_join_all(streams.map(|(it, at)| self.open(load, it, at))).await?;
+        let mut readers =
+            try_join_all(streams.map(|(follower, at)| self.open(load, follower, at))).await?;
         let leader = connect(leader).await?;
         let (put_latency, duration, ends) = self.exchange(load, &leader, &mut readers).await?;
         let mut latency = histogram();
@@ -326,7 +334,7 @@ impl Run {
         }))
     }
 
-    /// Writes and reads at the same time. Returns the result of [`Run::write`], and the errors of streams.
+    /// Writes and reads concurrently. Returns the result of [`Run::write`], and any stream errors.
     async fn exchange(
         &self,
         load: WatchLoad,
@@ -334,7 +342,8 @@ impl Run {
         readers: &mut [Reader],
     ) -> Result<(Histogram<u64>, Duration, Vec<Failure>), Failure> {
         let mut errors = Vec::new();
-        let mut streams: FuturesUnordered<_> = readers.iter_mut().map(|it| self.read(it)).collect();
+        let mut streams: FuturesUnordered<_> =
+            readers.iter_mut().map(|reader| self.read(reader)).collect();
         let mut writing = pin!(self.write(load, leader));
         let (latency, duration) = loop {
             tokio::select! {
@@ -351,7 +360,7 @@ impl Run {
 }
 
 async fn receive(stream: &mut BidiStream) -> Result<WatchResponse, Failure> {
-    let response = WatchResponse::decode(stream.message().await.ok_or("the stream has ended")??)?;
+    let response = WatchResponse::decode(stream.message().await.ok_or("the stream was closed")??)?;
     if response.canceled {
         return Err(format!("a watcher was cancelled: {response:?}").into());
     }
@@ -359,7 +368,7 @@ async fn receive(stream: &mut BidiStream) -> Result<WatchResponse, Failure> {
 }
 
 #[tokio::main(flavor = "current_thread")]
-#[expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line")]
+#[expect(clippy::print_stdout, clippy::print_stderr, reason = "a command-line tool")]
 async fn main() -> ExitCode {
     let prefix = format!("etcd-load/{:016x}/", rand::random::<u64>());
     let run = Run { arguments: Arguments::parse(), prefix, origin: Instant::now() };

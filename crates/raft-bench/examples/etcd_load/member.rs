@@ -1,4 +1,4 @@
-//! The rate of puts or of linearizable gets at one member. No request is repeated.
+//! Put or linearizable get throughput on one member. Requests are not retried.
 
 use std::time::Duration;
 
@@ -11,12 +11,12 @@ use tokio::time::{Instant, timeout};
 
 use crate::{Failure, Run, call, connect};
 
-/// The deadline of a request. `etcdctl` has the same.
+/// The request timeout, which matches `etcdctl`'s.
 const DEADLINE: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy, Debug, Args)]
 pub(crate) struct MemberLoad {
-    /// The member that gets all requests.
+    /// The member that receives all requests.
     role: Role,
     request: Request,
     /// The number of clients. They share a connection, and each has its own key.
@@ -36,11 +36,11 @@ enum Request {
     Get,
 }
 
-/// What one client has achieved.
+/// One client's results.
 #[derive(Debug, Default)]
 struct Tally {
-    /// The successful requests, divided by the time until the end of the last request. So the rate is
-    /// exact even if only a few round trips fit into the load.
+    /// Successful requests, divided by the time until the last request completed. This is exact
+    /// even if the run lasts only a few round trips.
     per_second: f64,
     errors: u32,
     first_error: Option<String>,
@@ -72,7 +72,7 @@ impl Run {
         }))
     }
 
-    /// One client, which sends its next request when it has the answer.
+    /// Runs one closed-loop client.
     async fn repeat(&self, channel: &Channel, request: Request, number: u64) -> Tally {
         let start = Instant::now();
         let mut tally = Tally::default();

@@ -1,4 +1,4 @@
-//! Reads keys after the load, through any node that answers.
+//! Reads keys after the workload, through any responsive node.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -10,19 +10,19 @@ use crate::load::operation::{OpError, Operation};
 use crate::target::scripts::{PAUSE, Scripts};
 use crate::target::{OpAnswer, Target};
 
-/// The timeout of one attempt is the whole time limit divided by this number, so that a silent node
-/// leaves time to try other nodes.
+/// The per-attempt timeout is the overall timeout divided by this number, so that an unresponsive
+/// node leaves time to try others.
 pub(crate) const ATTEMPTS_MIN: u32 = 3;
 
 /// The state of a round of reads.
 #[derive(Debug)]
 pub(crate) struct FinalReads<'a> {
     target: &'a Target,
-    /// Time limit for a key.
+    /// Timeout per key.
     within: Duration,
     stop_read_back: &'a CancellationToken,
-    /// With client programs: for each node, whether its last read failed. Such a node is asked
-    /// last, so that a silent node does not delay every key.
+    /// With client programs, whether each node's last read failed. Such nodes are tried last, so
+    /// that an unresponsive node does not delay every key.
     is_failing: Vec<AtomicBool>,
     has_given_up: AtomicBool,
 }
@@ -38,13 +38,13 @@ impl<'a> FinalReads<'a> {
         Self { target, within, stop_read_back, is_failing, has_given_up: AtomicBool::new(false) }
     }
 
-    /// Whether any key could not be read in its time.
+    /// Whether any key could not be read in time.
     pub(crate) fn has_given_up(&self) -> bool {
         self.has_given_up.load(Ordering::Relaxed)
     }
 
     /// Reads a key. `turn` distributes the keys over the nodes. The nodes in `asked` have already
-    /// answered for this key, so other nodes take precedence.
+    /// responded for this key, so other nodes take precedence.
     pub(crate) async fn read(
         &self,
         get: &Operation,

@@ -1,4 +1,4 @@
-//! Records the request and the answer of every operation for a linearizability checker.
+//! Records every operation's invocation and response for a linearizability checker.
 
 use std::fs::File;
 use std::io::{self, BufWriter, Write as _};
@@ -19,7 +19,7 @@ use crate::target::OpAnswer;
 /// Maximum length of the error in a line.
 const ERROR_BYTES_MAX: usize = 200;
 
-/// A history file with JSON lines, in the format of `lin-check`.
+/// A history file in `lin-check`'s JSON Lines format.
 #[derive(Debug)]
 pub(crate) struct Journal {
     file: Mutex<HistoryFile>,
@@ -38,12 +38,12 @@ pub(crate) struct HistoryRecord<'a> {
     pub(crate) worker: usize,
     pub(crate) task: &'a Task,
     pub(crate) span: CallSpan,
-    /// The node that got the request, if that is known without an answer.
+    /// The node that received the request, if that is known without a response.
     pub(crate) node: Option<u64>,
 }
 
-/// A line of the history with the error message of a client program. The message helps the user to
-/// find out why the program answered `fail` for a write that took effect.
+/// A history line with a client program's error message, which helps to explain a `fail` response
+/// to a write that took effect.
 #[derive(Serialize)]
 struct Line {
     #[serde(flatten)]
@@ -51,7 +51,7 @@ struct Line {
     error: String,
 }
 
-/// Times of the request and the answer, in nanoseconds since the start of the run.
+/// Invocation and response times, in nanoseconds since the start of the run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct CallSpan {
     pub(crate) called: u64,
@@ -136,7 +136,7 @@ impl Journal {
         }
     }
 
-    /// Completes the file. Returns an error if an operation is missing in it.
+    /// Flushes the file. Returns an error if any operation is missing from it.
     pub(crate) fn finish(&self) -> io::Result<()> {
         let mut file = self.file.lock();
         match file.error.take() {
@@ -192,11 +192,13 @@ fn key_and_input(workload: &Workload, operation: &Operation) -> Option<(String, 
 fn answer(workload: &Workload, outcome: &OpResult) -> Output {
     match outcome {
         OpResult::Written => Output::Done,
-        OpResult::Value(value) => Output::Value(value.as_ref().map(|it| name_of(workload, it))),
+        OpResult::Value(value) => {
+            Output::Value(value.as_ref().map(|value| name_of(workload, value)))
+        }
         OpResult::Swapped => Output::Swapped,
         OpResult::Differs => Output::Differs,
         OpResult::Mismatch(there) => {
-            Output::DiffersFrom(there.as_ref().map(|it| name_of(workload, it)))
+            Output::DiffersFrom(there.as_ref().map(|value| name_of(workload, value)))
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Checks the appends of client programs against the final lists, which the history contains.
+//! Checks the appends made by client programs against the final lists in the history.
 
 use std::path::Path;
 use std::time::Duration;
@@ -12,7 +12,7 @@ pub(crate) fn verify(path: &Path) -> (Verification, Losses) {
     let inconclusive = |why| (Verification::Undone(why), Losses::default());
     if !path.is_file() {
         return inconclusive(
-            "the history is no regular file, so it cannot be read back".to_owned(),
+            "the history is not a regular file, so it cannot be read back".to_owned(),
         );
     }
     let history = match ListHistory::load(path) {
@@ -25,7 +25,10 @@ pub(crate) fn verify(path: &Path) -> (Verification, Losses) {
         checked: (findings.acknowledged - findings.unconfirmed) as u64,
         lost: lost.values.len() as u64,
         applied_twice: twice.values.len() as u64,
-        unexpected: [invented, misplaced, diverged].iter().map(|it| it.values.len() as u64).sum(),
+        unexpected: [invented, misplaced, diverged]
+            .iter()
+            .map(|anomaly| anomaly.values.len() as u64)
+            .sum(),
         unknown_applied: findings.took_effect as u64,
         ..VerifyResult::default()
     };
@@ -41,13 +44,13 @@ pub(crate) fn verify(path: &Path) -> (Verification, Losses) {
         result.find(|| format!("nodes without a final list: {}", findings.unread.len()));
     }
     let lost_appends = history.operations().iter().filter(
-        |it| matches!(&it.input, ListInput::Append { value } if lost.values.contains(value)),
+        |op| matches!(&op.input, ListInput::Append { value } if lost.values.contains(value)),
     );
-    let losses = lost_appends.map(|it| Duration::from_nanos(it.returned_ns)).collect();
+    let losses = lost_appends.map(|op| Duration::from_nanos(op.returned_ns)).collect();
     (Verification::Done(result), losses)
 }
 
-/// The reason why lists without an anomaly prove nothing, if there is a reason.
+/// Why anomaly-free lists are still inconclusive, if they are.
 fn why_inconclusive(history: &ListHistory, findings: &ListFindings) -> Option<String> {
     if findings.lengths.is_empty() {
         let error =
@@ -55,14 +58,14 @@ fn why_inconclusive(history: &ListHistory, findings: &ListFindings) -> Option<St
         Some(format!("no list could be read: {}", error.unwrap_or("the run ended first")))
     } else if findings.unconfirmed > 0 {
         Some(format!(
-            "the newest list may lag, and lacks {} acknowledged values",
+            "the newest list may be lagging, and is missing {} acknowledged values",
             findings.unconfirmed
         ))
     } else if !findings.failed.is_empty() {
         let count = findings.failed.len();
         Some(format!(
-            "{count} appends took effect although the client answered `fail`; after a timeout, it \
-             must answer `unknown`"
+            "{count} appends took effect although the client returned `fail`; after a timeout, it \
+             must return `unknown`"
         ))
     } else {
         None

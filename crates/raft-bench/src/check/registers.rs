@@ -1,8 +1,8 @@
-//! The expected content of a worker's own keys. Only this worker writes to them.
+//! Models a worker's own keys as single-writer registers.
 //!
-//! A worker has a single operation in flight. So a linearizable read of its own key must return the
-//! last acknowledged write, or a write with unknown outcome, because such a write may take effect
-//! at any later time. Any other value is wrong.
+//! A worker has one operation in flight at a time. A linearizable read of its own key must
+//! therefore return either the last acknowledged write, or a write with unknown outcome, which may
+//! take effect at any later time. Any other value is wrong.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ struct Register {
     unknown_writes: Vec<u64>,
 }
 
-/// The expected content of all keys of a worker.
+/// The expected content of all of a worker's keys.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Registers {
     by_key: BTreeMap<u64, Register>,
@@ -65,7 +65,7 @@ impl Registers {
         let Some(found) = found else {
             let Some(last) = register.last else { return ReadCheck::Expected };
             return ReadCheck::Wrong(format!(
-                "worker {worker}, key {key}: nothing there, though write {last} was acknowledged"
+                "worker {worker}, key {key}: not found, although write {last} was acknowledged"
             ));
         };
         let is_found = |number: &u64| *found == workload.payload(worker, *number);
@@ -122,7 +122,7 @@ mod tests {
             );
         };
         wrong(Some(&value(1)), "worker 0, key 5: write 1 instead of write 2");
-        wrong(None, "worker 0, key 5: nothing there, though write 2 was acknowledged");
+        wrong(None, "worker 0, key 5: not found, although write 2 was acknowledged");
         wrong(
             Some(&workload.payload(7, 4)),
             "worker 0, key 5: write 4 of worker 7 instead of write 2",

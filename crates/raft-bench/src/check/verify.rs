@@ -1,8 +1,8 @@
 //! Reads back the acknowledged writes and checks them.
 //!
 //! A worker remembers the number of its appends, and which of them were not acknowledged. This
-//! determines the content of its lists (see [`crate::load::workload`]). For its other writes, the worker
-//! remembers the last write to each of its keys (see [`super::registers`]). All reads are
+//! determines the content of its lists (see [`crate::load::workload`]). For its other writes, the
+//! worker remembers the last write to each of its keys (see [`super::registers`]). All reads are
 //! linearizable. A write with unknown outcome may be present or missing, but it must not be applied
 //! twice. A failed write must be missing.
 
@@ -21,7 +21,7 @@ use raft_sdk::{Client, ClientError, Consistency};
 /// Number of workers whose writes are read back in parallel.
 const READERS: usize = 8;
 
-/// The appends of a worker.
+/// A worker's appends.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct AppendRecord {
     /// Number of appends. They are numbered from 0.
@@ -132,12 +132,12 @@ fn just_after(key: &[u8]) -> Bytes {
     next.freeze()
 }
 
-/// Checks the lists of a worker in their order.
+/// Checks a worker's lists in order.
 pub(crate) struct ListChecker<'a> {
     workload: &'a Workload,
     worker: usize,
     record: &'a AppendRecord,
-    /// The first list that was not checked yet.
+    /// The first unchecked list.
     next_list: u64,
     verdict: VerifyResult,
 }
@@ -174,7 +174,7 @@ impl<'a> ListChecker<'a> {
         self.verdict
     }
 
-    /// Checks the unchecked lists before `list` as empty lists, because the store lacks their keys.
+    /// Treats the unchecked lists before `list` as empty, because their keys are not in the store.
     fn check_absent_until(&mut self, list: u64) {
         while self.next_list < list {
             self.check_content(self.next_list, &Bytes::new());
@@ -194,7 +194,7 @@ impl<'a> ListChecker<'a> {
             });
             let Some((number, _)) = valid_frame else {
                 self.verdict.unexpected += 1;
-                self.verdict.find(|| format!("worker {worker}: list {list} is damaged"));
+                self.verdict.find(|| format!("worker {worker}: list {list} is corrupt"));
                 continue;
             };
             let repeated = times.contains_key(&number);
@@ -309,7 +309,7 @@ mod tests {
             assert_eq!((verdict.lost, verdict.checked), (1, 50), "write {missing}");
             assert!(!verdict.is_clean());
         }
-        assert_eq!(judged(20..50, &[]).lost, 20, "a list that is missing as a whole");
+        assert_eq!(judged(20..50, &[]).lost, 20, "an entire list is missing");
         assert_eq!(judged(0..40, &[]).lost, 10, "the last lists");
         assert_eq!(judged([], &[]).lost, 50);
     }

@@ -1,5 +1,4 @@
-//! A worker runs its operations one after the other. It chooses the next operation and remembers
-//! earlier results.
+//! A sequential worker, which chooses its next operation and tracks earlier results.
 
 use std::collections::BTreeMap;
 
@@ -13,13 +12,13 @@ use super::verify::{AppendRecord, Doubt, ListChecker};
 use crate::load::operation::{Kind, OpResult, Operation};
 use crate::load::workload::Workload;
 
-/// The state of a worker. It is kept after the warm-up.
+/// A worker's state. It carries over from the warm-up.
 #[derive(Clone, Debug)]
 pub(crate) struct Worker {
     pub(crate) id: usize,
-    /// Number of operations that were started.
+    /// Number of operations started.
     turns: u64,
-    /// Number of puts, swaps and proposals that were started.
+    /// Number of puts, swaps and proposals started.
     writes: u64,
     /// The appends and their outcomes.
     pub(crate) record: AppendRecord,
@@ -27,19 +26,19 @@ pub(crate) struct Worker {
     pub(crate) registers: Registers,
     /// The last known content of shared keys, for the next swap.
     seen: BTreeMap<u64, LastSeen>,
-    /// With client programs: the key of the last operation and its value, if that is known. A failed
-    /// swap does not return the value, so a swap of any other key would rarely succeed.
+    /// With client programs: the key of the last operation and its value, if that is known. A
+    /// failed swap does not return the value, so a swap of any other key would rarely succeed.
     latest: Option<(u64, Bytes)>,
-    /// With keys that are written once: number and time of each acknowledged write.
+    /// For write-once keys, the number and time of each acknowledged write.
     pub(crate) acknowledged: Vec<(u64, Instant)>,
-    /// Number of the key and time of each acknowledged deletion. A key whose deletion was sent but
-    /// not acknowledged is in neither list.
+    /// The key number and time of each acknowledged deletion. A key whose deletion was sent but not
+    /// acknowledged is in neither list.
     pub(crate) deleted: Vec<(u64, Instant)>,
     /// The results of the reads that were checked so far.
     pub(crate) verdict: VerifyResult,
-    /// Number of appends that were started in the warm-up.
+    /// Number of appends started during the warm-up.
     appends_in_warmup: u64,
-    /// Number of other writes that were started in the warm-up.
+    /// Number of other writes started during the warm-up.
     writes_in_warmup: u64,
 }
 
@@ -56,9 +55,9 @@ enum LastSeen {
 #[derive(Clone, Debug)]
 pub(crate) struct Task {
     pub(crate) operation: Operation,
-    /// The number of the key or of the list.
+    /// The key or list number.
     key: u64,
-    /// The number of the write. A read does not use it.
+    /// The write's sequence number. Unused for reads.
     number: u64,
 }
 
@@ -113,8 +112,8 @@ impl Worker {
         self.writes_in_warmup = self.writes;
     }
 
-    /// Number of the acknowledged writes from the warm-up that can be read back: all appends, and
-    /// the last write to each key.
+    /// Number of acknowledged warm-up writes that can be read back: all appends, and the last write
+    /// to each key.
     pub(crate) fn warmup_writes(&self) -> u64 {
         let doubtful = self.record.doubtful.range(..self.appends_in_warmup).count() as u64;
         let appends = self.appends_in_warmup - doubtful;
@@ -138,7 +137,7 @@ impl Worker {
             return Task { operation, key: list, number };
         }
         if kind == Kind::Get && workload.shape.mix.has(Kind::Append) {
-            // The read returns the list to which the worker currently appends.
+            // Read the list that the worker is currently appending to.
             let list = workload.list_of(self.record.made.saturating_sub(1));
             let operation = Operation::Get { key: workload.list_key(worker, list) };
             return Task { operation, key: list, number: 0 };
@@ -235,7 +234,7 @@ impl Worker {
     fn judge_get(&mut self, workload: &Workload, task: &Task, found: Option<&Bytes>) {
         self.verdict.reads += 1;
         if workload.shape.mix.has(Kind::Append) {
-            // This counts as a single wrong read, however many writes are missing in the list.
+            // This counts as one wrong read, however many writes are missing from the list.
             let content = found.cloned().unwrap_or_default();
             let shown =
                 ListChecker::check_read(workload, self.id, &self.record, task.key, &content);
@@ -253,14 +252,14 @@ impl Worker {
         }
     }
 
-    /// Checks the result of a swap that found another value. The worker must not have expected this
-    /// value, and the key must be able to hold it.
+    /// Checks a compare-and-swap mismatch. The returned value must differ from the expected one,
+    /// and must be valid for the key.
     fn judge_mismatch(&mut self, workload: &Workload, task: &Task, found: Option<&Bytes>) {
         let Operation::Cas { expected, .. } = &task.operation else { return };
         if expected.as_ref() == found {
             self.verdict.wrong_reads += 1;
             self.verdict.note([format!(
-                "worker {}, key {}: a cas was refused, although the key had the expected value",
+                "worker {}, key {}: a cas failed, although the key had the expected value",
                 self.id, task.key
             )]);
             return;
@@ -297,7 +296,7 @@ mod tests {
     }
 
     /// Two workers take turns to swap the same key. After a failed swap, a worker expects the value
-    /// that the answer contained.
+    /// from the response.
     #[test]
     fn a_swap_expects_what_was_seen_last() {
         let workload = workload("cas", Sharing::Runs);
@@ -348,7 +347,7 @@ mod tests {
         );
     }
 
-    /// A later write replaces a write of the warm-up, unless it is an append.
+    /// A later write replaces a warm-up write, unless it is an append.
     #[test]
     fn writes_of_the_warm_up_are_counted() {
         for (mix, left) in [("put", 0), ("append", 2)] {
@@ -384,7 +383,8 @@ mod tests {
             }
         };
         let frames = |numbers: &[u64]| {
-            let all: Vec<u8> = numbers.iter().flat_map(|it| workload.frame(0, *it)).collect();
+            let all: Vec<u8> =
+                numbers.iter().flat_map(|number| workload.frame(0, *number)).collect();
             OpResult::Value(Some(all.into()))
         };
         let made: Vec<u64> = (0..worker.record.made).collect();

@@ -1,10 +1,10 @@
 //! Reads back keys that were written only once. No later write can hide the loss of such a key.
 //!
-//! A node may answer from a state that is out of date. So a key is lost only if three reads miss
-//! it, a second apart, and through different nodes if these answer. A key that cannot be read is
-//! neither present nor lost. With final reads, each miss of a key that exists is a wrong read.
+//! A node may serve stale reads, so a key counts as lost only if three reads miss it, a second
+//! apart, and through different nodes if they respond. An unreadable key is neither present nor
+//! lost. With final reads, each miss of an existing key is a wrong read.
 //!
-//! The deletion of a key is a write, too. A read that still finds the key misses the deletion.
+//! A deletion is also a write. A read that still finds the key has missed it.
 
 use std::time::Duration;
 
@@ -27,10 +27,10 @@ use crate::target::{OpAnswer, Target};
 const ROUNDS: usize = 3;
 const ROUND_PAUSE: Duration = Duration::from_secs(1);
 
-/// Number of reads in parallel for the built-in clients.
+/// Read concurrency for the built-in clients.
 const PARALLEL_READS: usize = 128;
 
-/// Number of keys that the final reads ask of every node.
+/// Number of keys that the final reads request from every node.
 const SAMPLE_KEYS: usize = 100;
 
 /// An acknowledged write that is read back.
@@ -40,7 +40,7 @@ struct AcknowledgedWrite {
     number: u64,
     acknowledged: Instant,
     is_deletion: bool,
-    /// The nodes that did not show the write.
+    /// The nodes on which the write was not visible.
     missed_by: Vec<u64>,
 }
 
@@ -70,10 +70,10 @@ pub(crate) struct KeyCheck<'a> {
     pub(crate) workload: &'a Workload,
     /// The start of the measurement.
     pub(crate) started: Instant,
-    /// Time limit for reading a key.
+    /// Timeout for reading a key.
     pub(crate) wait: Duration,
     pub(crate) stop_read_back: &'a CancellationToken,
-    /// Whether every node must show every key.
+    /// Whether every key must be visible on every node.
     pub(crate) has_final_reads: bool,
 }
 
@@ -121,17 +121,17 @@ impl KeyCheck<'_> {
             result.find(|| format!("{} is lost", self.describe(write)));
         }
         for key in &present {
-            result.find(|| format!("{} is missing at n{}", self.describe(key), key.missed_by[0]));
+            result.find(|| format!("{} is missing on n{}", self.describe(key), key.missed_by[0]));
         }
         if let Some(unread) = unread {
             result.find(|| unread);
         }
         let times =
-            missing.iter().map(|it| it.acknowledged.saturating_duration_since(self.started));
+            missing.iter().map(|write| write.acknowledged.saturating_duration_since(self.started));
         (Verification::Done(result), times.collect())
     }
 
-    /// Reads each key once, and returns the missing keys. Ends early if a key cannot be read.
+    /// Reads each key once, and returns the missing keys. Stops early if a key cannot be read.
     async fn round(
         &self,
         keys: impl Iterator<Item = AcknowledgedWrite>,
@@ -177,8 +177,8 @@ impl KeyCheck<'_> {
         missing
     }
 
-    /// Reads a sample of these keys at every node, and notes the nodes that lack them. A node that serves
-    /// no reads is left out.
+    /// Reads a sample of these keys from every node, and records where they are missing. Skips
+    /// nodes that do not serve reads.
     async fn read_at_every_node(&self, keys: &mut [AcknowledgedWrite]) {
         let Some(scripts) = self.target.scripts() else { return };
         keys.sort_by_key(|key| key.acknowledged);
@@ -214,7 +214,7 @@ impl KeyCheck<'_> {
         let by = node.map(|node| format!(" by n{node}")).unwrap_or_default();
         let when = match write.acknowledged.checked_duration_since(self.started) {
             Some(since) => format!("at {:.2} s", since.as_secs_f64()),
-            None => "in the warm-up".to_owned(),
+            None => "during the warm-up".to_owned(),
         };
         let what = if write.is_deletion { "the deletion of key" } else { "key" };
         format!("{what} {}, acknowledged{by} {when},", key.escape_ascii())

@@ -1,10 +1,10 @@
-//! The due times of the operations in an open loop.
+//! The open-loop arrival schedule, which avoids coordinated omission.
 //!
-//! In a closed loop, a slow cluster receives fewer requests: a worker that waits for an answer
-//! sends nothing else, and an outage of a second delays only as many operations as there are
-//! workers. But real users do not wait for each other. So with a rate, each operation has a due
-//! time, and its latency begins then, even if the operation is sent late. This avoids the error
-//! that Gil Tene calls "coordinated omission".
+//! In a closed loop, a slow cluster receives fewer requests: a waiting worker sends nothing else,
+//! so a one-second outage delays only one operation per worker. Real users do not wait for each
+//! other. Gil Tene calls this measurement error "coordinated omission". With a rate, each operation
+//! is therefore due at a scheduled time, and its latency is measured from then, even if it is sent
+//! late.
 
 use std::fmt;
 use std::io;
@@ -22,14 +22,14 @@ use rustix::time::{
 use tokio::io::unix::AsyncFd;
 use tokio::time::Instant;
 
-/// Distribution of the due times.
+/// The arrival distribution.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "clap", derive(clap::ValueEnum))]
 pub enum Arrivals {
     /// Equal intervals.
     #[default]
     Constant,
-    /// Random intervals with an exponential distribution, as from many independent users.
+    /// Exponentially distributed intervals, as from many independent users.
     Poisson,
 }
 
@@ -47,11 +47,11 @@ impl fmt::Display for Arrivals {
 pub struct ArrivalRate {
     /// Operations per second, above 0.
     pub rate: f64,
-    /// Distribution of the due times.
+    /// The arrival distribution.
     pub arrivals: Arrivals,
 }
 
-/// Calculates the due times of the operations, counted from the start.
+/// Generates the operations' due times, relative to the start.
 #[derive(Debug)]
 pub(crate) struct Schedule {
     pace: ArrivalRate,
@@ -72,7 +72,7 @@ impl Schedule {
         self.at
     }
 
-    /// Continues with the following operation.
+    /// Advances to the next operation.
     pub(crate) fn advance(&mut self) {
         self.passed += 1;
         self.at = match self.pace.arrivals {
@@ -101,8 +101,8 @@ impl Schedule {
                 self.at = self.constant(self.passed);
             }
             Arrivals::Poisson => {
-                // The number of arrivals in this time has a Poisson distribution, and the distance
-                // to the next arrival does not depend on this number.
+                // The number of arrivals in this period is Poisson-distributed, and the time to the
+                // next arrival is independent of it.
                 let mean = until.saturating_sub(self.at).as_secs_f64() * self.pace.rate;
                 let others = Poisson::new(mean).map_or(0.0, |many| many.sample(&mut self.rng));
                 self.passed += 1 + as_count(others);
@@ -112,13 +112,13 @@ impl Schedule {
         self.passed - before
     }
 
-    /// Due time of the operation with this number, counted from 0, if all distances are equal.
+    /// Due time of the operation with this zero-based number, for constant arrivals.
     #[expect(clippy::cast_precision_loss, reason = "exact for 2^53 operations")]
     fn constant(&self, number: u64) -> Duration {
         Duration::from_secs_f64(number as f64 / self.pace.rate)
     }
 
-    /// Draws the distance between two random arrivals.
+    /// Draws a random inter-arrival time.
     fn distance(&mut self) -> Duration {
         // A number in (0, 1], because its logarithm must be finite.
         let uniform = 1.0 - self.rng.random::<f64>();
@@ -135,8 +135,8 @@ fn as_count(number: f64) -> u64 {
     number as u64
 }
 
-/// A timer with a precision of microseconds. The timers of the runtime have a precision of
-/// milliseconds, and their delay would be added to every latency.
+/// A microsecond-precision timer. The runtime's timers have millisecond precision, and their delay
+/// would inflate every latency.
 #[derive(Debug)]
 pub(crate) struct Timer(AsyncFd<OwnedFd>);
 
@@ -144,11 +144,11 @@ impl Timer {
     pub(crate) fn new() -> io::Result<Self> {
         let flags = TimerfdFlags::NONBLOCK | TimerfdFlags::CLOEXEC;
         let timer = timerfd_create(TimerfdClockId::Monotonic, flags)?;
-        #[expect(deprecated, reason = "an owned descriptor stays what it is until it is dropped")]
+        #[expect(deprecated, reason = "an owned descriptor stays valid until it is dropped")]
         Ok(Self(AsyncFd::new(timer)?))
     }
 
-    /// Waits until `moment`. Returns at once if it has passed.
+    /// Waits until `moment`. Returns immediately if it has passed.
     pub(crate) async fn at(&self, moment: Instant) -> io::Result<()> {
         loop {
             let left = moment.saturating_duration_since(Instant::now());
@@ -162,8 +162,7 @@ impl Timer {
                 it_value: span(seconds, i64::from(left.subsec_nanos())),
             };
             timerfd_settime(self.0.get_ref(), TimerfdTimerFlags::empty(), &once)?;
-            // A cancelled wait may have left its own event in the timer, so the loop checks the
-            // time again.
+            // A cancelled wait may have left a stale timer event, so the loop rechecks the time.
             let mut ready = self.0.readable().await?;
             match rustix::io::read(self.0.get_ref(), &mut [0; 8]) {
                 Ok(_) | Err(Errno::AGAIN) => ready.clear_ready(),
@@ -187,7 +186,7 @@ mod tests {
         assert_eq!(schedule.at(), Duration::from_secs(1_000_000));
     }
 
-    /// The distances of 20 000 arrivals have equal mean and standard deviation, as in an
+    /// The mean and standard deviation of 20 000 inter-arrival times are equal, as in an
     /// exponential distribution.
     #[test]
     fn poisson_arrivals_have_exponential_distances() {
@@ -199,7 +198,7 @@ mod tests {
         let times: Vec<f64> = (0..=20_000).map(next).collect();
         let distances: Vec<f64> = times.windows(2).map(|pair| pair[1] - pair[0]).collect();
         let mean = distances.iter().sum::<f64>() / 20_000.0;
-        let variance = distances.iter().map(|it| (it - mean).powi(2)).sum::<f64>() / 20_000.0;
+        let variance = distances.iter().map(|gap| (gap - mean).powi(2)).sum::<f64>() / 20_000.0;
         assert!((0.000_97..0.001_03).contains(&mean), "{mean}");
         assert!((0.000_95..0.001_05).contains(&variance.sqrt()), "{}", variance.sqrt());
     }

@@ -1,4 +1,4 @@
-//! Chooses the key of an operation and the size of its value.
+//! Key and value size distributions.
 
 use std::fmt;
 use std::str::FromStr;
@@ -7,7 +7,7 @@ use rand::SeedableRng as _;
 use rand::rngs::SmallRng;
 use rand_distr::{Distribution as _, Zipf};
 
-/// Distribution of the keys.
+/// The key distribution.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum KeyChoice {
     /// All keys have the same probability.
@@ -15,7 +15,7 @@ pub enum KeyChoice {
     /// The probability of key number `n`, counted from 1, is proportional to `n` to the power of
     /// the negated exponent.
     Zipf(f64),
-    /// The keys are used in their order, and then again from the first.
+    /// Keys are used in order, wrapping around at the end.
     Sequential,
 }
 
@@ -29,7 +29,7 @@ impl fmt::Display for KeyChoice {
     }
 }
 
-/// The exponent if the user writes only `zipf`. YCSB uses the same value.
+/// The default exponent for `zipf`, as in YCSB.
 const ZIPF: f64 = 0.99;
 
 impl FromStr for KeyChoice {
@@ -50,7 +50,7 @@ impl FromStr for KeyChoice {
     }
 }
 
-/// The keys of a load with their distribution.
+/// A workload's keys and their distribution.
 #[derive(Clone, Debug)]
 pub(crate) struct KeySpace {
     pub(crate) keys: u64,
@@ -95,7 +95,7 @@ fn as_float(keys: u64) -> f64 {
     keys as f64
 }
 
-/// Sizes of the values. All sizes from the smallest to the largest have the same probability.
+/// Value sizes, uniformly distributed over an inclusive range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Sizes {
     /// The smallest size in bytes.
@@ -108,7 +108,7 @@ impl Sizes {
     /// Chooses a size with a random number.
     pub(crate) fn choose(self, word: u64) -> usize {
         let span = (self.max - self.min) as u64 + 1;
-        self.min + usize::try_from(word % span).expect("below a usize")
+        self.min + usize::try_from(word % span).expect("fits in a usize")
     }
 }
 
@@ -135,7 +135,7 @@ impl FromStr for Sizes {
             None => (size(text)?, size(text)?),
         };
         if max < min {
-            return Err("write the smaller size first, for example 64-1024".to_owned());
+            return Err("the smaller size must come first, for example 64-1024".to_owned());
         }
         Ok(Self { min, max })
     }

@@ -1,18 +1,18 @@
-//! The kinds of operations, and their weights in a load.
+//! Operation types, and their weights in a workload.
 
 use std::fmt;
 use std::str::FromStr;
 
 use bytes::Bytes;
 
-/// A kind of operation.
+/// An operation type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
     /// Sets a key.
     Put,
     /// Reads a key.
     Get,
-    /// Sets a key if it still holds the last value that the worker knows.
+    /// Sets a key if it still holds the last value that the worker saw.
     Cas,
     /// Appends to a list, in which every write remains visible.
     Append,
@@ -21,10 +21,10 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// All kinds.
+    /// All operation types.
     pub const ALL: [Self; 5] = [Self::Put, Self::Get, Self::Cas, Self::Append, Self::Propose];
 
-    /// The name of the kind on the command line and in reports.
+    /// The name used on the command line and in reports.
     pub fn name(self) -> &'static str {
         match self {
             Self::Put => "put",
@@ -35,7 +35,7 @@ impl Kind {
         }
     }
 
-    /// Whether the kind only reads.
+    /// Whether the operation is read-only.
     pub fn is_read(self) -> bool {
         self == Self::Get
     }
@@ -55,7 +55,7 @@ pub(crate) enum Operation {
 impl Operation {
     pub(crate) fn kind(&self) -> Kind {
         match self {
-            // A deletion takes the place of a put.
+            // A deletion counts as a put.
             Self::Put { .. } | Self::Delete { .. } => Kind::Put,
             Self::Get { .. } => Kind::Get,
             Self::Cas { .. } => Kind::Cas,
@@ -70,17 +70,17 @@ impl Operation {
 pub(crate) enum OpResult {
     /// The put, append or proposal was applied.
     Written,
-    /// The value that a get has found.
+    /// The value returned by a get.
     Value(Option<Bytes>),
-    /// The compare-and-swap has set the value.
+    /// The compare-and-swap set the value.
     Swapped,
-    /// The compare-and-swap has found this other value.
+    /// The compare-and-swap found this value instead.
     Mismatch(Option<Bytes>),
-    /// The compare-and-swap has found another value, which the answer does not contain.
+    /// The compare-and-swap found a different value, which the response does not include.
     Differs,
 }
 
-/// The weight of each kind, for example `put=80,get=20`.
+/// The weight of each operation type, for example `put=80,get=20`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mix(Vec<(Kind, u32)>);
 
@@ -88,22 +88,22 @@ pub struct Mix(Vec<(Kind, u32)>);
 const WEIGHT_MAX: u32 = 1_000_000;
 
 impl Mix {
-    /// Creates a mix with a single kind.
+    /// Creates a mix with a single operation type.
     pub fn only(kind: Kind) -> Self {
         Self(vec![(kind, 1)])
     }
 
-    /// The kinds of the mix, in the order in which the user named them.
+    /// The operation types, in the order that the user listed them.
     pub fn kinds(&self) -> impl Iterator<Item = Kind> {
         self.0.iter().map(|(kind, _)| *kind)
     }
 
-    /// Whether the mix contains this kind.
+    /// Whether the mix contains this operation type.
     pub fn has(&self, kind: Kind) -> bool {
-        self.kinds().any(|it| it == kind)
+        self.kinds().any(|other| other == kind)
     }
 
-    /// Adds a kind if it is missing.
+    /// Adds an operation type if it is missing.
     pub(crate) fn with(mut self, kind: Kind) -> Self {
         if !self.has(kind) {
             self.0.push((kind, 1));
@@ -111,7 +111,7 @@ impl Mix {
         self
     }
 
-    /// Chooses a kind with a random number.
+    /// Maps a random number to an operation type, by weight.
     pub(crate) fn draw(&self, word: u64) -> Kind {
         let total: u64 = self.0.iter().map(|(_, weight)| u64::from(*weight)).sum();
         let mut place = word % total.max(1);
@@ -121,7 +121,7 @@ impl Mix {
                 None => return *kind,
             }
         }
-        // Unreachable, because the place is below the sum.
+        // Unreachable, because the position is below the total weight.
         let (first_kind, _) = self.0[0];
         first_kind
     }
@@ -140,16 +140,16 @@ impl fmt::Display for Mix {
     }
 }
 
-/// The reason why a text is not a valid mix.
+/// An error from parsing a [`Mix`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MixError {
-    /// A part does not name a known kind.
+    /// An unknown operation name.
     #[error("unknown operation `{0}`: use put, get, cas, append or propose")]
     Kind(String),
-    /// The weight of a part is not a number from 1 to a million.
+    /// A weight is not a number from 1 to a million.
     #[error("invalid weight in `{0}`: use a number from 1 to 1000000, for example put=80,get=20")]
     Weight(String),
-    /// A kind occurs twice.
+    /// An operation is listed twice.
     #[error("`{0}` appears twice")]
     Twice(&'static str),
 }
@@ -166,7 +166,7 @@ impl FromStr for Mix {
             let kind = kind.ok_or_else(|| MixError::Kind(name.to_owned()))?;
             let weight = weight.parse().ok().filter(|weight| (1..=WEIGHT_MAX).contains(weight));
             let weight = weight.ok_or_else(|| MixError::Weight(part.to_owned()))?;
-            if mix.iter().any(|(it, _)| *it == kind) {
+            if mix.iter().any(|(other, _)| *other == kind) {
                 return Err(MixError::Twice(kind.name()));
             }
             mix.push((kind, weight));
@@ -178,9 +178,9 @@ impl FromStr for Mix {
 /// The result of an operation that did not succeed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum OpError {
-    /// The cluster examined the operation and refused it.
+    /// The cluster rejected the operation.
     Refused(String),
-    /// The cluster refused the operation, because the user lacks the right.
+    /// The cluster rejected the operation: permission denied.
     Denied(String),
     /// The operation did not take effect.
     Failed(String),

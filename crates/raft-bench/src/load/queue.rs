@@ -1,8 +1,8 @@
-//! The operations of an open loop. Workers take them in the order of their due times.
+//! The open-loop work queue. Workers take operations in due-time order.
 //!
-//! The due time of an operation is calculated when a worker asks for it. So the rate may exceed the
-//! capacity of the cluster by any factor: operations that no worker can send in time are only
-//! counted, and cost neither memory nor processor time.
+//! Due times are generated lazily, so the rate may exceed the cluster's capacity by any factor.
+//! Operations that no worker can send in time are only counted, and cost neither memory nor CPU
+//! time.
 
 use std::io;
 use std::sync::OnceLock;
@@ -14,8 +14,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::arrivals::{ArrivalRate, Schedule, Timer};
 
-/// The backlog that is still sent at the end of a run even if the cluster has never paused. The
-/// scheduler of this machine alone can delay operations by this much.
+/// The backlog that is drained at the end of a run even if the cluster never paused. The OS
+/// scheduler alone can delay operations by this much.
 const BACKLOG_MIN: Duration = Duration::from_millis(100);
 
 /// The settings that determine the operations of an open loop.
@@ -27,10 +27,10 @@ pub(crate) struct QueueSettings {
     pub(crate) requests: Option<u64>,
     /// All operations are due before this time, counted from the start. `None`: no limit.
     pub(crate) duration: Option<Duration>,
-    /// The workers still get overdue operations for this time after the end. So a pause of the cluster at the end
-    /// of a run has the same effect as in its middle.
+    /// How long workers keep draining overdue operations after the end. A cluster pause then has
+    /// the same effect at the end of a run as in the middle.
     pub(crate) grace: Duration,
-    /// The queue drops an operation if no worker has taken it for this time after its due time.
+    /// An operation is dropped once it is overdue by this much.
     pub(crate) time_limit: Duration,
 }
 
@@ -41,11 +41,11 @@ pub(crate) struct Queue {
     settings: QueueSettings,
     /// Cancelled when no more operations may be sent.
     stop: CancellationToken,
-    /// Time at which the queue noticed the stop. Only operations that were overdue by more than the
-    /// grace then count as dropped.
+    /// When the queue noticed the stop. Only operations that were then overdue by more than the
+    /// grace period count as dropped.
     stopped_at: OnceLock<Instant>,
-    /// The worker that waits for the next operation holds this lock. The other workers wait for the
-    /// lock, which they get in the order of their requests.
+    /// Held by the worker waiting for the next operation. The other workers queue for the lock in
+    /// FIFO order.
     next: Mutex<Cursor>,
 }
 
@@ -79,8 +79,8 @@ impl Queue {
         Ok(Self { started, settings, stop, stopped_at: OnceLock::new(), next: Mutex::new(next) })
     }
 
-    /// Waits until the next operation is due. Returns `None` if there are no more operations. `longest_gap` returns
-    /// the longest time without a success so far.
+    /// Waits until the next operation is due. Returns `None` if there are no more operations.
+    /// `longest_gap` returns the longest time without a success so far.
     pub(crate) async fn take(
         &self,
         longest_gap: impl Fn() -> Duration,
@@ -97,8 +97,8 @@ impl Queue {
             if self.started + duration + self.settings.grace <= asked_at {
                 return Ok(None);
             }
-            // The run is in its grace period. It still sends the backlog that a pause of the
-            // cluster can explain. Older operations are late because the rate is too high.
+            // During the grace period, drain only the backlog that a cluster pause can explain.
+            // Older operations are late because the rate is too high.
             let explained = BACKLOG_MIN.max(2 * longest_gap());
             self.drop_until(&mut next, duration.saturating_sub(explained));
         }
@@ -112,7 +112,7 @@ impl Queue {
         if let Some(duration) = self.settings.duration
             && duration <= at
         {
-            // The run has its full duration, even if no more operations are due.
+            // The run lasts its full duration, even if no more operations are due.
             self.wait(&next, self.started + duration).await?;
             return Ok(None);
         }
@@ -143,7 +143,7 @@ impl Queue {
         self.note_stop();
     }
 
-    /// Ends the queue. Returns the number of dropped operations that [`Queue::take`] has not
+    /// Closes the queue. Returns the number of dropped operations that [`Queue::take`] has not
     /// reported.
     pub(crate) async fn finish(&self) -> u64 {
         let mut next = self.next.lock().await;
@@ -266,8 +266,8 @@ mod tests {
         assert_eq!(queue.finish().await, 0);
     }
 
-    /// A run is stopped while a worker waits for the next operation. Operations with a later due
-    /// time do not count as dropped.
+    /// A run is stopped while a worker is waiting for the next operation. Operations due later do
+    /// not count as dropped.
     #[tokio::test]
     async fn a_stop_ends_the_wait_for_an_operation() {
         let pace = ArrivalRate { rate: 0.001, arrivals: Arrivals::Constant };

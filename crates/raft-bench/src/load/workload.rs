@@ -1,7 +1,7 @@
-//! Generates the operations of a load.
+//! Deterministic workload generation.
 //!
-//! No operation is stored. Kinds, keys, sizes and payloads are calculated from the seed, the worker
-//! and the number of the operation, so that verification can calculate them again.
+//! Operations are not stored. Their types, keys, sizes and payloads are derived from the seed, the
+//! worker and the sequence number, so verification can recompute them.
 //!
 //! ```text
 //! operation       key                           the key is used by
@@ -16,7 +16,8 @@
 //! ```
 //!
 //! For client programs, keys have `-` instead of `/`, and a payload is the text
-//! `{run}-{worker}-{number}-`, followed by pseudo-random letters and digits up to the payload's size.
+//! `{run}-{worker}-{number}-`, followed by pseudo-random letters and digits up to the payload's
+//! size.
 //!
 //! **Verification uses appends by default.** A put that was applied twice usually leaves no trace,
 //! and the next put to the same key hides a lost put. A list shows both errors: each write leaves a
@@ -31,20 +32,20 @@ use bytes::{BufMut as _, Bytes, BytesMut};
 use super::keys::{KeyChoice, KeySpace, Sizes};
 use super::operation::{Kind, Mix};
 
-/// The properties of a load.
+/// The workload parameters.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Shape {
-    /// Kinds of operations with their weights.
+    /// Operation types and their weights.
     pub mix: Mix,
-    /// Sizes of the values.
+    /// The value sizes.
     pub sizes: Sizes,
     /// Number of keys, at least 1.
     pub keys: u64,
-    /// Distribution of the keys.
+    /// The key distribution.
     pub choice: KeyChoice,
     /// Minimum length of a key in bytes. Shorter keys are padded with zeros.
     pub key_size: usize,
-    /// Seed for kinds, keys and values.
+    /// Seed for operation types, keys and values.
     pub seed: u64,
 }
 
@@ -53,24 +54,25 @@ pub struct Shape {
 pub(crate) struct Workload {
     pub(crate) shape: Shape,
     space: KeySpace,
-    /// For each kind, the number of shared keys that all workers together have chosen. With this
-    /// common counter, a sequential load skips no key even if some workers are faster than others.
+    /// For each operation type, the number of shared keys chosen across all workers. Sharing the
+    /// counter keeps a sequential workload from skipping keys when some workers are faster than
+    /// others.
     chosen: [AtomicU64; Kind::ALL.len()],
     /// Number of workers.
     workers: usize,
-    /// The workers that use the same keys.
+    /// Which workers share keys.
     sharing: Sharing,
-    /// Random number of the run.
+    /// The random run ID.
     run: u32,
-    /// The workers from this number on only read.
+    /// The first read-only worker. All later workers are read-only too.
     pub(crate) first_reader: usize,
     /// Whether keys and values consist of letters, digits and `-`, which every system accepts.
     pub(crate) is_text: bool,
-    /// Whether keys that are written once may be deleted.
+    /// Whether write-once keys may be deleted.
     pub(crate) has_deletions: bool,
 }
 
-/// The workers that use the same keys.
+/// Which workers share keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sharing {
     /// The workers of all runs.
@@ -79,11 +81,11 @@ pub(crate) enum Sharing {
     Workers,
     /// Only a single worker. It can check the content of its keys.
     Nobody,
-    /// Each key is written only once. The number of the key is the number of its write.
+    /// Each key is written only once, and is numbered after its write.
     Once,
 }
 
-/// In a load with deletions, one of this many operations is a deletion.
+/// In a workload with deletions, one in this many operations is a deletion.
 const DELETION_TURNS: u64 = 5;
 
 /// Size of the number and the length in a frame.
@@ -92,7 +94,7 @@ const FRAME_HEAD: usize = 12;
 /// Size of the worker, the number and the check in a payload.
 const IDENTITY: usize = 16;
 
-/// The characters that fill a payload of text.
+/// The alphabet for text payloads.
 const SYMBOLS: &[u8] = b"0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 /// Maximum number of frames in a list, and maximum size of a list in bytes. The store copies the
@@ -137,7 +139,7 @@ impl Workload {
         usize::try_from(place).ok()
     }
 
-    /// Number of the keys that a worker uses.
+    /// Number of keys that a worker uses.
     pub(crate) fn keys(&self) -> u64 {
         self.space.keys
     }
@@ -152,7 +154,7 @@ impl Workload {
         self.sharing == Sharing::Nobody
     }
 
-    /// Kind of the worker's operation with the number `turn`.
+    /// The type of the worker's operation number `turn`.
     pub(crate) fn kind(&self, worker: usize, turn: u64) -> Kind {
         if self.is_reader(worker) {
             return Kind::Get;
@@ -160,7 +162,7 @@ impl Workload {
         self.shape.mix.draw(mixed(self.shape.seed, worker, turn))
     }
 
-    /// Number of the key for this operation.
+    /// The key number for this operation.
     pub(crate) fn choose(&self, worker: usize, turn: u64, kind: Kind) -> u64 {
         let word = avalanche(mixed(self.shape.seed, worker, turn).wrapping_add(GOLDEN));
         if self.is_owned() {
@@ -214,7 +216,7 @@ impl Workload {
         data.freeze()
     }
 
-    /// Number of the list for this write.
+    /// The list number for this write.
     pub(crate) fn list_of(&self, number: u64) -> u64 {
         number / self.list_len()
     }
@@ -229,14 +231,13 @@ impl Workload {
         format!("bench/{:08x}/{worker:04}/{list:08}", self.run).into()
     }
 
-    /// The number of a list, if `key` is the key of a list of this worker.
+    /// The list number, if `key` is one of this worker's lists.
     pub(crate) fn list_of_key(&self, worker: usize, key: &[u8]) -> Option<u64> {
         let list = key.strip_prefix(&*self.own_prefix(worker))?;
         str::from_utf8(list).ok()?.parse().ok()
     }
 
-    /// The range of the worker's own keys: its first possible key, and the first key after the
-    /// range.
+    /// The half-open range of the worker's own keys.
     pub(crate) fn own_range(&self, worker: usize) -> (Bytes, Bytes) {
         let start = self.own_prefix(worker);
         let mut end = start.clone();
@@ -248,7 +249,7 @@ impl Workload {
         format!("bench/{:08x}/{worker:04}/", self.run).into_bytes()
     }
 
-    /// The payload of a write: pseudo-random bytes that are the same at each call.
+    /// A write's payload: deterministic pseudo-random bytes.
     pub(crate) fn payload(&self, worker: usize, number: u64) -> Bytes {
         let word = mixed(self.shape.seed, worker, number);
         let size = self.shape.sizes.choose(avalanche(!word));
@@ -260,7 +261,7 @@ impl Workload {
             return text.into();
         }
         if let Some(mut identity) = payload.get_mut(..IDENTITY) {
-            identity.put_u32_le(u32::try_from(worker).expect("workers are counted in 16 bits"));
+            identity.put_u32_le(u32::try_from(worker).expect("worker IDs fit in 16 bits"));
             identity.put_u64_le(number);
             identity.put_u32_le(check_of(word));
         }
@@ -297,7 +298,7 @@ fn random_bytes(seed: u64, size: usize) -> BytesMut {
     bytes
 }
 
-#[expect(clippy::cast_possible_truncation, reason = "half a random word is one, too")]
+#[expect(clippy::cast_possible_truncation, reason = "half of a random word is still random")]
 fn check_of(word: u64) -> u32 {
     avalanche(word) as u32
 }
@@ -330,7 +331,7 @@ fn take_frame(rest: &mut Bytes) -> Option<(u64, Bytes)> {
     Some((number, frame.slice(FRAME_HEAD..)))
 }
 
-/// The increment of the generator `SplitMix64` by Steele, Lea and Flood. `avalanche` is its output
+/// The increment of Steele, Lea and Flood's `SplitMix64` generator. `avalanche` is its output
 /// function.
 const GOLDEN: u64 = 0x9e37_79b9_7f4a_7c15;
 
@@ -371,7 +372,7 @@ mod tests {
                 (0..3).map(|number| Some((number, workload.payload(4, number)))).collect();
             assert_eq!(frames(&list).collect::<Vec<_>>(), expected);
             let cut = list.slice(..list.len() - 1);
-            assert_eq!(frames(&cut).last(), Some(None), "a frame cut short is noticed");
+            assert_eq!(frames(&cut).last(), Some(None), "a truncated frame is detected");
         }
     }
 
@@ -394,7 +395,8 @@ mod tests {
         }
     }
 
-    /// A system that compresses its data would otherwise store and send far fewer bytes than the options say.
+    /// A system that compresses its data would otherwise store and send far fewer bytes than the
+    /// options say.
     #[test]
     fn text_repeats_nothing() {
         let workload = Workload { is_text: true, ..workload(1000) };
@@ -451,7 +453,7 @@ mod tests {
         assert!(start < key && key < end);
         assert_eq!(workload.list_of_key(3, &key), Some(12));
         let stranger = workload.list_key(4, 12);
-        assert!(end <= stranger, "the next worker's lists lie beyond");
+        assert!(end <= stranger, "the next worker's lists are out of range");
         assert_eq!(workload.list_of_key(3, &stranger), None);
     }
 

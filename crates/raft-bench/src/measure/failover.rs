@@ -1,4 +1,4 @@
-//! The effects of a change of the leader, and the faults that a chaos run reports.
+//! The impact of leader changes, and the faults that a chaos run reports.
 
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
@@ -21,7 +21,7 @@ pub struct FaultEvent {
     /// Time of the fault, since the start of the run.
     #[serde(rename = "at_us", with = "Micros")]
     pub at: Duration,
-    /// Kind of the fault, for example kill or terminate.
+    /// The fault type, for example kill or terminate.
     pub kind: String,
     /// The affected node, or 0 if the fault affects no particular node.
     pub node: u64,
@@ -37,8 +37,8 @@ impl FaultEvent {
     }
 }
 
-/// Reads the faults of an event log that happened since the start of the run. The log may still
-/// grow. A missing event log contains no faults.
+/// Tails an event log for faults that occurred since the run started. A missing log is treated as
+/// empty.
 #[derive(Debug)]
 pub(crate) struct FaultLog {
     path: PathBuf,
@@ -79,7 +79,7 @@ impl FaultLog {
     fn new_lines(&mut self) -> io::Result<String> {
         let mut file = File::open(&self.path)?;
         if file.metadata()?.len() < self.offset {
-            self.offset = 0; // The supervisor has begun a new log.
+            self.offset = 0; // The supervisor has started a new log.
         }
         file.seek(SeekFrom::Start(self.offset))?;
         let mut new = Vec::new();
@@ -90,7 +90,7 @@ impl FaultLog {
     }
 }
 
-/// A change of the leader or of its term, as this client saw it.
+/// A leader or term change, as observed by this client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Failover {
@@ -110,9 +110,9 @@ pub struct Failover {
     pub term_after: u64,
     /// Time from the loss to the first failed attempt. `None` if no attempt failed.
     pub detect_us: Option<u64>,
-    /// Time from the first failed attempt to the first answer with the new term.
+    /// Time from the first failed attempt to the first response with the new term.
     pub elect_us: u64,
-    /// Time from this answer to the first successful operation.
+    /// Time from that response to the first successful operation.
     pub redirect_us: u64,
     /// Time without a successful operation.
     #[serde(rename = "outage_us", with = "Micros")]
@@ -130,8 +130,8 @@ fn failover(change: &Gap, events: &[FaultEvent]) -> Failover {
     let after = change.after.unwrap_or(LeaderTerm::UNKNOWN);
     let end = change.at + change.length;
     let pause = Window { from_us: micros(change.at), to_us: micros(end) };
-    // Of several faults, the latest on the old leader is the likeliest cause. Next are those that name no
-    // node, such as partitions.
+    // The likeliest cause is the latest fault on the old leader, followed by faults without a node,
+    // such as partitions.
     let causes = events.iter().filter(|event| pause.is_effect_of(micros(event.at)));
     let fault = causes.max_by_key(|event| (event.node == before.leader, event.node == 0));
     // The last successful operation may have ended shortly before or after the recorded time of the
@@ -139,7 +139,8 @@ fn failover(change: &Gap, events: &[FaultEvent]) -> Failover {
     let lost_at = fault.map_or(change.at, |fault| fault.at);
     let failed_at = change.first_fault.map(|at| at.max(lost_at));
     let detected_at = failed_at.unwrap_or(lost_at);
-    // The election ends with the first answer of the new term, between the detection and the end.
+    // The election ends with the first response in the new term, clamped between detection and the
+    // end of the gap.
     let elected_at = change.first_new_term.unwrap_or(end).max(detected_at).min(end.max(lost_at));
     Failover {
         at: lost_at,
@@ -193,17 +194,17 @@ mod tests {
         );
         let partition = FaultEvent { kind: "partition".into(), ..event(990, 0) };
         let found = failover(&change(), &[event(1005, 1), partition.clone()]);
-        assert_eq!(found.fault, Some("kill".to_owned()), "it affected the leader for certain");
+        assert_eq!(found.fault, Some("kill".to_owned()), "it definitely affected the leader");
         let found = failover(&change(), &[event(1005, 3), partition]);
         assert_eq!((found.at, found.fault), (ms(990), Some("partition".to_owned())));
         let found = failover(&change(), &[event(1005, 3)]);
-        assert_eq!(found.fault, Some("kill".to_owned()), "the bench may not have seen n3 lead");
+        assert_eq!(found.fault, Some("kill".to_owned()), "the client may not have seen n3 lead");
         let quiet = Gap { first_fault: None, first_new_term: None, ..change() };
         let found = failover(&quiet, &[]);
         assert_eq!((found.detect_us, found.elect_us, found.redirect_us), (None, 300_000, 0));
     }
 
-    /// The supervisor writes the log while the bench reads it.
+    /// The supervisor writes the log while the benchmark is reading it.
     #[test]
     fn faults_are_read_from_a_growing_log() {
         let mut file = tempfile::NamedTempFile::new().unwrap();

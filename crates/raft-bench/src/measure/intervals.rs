@@ -1,9 +1,8 @@
-//! The results of a run in intervals of time: numbers of operations, their outcomes and their
-//! latencies.
+//! Per-interval results: operation counts, outcomes and latencies.
 //!
-//! The latencies are kept as serialized histograms. The percentiles of the whole run, or of any
-//! part of it, come from the exact sum of these histograms, because percentiles cannot be averaged.
-//! A histogram takes several KiB, so in a run of hours the later ones cover many intervals each.
+//! Latencies are kept as serialized HDR histograms. Percentiles cannot be averaged, so those for
+//! all or part of a run come from merging the histograms. Each takes several KiB, so in a run that
+//! lasts hours, the later ones cover many intervals each.
 
 use std::time::Duration;
 
@@ -19,24 +18,24 @@ pub(crate) const LATENCY_MAX: u64 = 3_600_000_000_000;
 /// Each interval has its own histograms until they take this much memory in total.
 const DETAILED_BYTES_MAX: usize = 32 << 20;
 
-/// A smaller histogram counts with this size, because it takes just as long to sum up and to save.
+/// Smaller histograms are charged this size, because they take just as long to merge and save.
 const HISTOGRAM_BYTES_MIN: usize = 4 << 10;
 
 /// The number of intervals that each later histogram covers.
 const MERGED_INTERVALS: u32 = 60;
 
-/// Creates an empty histogram for nanoseconds, with a precision of three digits.
+/// Creates an empty nanosecond histogram with three significant digits.
 pub(crate) fn histogram() -> Histogram<u64> {
-    Histogram::new_with_max(LATENCY_MAX, 3).expect("bounds and digits are allowed")
+    Histogram::new_with_max(LATENCY_MAX, 3).expect("bounds and precision are valid")
 }
 
-/// The results of a kind of operation in an interval.
+/// The results for one operation type in one interval.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct IntervalRow {
     pub(crate) ok: u64,
     pub(crate) failed: u64,
     pub(crate) unknown: u64,
-    /// Number of repeated attempts of the operations that ended in this interval.
+    /// Number of retries of the operations that completed in this interval.
     pub(crate) retries: u64,
     /// Median latency in nanoseconds. The following fields use the same unit.
     pub(crate) p50: u64,
@@ -51,7 +50,7 @@ pub(crate) struct Interval {
     /// Start of the interval, since the start of the run.
     pub(crate) at: Duration,
     pub(crate) length: Duration,
-    /// A row for each kind of the mix, in the same order.
+    /// One row per operation type, in mix order.
     pub(crate) rows: Vec<IntervalRow>,
     /// Number of operations in flight at the end of the interval.
     pub(crate) in_flight: u64,
@@ -65,12 +64,12 @@ pub(crate) struct PackedLatencies {
     /// Start of the first interval, since the start of the run.
     pub(crate) at: Duration,
     pub(crate) length: Duration,
-    /// A serialized histogram for each kind of the mix, in the same order. Empty without latencies.
+    /// One serialized histogram per operation type, in mix order. Empty if there are no samples.
     histograms: Vec<Vec<u8>>,
 }
 
 impl PackedLatencies {
-    /// The histogram of the kind at this place in the mix. It takes 0.3 MiB.
+    /// The histogram for the operation type at this position in the mix. It takes 0.3 MiB.
     pub(crate) fn unpack(&self, place: usize) -> Histogram<u64> {
         if self.histograms[place].is_empty() {
             return histogram();
@@ -89,9 +88,9 @@ pub(crate) struct Intervals {
     pub(crate) done: Vec<Interval>,
     /// The latencies of the completed intervals, except those in `unpacked`.
     pub(crate) packed: Vec<PackedLatencies>,
-    /// The memory that is left for histograms of single intervals.
+    /// The remaining memory budget for per-interval histograms.
     detailed_bytes_left: usize,
-    /// For each kind, the latencies of the completed intervals since `packed_until`.
+    /// For each operation type, the latencies of the intervals completed since `packed_until`.
     unpacked: Vec<Histogram<u64>>,
     packed_until: Duration,
     /// Start of the current interval.
@@ -127,7 +126,7 @@ impl Intervals {
         }
     }
 
-    /// The results of this kind in the current interval.
+    /// The results for this operation type in the current interval.
     pub(crate) fn row(&mut self, kind: Kind) -> &mut IntervalRow {
         let (row, _latencies) = self.entry(kind);
         row
@@ -140,8 +139,8 @@ impl Intervals {
     }
 
     fn entry(&mut self, kind: Kind) -> &mut (IntervalRow, Histogram<u64>) {
-        let place = self.kinds.iter().position(|it| *it == kind);
-        &mut self.rows[place.expect("only kinds of the mix are drawn")]
+        let place = self.kinds.iter().position(|other| *other == kind);
+        &mut self.rows[place.expect("the operation type is in the mix")]
     }
 
     /// Completes the last interval at the end of the run.
@@ -187,7 +186,7 @@ impl Intervals {
         for latencies in &mut self.unpacked {
             let mut bytes = Vec::new();
             if !latencies.is_empty() {
-                serializer.serialize(latencies, &mut bytes).expect("a vector takes all");
+                serializer.serialize(latencies, &mut bytes).expect("writing to a Vec cannot fail");
                 latencies.reset();
             }
             let size = bytes.len().max(HISTOGRAM_BYTES_MIN);
@@ -197,14 +196,14 @@ impl Intervals {
         self.packed.push(PackedLatencies { at, length: self.at.saturating_sub(at), histograms });
     }
 
-    /// The latencies of this kind in the chosen parts of a finished run.
+    /// The latencies of this operation type in the chosen intervals of a finished run.
     pub(crate) fn sum(
         &self,
         kind: Kind,
         chosen: impl Fn(&PackedLatencies) -> bool,
     ) -> Histogram<u64> {
         let mut sum = histogram();
-        let Some(place) = self.kinds.iter().position(|it| *it == kind) else { return sum };
+        let Some(place) = self.kinds.iter().position(|other| *other == kind) else { return sum };
         for packed in self.packed.iter().filter(|packed| chosen(packed)) {
             if !packed.histograms[place].is_empty() {
                 sum.add(packed.unpack(place)).expect("both have the same bounds");
@@ -238,7 +237,7 @@ mod tests {
 
     #[test]
     fn slices_add_up_to_the_whole() {
-        // The positions of the kinds in the rows of an interval.
+        // The row index of each operation type.
         const PUT: usize = 0;
         const GET: usize = 1;
         let second = Duration::from_secs(1);
@@ -255,7 +254,7 @@ mod tests {
         intervals.finish(Duration::from_millis(7700), None);
         assert_eq!(intervals.sum(Kind::Put, |_| true), whole);
         assert!(intervals.sum(Kind::Get, |_| true).is_empty());
-        let ok: Vec<u64> = intervals.done.iter().map(|it| it.rows[PUT].ok).collect();
+        let ok: Vec<u64> = intervals.done.iter().map(|interval| interval.rows[PUT].ok).collect();
         assert_eq!(ok, [200, 200, 200, 200, 200, 0, 0, 0]);
         assert_eq!(intervals.done[4].rows[GET].unknown, 1);
         assert_eq!(intervals.done[7].length, Duration::from_millis(700));

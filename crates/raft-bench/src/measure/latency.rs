@@ -33,7 +33,7 @@ fn mean_micros(nanos: &Histogram<u64>) -> u64 {
     (nanos.mean() / 1000.0).round() as u64
 }
 
-/// A bin of a histogram.
+/// A histogram bin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Bin {
@@ -61,7 +61,7 @@ pub(crate) fn bins(nanos: &Histogram<u64>) -> Vec<Bin> {
     let bins = bounds.windows(2).map(|pair| {
         let from = pair[0];
         let to = pair[1];
-        // The histogram stores values with three digits. So a value near a bound may count in the
+        // The histogram keeps three significant digits, so a value near a bound may land in the
         // neighbouring bin.
         let count = nanos.count_between(from * NANOS_PER_MICRO, to * NANOS_PER_MICRO - 1);
         Bin { from_us: from, to_us: to, count }
@@ -89,7 +89,7 @@ mod tests {
         }
         let bins = bins(&latencies);
         let counted: u64 = bins.iter().map(|bin| bin.count).sum();
-        assert!(counted.abs_diff(all) <= 2, "{counted} of {all}, up to places on a bound");
+        assert!(counted.abs_diff(all) <= 2, "{counted} of {all}, allowing for values on a bound");
         assert_eq!((bins[0].from_us, bins[0].to_us), (0, 10));
         assert!(bins.windows(2).all(|pair| pair[0].to_us == pair[1].from_us));
         assert_eq!(super::bins(&histogram()), []);

@@ -1,11 +1,12 @@
-//! Detects the times in which operations were pending and none succeeded, and the changes of the
-//! leader during these times. Writes and reads are watched separately.
+//! Detects periods in which operations were pending and none succeeded, and leader changes during
+//! them. Writes and reads are tracked separately.
 //!
 //! * A *wait* lasts from the sending of an operation, or from a success while other operations are
 //!   pending, until the next success.
 //! * A *gap* is a wait of at least the configured minimum length.
-//! * An *outage* is a gap that is unusually long for this load: see [`OutageTracker::outage_min`].
-//! * In an *idle time* no operation is pending, so the bench learns nothing about the cluster.
+//! * An *outage* is a gap that is unusually long for this workload: see
+//!   [`OutageTracker::outage_min`].
+//! * During an *idle period* no operation is pending, so the cluster's state is unknown.
 
 use std::time::Duration;
 
@@ -21,7 +22,7 @@ const GAPS_MAX: usize = 50_000;
 /// Nanoseconds in an hour.
 const HOUR: u64 = 3_600_000_000_000;
 
-/// A time in which operations were pending and none succeeded.
+/// A period in which operations were pending and none succeeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Gap {
     /// Start of the gap, since the start of the run.
@@ -33,7 +34,7 @@ pub(crate) struct Gap {
     pub(crate) after: Option<LeaderTerm>,
     /// Time of the first failed attempt in the gap, since the start of the run.
     pub(crate) first_fault: Option<Duration>,
-    /// Time of the first answer with a later term, since the start of the run.
+    /// Time of the first response with a later term, since the start of the run.
     pub(crate) first_new_term: Option<Duration>,
     /// Number of failed attempts in the gap.
     pub(crate) faults: u64,
@@ -57,7 +58,7 @@ impl From<Gap> for GapSummary {
 /// A leader and its term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LeaderTerm {
-    /// 0 if an answer names only the term, as those of etcd do.
+    /// 0 if the response only includes the term, as etcd's do.
     pub(crate) leader: u64,
     pub(crate) term: u64,
 }
@@ -74,16 +75,16 @@ impl LeaderTerm {
 /// The results since the last successful operation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum SinceOk {
-    /// No operation has ended.
+    /// No operation has completed.
     #[default]
     Nothing,
-    /// The cluster answered all operations, and refused them.
+    /// The cluster rejected every operation.
     OnlyRefusals,
     /// At least one operation failed or has an unknown outcome.
     Trouble,
 }
 
-/// Watches a class of operations: writes or reads.
+/// Tracks outages for one class of operations: writes or reads.
 #[derive(Clone, Debug)]
 pub(crate) struct OutageTracker {
     pub(crate) started: Instant,
@@ -93,7 +94,7 @@ pub(crate) struct OutageTracker {
     /// Number of operations in flight.
     waiting: u64,
     /// Start of the current wait. Since then, operations have been sent and none has succeeded.
-    /// `None` during an idle time.
+    /// `None` while idle.
     since: Option<Instant>,
     since_ok: SinceOk,
     first_fault: Option<Instant>,
@@ -103,11 +104,11 @@ pub(crate) struct OutageTracker {
     between: Histogram<u64>,
     /// Whether any operation was ever sent.
     has_sent: bool,
-    /// Start of the current idle time. `None` during a wait.
+    /// Start of the current idle period. `None` during a wait.
     idle_since: Option<Instant>,
-    /// Lengths of all idle times, in nanoseconds.
+    /// Lengths of all idle periods, in nanoseconds.
     idle: Histogram<u64>,
-    /// Start and length of the idle times that are at least as long as a recorded gap.
+    /// Start and length of each idle period of at least `gap_min`.
     pub(crate) idles: Vec<(Duration, Duration)>,
     pub(crate) leader_term: Option<LeaderTerm>,
     pub(crate) longest: Duration,
@@ -139,10 +140,10 @@ impl OutageTracker {
             first_fault: None,
             first_new_term: None,
             faults: 0,
-            between: Histogram::new_with_max(HOUR, 2).expect("bounds and digits are allowed"),
+            between: Histogram::new_with_max(HOUR, 2).expect("bounds and precision are valid"),
             has_sent: false,
             idle_since: Some(started),
-            idle: Histogram::new_with_max(HOUR, 2).expect("bounds and digits are allowed"),
+            idle: Histogram::new_with_max(HOUR, 2).expect("bounds and precision are valid"),
             idles: Vec::new(),
             leader_term,
             longest: Duration::ZERO,
@@ -154,7 +155,7 @@ impl OutageTracker {
         }
     }
 
-    /// Records that an operation is sent.
+    /// Records that an operation was sent.
     pub(crate) fn begin(&mut self, now: Instant) {
         self.waiting += 1;
         self.has_sent = true;
@@ -162,7 +163,7 @@ impl OutageTracker {
         self.end_idle(now);
     }
 
-    /// Ends the idle time, because an operation is sent or the run is over.
+    /// Ends the idle period, because an operation was sent or the run has finished.
     fn end_idle(&mut self, now: Instant) {
         let Some(since) = self.idle_since.take() else { return };
         let length = now.saturating_duration_since(since);
@@ -172,15 +173,15 @@ impl OutageTracker {
         }
     }
 
-    /// Excludes a pause of this program from the current wait and the current idle time. The pause
-    /// ends now.
+    /// Excludes a stall of this process, which has just ended, from the current wait and idle
+    /// period.
     pub(crate) fn exclude_stall(&mut self, stall: Duration) {
         self.since = self.since.map(|since| since + stall);
         self.idle_since = self.idle_since.map(|since| since + stall);
     }
 
-    /// Records a failed attempt. `term` is the term of the node that answered, or 0 without an
-    /// answer.
+    /// Records a failed attempt. `term` is the responding node's term, or 0 if there was no
+    /// response.
     pub(crate) fn fault(&mut self, now: Instant, term: u64) {
         self.faults += 1;
         self.first_fault.get_or_insert(now);
@@ -189,8 +190,8 @@ impl OutageTracker {
         }
     }
 
-    /// Records a successful operation. `leader_term` is the leader according to the answer, if the answer
-    /// names it.
+    /// Records a successful operation. `leader_term` is the leader reported in the response, if
+    /// any.
     pub(crate) fn done(&mut self, now: Instant, leader_term: Option<LeaderTerm>) {
         if let Some(named) = leader_term.filter(LeaderTerm::names_leader) {
             self.name_leader(named);
@@ -224,20 +225,21 @@ impl OutageTracker {
         self.fastest = Some(self.fastest.map_or(latency, |fastest| fastest.min(latency)));
     }
 
-    /// Adds the leader to the records of its term, if the first answer of the term did not name it.
+    /// Backfills the leader in its term's records, if the term's first response did not identify
+    /// it.
     fn name_leader(&mut self, named: LeaderTerm) {
         let unnamed = Some(LeaderTerm { leader: 0, ..named });
         if self.leader_term == unnamed {
             let gaps = self.gaps.iter_mut().chain(&mut self.changes);
             let records = gaps.flat_map(|gap| [&mut gap.before, &mut gap.after]);
-            for record in records.filter(|it| **it == unnamed) {
+            for record in records.filter(|record| **record == unnamed) {
                 *record = Some(named);
             }
             self.leader_term = Some(named);
         }
     }
 
-    /// Records that the cluster refused an operation.
+    /// Records that the cluster rejected an operation.
     pub(crate) fn refused(&mut self) {
         if self.since_ok == SinceOk::Nothing {
             self.since_ok = SinceOk::OnlyRefusals;
@@ -273,7 +275,7 @@ impl OutageTracker {
         if between_two {
             self.between.saturating_record(u64::try_from(length.as_nanos()).unwrap_or(u64::MAX));
         } else if self.since_ok == SinceOk::OnlyRefusals {
-            return; // The cluster was available all the time.
+            return; // The cluster was available throughout.
         }
 
         let offset = |at: Instant| at.saturating_duration_since(self.started);
@@ -300,22 +302,22 @@ impl OutageTracker {
         }
     }
 
-    /// Number of times that another node became leader, according to the answers.
+    /// Number of leader changes, according to the responses.
     pub(crate) fn leader_changes(&self) -> u64 {
         let leader =
             |leader_term: Option<LeaderTerm>| leader_term.map(|leader_term| leader_term.leader);
-        let others = self.changes.iter().filter(|it| leader(it.before) != leader(it.after));
+        let others = self.changes.iter().filter(|gap| leader(gap.before) != leader(gap.after));
         others.count() as u64
     }
 
-    /// Minimum length of an outage. It is longer than the usual pauses between the operations of
-    /// this load, and than the round trip to a distant cluster.
+    /// The outage threshold. It exceeds both this workload's normal gap between operations and the
+    /// round-trip time, which matters over a WAN.
     pub(crate) fn outage_min(&self) -> Duration {
         let round_trip = self.fastest.unwrap_or_default();
         self.unusual_from(self.between.value_at_quantile(0.5)).max(2 * round_trip)
     }
 
-    /// The length from which a pause is unusual, if the median pause is `median_ns`.
+    /// The threshold for an unusual pause, given a median pause of `median_ns`.
     fn unusual_from(&self, median_ns: u64) -> Duration {
         Duration::from_micros(outage_min_us(median_ns / 1000, micros(self.gap_min)))
     }
@@ -325,7 +327,7 @@ impl OutageTracker {
         self.outage_min() <= wait
     }
 
-    /// Whether no operation has been sent since the last of them succeeded.
+    /// Whether no operation has been sent since the last pending one succeeded.
     pub(crate) fn is_idle(&self) -> bool {
         self.since.is_none()
     }
@@ -336,7 +338,7 @@ impl OutageTracker {
         self.gaps.iter().filter(move |gap| min <= gap.length)
     }
 
-    /// The availability. `watched` is the duration of the run without the pauses of this program.
+    /// The availability. `watched` is the run's duration, excluding stalls of this process.
     pub(crate) fn service(&self, watched: Duration) -> Service {
         let lengths: Vec<Duration> = self.outages().map(|gap| gap.length).collect();
         let total: Duration = lengths.iter().sum();
@@ -361,8 +363,7 @@ impl OutageTracker {
         }
     }
 
-    /// The idle times that are longer than the usual pauses of this load. Whether the cluster was
-    /// available in them is unknown.
+    /// Idle periods that are unusually long for this workload. Availability during them is unknown.
     fn long_idle_times(&self) -> impl Iterator<Item = Duration> {
         let is_known = self.idle.len() >= IDLES_MIN;
         let min = self.unusual_from(if is_known { self.idle.value_at_quantile(0.5) } else { 0 });
@@ -375,7 +376,7 @@ impl OutageTracker {
     }
 }
 
-/// Minimum number of idle times from which the usual pause is calculated.
+/// Minimum number of idle periods needed to estimate their normal length.
 const IDLES_MIN: u64 = 4;
 
 #[cfg(test)]
@@ -395,8 +396,8 @@ mod tests {
         (start, OutageTracker::new(start, Some(FIRST), GAP_MIN))
     }
 
-    /// A cluster that refuses all operations is available. A cluster is unavailable if it answers
-    /// nothing, or if it refuses a write and does not answer the next write.
+    /// A cluster that rejects all operations is available. It is unavailable if it never responds,
+    /// or if it rejects one write and does not respond to the next.
     #[test]
     fn refusals_alone_are_no_outage() {
         let gaps = |ends: &[bool]| {
@@ -419,7 +420,7 @@ mod tests {
         tracker.refused();
         tracker.begin(start + ms(20));
         tracker.done(start + ms(210), Some(FIRST));
-        assert_eq!(tracker.longest, ms(200), "between two that were done it counts");
+        assert_eq!(tracker.longest, ms(200), "it counts between two successes");
     }
 
     #[test]
@@ -459,7 +460,7 @@ mod tests {
         assert_eq!((tracker.leader_changes(), tracker.longest), (1, ms(320)));
     }
 
-    /// A second without pending operations is no outage.
+    /// A second without pending operations is not an outage.
     #[test]
     fn idle_time_is_no_gap() {
         let (start, mut tracker) = tracker();
@@ -472,7 +473,7 @@ mod tests {
         assert_eq!((tracker.gaps.len(), tracker.longest), (0, ms(2)));
     }
 
-    /// While all workers wait for writes, they send no reads. The availability for reads is then
+    /// While all workers are blocked on writes, they send no reads. Read availability is then
     /// unknown.
     #[test]
     fn unusual_idle_times_are_recorded() {
@@ -490,10 +491,10 @@ mod tests {
         };
         assert_eq!(long_idle_times(&[1, 1, 1, 5000]), [ms(5000)]);
         assert_eq!(long_idle_times(&[1, 900, 1, 5000, 1, 1, 1]), [ms(900), ms(5000)]);
-        assert_eq!(long_idle_times(&[300, 350, 300, 400]), [], "the load is so thin");
+        assert_eq!(long_idle_times(&[300, 350, 300, 400]), [], "normal for a sparse workload");
         let (start, mut tracker) = tracker();
         tracker.finish(start + ms(700));
-        assert_eq!(tracker.long_idle_times().collect::<Vec<_>>(), [ms(700)], "nobody asked at all");
+        assert_eq!(tracker.long_idle_times().collect::<Vec<_>>(), [ms(700)], "nothing was sent");
     }
 
     /// If an operation usually succeeds every 50 ms, a pause of 300 ms is not unusual.
@@ -512,7 +513,7 @@ mod tests {
         assert_eq!(lengths, [ms(1500)]);
     }
 
-    /// Ten clients send at the same time, and each answer takes 200 ms.
+    /// Ten clients send concurrently, and each response takes 200 ms.
     #[test]
     fn the_way_to_a_distant_cluster_is_no_outage() {
         let (mut now, mut tracker) = tracker();
@@ -533,12 +534,12 @@ mod tests {
         tracker.begin(start);
         tracker.done(start + ms(900), Some(LeaderTerm { leader: 0, ..SECOND }));
         tracker.done(start + ms(930), Some(SECOND));
-        let changes: Vec<_> = tracker.changes.iter().map(|it| (it.length, it.after)).collect();
+        let changes: Vec<_> = tracker.changes.iter().map(|gap| (gap.length, gap.after)).collect();
         assert_eq!(changes, [(ms(900), Some(SECOND))]);
         assert_eq!((&tracker.gaps, tracker.leader_changes()), (&tracker.changes, 1));
     }
 
-    /// A late answer of an old leader must not count as two changes of the leader.
+    /// A late response from an old leader must not count as two leader changes.
     #[test]
     fn a_late_answer_of_an_older_term_is_no_leader_change() {
         let (start, mut tracker) = tracker();

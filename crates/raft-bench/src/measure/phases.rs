@@ -27,15 +27,16 @@ pub(crate) enum Phase {
     /// The time before the first failover or outage, if `chaos-ctl` does not report the health.
     #[default]
     Before,
-    /// All members run and have caught up.
+    /// All members are running, and have caught up since the last fault. A follower that lags
+    /// without an injected fault still counts as healthy.
     Healthy,
-    /// Requests wait, and then succeed with another leader or term.
+    /// Requests wait, and then succeed with a new leader or term.
     Failover,
     /// Requests wait unusually long, and no new leader or term follows.
     Outage,
     /// A member is not running, or is paused.
     NodeDown,
-    /// All members run, and a fault such as a partition or a slow disk is active.
+    /// All members are running, and a fault such as a partition or a slow disk is active.
     OtherFault,
     /// All faults have ended, and a member is still behind.
     CatchingUp,
@@ -84,7 +85,7 @@ pub(crate) struct PhaseSummary {
     pub(crate) max_us: Option<u64>,
 }
 
-/// A time in which the cluster was not healthy. Times count from the start of the run.
+/// A period in which the cluster was not healthy. Times are relative to the start of the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Recovery {
@@ -106,7 +107,7 @@ pub(crate) struct PhaseReport {
     /// The phase in which the run ended. Missing if the run saw no fault.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) last_phase: Option<Phase>,
-    /// The completed recoveries that `chaos-ctl` reported: the first 50 000.
+    /// The first 50 000 completed recoveries that `chaos-ctl` reported.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) recoveries: Vec<Recovery>,
 }
@@ -148,7 +149,7 @@ impl Tally {
     }
 }
 
-/// A time between two successes, ordered by severity.
+/// A wait between two successes, ordered by severity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Wait {
     Short,
@@ -159,18 +160,18 @@ enum Wait {
     Failover,
 }
 
-/// Assigns time and requests to phases. Times count from the start of the run.
+/// Assigns time and requests to phases. Times are relative to the start of the run.
 #[derive(Debug, Default)]
 pub(crate) struct PhaseTracker {
     tallies: BTreeMap<(Phase, Wait), Tally>,
     /// The phase while requests succeed.
     current: Phase,
-    /// The results that belong to no phase yet.
+    /// Results not yet assigned to a phase.
     pending: Tally,
     /// The time until which the run has been tallied.
     assigned: Duration,
-    /// The ends of earlier waits. Each wait is less severe than the one before it, so the first that a
-    /// request overlaps is also the most severe.
+    /// The ends of earlier waits. Each wait is less severe than the one before it, so the first
+    /// that a request overlaps is also the most severe.
     waits: Vec<(Duration, Wait)>,
     degraded_since: Option<Duration>,
     recoveries: Vec<Recovery>,
@@ -212,7 +213,7 @@ impl PhaseTracker {
     pub(crate) fn end_wait(&mut self, now: Duration, length: Duration, is_failover: bool) {
         let wait =
             if is_failover { Wait::Failover } else { Wait::Long { millis: length.as_millis() } };
-        // A pause of this program is no part of the wait.
+        // A stall of this process is not part of the wait.
         self.assign(Wait::Short, now.saturating_sub(length), Tally::default());
         let pending = std::mem::take(&mut self.pending);
         self.assign(wait, now, pending);
@@ -260,8 +261,8 @@ impl PhaseTracker {
         self.advance(end);
     }
 
-    /// The phases of the finished run. A machine also stalls without a fault, so an outage alone
-    /// counts as a fault only together with failed attempts.
+    /// The phases of the finished run. A machine can stall even without a fault, so an outage
+    /// counts as a fault only if attempts also failed.
     pub(crate) fn report(&self, outage_min: Duration, has_failed_attempts: bool) -> PhaseReport {
         let mut tallies: BTreeMap<Phase, Tally> = BTreeMap::new();
         for (&(phase, wait), &tally) in &self.tallies {

@@ -12,7 +12,7 @@ use super::intervals::LATENCY_MAX;
 use super::outages::OutageTracker;
 use crate::load::operation::Kind;
 
-/// The results since the last line of progress that the bench sent to the supervisor.
+/// The results since the last progress update sent to the supervisor.
 #[derive(Debug)]
 pub(crate) struct RecentLoad {
     since: Instant,
@@ -22,11 +22,11 @@ pub(crate) struct RecentLoad {
     unknown: u64,
     /// Latencies in nanoseconds.
     latencies: Histogram<u64>,
-    /// Longest time in which writes were pending and none was acknowledged, and its end.
+    /// Length and end of the longest period in which writes were pending and none was acknowledged.
     longest_gap: Option<(Duration, Instant)>,
-    /// The longest such time that ended with another leader or term.
+    /// The longest such period that ended with a new leader or term.
     failover: Option<(Duration, Instant)>,
-    /// All such times, except the very short ones.
+    /// All such periods, except very short ones.
     pauses: Vec<(Duration, Instant)>,
 }
 
@@ -39,7 +39,7 @@ impl RecentLoad {
             reads: 0,
             failed: 0,
             unknown: 0,
-            latencies: latencies.expect("bounds and digits are allowed"),
+            latencies: latencies.expect("bounds and precision are valid"),
             longest_gap: None,
             failover: None,
             pauses: Vec::new(),
@@ -60,7 +60,7 @@ impl RecentLoad {
         }
     }
 
-    /// Records that a time without an acknowledged write has ended with another leader or term.
+    /// Records that a write gap ended with a new leader or term.
     pub(crate) fn failover(&mut self, now: Instant, gap: Duration) {
         self.failover = self.failover.max(Some((gap, now)));
     }
@@ -74,7 +74,7 @@ impl RecentLoad {
         }
     }
 
-    /// The results until now. `mono_us` converts a time to the monotonic clock of the machine.
+    /// The results so far. `mono_us` converts a time to the machine's monotonic clock.
     pub(crate) fn progress(
         &self,
         now: Instant,

@@ -1,4 +1,4 @@
-//! Records the results of all workers: latencies, outcomes, and the times in which no operation
+//! Records the results of all workers: latencies, outcomes, and periods in which no operation
 //! succeeded.
 //!
 //! All workers share a single recorder. Separate histograms for a thousand workers would need
@@ -31,28 +31,28 @@ pub(crate) struct Success {
     /// Time of the first attempt.
     pub(crate) sent: Instant,
     pub(crate) attempts: u32,
-    /// The leader according to the answer.
+    /// The leader according to the response.
     pub(crate) leader_term: Option<LeaderTerm>,
     /// Whether the operation succeeded but had no result: a get of a missing key, or a
     /// compare-and-swap that found another value.
     pub(crate) is_miss: bool,
 }
 
-/// The results of a kind of operation in the whole run.
+/// The results for one operation type over the whole run.
 #[derive(Clone, Debug)]
 pub(crate) struct KindTally {
     pub(crate) kind: Kind,
     pub(crate) ok: u64,
     pub(crate) failed: u64,
     pub(crate) unknown: u64,
-    /// Number of the failed operations for which the user lacked the right.
+    /// Number of operations that failed with permission denied.
     denied: u64,
     pub(crate) misses: u64,
-    /// Times from the first attempt to the answer, in nanoseconds. Only open loops have them,
-    /// because their latencies begin at the due time.
+    /// Service times, from first attempt to response, in nanoseconds. Recorded only in an open
+    /// loop, where latency is measured from the due time.
     pub(crate) service: Option<Histogram<u64>>,
-    /// Waiting times of unanswered operations, in nanoseconds. Only closed loops have them. Each
-    /// such operation stands for all operations that its worker could have sent meanwhile.
+    /// How long operations without a response waited, in nanoseconds. Recorded only in a closed
+    /// loop. Each represents all the operations that its worker could have sent meanwhile.
     pub(crate) unanswered: Option<Histogram<u64>>,
 }
 
@@ -70,30 +70,30 @@ pub(crate) struct Recorder {
     pub(crate) read_slots: Vec<u32>,
     /// Number of operations in flight.
     pub(crate) in_flight: u64,
-    /// Number of operations of an open loop that no worker could send in time.
+    /// Number of open-loop operations that no worker could send in time.
     pub(crate) dropped: u64,
     /// Delays between the due time and the first attempt, in nanoseconds.
     pub(crate) lag: Option<Histogram<u64>>,
-    /// Number of repeated attempts of successful operations.
+    /// Number of retries of successful operations.
     pub(crate) retries: u64,
     /// The longest time from the first attempt of an operation to its success.
     pub(crate) slowest: Duration,
-    /// The highest log index in a linearizable answer.
+    /// The highest log index in a linearizable response.
     pub(crate) highest_index: u64,
-    /// Descriptions of answers that prove a loss of data.
+    /// Descriptions of responses that prove data loss.
     pub(crate) forgotten: Vec<String>,
     last_end: Instant,
     /// The run lasts at least until this time, even if its last operation ended before.
     pub(crate) lasts_until: Instant,
-    /// Whether all operations have ended.
+    /// Whether all operations have completed.
     is_over: bool,
-    /// Detects pauses of this program.
+    /// Detects stalls of this process.
     pub(crate) stall_detector: StallDetector,
     /// The first error messages.
     pub(crate) messages: Vec<String>,
     /// Whether the run ended because no operation had succeeded for too long.
     pub(crate) gave_up: bool,
-    /// The results that the supervisor has not received yet. `None` if no supervisor listens.
+    /// The results that the supervisor has not received yet. `None` if no supervisor is listening.
     pub(crate) recent: Option<RecentLoad>,
 }
 
@@ -151,8 +151,7 @@ impl Recorder {
         }
     }
 
-    /// Records that this program is running. If it was paused before, the pause does not count as
-    /// waiting time.
+    /// Records that this process is running. A preceding stall does not count as waiting time.
     pub(crate) fn beat(&mut self, now: Instant) {
         if let Some(stall) = self.stall_detector.beat(now) {
             self.writes.exclude_stall(stall);
@@ -160,15 +159,14 @@ impl Recorder {
         }
     }
 
-    /// Records a periodic reading of the clocks. `slept` is the total time for which the machine
-    /// was suspended since its start.
+    /// Records a periodic clock reading. `slept` is the machine's total suspend time since boot.
     pub(crate) fn record_clocks(&mut self, now: Instant, slept: Duration) {
         self.beat(now);
         self.stall_detector.slept(now, slept);
     }
 
-    /// Records that an operation is sent. It was due at `due_at`. Until now, it waited for this
-    /// program and not for the cluster.
+    /// Records that an operation due at `due_at` was sent. Any delay so far was in this process,
+    /// not in the cluster.
     pub(crate) fn begin(&mut self, kind: Kind, due_at: Instant, now: Instant) {
         self.beat(now);
         self.advance_idle_phase(now);
@@ -179,22 +177,22 @@ impl Recorder {
         }
     }
 
-    /// Records the health that the supervisor reports. `since` counts from the start of the run.
+    /// Records the health reported by the supervisor. `since` is relative to the start of the run.
     pub(crate) fn set_health(&mut self, now: Instant, health: Option<Health>, since: Duration) {
         self.beat(now);
         self.advance_idle_phase(now);
         self.phases.set_health(health, since);
     }
 
-    /// Time without a waiting operation is no part of a failover or an outage.
+    /// Idle time is not part of a failover or an outage.
     fn advance_idle_phase(&mut self, now: Instant) {
         if self.primary().is_idle() {
             self.phases.advance(now - self.started);
         }
     }
 
-    /// Records a failed attempt. `term` is the term of the node that answered, or 0 without an
-    /// answer.
+    /// Records a failed attempt. `term` is the responding node's term, or 0 if there was no
+    /// response.
     pub(crate) fn fault(&mut self, now: Instant, write: bool, term: u64) {
         self.beat(now);
         if write {
@@ -204,9 +202,9 @@ impl Recorder {
         }
     }
 
-    /// Records the log index of a linearizable answer. `before` is the highest known index at the
-    /// time of the request. A lower index proves that the cluster has started a new log. `index` is
-    /// 0 if the answer has none.
+    /// Records the log index of a linearizable response. `before` is the highest index known when
+    /// the request was sent. A lower index proves that the cluster has started a new log. `index`
+    /// is 0 if the response has none.
     pub(crate) fn index(&mut self, now: Instant, before: u64, index: u64) {
         if index > 0 && index < before && self.forgotten.len() < MESSAGES_MAX {
             let at = now.saturating_duration_since(self.started).as_secs_f64();
@@ -296,12 +294,13 @@ impl Recorder {
         row.failed += u64::from(!is_unknown);
 
         let message = error.text();
-        if self.messages.len() < MESSAGES_MAX && !self.messages.iter().any(|it| it == message) {
+        if self.messages.len() < MESSAGES_MAX && !self.messages.iter().any(|known| known == message)
+        {
             self.messages.push(message.to_owned());
         }
     }
 
-    /// Whether the user lacks the right for a kind of operation, so that none of this kind has succeeded.
+    /// Whether some operation type was denied permission and has never succeeded.
     pub(crate) fn lacks_rights(&self) -> bool {
         self.tallies.iter().any(|tally| tally.denied > 0 && tally.ok == 0)
     }
@@ -319,7 +318,7 @@ impl Recorder {
         self.is_over = true;
     }
 
-    /// Time for which operations have been pending without any success.
+    /// How long operations have been pending without any success.
     pub(crate) fn pending_for(&mut self, now: Instant) -> Duration {
         self.beat(now);
         if self.is_over {
@@ -350,7 +349,7 @@ impl Recorder {
         self.last_end.max(self.lasts_until).saturating_duration_since(self.started)
     }
 
-    /// Time from the start to the end of the last operation, without the pauses of this program.
+    /// Time from the start until the last operation completed, excluding stalls of this process.
     pub(crate) fn awake(&self) -> Duration {
         self.stall_detector.awake(self.started, self.last_end)
     }
@@ -398,7 +397,7 @@ impl Recorder {
 
     fn tally(&mut self, kind: Kind) -> &mut KindTally {
         let tally = self.tallies.iter_mut().find(|tally| tally.kind == kind);
-        tally.expect("only kinds of the mix are drawn")
+        tally.expect("the operation type is in the mix")
     }
 }
 
@@ -431,7 +430,7 @@ mod tests {
         (started, Recorder::new(settings))
     }
 
-    /// An operation that waits for a free worker is late, but this is no outage of the cluster.
+    /// An operation waiting for a free worker is late, but that is not a cluster outage.
     #[test]
     fn waiting_for_a_worker_is_no_outage() {
         let (started, mut recorder) = recorder(true);
@@ -449,7 +448,7 @@ mod tests {
         assert!(ms(902) <= Duration::from_nanos(recorder.intervals.sum(Kind::Get, |_| true).max()));
     }
 
-    /// The program is stopped for three seconds. Meanwhile a write is in flight, and another
+    /// The process is stopped for three seconds. Meanwhile a write is in flight, and another
     /// operation is due.
     #[test]
     fn stall_of_the_bench_is_no_outage() {
@@ -474,8 +473,8 @@ mod tests {
         assert_eq!([longest(Kind::Put), longest(Kind::Get)], [40, 5]);
     }
 
-    /// Two concurrent writes may finish in any order. But a write that was sent after the end of
-    /// the other write must have a higher index.
+    /// Concurrent writes may complete in any order, but a write sent after another has completed
+    /// must have a higher index.
     #[test]
     fn a_log_that_went_back_is_noticed() {
         let (started, mut recorder) = recorder(false);
@@ -505,8 +504,11 @@ mod tests {
         recorder.finish();
         let live = (recorder.elapsed_until(later), recorder.pending_for(later));
         assert_eq!(live, (recorder.elapsed(), Duration::ZERO), "the history is being completed");
-        let counts: Vec<_> =
-            recorder.tallies.iter().map(|it| (it.kind, it.ok, it.failed, it.unknown)).collect();
+        let counts: Vec<_> = recorder
+            .tallies
+            .iter()
+            .map(|tally| (tally.kind, tally.ok, tally.failed, tally.unknown))
+            .collect();
         assert_eq!(counts, [(Kind::Put, 1, 0, 0), (Kind::Get, 0, 1, 0)]);
         let close = |value: u64, ms: u64| value.abs_diff(ms * 1_000_000) < 10_000;
         let put = recorder.intervals.sum(Kind::Put, |_| true);
@@ -517,7 +519,7 @@ mod tests {
         assert_eq!(recorder.retries, 2);
         assert_eq!((recorder.slots.len(), recorder.slots.iter().sum::<u32>()), (1, 1));
         assert_eq!(recorder.intervals.done.len(), 2);
-        assert_eq!(recorder.reads.gaps.len(), 1, "a read that nobody answered");
+        assert_eq!(recorder.reads.gaps.len(), 1, "a read without a response");
         assert!(recorder.writes.gaps.is_empty());
     }
 }

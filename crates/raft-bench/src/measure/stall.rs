@@ -1,8 +1,9 @@
-//! Detects pauses of this program: it was stopped by a signal, got no processor time, or was
-//! suspended with its machine. The program sees nothing of the cluster during a pause, so the pause
-//! must not count as an outage.
+//! Detects stalls of this process: it was stopped by a signal, starved of CPU, or its machine was
+//! suspended.
 //!
-//! A timer reads the clock regularly. If a reading comes much too late, the program did not run in
+//! A stalled process cannot observe the cluster, so a stall must not count as an outage.
+//!
+//! A timer reads the clock periodically. If a reading is far too late, the process did not run in
 //! between.
 
 use std::time::Duration;
@@ -11,25 +12,25 @@ use chaos_files::load_report::Stall;
 use nix::time::{ClockId, clock_gettime};
 use tokio::time::Instant;
 
-/// Interval between two readings of the clock.
+/// Interval between clock readings.
 pub(crate) const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Minimum length of a pause. A running program is never so late.
+/// Minimum length of a stall. A running process is never this late.
 const STALL_MIN: Duration = Duration::from_millis(250);
 
-/// Maximum number of recorded pauses.
+/// Maximum number of recorded stalls.
 const STALLS_MAX: usize = 1000;
 
-/// Detects pauses of this program.
+/// Detects stalls of this process.
 #[derive(Debug)]
 pub(crate) struct StallDetector {
     started: Instant,
-    /// The last time at which the program was running.
+    /// When the process was last seen running.
     last: Instant,
-    /// Total time for which the machine had been suspended by then, since its start.
+    /// The machine's total suspend time since boot, as of then.
     slept: Duration,
     pub(crate) stalls: Vec<Stall>,
-    /// Total length of the pauses that the monotonic clock has measured.
+    /// Total length of the stalls visible to the monotonic clock.
     pub(crate) total: Duration,
 }
 
@@ -38,8 +39,7 @@ impl StallDetector {
         Self { started, last: started, slept, stalls: Vec::new(), total: Duration::ZERO }
     }
 
-    /// Records that the program is running now. Returns the length of the pause before, if there
-    /// was a pause.
+    /// Records that the process is running. Returns the length of the preceding stall, if any.
     pub(crate) fn beat(&mut self, now: Instant) -> Option<Duration> {
         let late = now.saturating_duration_since(self.last);
         let began = self.last;
@@ -52,7 +52,7 @@ impl StallDetector {
         Some(late)
     }
 
-    /// Records the total time for which the machine has been suspended since its start.
+    /// Records the machine's total suspend time since boot.
     pub(crate) fn slept(&mut self, now: Instant, slept: Duration) {
         let more = slept.saturating_sub(self.slept);
         self.slept = slept;
@@ -68,7 +68,7 @@ impl StallDetector {
         }
     }
 
-    /// The time between two moments without the pauses.
+    /// The time between two instants, excluding stalls.
     pub(crate) fn awake(&self, from: Instant, to: Instant) -> Duration {
         let span = to.saturating_duration_since(from);
         if self.stalls.is_empty() {
@@ -88,7 +88,7 @@ impl StallDetector {
     }
 }
 
-/// Total time for which the machine has been suspended since its start.
+/// The machine's total suspend time since boot.
 pub(crate) fn machine_slept() -> Duration {
     let read = |clock| clock_gettime(clock).map(Duration::from).unwrap_or_default();
     // The clocks are read in this order so that a pause between the two readings does not count as
@@ -115,10 +115,11 @@ mod tests {
         stall_detector.slept(at(3350), ms(7));
         assert_eq!(stall_detector.beat(at(3390)), None);
         stall_detector.slept(at(3400), ms(9007));
-        let stalls = stall_detector.stalls.iter().map(|it| (it.at, it.length, it.asleep));
+        let stalls =
+            stall_detector.stalls.iter().map(|stall| (stall.at, stall.length, stall.asleep));
         let expected = [(ms(340), ms(3000), false), (ms(3400), ms(9000), true)];
         assert_eq!(stalls.collect::<Vec<_>>(), expected);
-        assert_eq!(stall_detector.total, ms(3000), "the monotonic clock does not know of sleep");
+        assert_eq!(stall_detector.total, ms(3000), "the monotonic clock excludes suspend time");
         assert_eq!(stall_detector.awake(at(300), at(3345)), ms(45));
         assert_eq!(stall_detector.awake(at(1000), at(2000)), ms(0));
         assert_eq!(stall_detector.awake(at(3340), at(3345)), ms(5));

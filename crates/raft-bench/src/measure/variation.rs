@@ -1,4 +1,4 @@
-//! How much the rate and the latencies vary within a run.
+//! How much throughput and latency vary within a run.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -10,9 +10,11 @@ use raft_console::numbers::as_float;
 use super::intervals::{Intervals, PackedLatencies, histogram};
 use super::latency::percentiles;
 
-/// Divides the complete intervals into parts, and compares their figures with those of the whole.
+/// Splits the complete intervals into batches, and compares each batch's metrics with the whole
+/// run's.
 pub(crate) fn variation(intervals: &Intervals) -> Variation {
-    let count = intervals.done.iter().take_while(|it| it.length == intervals.every).count();
+    let count =
+        intervals.done.iter().take_while(|interval| interval.length == intervals.every).count();
     if count < SAMPLES {
         return Variation::new();
     }
@@ -29,7 +31,7 @@ pub(crate) fn variation(intervals: &Intervals) -> Variation {
     ranges
 }
 
-/// The rate and the latencies in some consecutive intervals. `None` if no histogram begins in them.
+/// Throughput and latencies over consecutive intervals. `None` if no histogram starts in them.
 fn figures(intervals: &Intervals, part: Range<usize>) -> Option<BTreeMap<String, f64>> {
     let mut figures = BTreeMap::new();
     let mut add = |prefix: &str, nanos: &Histogram<u64>| {
@@ -61,7 +63,7 @@ mod tests {
     use super::*;
     use crate::load::operation::Kind;
 
-    /// The short last interval has no operations, and must not count as a slow part.
+    /// The short last interval has no operations, and must not count as a slow batch.
     #[test]
     fn variation_is_the_range_of_six_parts() {
         let measure = |counts: &[u64]| {

@@ -1,4 +1,4 @@
-//! The last lines of every report: the figures that most users ask for.
+//! The headline results, which end every report.
 
 use std::fmt::{self, Write as _};
 
@@ -9,10 +9,10 @@ use super::summary::Summary;
 use super::{VALUES_ABOVE_MIN, outages_in_words};
 use raft_console::numbers::{as_float, grouped, rounded, span, three_digits};
 
-/// The part of the values that is above p99.
+/// The fraction of values above p99.
 const ABOVE_P99: f64 = 0.01;
 
-/// The width of the names.
+/// The width of the label column.
 pub(super) const NAME_COLUMNS: usize = 21;
 
 pub(super) fn write(out: &mut String, summary: &Summary) -> fmt::Result {
@@ -28,17 +28,17 @@ pub(super) fn write(out: &mut String, summary: &Summary) -> fmt::Result {
         (None, Some(writes), reads) => {
             row("outages", outages(writes, "writes"))?;
             if let Some(reads) = reads.filter(|reads| reads.outages > 0) {
-                row("outages of reads", outages(&reads, "reads"))?;
+                row("read outages", outages(&reads, "reads"))?;
             }
         }
         (None, None, Some(reads)) => row("outages", outages(reads, "reads"))?,
         (None, None, None) => (),
     }
     // A failover is often too short to count as an outage.
-    if let Some(longest) = summary.failovers.iter().map(|it| it.outage).max() {
+    if let Some(longest) = summary.failovers.iter().map(|failover| failover.outage).max() {
         let text = match summary.failovers.len() {
-            1 => format!("1 change of the leader, which took {}", span(longest)),
-            count => format!("{count} changes of the leader; the longest took {}", span(longest)),
+            1 => format!("1 leader change, which took {}", span(longest)),
+            count => format!("{count} leader changes; the longest took {}", span(longest)),
         };
         row("failovers", text)?;
     }
@@ -87,7 +87,7 @@ fn p99(summary: &Summary) -> String {
     } else if as_float(count) * ABOVE_P99 < VALUES_ABOVE_MIN {
         format!("{p99} ms (uncertain with so few requests)")
     } else {
-        format!("{p99} ms (99 % of the answers came within this time)")
+        format!("{p99} ms (99 % of requests completed within this time)")
     }
 }
 
@@ -100,8 +100,9 @@ fn outages(service: &Service, requests: &str) -> String {
     } else if service.outages > 0 {
         outages_in_words(service)
     } else if service.outage_min <= service.longest_gap {
-        // So long a pause would be an outage, unless the cluster answered with refusals throughout.
-        format!("none, but the cluster refused all {requests} for {pause}")
+        // A pause this long would be an outage, unless the cluster was rejecting requests
+        // throughout.
+        format!("none, but the cluster rejected all {requests} for {pause}")
     } else {
         format!("none of {} or more (longest pause: {pause})", span(service.outage_min))
     }
@@ -112,7 +113,7 @@ mod tests {
     use super::super::example::{PUT, summary};
     use super::*;
 
-    /// A figure that the run cannot support must not look like a measurement.
+    /// A value that the data does not support must not look like a measurement.
     #[test]
     fn a_figure_says_when_it_is_in_doubt() {
         type SummaryChange = fn(&mut Summary);
@@ -132,7 +133,7 @@ mod tests {
             (|run| run.latency_us.count = 999, "34.4 ms (uncertain with so few requests)\n"),
             (|run| run.latency_us.count = 0, "average latency      -\np99 latency          -\n"),
             (|run| run.writes = None, "  none of 100 ms or more (longest pause: 20.0 ms)\n"),
-            (|run| run.reads = run.writes, "\noutages of reads     2 outages, longest 361 ms"),
+            (|run| run.reads = run.writes, "\nread outages         2 outages, longest 361 ms"),
             (|run| run.writes.as_mut().unwrap().available = None, "  unknown: no writes were sent"),
         ];
         for (change, part) in table {

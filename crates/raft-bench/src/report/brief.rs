@@ -1,5 +1,5 @@
-//! The report that fits a screen: the load, every sign of a problem, and the main figures.
-//! After a fault, the phases follow. They come last, so that they never scroll out of view.
+//! The one-screen report: the workload, any problems, and the headline results. After a fault, the
+//! phases follow. They come last, so that they never scroll out of view.
 
 use std::fmt;
 
@@ -9,16 +9,17 @@ use super::{COLUMNS, chart, ending, folded, heading, phases, problems};
 /// A terminal has 24 rows. The command, two rows of warnings and the next prompt take the others.
 const ROWS_MAX: usize = 20;
 
-/// Internal to the program `raft-client`. Formats the report without details. `remarks` are lines
-/// that the report shows before its last figures.
+/// Internal to `raft-client`. Formats the report without details. `remarks` are lines to show
+/// before the headline results.
 #[doc(hidden)]
 pub fn brief(summary: &Summary, remarks: &str) -> String {
-    let mut out = report(summary, remarks).expect("a string takes all");
-    phases::write(&mut out, &summary.phases, summary.failovers.len()).expect("a string takes all");
+    let mut out = report(summary, remarks).expect("writing to a String cannot fail");
+    phases::write(&mut out, &summary.phases, summary.failovers.len())
+        .expect("writing to a String cannot fail");
     out
 }
 
-/// Problems are never left out. The map of the availability gets the remaining rows.
+/// Problems are never omitted. The availability map uses the remaining rows.
 fn report(summary: &Summary, remarks: &str) -> Result<String, fmt::Error> {
     let mut top = String::new();
     let mut end = String::new();
@@ -36,7 +37,7 @@ fn report(summary: &Summary, remarks: &str) -> Result<String, fmt::Error> {
     Ok(top + &end)
 }
 
-/// The rows that a text takes on a terminal. A long path takes more than one.
+/// The number of terminal rows that `text` occupies. A long path takes more than one.
 fn rows(text: &str) -> usize {
     text.lines().map(|line| line.chars().count().div_ceil(COLUMNS).max(1)).sum()
 }
@@ -88,9 +89,9 @@ saved run
 successful requests  11 644 of 11 644
 requests per second  970 (the run took 12.0 s)
 average latency      10.3 ms (median 8.47 ms, maximum 1 362 ms)
-p99 latency          34.4 ms (99 % of the answers came within this time)
-outages              2 outages, longest 361 ms, together 511 ms
-failovers            1 change of the leader, which took 361 ms
+p99 latency          34.4 ms (99 % of requests completed within this time)
+outages              2 outages, longest 361 ms, total 511 ms
+failovers            1 leader change, which took 361 ms
 retries              61 (requests that were sent again)
 ";
         let shown = fitting(&chaos(), "saved run\n");
@@ -125,7 +126,7 @@ retries              61 (requests that were sent again)
         let shown = brief(&run, "expect  p99<1ms  NOT MET: 34.4 ms\n");
         for part in [
             "the run was interrupted",
-            "THE BENCH WAS PAUSED",
+            "THE BENCHMARK WAS PAUSED",
             "DATA LOSS: at 3.0 s",
             "5 never sent",
             "no write was completed in the last 110 ms of the run",

@@ -1,4 +1,4 @@
-//! Charts made of characters: the histogram, the throughput, and the availability.
+//! Text charts of latency, throughput and availability.
 
 use std::fmt::{self, Write as _};
 use std::time::Duration;
@@ -16,19 +16,18 @@ use raft_console::numbers::{as_float, grouped, rounded, seconds};
 /// Length of the longest bar in columns.
 const BAR: u64 = 32;
 
-/// If a bin has a smaller percentage of the values, the chart only shows that it is below this
-/// limit.
+/// Smaller percentages are shown only as being below this limit.
 const PERCENT_MIN: f64 = 0.1;
 
-/// Maximum number of percentiles that fit beside a bar.
+/// Maximum number of percentile labels that fit next to a bar.
 const MARKS_MAX: usize = 4;
 
-/// Draws the latencies in bins of increasing width, and names the percentiles in each bin.
+/// Draws the latencies in bins of increasing width, and labels each bin with its percentiles.
 pub(super) fn histogram(out: &mut String, bins: &[Bin], latency: &Latency) -> fmt::Result {
     let all: u64 = bins.iter().map(|bin| bin.count).sum();
     let most = bins.iter().map(|bin| bin.count).max().unwrap_or(0);
     if all < 100 {
-        return Ok(()); // So few values do not show a distribution.
+        return Ok(()); // Too few values to show a distribution.
     }
     writeln!(out)?;
     for (row, bin) in bins.iter().enumerate() {
@@ -56,7 +55,7 @@ pub(super) fn histogram(out: &mut String, bins: &[Bin], latency: &Latency) -> fm
     Ok(())
 }
 
-/// Formats a bound of a bin in milliseconds.
+/// Formats a bin boundary in milliseconds.
 fn bound(micros: u64) -> String {
     let millis = as_float(micros) / 1000.0;
     if millis < 10.0 { format!("{millis}") } else { grouped(rounded(millis)) }
@@ -99,7 +98,7 @@ pub(super) fn throughput(out: &mut String, summary: &Summary) -> fmt::Result {
     let min = grouped(rounded(rate(cells.iter().min().copied().unwrap_or(0))));
     let max = grouped(rounded(rate(cells.iter().max().copied().unwrap_or(0))));
     let every = seconds_short(cell);
-    writeln!(out, "\n  op/s, {every} a bar  {}  min {min}  max {max}", sparkline(&cells))
+    writeln!(out, "\n  op/s, {every}/bar  {}  min {min}  max {max}", sparkline(&cells))
 }
 
 fn seconds_short(span: Duration) -> String {
@@ -115,8 +114,8 @@ const SLOTS_PER_MINUTE: usize = 600;
 /// The possible widths of a cell, in slots of a tenth of a second.
 const WIDTHS: [usize; 9] = [1, 2, 5, 10, 20, 50, 100, 300, 600];
 
-/// The smallest width of a cell with which the run has at most `cells_max` cells. The cells of a
-/// very long run have whole minutes.
+/// The smallest cell width that fits the run into `cells_max` cells. Very long runs use whole
+/// minutes.
 fn cell_slots(elapsed: Duration, cells_max: usize) -> usize {
     let slots = elapsed.as_millis().div_ceil(SLOT.as_millis());
     let slots = usize::try_from(slots).unwrap_or(usize::MAX);
@@ -133,10 +132,10 @@ const LINE: usize = 40;
 /// Maximum number of lines of the map.
 const LINES: usize = 6;
 
-/// Maximum number of faults that are named beside a line of the map.
+/// Maximum number of faults listed next to a line of the map.
 pub(super) const FAULTS_MAX: usize = 4;
 
-/// Number of columns beside a line of the map.
+/// Width of the margin next to the map, in columns.
 const BESIDE: usize = 30;
 
 /// The characters of a map, and their meanings.
@@ -146,20 +145,19 @@ const LEGEND: [(char, &str); 6] = [
     ('.', "stopped briefly"),
     ('X', "stopped"),
     ('-', "none sent"),
-    ('z', "bench paused"),
+    ('z', "client paused"),
 ];
 
 /// The limits of a map.
 #[derive(Clone, Copy)]
 struct MapSize {
     lines_max: usize,
-    /// Maximum number of faults that are named beside a line.
+    /// Maximum number of faults listed next to a line.
     faults_max: usize,
 }
 
-/// Draws a map of the times with and without successful operations, and names the faults beside it.
-/// Only runs with an outage or a fault have this map. If a run has writes and reads, the reads get
-/// their own map if they had an outage.
+/// Draws an availability map, with the faults in the margin. Only runs with an outage or a fault
+/// have one. In a mixed workload, reads have a separate map if they had an outage.
 pub(super) fn availability(out: &mut String, summary: &Summary) -> fmt::Result {
     let size = MapSize { lines_max: LINES, faults_max: FAULTS_MAX };
     first_map(out, summary, size)?;
@@ -229,7 +227,7 @@ fn map(
     for (row, line) in marks.chunks(LINE).enumerate() {
         let start = cell * u32::try_from(row * LINE).unwrap_or(u32::MAX);
         let end = start + cell * u32::try_from(LINE).unwrap_or(u32::MAX);
-        let events = summary.events.iter().filter(|it| start <= it.at && it.at < end);
+        let events = summary.events.iter().filter(|event| start <= event.at && event.at < end);
         let mut aside = aside(events, size.faults_max).into_iter();
         let first = aside.next().unwrap_or_default();
         let line: String = line.iter().collect();
@@ -256,7 +254,8 @@ fn marks(summary: &Summary, operations: &MappedOperations<'_>, width: usize) -> 
         let from = cell * place;
         let overlaps = |at: Duration, length: Duration| at < from + cell && from < at + length;
         let has_outage = operations.outages.iter().any(|(at, length)| overlaps(*at, *length));
-        let is_paused = summary.stalls.iter().any(|it| !it.asleep && overlaps(it.at, it.length));
+        let is_paused =
+            summary.stalls.iter().any(|stall| !stall.asleep && overlaps(stall.at, stall.length));
         match (count, has_outage) {
             (0, _) if is_paused => 'z',
             (0, true) => 'X',
@@ -270,8 +269,8 @@ fn marks(summary: &Summary, operations: &MappedOperations<'_>, width: usize) -> 
     (0..).zip(counts).map(mark).collect()
 }
 
-/// The text that names the faults beside a line of the map. If there are more than `faults_max`,
-/// faults of leaders take precedence.
+/// The fault labels for one line of the map. If there are more than `faults_max`, leader faults
+/// take precedence.
 fn aside<'a>(faults: impl Iterator<Item = &'a FaultEvent>, faults_max: usize) -> Vec<String> {
     let mut named: Vec<&FaultEvent> = faults.collect();
     named.sort_by_key(|fault| fault.role != "leader");

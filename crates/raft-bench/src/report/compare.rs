@@ -11,7 +11,7 @@ use chaos_files::check::BusyMachine;
 use chaos_files::load_report::{LoadReport, Verification};
 use chaos_files::statistics::{Estimate, RATE, Trend};
 use raft_console::fold::fold;
-use raft_console::numbers::{as_float, grouped, micros};
+use raft_console::numbers::{as_float, counted, micros};
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Value, json};
 
@@ -35,7 +35,7 @@ pub enum CompareError {
     /// A file cannot be read.
     #[error("could not read {path}: {why}", path = .0.display(), why = .1)]
     Unreadable(PathBuf, String),
-    /// The loads, the clusters or the builds differ.
+    /// The workloads, clusters or builds differ.
     #[error("the runs cannot be compared, because these values differ: {0}")]
     Unlike(String),
 }
@@ -44,12 +44,12 @@ pub enum CompareError {
 const REPORT_BYTES_MAX: u64 = 256 << 20;
 
 /// One factor each for p50, p90, p99 and p99.9. If a percentile looks worse by at least its factor,
-/// the comparison does not pass, even if chance may explain the difference. The higher a
-/// percentile, the more it differs between equal runs. For p99.99, no factor would be large enough.
+/// the comparison does not pass, even if noise may explain the difference. Higher percentiles vary
+/// more between identical runs. For p99.99, no factor would be large enough.
 const DOUBT_FACTORS: [f64; 4] = [1.0, 3.0, 5.0, 20.0];
 
 /// Why a comparison is inconclusive if a run ended because of `--give-up`.
-const ENDED_EARLY: &str = "ended early, because the cluster acknowledged nothing any more";
+const ENDED_EARLY: &str = "ended early, because the cluster stopped acknowledging requests";
 
 impl Run {
     /// Reads a `bench.json`. `path` is this file or its directory.
@@ -73,7 +73,7 @@ impl Run {
         self.check_with_extras(plan, &Extras::default(), connections)
     }
 
-    /// Like [`Run::check`], with further settings. Internal.
+    /// Like [`Run::check`], with extra settings. Internal.
     #[doc(hidden)]
     pub fn check_with_extras(
         &self,
@@ -85,7 +85,7 @@ impl Run {
         let own = &real_load(&self.report);
         let mut unlike = load_differences(own, load.as_object().unwrap_or(own));
         if self.report.client_debug_build != cfg!(debug_assertions) {
-            unlike.push("the builds of the client".to_owned());
+            unlike.push("the client builds".to_owned());
         }
         if unlike.is_empty() { Ok(()) } else { Err(CompareError::Unlike(unlike.join(", "))) }
     }
@@ -121,8 +121,8 @@ pub enum Ending {
 }
 
 impl Comparison {
-    /// Compares two runs. A value is better or worse only if the higher one exceeds the lower one by
-    /// the fraction `noise`, and the variation within the runs does not explain the difference.
+    /// Compares two runs. A value is better or worse only if the higher one exceeds the lower one
+    /// by the fraction `noise`, and the variation within the runs does not explain the difference.
     pub fn of(before: &Run, after: &Run, noise: f64) -> Result<Self, CompareError> {
         let before = &before.report;
         let after = &after.report;
@@ -149,8 +149,8 @@ impl Comparison {
             }
             let unsuccessful = run.failed + run.unknown + run.dropped;
             if unsuccessful > 0 {
-                let count = grouped(unsuccessful);
-                notes.push(format!("in the {name} run, {count} operations did not succeed"));
+                let count = counted(unsuccessful, "operation");
+                notes.push(format!("in the {name} run, {count} did not succeed"));
             }
         }
         for (name, run) in named {
@@ -187,7 +187,7 @@ impl Comparison {
         self.is_unsafe || self.rows.iter().any(|row| row.trend == Trend::Worse)
     }
 
-    /// Internal to the program `raft-client`. Removes the values that are 0 in both runs.
+    /// Internal to `raft-client`. Removes the values that are 0 in both runs.
     #[doc(hidden)]
     #[must_use]
     pub fn without_zeros(mut self) -> Self {
@@ -210,34 +210,35 @@ impl Comparison {
                 Trend::Better => "  better",
                 Trend::Worse => "  WORSE",
             };
-            let change = row.change().map_or("new".to_owned(), |it| format!("{:+.1}%", it * 100.0));
+            let change =
+                row.change().map_or("new".to_owned(), |ratio| format!("{:+.1}%", ratio * 100.0));
             let [before, after] = row.cells();
             writeln!(out, "{:<24}{before:>12}{after:>12}{change:>10}{word}", row.label)
-                .expect("a string takes all");
+                .expect("writing to a String cannot fail");
         }
         writeln!(
             out,
-            "equal runs differ too, so only a factor above {:.2} is better or worse",
+            "identical runs vary, so only a factor above {:.2} counts as better or worse",
             1.0 + self.noise
         )
-        .expect("a string takes all");
+        .expect("writing to a String cannot fail");
         if self.rows.iter().any(|row| row.trend == Trend::TooFew) {
             out.push_str(
-                "may be noise: the runs are too short for this figure, or it varies too much\n",
+                "may be noise: the runs are too short for this metric, or it varies too much\n",
             );
         }
         for note in &self.notes {
             writeln!(out, "{}", fold(&format!("note: {note}"), COLUMNS, 4))
-                .expect("a string takes all");
+                .expect("writing to a String cannot fail");
         }
         for doubt in &self.doubts {
-            writeln!(out, "INCONCLUSIVE: {doubt}").expect("a string takes all");
+            writeln!(out, "INCONCLUSIVE: {doubt}").expect("writing to a String cannot fail");
         }
         if self.ending() == Ending::Inconclusive && self.doubts.is_empty() {
             let rows = self.rows.iter().filter(|row| row.may_be_worse);
             let labels = rows.map(|row| row.label.as_str()).collect::<Vec<_>>().join(", ");
             let line = format!("INCONCLUSIVE: {labels} may be worse; compare longer runs (-z 30s)");
-            writeln!(out, "{}", fold(&line, COLUMNS, 4)).expect("a string takes all");
+            writeln!(out, "{}", fold(&line, COLUMNS, 4)).expect("writing to a String cannot fail");
         }
         out
     }
@@ -278,7 +279,7 @@ impl Serialize for Comparison {
     }
 }
 
-/// The reason why a run has no valid measurement, if there is a reason.
+/// Why a run's measurement is invalid, if it is.
 fn doubt(run: &LoadReport) -> Option<String> {
     if run.gave_up {
         Some(ENDED_EARLY.to_owned())
@@ -304,14 +305,14 @@ fn measured(run: &LoadReport) -> u64 {
     run.ops.iter().map(|op| op.latency_us.count).sum()
 }
 
-/// Number of lost, repeated and unexpected writes and of wrong reads. `None` if the writes were not
-/// read back.
+/// Number of lost, duplicated and unexpected writes, plus wrong reads. `None` if the writes were
+/// not read back.
 fn damage(run: &LoadReport) -> Option<u64> {
     let Some(Verification::Done(found)) = &run.verify else { return None };
     Some(found.lost + found.applied_twice + found.unexpected + found.wrong_reads)
 }
 
-/// Compares the share of the time that outages took, and the longest outages.
+/// Compares the fraction of time spent in outages, and the longest outages.
 fn outages(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     let classes = [("write", both.map(|run| run.writes)), ("read", both.map(|run| run.reads))];
     let mut rows = Vec::new();
@@ -338,7 +339,7 @@ fn outages(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     rows
 }
 
-/// Compares the shares of unsuccessful operations, and the numbers of errors in the data.
+/// Compares error rates, and the number of verification errors.
 fn counts(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     let wholes = both.map(|run| run.ok + run.failed + run.unknown + run.dropped);
     let share = |name, parts| {
@@ -356,14 +357,15 @@ fn counts(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     rows
 }
 
-/// Shows the failovers, if a run has any. These rows get no verdict, because the rows of the
-/// outages already judge the effect of the failovers.
+/// Shows the failovers, if a run has any. These rows have no verdict, because the outage rows
+/// already cover their impact.
 fn failovers(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     let counts = both.map(|run| run.failovers.len() as u64);
     if counts == [0, 0] {
         return Vec::new();
     }
-    let longest = both.map(|run| run.failovers.iter().map(|it| it.outage_us).max().unwrap_or(0));
+    let longest =
+        both.map(|run| run.failovers.iter().map(|failover| failover.outage_us).max().unwrap_or(0));
     let row = |name, unit, values: [u64; 2]| {
         let row = ComparisonRow::new(name, unit, values.map(as_float).map(Estimate::single), noise);
         ComparisonRow { trend: Trend::NotCompared, may_be_worse: false, ..row }
@@ -371,12 +373,12 @@ fn failovers(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     vec![row("failovers", Unit::Count, counts), row("longest failover", Unit::Micros, longest)]
 }
 
-/// Compares the latencies of each kind of operation.
+/// Compares the latencies of each operation type.
 fn latencies(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     let [before, after] = both;
     let mut rows = Vec::new();
     for op in &before.ops {
-        let Some(other) = after.ops.iter().find(|it| it.op == op.op) else { continue };
+        let Some(other) = after.ops.iter().find(|other| other.op == op.op) else { continue };
         let old = op.latency_us;
         let new = other.latency_us;
         let fewer = old.count.min(new.count);
@@ -398,7 +400,7 @@ fn latencies(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
             }
             let values_above = as_float(fewer) * above;
             let is_alarming = row.may_be_worse && values_above >= 1.0;
-            // With few operations, p99 is the maximum, and stands for the whole tail.
+            // With few operations, p99 is the maximum, and represents the whole tail.
             if values_above >= VALUES_ABOVE_MIN || is_alarming || name == "p99" {
                 rows.push(row);
             }
@@ -409,8 +411,8 @@ fn latencies(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     rows
 }
 
-/// The load that a run has sent. A version without `connections_used` sent all small values over one connection,
-/// however many it had opened.
+/// The workload that a run actually sent. Versions without `connections_used` sent all small values
+/// over one connection, however many they had opened.
 fn real_load(run: &LoadReport) -> serde_json::Map<String, Value> {
     let number = |name: &str| run.load.get(name).and_then(Value::as_u64).unwrap_or(0);
     let is_small = number("value_bytes_max") <= SMALL_VALUE_BYTES_MAX as u64;
@@ -421,7 +423,7 @@ fn real_load(run: &LoadReport) -> serde_json::Map<String, Value> {
     load
 }
 
-/// Lists the differences between two loads.
+/// Lists the differences between two workloads.
 fn load_differences(
     before: &serde_json::Map<String, Value>,
     after: &serde_json::Map<String, Value>,

@@ -1,4 +1,4 @@
-//! An example of a summary, for tests.
+//! An example summary for tests.
 
 use std::sync::Arc;
 
@@ -138,7 +138,7 @@ fn service() -> Service {
     }
 }
 
-/// A run of twelve seconds with a killed leader and a second, shorter outage.
+/// A twelve-second run with a killed leader and a second, shorter outage.
 pub(in super::super) fn summary() -> Summary {
     let mut slots = vec![100; 120];
     slots[31..34].fill(0);

@@ -1,4 +1,4 @@
-//! Expectations of the user about a run, for example `p99<50ms`, `get.p99.9<=5ms`, `unavail<2s`,
+//! User-defined thresholds for a run, for example `p99<50ms`, `get.p99.9<=5ms`, `unavail<2s`,
 //! `lost=0` or `ops>5000`.
 
 use std::fmt;
@@ -14,7 +14,7 @@ use super::VALUES_ABOVE_MIN;
 use super::summary::Summary;
 use crate::load::operation::Kind;
 use crate::measure::latency::NANOS_PER_MICRO;
-use raft_console::numbers::{as_float, grouped, micros, span};
+use raft_console::numbers::{as_float, counted, grouped, micros, span};
 
 /// An expectation.
 #[derive(Clone, Debug, PartialEq)]
@@ -27,10 +27,10 @@ pub struct Expectation {
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Metric {
-    /// The latency of this kind, or of all operations.
+    /// The latency of this operation type, or of all operations.
     Latency(Option<Kind>, Point),
-    /// Total length of the outages of writes or reads, depending on the kind. Without a kind, the
-    /// higher of the two totals is judged. The kind means the same in `Longest` and `Outages`.
+    /// Total write or read outage time, depending on the operation type. Without a type, the higher
+    /// total is used. The same applies to `Longest` and `Outages`.
     Unavailable(Option<Kind>),
     /// The longest time in which operations were pending and none succeeded.
     Longest(Option<Kind>),
@@ -159,8 +159,8 @@ impl Expectation {
         self.relation.holds(value, bound)
     }
 
-    /// Checks an expectation about outages. Without a kind, judges the worse of writes and reads.
-    /// The cluster may also have been unavailable in times that the run did not observe.
+    /// Checks an outage expectation. Without an operation type, uses the worse of writes and reads.
+    /// The cluster may also have been unavailable while the run was not observing it.
     fn judge_outages(&self, summary: &Summary, kind: Option<Kind>) -> Kept {
         let (writes, reads) = match kind {
             None => (summary.writes, summary.reads),
@@ -190,8 +190,8 @@ impl Expectation {
             return Kept::No(span(worst));
         }
 
-        // The expectation must hold even if the cluster was down whenever the bench did not observe
-        // it: while the bench sent no operation (`unasked`), or was itself paused (`stalls`).
+        // The expectation must hold even if the cluster was down whenever it was unobserved: while
+        // the benchmark was idle (`unasked`) or stalled (`stalls`).
         let stalls = summary.stalls.iter().map(|stall| stall.length);
         let total_stall: Duration = stalls.clone().sum();
         let longest_stall = stalls.max().unwrap_or_default();
@@ -206,7 +206,7 @@ impl Expectation {
                 if is_longest { observed.max(unobserved) } else { observed + unobserved };
             if !holds(worst_case) {
                 return Kept::Untold(format!(
-                    "{}, but the bench did not observe the cluster for {}",
+                    "{}, but the benchmark did not observe the cluster for {}",
                     span(worst),
                     span(unobserved)
                 ));
@@ -231,7 +231,7 @@ fn latency(summary: &Summary, kind: Option<Kind>, point: Point) -> Result<u64, K
     if latency.count == 0 {
         return Err(Kept::Untold("no operation succeeded".to_owned()));
     }
-    let not_met = || Kept::No(format!("{} operations did not succeed", grouped(unsuccessful)));
+    let not_met = || Kept::No(format!("{} did not succeed", counted(unsuccessful, "operation")));
     match point {
         Point::Max | Point::Mean if unsuccessful > 0 => Err(not_met()),
         Point::Max => Ok(latency.max),
@@ -251,7 +251,7 @@ fn latency(summary: &Summary, kind: Option<Kind>, point: Point) -> Result<u64, K
     }
 }
 
-/// The fraction of the values that lies above a percentile: 0.01 for p99.
+/// The fraction of values above a percentile: 0.01 for p99.
 fn fraction_above(percent: f64) -> f64 {
     // The percentage is rounded to nine decimals. Otherwise 10 000 values would have slightly less
     // than ten above p99.9.
@@ -293,7 +293,7 @@ impl fmt::Display for Expectation {
 
 /// The supported metrics, for error messages.
 const METRICS: &str = "a percentile below 100 such as p95, max, mean, unavail, longest and outages \
-                       (for one kind of operation: put.p99), lost, failed, unknown, dropped, errors, ops";
+                       (per operation: put.p99), lost, failed, unknown, dropped, errors, ops";
 
 impl FromStr for Expectation {
     type Err = String;
@@ -311,7 +311,7 @@ impl FromStr for Expectation {
             Some((name.trim(), *relation, bound.trim()))
         });
         let (name, relation, bound) = split.ok_or(
-            "write a metric, a comparison (< <= > >= =) and a limit, for example p99<50ms",
+            "expected a metric, a comparison (< <= > >= =) and a limit, for example p99<50ms",
         )?;
         let metric =
             metric(name).ok_or_else(|| format!("unknown metric `{name}`: use {METRICS}"))?;
@@ -322,7 +322,7 @@ impl FromStr for Expectation {
             }
             Metric::Errors => {
                 let percent = bound.strip_suffix('%').and_then(|part| part.trim().parse().ok());
-                Bound::Percent(percent.ok_or("write a percentage, for example errors<0.1%")?)
+                Bound::Percent(percent.ok_or("expected a percentage, for example errors<0.1%")?)
             }
             _ => Bound::Number(
                 bound
@@ -419,7 +419,7 @@ mod tests {
         assert_eq!(judged("lost=0", &summary), Kept::Untold(nothing));
     }
 
-    /// The cluster refuses each write at once, so it has no outage, and the reads are fast.
+    /// The cluster rejects each write immediately, so there is no outage, and the reads are fast.
     #[test]
     fn no_limit_is_met_without_a_successful_write() {
         let mut summary = example::summary();
@@ -453,14 +453,14 @@ mod tests {
         );
     }
 
-    /// The cluster may have been unavailable in times that the run did not observe.
+    /// The cluster may have been unavailable while the run was not observing it.
     #[test]
     fn expectation_is_not_met_in_unobserved_time() {
         let mut summary = example::summary();
         let reads = summary.reads.as_mut().unwrap();
         reads.unasked = MS(3_000);
         reads.longest_unasked = MS(1_500);
-        let why = "511 ms, but the bench did not observe the cluster for 3.00 s".to_owned();
+        let why = "511 ms, but the benchmark did not observe the cluster for 3.00 s".to_owned();
         assert_eq!(judged("unavail<2s", &summary), Kept::Untold(why));
         assert!(matches!(judged("unavail<4s", &summary), Kept::Yes(_)));
         assert!(matches!(judged("longest<2s", &summary), Kept::Yes(_)));
@@ -475,8 +475,7 @@ mod tests {
         assert!(matches!(judged("unavail<2s", &summary), Kept::Untold(_)));
     }
 
-    /// More than 1 % of the operations were never done. So no successful operation gives the 99th
-    /// percentile.
+    /// More than 1 % of the operations never completed, so p99 does not fall on a successful one.
     #[test]
     fn latency_expectation_counts_failed_operations() {
         let mut summary = example::summary();
@@ -500,16 +499,19 @@ mod tests {
     #[test]
     fn invalid_expectation_is_refused() {
         let table = [
-            ("p99", "write a metric, a comparison (< <= > >= =) and a limit, for example p99<50ms"),
+            (
+                "p99",
+                "expected a metric, a comparison (< <= > >= =) and a limit, for example p99<50ms",
+            ),
             ("p100<1ms", "unknown metric `p100`: use a percentile below 100"),
             ("pNaN<1ms", "unknown metric"),
-            ("errors<1", "write a percentage, for example errors<0.1%"),
+            ("errors<1", "expected a percentage, for example errors<0.1%"),
             ("lost=none", "invalid number `none`"),
         ];
         for (text, error) in table {
             let message = text.parse::<Expectation>().unwrap_err();
             assert!(message.starts_with(error), "{text}: {message}");
         }
-        assert!("p99<50".parse::<Expectation>().is_err(), "a time has a unit");
+        assert!("p99<50".parse::<Expectation>().is_err(), "a duration needs a unit");
     }
 }

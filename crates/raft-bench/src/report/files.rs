@@ -1,8 +1,8 @@
-//! The files of a run, for other programs.
+//! A run's machine-readable output files.
 //!
 //! ```text
 //! bench.json      the summary, as `-o json` prints it
-//! intervals.csv   a row for each kind of operation in each interval
+//! intervals.csv   a row for each operation type in each interval
 //! events.jsonl    failovers, outages and the faults of a chaos run, in order of time
 //! KIND.hlog       a histogram for each interval, in nanoseconds (HdrHistogram's log, V2)
 //! KIND.hgrm       the percentiles of the whole run, in milliseconds
@@ -45,12 +45,11 @@ impl Summary {
             return Ok(());
         }
         let name = entry.file_name().to_string_lossy().into_owned();
-        Err(format!("it contains `{name}`, but no bench.json, so it is not the directory of a run"))
+        Err(format!("it contains `{name}`, but no bench.json, so it is not a run directory"))
     }
 
-    /// Writes all files of the run to `dir`, and creates the directory if necessary. Removes the
-    /// files of an older run. A lock prevents that several runs write there at the same time and
-    /// mix their files.
+    /// Writes all of the run's files to `dir`, creating it if necessary. Removes the files of an
+    /// older run. A lock keeps concurrent runs from mixing their files.
     pub fn write_files(&self, dir: &Path) -> io::Result<()> {
         fs::create_dir_all(dir)?;
         let locked = File::open(dir)?;
@@ -88,7 +87,8 @@ impl Summary {
             let length = slice.length.as_secs_f64();
             let LeaderTerm { leader, term } = slice.leader_term.unwrap_or(LeaderTerm::UNKNOWN);
             for (kind, row) in self.slices.kinds.iter().zip(&slice.rows) {
-                let [p50, p90, p99, max] = [row.p50, row.p90, row.p99, row.max].map(|it| it / 1000);
+                let [p50, p90, p99, max] =
+                    [row.p50, row.p90, row.p99, row.max].map(|nanos| nanos / 1000);
                 let cells = [row.ok, row.failed, row.unknown, row.retries, p50, p90, p99, max];
                 let cells = cells.map(|cell| cell.to_string()).join(",");
                 let name = kind.name();
@@ -111,7 +111,7 @@ impl Summary {
                 json!({"kind": fault.kind, "src": "chaos", "node": fault.node, "role": fault.role});
             events.push((micros(fault.at), event));
         }
-        // Without writes, `gaps` already contains the gaps of the reads.
+        // Without writes, `gaps` already contains the read gaps.
         let reads = if self.writes.is_some() { &self.read_gaps[..] } else { &[] };
         let gaps = self.gaps.iter().map(|gap| ("gap", gap));
         for (kind, gap) in gaps.chain(reads.iter().map(|gap| ("read_gap", gap))) {
@@ -165,8 +165,8 @@ fn remove_run(dir: &Path) -> io::Result<()> {
 /// The histograms contain nanoseconds. This divisor converts them to the milliseconds in the files.
 const DIVISOR: f64 = 1_000_000.0;
 
-/// Writes the log without tags, because the name of the file already contains the kind.
-/// HdrHistogram's own log processor ignores lines with a tag unless its user asks for this tag.
+/// Writes the log without tags, because the file name already identifies the operation type.
+/// HdrHistogram's log processor ignores tagged lines unless that tag is requested.
 fn write_hlog<'a>(
     mut file: &mut dyn Write,
     intervals: impl Iterator<Item = (&'a PackedLatencies, Histogram<u64>)>,
@@ -232,7 +232,7 @@ mod tests {
     use super::super::example;
     use super::*;
 
-    /// The files may be written long after the load, when its writes have been read back.
+    /// The files may be written long after the workload, once its writes have been read back.
     #[test]
     fn histogram_log_begins_with_the_load() {
         let started_at = SystemTime::UNIX_EPOCH + Duration::from_secs(1_700_000_001);

@@ -1,4 +1,4 @@
-//! The first lines of every report: the load and the cluster.
+//! The first lines of every report: the workload and the cluster.
 
 use std::fmt::{self, Write as _};
 
@@ -14,11 +14,12 @@ pub(super) fn write(out: &mut String, summary: &Summary) -> fmt::Result {
 }
 
 fn clients(load: &Load) -> String {
+    let plural = if load.rate_per_s.map(rounded) == Some(1) { "" } else { "s" };
     let requests = match load.mix.as_str() {
-        "put" => "writes".to_owned(),
-        "get" => "reads".to_owned(),
-        "append" => "appends".to_owned(),
-        mix => format!("requests ({mix})"),
+        "put" => format!("write{plural}"),
+        "get" => format!("read{plural}"),
+        "append" => format!("append{plural}"),
+        mix => format!("request{plural} ({mix})"),
     };
     let clients = counted(load.concurrency, "client");
     let mut text = match (load.rate_per_s, load.concurrency) {
@@ -35,7 +36,7 @@ fn clients(load: &Load) -> String {
         text += ", at random times";
     }
     if load.pipeline > 1 {
-        text = format!("{text}, with {} open requests for each client", load.pipeline);
+        text = format!("{text}, with {} requests in flight per client", load.pipeline);
     }
     text
 }
@@ -51,12 +52,12 @@ fn connections(summary: &Summary) -> String {
 fn cluster(summary: &Summary) -> String {
     let Cluster { name, nodes, up, leader, .. } = &summary.cluster;
     if summary.load.has_clients() {
-        return format!("at the start, {up} of {nodes} commands of --client answered `ok`");
+        return format!("at the start, {up} of {nodes} --client commands returned `ok`");
     }
     let mut text = format!("cluster `{name}` has {}", counted(*nodes, "node"));
-    // For etcd, the bench asks only the members in `--endpoints`.
+    // For etcd, only the members in `--endpoints` are queried.
     if up < nodes && summary.load.system != System::Etcd {
-        text = format!("{text}, of which the bench reached {up}");
+        text = format!("{text}, {up} reachable");
     }
     if *leader != 0 {
         text = format!("{text}; at the start, node n{leader} was the leader");
@@ -64,7 +65,7 @@ fn cluster(summary: &Summary) -> String {
     text
 }
 
-/// The settings of the load that only the whole report shows.
+/// The workload settings that only the full report shows.
 pub(super) fn write_details(out: &mut String, load: &Load) -> fmt::Result {
     let Load { key_bytes, value_bytes_min, value_bytes_max, key_choice, seed, .. } = load;
     let sizes = if value_bytes_min == value_bytes_max {

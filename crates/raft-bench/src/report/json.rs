@@ -8,8 +8,8 @@ use serde::{Serialize, Serializer};
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct RoundTrips {
-    /// Round-trip times of requests before the run that the leader answered at once. `None` if they
-    /// were not measured.
+    /// Round-trip times of requests that the leader serves locally, measured before the run. `None`
+    /// if they were not measured.
     rtt_us: Option<Latency>,
     /// The former name of `rtt_us`.
     empty_trip_us: Option<Latency>,
@@ -56,7 +56,7 @@ mod tests {
     use super::super::summary::Summary;
     use chaos_files::load_report::Stall;
 
-    /// Readers accept missing fields, so a field with another name would silently be empty.
+    /// Readers accept missing fields, so a misnamed field would silently be empty.
     #[test]
     fn readers_see_every_field_as_it_was_written() {
         let mut run = summary();
@@ -76,7 +76,7 @@ mod tests {
         assert_eq!(read.ops[PUT].latency_us, run.ops[PUT].latency_us);
     }
 
-    /// Programs may know either name.
+    /// Consumers may use either name.
     #[test]
     fn renamed_fields_have_both_names() {
         let json = serde_json::to_value(summary()).unwrap();

@@ -1,4 +1,4 @@
-//! The table of phases: what the faults cost, and when the cluster had recovered.
+//! The phase table: what the faults cost, and when the cluster recovered.
 
 use std::fmt::{self, Write as _};
 use std::time::Duration;
@@ -110,8 +110,8 @@ fn recovery(out: &mut String, recoveries: &[Recovery], last: Phase) -> fmt::Resu
         Phase::Healthy => Ok(()),
         Phase::Before | Phase::After => writeln!(
             out,
-            "recovery is unknown, because chaos-ctl does not report to this run; \
-             check with `raft-client status`"
+            "recovery is unknown, because chaos-ctl is not reporting to this run; check with \
+             `raft-client status`"
         ),
         _ => writeln!(out, "the run ended before the cluster had recovered{fault}: {}", name(last)),
     }

@@ -1,4 +1,4 @@
-//! The results of a run, for people and for scripts.
+//! The results of a run, from which both the text and the JSON report are built.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,28 +26,27 @@ use crate::target::plan::{Plan, System};
 use crate::target::scripts;
 use raft_sdk::{Consistency, ReadFrom};
 
-/// The `read_from` of a load with client programs.
+/// The `read_from` of a workload with client programs.
 const CLIENTS: &str = "clients";
 
-/// The `key_choice` of a load that writes each key once.
+/// The `key_choice` of a write-once workload.
 const ONCE: &str = "once";
 
-/// The load of a run. Two runs are comparable if all values are equal, except the system, the seed, the warm-up,
-/// and with a rate the number of workers.
+/// A run's workload. Two runs are comparable if all values are equal, except the system, the seed,
+/// the warm-up and, for fixed-rate runs, the number of workers.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Load {
-    /// The system under load. JSON has `client` for a load with `--client`. Its leaders and terms
-    /// are unknown, so they are 0 in the whole report.
+    /// The system under test. With `--client`, the JSON value is `client`; leaders and terms are
+    /// then unknown, and are 0 throughout the report.
     #[cfg_attr(test, schemars(with = "String", extend("enum" = ["raft", "etcd", "client"])))]
     pub system: System,
-    /// Kinds of operations with their weights, as on the command line. `+3 readers` follows if
-    /// workers only read.
+    /// Operation types and their weights, as on the command line. Read-only workers add a suffix
+    /// such as `+3 readers`.
     pub mix: String,
     /// Number of workers. With a rate, only as many of them are busy as the rate needs.
     pub concurrency: usize,
-    /// Number of operations that each worker has in flight. Runs of versions without this setting
-    /// have 1.
+    /// Number of operations that each worker has in flight. 1 for versions without this setting.
     pub pipeline: usize,
     /// Number of connections to each node, over which the workers are spread. 0 with `--client`.
     pub connections: usize,
@@ -59,29 +58,29 @@ pub struct Load {
     pub key_bytes: usize,
     /// Number of keys. 0 with `--write-once`.
     pub keys: u64,
-    /// Distribution of the keys. `once` with `--write-once`.
+    /// The key distribution. `once` with `--write-once`.
     pub key_choice: String,
     /// Rate of an open loop in operations per second. `None` for a closed loop.
     #[cfg_attr(test, schemars(range(min = 0)))]
     pub rate_per_s: Option<f64>,
-    /// Distribution of the due times in an open loop.
+    /// The open-loop arrival distribution.
     #[cfg_attr(test, schemars(extend("enum" = ["constant", "poisson", null])))]
     pub arrivals: Option<String>,
-    /// Consistency of the reads.
+    /// The read consistency.
     #[cfg_attr(test, schemars(extend("enum" = ["linearizable", "stale", "unknown"])))]
     pub consistency: &'static str,
     /// The nodes that received the reads.
     #[cfg_attr(test, schemars(extend("enum" = ["leader", "followers", "any", "clients"])))]
     pub read_from: &'static str,
-    /// Duration of the load before the measurement.
+    /// Duration of the warm-up.
     #[serde(rename = "warmup_us", with = "Micros")]
     pub warmup: Duration,
-    /// Seed for kinds, keys and values.
+    /// Seed for operation types, keys and values.
     pub seed: u64,
 }
 
 /// The results of a run. They are serialised as a single JSON object, with times in whole
-/// microseconds. Later versions may add fields under the same name of the format.
+/// microseconds. Later versions may add fields without changing the format name.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[cfg_attr(test, schemars(title = "bench.json of raft-client bench, raft-bench/1"))]
@@ -90,7 +89,7 @@ pub struct Summary {
     /// Name of this format.
     #[cfg_attr(test, schemars(extend("const" = "raft-bench/1")))]
     pub schema: &'static str,
-    /// The load.
+    /// The workload.
     #[serde(serialize_with = "Load::write")]
     #[cfg_attr(test, schemars(with = "Load"))]
     pub load: Load,
@@ -99,13 +98,13 @@ pub struct Summary {
     pub(crate) connections_used: Option<usize>,
     /// The cluster before the run.
     pub cluster: Cluster,
-    /// Whether this program is a debug build.
+    /// Whether the client is a debug build.
     pub client_debug_build: bool,
     /// Whether the run was interrupted.
     pub interrupted: bool,
     /// Whether the run ended because no operation had succeeded for too long.
     pub gave_up: bool,
-    /// Whether the cluster denied all operations of a kind to the user.
+    /// Whether some operation type was denied permission and never succeeded.
     #[serde(skip)]
     pub(crate) lacks_rights: bool,
     /// Number of successful operations.
@@ -118,48 +117,48 @@ pub struct Summary {
     pub dropped: u64,
     /// Number of attempts that followed a failed attempt.
     pub retries: u64,
-    /// Number of repeated writes that the cluster recognised.
+    /// Number of retried writes that the cluster deduplicated.
     pub duplicates: u64,
-    /// Start of the run on the monotonic clock of the machine. Other processes on the machine can
-    /// read the same clock.
+    /// Start of the run on the machine's monotonic clock, which other local processes share.
     pub started_mono_us: u64,
-    /// Start of the run as a date.
+    /// Start of the run in wall-clock time.
     #[serde(skip)]
     pub(crate) started_at: SystemTime,
-    /// Time from the start to the end of the last operation, or to the end of the planned duration
-    /// if the load has a rate.
+    /// Time from the start until the last operation completed, or until the end of the planned
+    /// duration for a fixed-rate run.
     #[serde(rename = "elapsed_us", with = "Micros")]
     pub elapsed: Duration,
     /// Successful operations per second.
     #[cfg_attr(test, schemars(range(min = 0)))]
     pub ops_per_s: f64,
-    /// Latencies of all successful operations, from the first attempt to the answer. In an open
-    /// loop they begin at the due time.
+    /// Latencies of all successful operations, from first attempt to response. In an open loop they
+    /// are measured from the due time.
     pub latency_us: Latency,
-    /// Results of each kind of operation.
+    /// Results by operation type.
     pub ops: Vec<OpSummary>,
-    /// For the rate (`op/s`) and each latency (`p99`, `put p99`), its lowest and its highest value in six
-    /// parts of the run, as multiples of its value in the whole run. A run of fewer than six intervals
-    /// has none.
+    /// The minimum and maximum of throughput (`op/s`) and each latency (`p99`, `put p99`) across
+    /// six batches of the run, as multiples of the overall value. Missing for runs of fewer than
+    /// six intervals.
     #[serde(skip_serializing_if = "Variation::is_empty")]
     pub(crate) variation: Variation,
     /// All latencies in bins of increasing width.
     pub histogram: Vec<Bin>,
-    /// Round-trip times of requests before the run that the leader answered at once. `None` if they
-    /// were not measured.
+    /// Round-trip times of requests that the leader serves locally, measured before the run. `None`
+    /// if they were not measured.
     #[serde(flatten, serialize_with = "RoundTrips::write")]
     #[cfg_attr(test, schemars(with = "RoundTrips"))]
     pub empty_trip_us: Option<Latency>,
-    /// Processor time that was used during the run.
+    /// CPU time used during the run.
     pub cpu: Cpu,
-    /// The share of this machine's processor time that other programs used, if they left too little for the run.
+    /// The share of this machine's CPU time used by other processes, if they left too little for
+    /// the run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) busy_percent: Option<u32>,
     /// Delays between the due time and the first attempt, in an open loop.
     pub schedule_lag_us: Option<Latency>,
-    /// Availability for writes, if the run had any.
+    /// Write availability, if the run had writes.
     pub writes: Option<Service>,
-    /// Availability for reads, if the run had any.
+    /// Read availability, if the run had reads.
     pub reads: Option<Service>,
     /// The longest time without a successful write. In a run without writes, this is the longest
     /// time without a successful read.
@@ -168,58 +167,57 @@ pub struct Summary {
     /// Minimum length of the recorded gaps.
     #[serde(rename = "gap_min_us", with = "Micros")]
     pub gap_min: Duration,
-    /// The gaps: times without a successful write, or without a successful read if the run had no
-    /// writes.
+    /// Periods without a successful write, or without a successful read if the run had no writes.
     pub gaps: Vec<GapSummary>,
     /// Number of gaps that are not in the list.
     pub gaps_left_out: u64,
-    /// Times without a successful read, if the run had reads.
+    /// Periods without a successful read, if the run had reads.
     pub read_gaps: Vec<GapSummary>,
-    /// Number of such times that are not in the list.
+    /// Number of read gaps that are not in the list.
     pub read_gaps_left_out: u64,
-    /// Number of times that another node became leader, according to the answers.
+    /// Number of leader changes, according to the responses.
     pub leader_changes: u64,
-    /// All changes of the leader or of its term, with their effects.
+    /// All leader and term changes, with their impact.
     pub failovers: Vec<Failover>,
     #[serde(flatten)]
     pub(crate) phases: PhaseReport,
-    /// Pauses of this program. Latencies and outages do not include them.
+    /// Stalls of the load generator itself. Latencies and outages exclude them.
     pub stalls: Vec<Stall>,
-    /// The faults of a chaos run during this run, from its event log.
+    /// The faults injected during this run, from the chaos run's event log.
     pub events: Vec<FaultEvent>,
-    /// Numbers of failed attempts by kind, including operations that succeeded later.
+    /// Failed attempts by error type, including those of operations that later succeeded.
     pub errors: BTreeMap<&'static str, u64>,
     /// Error messages of the first unsuccessful operations.
     pub messages: Vec<String>,
-    /// Descriptions of signs that the cluster lost data. Empty if there are no such signs.
+    /// Signs that the cluster lost data, if any.
     pub forgotten: Vec<String>,
-    /// The results of reading back, if the run did this.
+    /// The read-back results, if the run was verified.
     pub verify: Option<Verification>,
     /// When the lost writes were acknowledged, since the start of the run: at most 1000 of them.
     /// Only `--write-once` and `--client` with `--append` record these times.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) lost_at_us: Vec<u64>,
-    /// How often a program of `--client` exited by itself, if any did.
+    /// How many times a `--client` process exited unexpectedly, if any did.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) client_exits: Option<u64>,
-    /// Number of the acknowledged writes in `verify` that are from the warm-up.
+    /// Number of acknowledged writes in `verify` that are from the warm-up.
     pub warmup_writes: u64,
     /// The reason why the history could not be written, if there was an error.
     pub history_error: Option<String>,
-    /// The expectations of the user, with their results.
+    /// The user's expectations, with their results.
     pub expectations: Vec<Judged>,
-    /// Sentences for people that say why a figure of this run is misleading, and what to change.
+    /// Human-readable warnings that explain why a result is misleading, and what to change.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) warnings: Vec<String>,
-    /// The results in intervals of time.
+    /// The per-interval results.
     #[serde(skip)]
     pub(crate) slices: Arc<Slices>,
-    /// The violation of the protocol by a client program that ended the run.
+    /// The client program's protocol violation that aborted the run.
     #[serde(skip)]
     pub(crate) wrong_client: Option<chaos_protocol::ClientError>,
 }
 
-/// The results in intervals of time.
+/// The per-interval results.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Slices {
     pub(crate) kinds: Vec<Kind>,
@@ -234,7 +232,7 @@ pub(crate) struct Slices {
 }
 
 impl Slices {
-    /// The latencies of this kind, or of all kinds.
+    /// The latencies of this operation type, or of all operations.
     pub(crate) fn latencies(&self, kind: Option<Kind>) -> Histogram<u64> {
         let mut all = histogram();
         for packed in &self.packed {
@@ -271,8 +269,8 @@ impl Summary {
         self.failed + self.unknown + self.dropped
     }
 
-    /// Number of unsuccessful operations of this kind. Dropped operations have no kind yet, so each
-    /// kind gets a proportional part of them.
+    /// Number of unsuccessful operations of this type. Dropped operations have no type yet, so they
+    /// are split proportionally.
     pub(crate) fn unsuccessful_of(&self, op: &OpSummary) -> u64 {
         let tried = |op: &OpSummary| op.ok + op.failed + op.unknown;
         let all: u64 = self.ops.iter().map(tried).sum();
@@ -282,11 +280,11 @@ impl Summary {
     }
 }
 
-/// The results of a kind of operation.
+/// The results for one operation type.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct OpSummary {
-    /// Name of the kind.
+    /// The operation name.
     #[cfg_attr(test, schemars(extend("enum" = ["put", "get", "cas", "append", "propose"])))]
     pub op: &'static str,
     /// Number of successful operations.
@@ -302,17 +300,17 @@ pub struct OpSummary {
     pub in_vain: u64,
     /// Latencies of the successful operations.
     pub latency_us: Latency,
-    /// Estimated latencies for users who do not wait for each other, in a closed loop. They include
-    /// the waiting times of unanswered operations.
+    /// Closed-loop latencies, corrected for coordinated omission: an estimate for users who do not
+    /// wait for each other. Includes the waiting times of operations without a response.
     pub corrected_us: Option<Latency>,
     /// Latencies without the intervals around outages and faults, if there were any.
     pub steady_us: Option<Latency>,
-    /// Times from the first attempt to the answer, in an open loop.
+    /// Open-loop service times, from first attempt to response.
     pub service_us: Option<Latency>,
 }
 
 impl Load {
-    /// Describes the load of a plan.
+    /// Describes a plan's workload.
     pub(crate) fn of(plan: &Plan, extras: &Extras, connections: usize) -> Self {
         let shape = &plan.shape;
         let mut load = Self {
@@ -356,7 +354,7 @@ impl Load {
         load
     }
 
-    /// Whether client programs sent the load. `system` then has no meaning.
+    /// Whether client programs sent the requests. If so, `system` is meaningless.
     pub(crate) fn has_clients(&self) -> bool {
         self.read_from == CLIENTS
     }
@@ -365,9 +363,9 @@ impl Load {
         self.key_choice == ONCE
     }
 
-    /// The load as the files of a run contain it.
+    /// The workload as written to the run's files.
     pub(crate) fn json(&self) -> Value {
-        let mut json = serde_json::to_value(self).expect("plain data becomes JSON");
+        let mut json = serde_json::to_value(self).expect("plain data serializes to JSON");
         if self.has_clients() {
             json["system"] = "client".into();
         }

@@ -16,8 +16,8 @@ cluster `demo` has 3 nodes; at the start, node n2 was the leader
   ok 11 644   failed 0   unknown 1   retried 61            12.0 s   970 op/s
   the run was interrupted
   no write was completed in the last 110 ms of the run
-  3 repeated writes were recognised by the session, not applied again
-  writes available 96.97%   2 outages, longest 361 ms, together 511 ms
+  3 retried writes were deduplicated by the session
+  writes available 96.97%   2 outages, longest 361 ms, total 511 ms
   reads  available 100.00%   no outage
   longest time without a write 361 ms   leader changes 1
 
@@ -34,7 +34,7 @@ failovers   at  leader term   by         detect  elect redirect  outage retries
 outages without a failover
             at       length     leader        term
         7.09 s       150 ms     n2            1
-        11.9 s       110 ms     n2 > none     1, not ended
+        11.9 s       110 ms     n2 > none     1, ongoing
 
 latency ms       p50     p90     p99   p99.9  p99.99     max    mean          n
   put           8.47    15.7    34.4    ~361  ~1 300   1 362    10.3      9 644
@@ -49,14 +49,14 @@ latency ms       p50     p90     p99   p99.9  p99.99     max    mean          n
               16 |##                                 5.5%  p90
            2 500 |                                  <0.1%  p99 p99.9 p99.99 max
 
-  op/s, 500 ms a bar  ██████▂█████████████████  min 240  max 1 000
+  op/s, 500 ms/bar  ██████▂█████████████████  min 240  max 1 000
 
 cpu us/op   client 34.4   leader n3 68.7
 
 failed attempts
   30 connection lost  2 not leader
 
-the first operations that did not succeed
+first errors
   the write may or may not be done: no answer in time after 5s
 verify the last acknowledged write to each of 9 644 keys: 1 lost
   1 200 of these writes are from the warm-up
@@ -67,9 +67,9 @@ verify 2 000 reads: 0 stale or wrong
 successful requests  11 644 of 11 645 (1 with unknown outcome)
 requests per second  970 (the run took 12.0 s)
 average latency      10.3 ms (median 8.47 ms, maximum 1 362 ms)
-p99 latency          34.4 ms (99 % of the answers came within this time)
-outages              2 outages, longest 361 ms, together 511 ms
-failovers            1 change of the leader, which took 361 ms
+p99 latency          34.4 ms (99 % of requests completed within this time)
+outages              2 outages, longest 361 ms, total 511 ms
+failovers            1 leader change, which took 361 ms
 retries              61 (requests that were sent again)
 ";
     let shown = text(&summary());
@@ -85,7 +85,7 @@ fn a_bench_that_stood_still() {
     summary.stalls = vec![one, Stall { at: MS(9_000), length: MS(260), asleep: false }];
     let shown = text(&summary);
     for part in [
-        "\n  THE BENCH WAS PAUSED 2 times, longest 310 ms at 3.05 s\n",
+        "\n  THE BENCHMARK WAS PAUSED 2 times, longest 310 ms at 3.05 s\n",
         "\n     0s ##############################.zzz######  at 3.02 s KILL n2 leader",
     ] {
         assert!(shown.contains(part), "{part}: {shown}");
@@ -127,4 +127,13 @@ fn an_open_loop() {
     ] {
         assert!(text.contains(part), "{part}: {text}");
     }
+}
+
+#[test]
+fn rate_of_one_is_singular() {
+    let mut summary = summary();
+    summary.load.mix = "put".into();
+    summary.load.rate_per_s = Some(1.0);
+    let text = text(&summary);
+    assert!(text.starts_with("1 write per second "), "{text}");
 }

@@ -1,12 +1,12 @@
-//! The verdict on a run of the bench, in the order of severity that all programs share.
+//! A benchmark's verdict, using the severity order that all binaries share.
 
 use chaos_files::load_report::Verification;
 use raft_console::exit::ProgramExit;
 
 use super::summary::Summary;
 
-/// The entry of [`Summary::forgotten`] for a session that the cluster no longer knows. This proves
-/// no loss of data, because the cluster may have evicted the session to make room.
+/// The [`Summary::forgotten`] entry for an unknown session. This does not prove data loss, because
+/// the cluster may have evicted the session. Saved reports are matched against this exact text.
 pub(crate) const SESSION_GONE: &str = "the cluster did not know the session of this run any more";
 
 /// The same sign in the reports of older versions.
@@ -19,7 +19,7 @@ impl Summary {
         let has_verified_nothing = match &self.verify {
             Some(Verification::Done(found)) => found.checked + found.reads == 0,
             Some(Verification::Undone(_)) => true,
-            None => false, // The user did not ask for a verification.
+            None => false, // Verification was not requested.
         };
         // An incomplete history proves nothing either.
         let is_inconclusive =
@@ -57,21 +57,21 @@ mod tests {
     fn exit_code_is_that_of_the_worst_result() {
         type SummaryChange = fn(&mut Summary);
         let table: [(&str, u8, SummaryChange); 13] = [
-            ("every operation was done", 0, |_| ()),
-            ("nothing was read back, and nobody asked for it", 0, |run| run.verify = None),
-            ("a write was refused", 4, |run| run.failed = 1),
+            ("every operation succeeded", 0, |_| ()),
+            ("verification was not requested", 0, |run| run.verify = None),
+            ("a write was rejected", 4, |run| run.failed = 1),
             ("a write has an unknown outcome", 4, |run| run.unknown = 1),
             ("an operation was due and never sent", 4, |run| run.dropped = 1),
             ("the cluster could not be read back", 10, |run| {
                 run.verify = Some(Verification::Undone("no leader".to_owned()));
             }),
-            ("no write was there to be read back", 10, |run| {
+            ("there were no writes to read back", 10, |run| {
                 run.verify = Some(Verification::Done(Found::default()));
             }),
-            ("the disk of the history was full", 10, |run| {
+            ("the history's disk was full", 10, |run| {
                 run.history_error = Some("no space left".to_owned());
             }),
-            ("the cluster had ended the run's session", 10, |run| {
+            ("the cluster evicted the run's session", 10, |run| {
                 run.forgotten.push(SESSION_GONE.to_owned());
             }),
             ("somebody pressed Ctrl-C", 130, |run| run.interrupted = true),

@@ -1,28 +1,29 @@
-//! The sentences that say why a figure of a run is misleading, and what to change.
+//! Warnings that explain why a result is misleading, and what to change.
 
 use std::time::Duration;
 
 use chaos_files::check::BusyMachine;
-use raft_console::numbers::{as_float, grouped, rounded};
+use raft_console::numbers::{as_float, counted, grouped, rounded};
 
 use super::summary::{OpSummary, Summary};
 use crate::load::operation::Kind;
 
-/// The bench has one thread. If it is busy for this part of the run, requests and answers wait for it.
+/// The benchmark is single-threaded. At this utilisation, requests and responses queue up in the
+/// client.
 const THREAD_BUSY_MIN: f64 = 0.9;
 
-/// In a shorter run, the processor time of the bench says nothing about its limit.
+/// In a shorter run, the client's CPU time does not show whether it is the bottleneck.
 const THREAD_RUN_MIN: Duration = Duration::from_millis(250);
 
-/// A run has missed its rate if less than this fraction of the due operations has ended.
+/// A run has missed its rate if less than this fraction of the due operations completed.
 const RATE_REACHED_MIN: f64 = 0.9;
 
-/// Facts about a run that the warnings need and the summary lacks.
+/// Inputs to the warnings that are not in the summary.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Conditions {
     /// Whether the requests went to the leader itself.
     pub(crate) reaches_leader: bool,
-    /// Whether the run has started client programs besides those that it began with.
+    /// Whether additional client programs were started during the run.
     pub(crate) has_added_clients: bool,
 }
 
@@ -39,29 +40,32 @@ fn busy_thread(summary: &Summary) -> Option<String> {
     let busy = summary.cpu.client.as_secs_f64() / summary.elapsed.as_secs_f64();
     (THREAD_RUN_MIN <= summary.elapsed && THREAD_BUSY_MIN <= busy).then(|| {
         format!(
-            "the bench itself was the limit, because its one thread was busy for {} % of the run; \
-             share the load among several benches",
+            "the benchmark itself was the bottleneck, because its single thread was busy for {} % \
+             of the run; split the load across several processes",
             rounded(busy * 100.0).min(100)
         )
     })
 }
 
 /// Warns if too few clients or a slow cluster kept the run from reaching its rate. An outage also
-/// delays requests, by at most its own length. Such delays are a true result, and get no warning.
+/// delays requests, by at most its own length. Such delays are a valid result, and do not trigger a
+/// warning.
 fn missed_rate(summary: &Summary, conditions: Conditions) -> Option<String> {
     let rate = summary.load.rate_per_s?;
     let missed =
-        format!("the rate of {} requests per second was not reached", grouped(rounded(rate)));
+        format!("the rate of {} per second was not reached", counted(rounded(rate), "request"));
 
     let wait = Duration::from_micros(summary.schedule_lag_us?.p50);
-    let service = summary.ops.iter().filter_map(|op| op.service_us).map(|it| it.p50).max()?;
+    let service =
+        summary.ops.iter().filter_map(|op| op.service_us).map(|latency| latency.p50).max()?;
     let waits_for_clients = wait > summary.longest_gap.max(Duration::from_micros(service));
-    let has_outage = [summary.writes, summary.reads].iter().flatten().any(|it| it.outages > 0);
+    let has_outage =
+        [summary.writes, summary.reads].iter().flatten().any(|class| class.outages > 0);
     let has_unexplained_drops = summary.dropped > 0 && !has_outage;
     if waits_for_clients || has_unexplained_drops {
         let (cause, remedy) = match summary.load.concurrency {
             _ if conditions.has_added_clients => {
-                ("too few clients ran yet".to_owned(), "start more before the run with -c")
+                ("too few clients had started".to_owned(), "start more before the run with -c")
             }
             1 => ("the only client was busy".to_owned(), "raise -c"),
             clients => (format!("all {} clients were busy", grouped(clients as u64)), "raise -c"),
@@ -77,8 +81,8 @@ fn missed_rate(summary: &Summary, conditions: Conditions) -> Option<String> {
     let has_backlog = Duration::from_micros(summary.latency_us.p50) > 2 * summary.longest_gap;
     (is_behind && has_backlog).then(|| {
         format!(
-            "{missed}, because the cluster is slower, so the latencies grow with the length of the run; \
-             lower --rate"
+            "{missed}, because the cluster cannot keep up, so latency grows with the length of \
+             the run; lower --rate"
         )
     })
 }
@@ -112,10 +116,10 @@ fn without_effect(summary: &Summary, op: &OpSummary) -> Option<String> {
 fn forwarded(summary: &Summary) -> String {
     let is_leader_unknown = summary.cluster.leader == 0;
     let text = if is_leader_unknown {
-        "the bench cannot tell whether a follower forwarded each request, because etcd tells only root which member \
-         leads; use the user root, or name only the leader that `etcdctl endpoint status` shows"
+        "a follower may have forwarded each request, because etcd reports the leader only to \
+         root; log in as root, or list only the leader shown by `etcdctl endpoint status`"
     } else {
-        "a follower forwarded each request, which takes longer; name all members in --endpoints"
+        "a follower forwarded each request, which adds latency; list all members in --endpoints"
     };
     text.to_owned()
 }
@@ -127,7 +131,7 @@ mod tests {
     use super::super::example::{self, GET, MS, PUT};
     use super::*;
 
-    /// The run of the example has kept a rate of 970 requests per second, in spite of its outages.
+    /// The example run sustained 970 requests per second, despite its outages.
     fn with_rate(change: fn(&mut Summary)) -> Vec<String> {
         let mut run = example::summary();
         run.load.rate_per_s = Some(970.0);
@@ -151,16 +155,16 @@ mod tests {
                     run.elapsed = MS(15_000);
                     run.latency_us.p50 = 1_500_000;
                 },
-                "because the cluster is slower",
+                "because the cluster cannot keep up",
             ),
             (
                 |run| {
                     wait_for_clients(run, 3_700_000);
                     run.cpu.client = MS(11_700);
                 },
-                "its one thread was busy for 97 % of the run",
+                "its single thread was busy for 97 % of the run",
             ),
-            (|run| run.busy_percent = Some(40), "other programs used 40 % of the processor time"),
+            (|run| run.busy_percent = Some(40), "other processes used 40 % of the CPU time"),
             (|run| run.ops[GET].in_vain = 1_001, "1 001 of 2 000 gets found no key"),
             (
                 |run| {

@@ -1,7 +1,7 @@
-//! Reads the list of each node after a load of appends, for the history.
+//! Reads each node's list after an append workload, for the history.
 //!
-//! A list may lag behind. So a missing value is lost only if the list contains a value that was
-//! appended later. The run therefore appends a last value, and waits until each list contains it.
+//! A list may lag, so a missing value is lost only if the list contains a later one. The run
+//! therefore appends a final sentinel value, and waits until every list contains it.
 
 use chaos_protocol::Request;
 use futures_util::future::join_all;
@@ -26,7 +26,7 @@ impl RunState {
         self.stop_read_back.run_until_cancelled(join_all((0..scripts.nodes).map(read))).await;
     }
 
-    /// Appends new values through the nodes in turn, and returns the first acknowledged value.
+    /// Appends new values round-robin across the nodes, and returns the first acknowledged one.
     async fn append_last(&self, scripts: &Scripts, process: usize) -> Option<String> {
         let mut worker = Worker::new(process);
         let deadline = Instant::now() + self.wait;
@@ -55,7 +55,7 @@ impl RunState {
         }
     }
 
-    /// Asks a node until its list contains `last`. Records its last list, or else its last error.
+    /// Polls a node until its list contains `last`. Records its last list, or else its last error.
     async fn read_list(
         &self,
         scripts: &Scripts,
@@ -70,7 +70,7 @@ impl RunState {
             (self.span(called, Instant::now()), ended)
         };
         let is_complete =
-            |list: &Vec<String>| last.is_none_or(|last| list.iter().any(|it| it == last));
+            |list: &Vec<String>| last.is_none_or(|last| list.iter().any(|value| value == last));
         let (mut span, mut ended) = ask().await;
         while !ended.as_ref().is_ok_and(is_complete) && !self.must_end(scripts, deadline) {
             sleep(PAUSE).await;

@@ -1,10 +1,11 @@
-//! The connection to the supervisor of the cluster. The bench reports its progress, from which the
-//! supervisor takes its dashboard and the cost of each fault. The supervisor reports the health of
-//! the cluster, from which the bench takes its phases.
+//! The connection to the cluster's supervisor.
 //!
-//! The supervisor listens on a socket beside its event log. The bench sends a line of
-//! JSON for each tenth of a second. The load never waits for the supervisor: if the socket is
-//! full, the results become part of the next line.
+//! The benchmark reports its progress, which feeds the dashboard and the cost of each fault. The
+//! supervisor reports the cluster's health, which determines the benchmark's phases.
+//!
+//! The supervisor listens on a socket next to its event log. The benchmark sends one line of JSON
+//! every tenth of a second. The workload never blocks on the supervisor: if the socket is full, the
+//! results are coalesced into the next line.
 
 use std::convert::Infallible;
 use std::io;
@@ -22,17 +23,17 @@ use crate::measure::recent::RecentLoad;
 use crate::run::RunState;
 use raft_console::numbers::micros;
 
-/// Interval between two lines.
+/// Interval between progress updates.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// Interval between two searches for a supervisor.
+/// Interval between attempts to connect to a supervisor.
 const SEARCH: Duration = Duration::from_secs(1);
 
-/// After this many missed heartbeats in a row, the health is unknown. Counting them, instead of
-/// measuring the time, keeps a pause of this program from looking like a silent supervisor.
+/// After this many consecutive missed heartbeats, the health is unknown. Counting them, instead of
+/// measuring time, keeps a stall of this process from looking like an unresponsive supervisor.
 const MISSED_MAX: u64 = 6;
 
-/// Reports the load for as long as this future is polled, whenever a supervisor listens.
+/// Reports progress whenever a supervisor is listening, for as long as this future is polled.
 pub(crate) async fn send(run: &RunState) -> Infallible {
     let Some(home) = run.plan.events.as_deref().and_then(Path::parent) else {
         return std::future::pending().await;
@@ -52,7 +53,7 @@ pub(crate) async fn send(run: &RunState) -> Infallible {
             };
             set_health(None);
             run.recorder().recent = None;
-            tracing::debug!(?result, "the connection to the supervisor has ended");
+            tracing::debug!(?result, "supervisor connection closed");
         }
         sleep(SEARCH).await;
     }
@@ -69,7 +70,8 @@ async fn connect(home: &Path) -> io::Result<UnixStream> {
     Ok(stream)
 }
 
-/// Passes on the cluster's health until the connection ends: `None` if the supervisor is silent.
+/// Forwards the cluster's health until the connection closes: `None` if the supervisor is
+/// unresponsive.
 async fn receive_health(
     supervisor: ReadHalf<'_>,
     mut set_health: impl FnMut(Option<HealthUpdate>),

@@ -61,7 +61,7 @@ impl Bench {
         Self::prepare_with_extras(options, certificate, plan, Extras::default(), wait).await
     }
 
-    /// Like [`Bench::prepare_with`], with further settings, but without client programs. Internal.
+    /// Like [`Bench::prepare_with`], with extra settings, but without client programs. Internal.
     /// The future is boxed so that it is compiled and optimized as part of this crate.
     #[doc(hidden)]
     pub fn prepare_with_extras(
@@ -166,7 +166,7 @@ impl Setup {
             workers.iter_mut().for_each(Worker::end_warmup);
             let took = stage.started.elapsed();
             overrun = (warmup + OVERRUN < took).then_some((warmup, took));
-            shared = Arc::into_inner(arc).expect("the workers have ended");
+            shared = Arc::into_inner(arc).expect("the workers have finished");
             settings.leader_term = shared.recorder().leader_term().or(settings.leader_term);
         }
 

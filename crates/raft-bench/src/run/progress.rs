@@ -12,8 +12,8 @@ use crate::run::RunState;
 /// The progress of a run.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Progress {
-    /// Time since the start of the run. It does not grow between the end of the last operation and the
-    /// start of `reading_back`.
+    /// Time since the start of the run. It does not grow between the end of the last operation and
+    /// the start of `reading_back`.
     pub elapsed: Duration,
     /// Number of successful operations.
     pub ok: u64,
@@ -29,17 +29,17 @@ pub struct Progress {
     pub in_flight: u64,
     /// The leader of the latest known term, and this term.
     pub leader: Option<(u64, u64)>,
-    /// Time for which operations have been pending without any success.
+    /// How long operations have been pending without any success.
     pub silence: Duration,
-    /// Median, 99th percentile and maximum of the latencies in the last complete interval, in
-    /// nanoseconds. They belong to the first kind of operation in the mix.
+    /// Median, p99 and maximum latency in the last complete interval, in nanoseconds, for the first
+    /// operation type in the mix.
     pub recent: Option<[u64; 3]>,
-    /// Number of successful operations in each tenth of a second since the start. While the run reads
-    /// its writes back, the slots end with the last operation.
+    /// Number of successful operations in each tenth of a second since the start. During read-back,
+    /// the slots end with the last operation.
     pub slots: Vec<u32>,
-    /// Whether the run starts no new operations and waits for those in flight.
+    /// Whether the run is draining: it starts no new operations, and waits for those in flight.
     pub ending: bool,
-    /// Whether all operations have ended and the run reads its writes back.
+    /// Whether all operations have completed and the run is reading its writes back.
     pub reading_back: bool,
 }
 

@@ -1,4 +1,4 @@
-//! The end of a run: the final reads for the history, and the check of the acknowledged writes.
+//! The end of a run: final reads for the history, and verification of acknowledged writes.
 
 use std::sync::atomic::Ordering;
 
@@ -16,7 +16,7 @@ use crate::check::{Losses, lists, verify};
 use crate::report::summary::Summary;
 use crate::target::{Reads, Target};
 
-/// Number of final reads in parallel.
+/// Number of concurrent final reads.
 const FINAL_READERS: usize = 8;
 
 impl RunState {
@@ -77,14 +77,14 @@ impl RunState {
         let verification = match (&self.target, self.plan.verify, &self.plan.history) {
             (Target::Scripts(_), _, Some(history)) => return lists::verify(history),
             (Target::Raft(raft), Some(wait), _) => {
-                // The timeouts of the writes do not apply to these reads, because they may be very
-                // short on purpose.
+                // The write timeouts may be deliberately short, so they do not apply to these
+                // reads.
                 match verify::verify(&raft.client().with_timeout(wait), workload, workers).await {
                     Ok(result) => Verification::Done(result),
                     Err(error) => Verification::Undone(error.to_string()),
                 }
             }
-            _ => Verification::Undone("the bench cannot verify this system".to_owned()),
+            _ => Verification::Undone("verification is not supported for this system".to_owned()),
         };
         (verification, Losses::default())
     }
@@ -101,10 +101,10 @@ impl RunState {
         let target = self.target.reading(Reads::default());
         let within =
             if target.scripts().is_some() { self.wait } else { self.plan.operation_timeout };
-        // The end of the load, even an abrupt one, is no reason to give up these reads.
+        // Stopping or aborting the workload does not cancel these reads.
         let final_reads = FinalReads::new(&target, within, &self.stop_read_back);
         let reads = tasks.enumerate().map(async |(turn, task)| {
-            let worker = readers.lock().pop().expect("there are as many as read at the same time");
+            let worker = readers.lock().pop().expect("there is one reader per concurrent read");
             let called = Instant::now();
             let ended = final_reads.read(&task.operation, turn, &[]).await;
             let span = self.span(called, Instant::now());

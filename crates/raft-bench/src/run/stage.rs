@@ -14,8 +14,9 @@ use crate::load::arrivals::ArrivalRate;
 use crate::load::queue::{Queue, QueueSettings};
 use crate::target::plan::GRACE;
 
-/// With clients or readers, an operation is dropped if it has been due for this long. Such a load
-/// tests a system, and a long burst after an outage would starve the readers and the final reads.
+/// With clients or readers, an operation is dropped once it is overdue by this much. Such a
+/// workload tests a system, and a long burst after an outage would starve the readers and the final
+/// reads.
 const BACKLOG_MAX: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
@@ -25,15 +26,15 @@ pub(super) struct Stage {
     pub(super) requests: Option<u64>,
     /// Counts the operations that the workers of a closed loop have claimed.
     pub(super) begun: AtomicU64,
-    /// The due operations of an open loop. The workers that only read have the second queue, so
-    /// that they keep their share of the rate whatever happens to the writes.
+    /// The open-loop queues. Read-only workers use the second, so that they keep their share of the
+    /// rate whatever happens to the writes.
     pub(super) queues: Vec<Queue>,
-    /// Cancelled when the first worker has found no more operations.
+    /// Cancelled when the first worker runs out of operations.
     pub(super) ending: CancellationToken,
 }
 
 impl Stage {
-    /// The warm-up, from now on. It sends no overdue operations after its end.
+    /// A warm-up that starts now. It does not drain overdue operations when it ends.
     pub(super) fn warmup(run: &RunState) -> Self {
         Self::new(run, Instant::now(), None, Some(run.plan.warmup), Duration::ZERO)
     }
@@ -57,8 +58,10 @@ impl Stage {
         let backlog = if is_test { BACKLOG_MAX } else { Duration::MAX };
 
         let mut queues = Vec::new();
-        let groups =
-            [(all - readers, requests.map(|it| it - reads)), (readers, requests.map(|_| reads))];
+        let groups = [
+            (all - readers, requests.map(|total| total - reads)),
+            (readers, requests.map(|_| reads)),
+        ];
         for (workers, requests) in groups {
             let Some(pace) = plan.pace else { continue };
             if workers == 0 {
@@ -86,12 +89,12 @@ impl Stage {
         }
     }
 
-    /// The queue of the workers that only read, or of the other workers. `None` in a closed loop.
+    /// The queue for read-only workers, or for the others. `None` in a closed loop.
     pub(super) fn queue(&self, is_reader: bool) -> Option<&Queue> {
         self.queues.get(usize::from(is_reader))
     }
 
-    /// Lets the queues record the time at which the run is stopped.
+    /// Makes the queues record when the run is stopped.
     pub(super) async fn watch_stop(&self) -> Infallible {
         join_all(self.queues.iter().map(Queue::watch_stop)).await;
         std::future::pending().await

@@ -1,11 +1,11 @@
-//! Lets another task end a run.
+//! Stopping a run from another task.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use tokio_util::sync::CancellationToken;
 
-/// Ends a run early.
+/// Stops a run early.
 #[derive(Clone, Debug)]
 pub struct StopHandle {
     pub(super) stop: CancellationToken,
@@ -15,13 +15,13 @@ pub struct StopHandle {
 }
 
 impl StopHandle {
-    /// Starts no new operation, and waits for the operations in flight.
+    /// Stops the run gracefully: no new operations start, and those in flight may complete.
     pub fn stop(&self) {
         self.stop.cancel();
     }
 
-    /// Whether all operations have ended and the run reads its writes back. `stop` then has no
-    /// effect.
+    /// Whether all operations have completed and the run is reading its writes back. `stop` then
+    /// has no effect.
     pub fn is_reading_back(&self) -> bool {
         self.reading_back.load(Ordering::Relaxed)
     }

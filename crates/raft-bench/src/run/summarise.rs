@@ -40,8 +40,8 @@ impl Bench {
         let unsteady = unsteady(&recorder, &events);
         let all = whole(&recorder);
         let ok = recorder.sum(|tally| tally.ok);
-        let has_writes = recorder.tallies.iter().any(|it| !it.kind.is_read());
-        let has_reads = recorder.tallies.iter().any(|it| it.kind.is_read());
+        let has_writes = recorder.tallies.iter().any(|tally| !tally.kind.is_read());
+        let has_reads = recorder.tallies.iter().any(|tally| tally.kind.is_read());
         let stopped_itself = recorder.gave_up || shared.saw_faults.load(Ordering::Relaxed);
         let mut summary = Summary {
             schema: SCHEMA,
@@ -63,7 +63,7 @@ impl Bench {
             elapsed,
             ops_per_s: if elapsed.is_zero() { 0.0 } else { per_second(ok, elapsed) },
             latency_us: percentiles(&all),
-            ops: recorder.tallies.iter().map(|it| op(it, &recorder, &unsteady)).collect(),
+            ops: recorder.tallies.iter().map(|tally| op(tally, &recorder, &unsteady)).collect(),
             variation: variation(&recorder.intervals),
             histogram: bins(&all),
             empty_trip_us: shared.round_trips.as_ref().map(percentiles),
@@ -112,7 +112,7 @@ impl Bench {
         let connections = self.shared.target.connections();
         let senders = workers.iter().filter(|worker| worker.has_sent());
         let clients = senders.map(|worker| self.shared.plan.client_of(worker.id));
-        (connections > 0).then(|| clients.map(|it| it % connections).collect::<BTreeSet<_>>().len())
+        (connections > 0).then(|| clients.map(|id| id % connections).collect::<BTreeSet<_>>().len())
     }
 
     fn load(&self) -> Load {
@@ -120,7 +120,7 @@ impl Bench {
     }
 }
 
-/// The failed attempts by kind, without those before the run.
+/// Failed attempts by error type, excluding those before the run.
 fn errors_since(before: &Counters, faults: Vec<(FaultKind, u64)>) -> BTreeMap<&'static str, u64> {
     let earlier = |kind| before.faults.iter().find(|(k, _)| *k == kind).map_or(0, |(_, n)| *n);
     let errors = faults.into_iter().map(|(kind, count)| (kind.name(), count - earlier(kind)));
@@ -137,7 +137,7 @@ fn take_slices(recorder: &mut Recorder) -> Slices {
         kinds: recorder.intervals.kinds.clone(),
         intervals: std::mem::take(&mut recorder.intervals.done),
         packed: std::mem::take(&mut recorder.intervals.packed),
-        // The live views still show the operations while the run reads its writes back.
+        // The live views still show the operations during read-back.
         slots: recorder.slots.clone(),
         read_slots: std::mem::take(&mut recorder.read_slots),
         ends_in_gap: recorder.primary().ends_in_gap,
@@ -153,7 +153,7 @@ fn forgotten(recorder: &Recorder, errors: &BTreeMap<&'static str, u64>) -> Vec<S
     signs
 }
 
-/// The latencies of all kinds.
+/// The latencies of all operation types.
 fn whole(recorder: &Recorder) -> Histogram<u64> {
     let mut all = histogram();
     for kind in &recorder.intervals.kinds {
@@ -163,10 +163,10 @@ fn whole(recorder: &Recorder) -> Histogram<u64> {
     all
 }
 
-/// Time before and after an outage or a fault in which the run is not steady.
+/// The margin around an outage or a fault that is excluded from the steady state.
 const UNSTEADY: Duration = Duration::from_secs(2);
 
-/// The times in which the run is not steady.
+/// The periods excluded from the steady state.
 fn unsteady(recorder: &Recorder, events: &[FaultEvent]) -> Vec<(Duration, Duration)> {
     let outages = recorder.writes.outages().chain(recorder.reads.outages());
     let outages = outages.map(|gap| (gap.at, gap.at + gap.length));
@@ -198,8 +198,8 @@ fn op(tally: &KindTally, recorder: &Recorder, unsteady: &[(Duration, Duration)])
     }
 }
 
-/// Estimates the latencies for users who do not wait for each other. Unanswered operations count
-/// with their waiting times, although they would have waited even longer.
+/// Corrects the latencies for coordinated omission. Operations without a response contribute the
+/// time that they waited, although they would have waited even longer.
 fn corrected(done: &Histogram<u64>, tally: &KindTally, usual: u64) -> Histogram<u64> {
     let mut all = done.clone();
     if let Some(unanswered) = &tally.unanswered {
@@ -221,9 +221,8 @@ mod tests {
     use crate::load::operation::{Kind, OpError};
     use crate::measure::recorder::{RecorderSettings, Success};
 
-    /// A hundred writes take a millisecond each. The next write gets no answer and is given up
-    /// after five seconds. Users who continue to send requests would have waited for most of this
-    /// time.
+    /// A hundred writes take a millisecond each. The next write times out after five seconds. Users
+    /// who kept sending requests would have waited for most of this time.
     #[test]
     fn an_outage_that_does_not_end_is_in_the_corrected_row() {
         let started = Instant::now();
@@ -261,6 +260,6 @@ mod tests {
         let p50 = ms(corrected.p50 / 1000);
         assert!((ms(2000)..ms(3000)).contains(&p50) && corrected.count > 5000, "{corrected:?}");
         let (_, corrected) = shown(OpError::Refused("too large".into()));
-        assert_eq!(corrected.count, 100, "that was an answer");
+        assert_eq!(corrected.count, 100, "a rejection is a response");
     }
 }

@@ -1,4 +1,4 @@
-//! Measures the round-trip time of empty requests, before the load begins.
+//! Measures the round-trip time of empty requests, before the workload starts.
 
 use std::time::Duration;
 
@@ -9,8 +9,8 @@ use tokio::time::Instant;
 use crate::measure::intervals::histogram;
 use crate::target::Target;
 
-/// Sends requests that the leader answers at once, from as many workers as the later load has. Returns
-/// their round-trip times.
+/// Sends requests that the leader serves locally, at the workload's concurrency. Returns their
+/// round-trip times.
 pub(crate) async fn calibrate(
     target: &Target,
     workers: usize,

@@ -1,7 +1,7 @@
 //! Remembers the keys that a run writes, and deletes them afterwards.
 //!
-//! Runs share the prefix of their keys, so a deletion by prefix would remove the keys of other runs. The
-//! deletion of single keys also works with every version of the server.
+//! Runs share a key prefix, so a prefix delete would remove other runs' keys. Deleting individual
+//! keys also works with every server version.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,22 +16,24 @@ use crate::target::etcd::Etcd;
 use crate::target::plan::System;
 use crate::target::{OpAnswer, Reads};
 
-/// Number of deletions in parallel.
+/// Number of concurrent deletions.
 const DELETERS: usize = 64;
 
-/// The keys that a run may have written, each with the number of such writes. Clones share them. Internal.
+/// The keys that a run may have written, each with the number of such writes. Clones share them.
+/// Internal.
 #[derive(Clone, Debug, Default)]
 pub struct WrittenKeys(Arc<Mutex<BTreeMap<Bytes, u64>>>);
 
 impl WrittenKeys {
-    /// Counts a write before it is sent, because the run may be dropped while it waits for the answer.
+    /// Counts a write before it is sent, because the run may be dropped while awaiting the
+    /// response.
     pub(crate) fn begin(&self, operation: &Operation) {
         if let Some(key) = written_key(operation) {
             *self.0.lock().entry(key.clone()).or_default() += 1;
         }
     }
 
-    /// Subtracts the write from the count again if it certainly had no effect.
+    /// Decrements the count if the write definitely had no effect.
     pub(crate) fn end(&self, operation: &Operation, ended: &Result<OpAnswer, OpError>) {
         let had_no_effect = matches!(
             ended,
@@ -43,7 +45,7 @@ impl WrittenKeys {
         }
     }
 
-    /// Deletes the keys, and returns their number. Stops at the first key that it cannot delete.
+    /// Deletes the keys, and returns their count. Stops at the first error.
     pub async fn delete(
         &self,
         system: System,

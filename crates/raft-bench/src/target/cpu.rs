@@ -1,4 +1,4 @@
-//! The processor time of a run: of this process, and of the servers on this machine.
+//! CPU accounting for this process and the local servers.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -12,26 +12,26 @@ use super::process::Process;
 use crate::measure::outages::LeaderTerm;
 use crate::target::Target;
 
-/// Processor time that was used during a run.
+/// CPU time used during a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Cpu {
-    /// Processor time of this program.
+    /// The client's CPU time.
     #[serde(rename = "client_us", with = "Micros")]
     pub client: Duration,
-    /// Processor time of the nodes that ran on this machine during the whole run.
+    /// CPU time of the nodes that ran on this machine for the whole run.
     pub nodes: Vec<NodeCpu>,
 }
 
-/// Processor time of one node.
+/// One node's CPU time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct NodeCpu {
-    /// The node's id.
+    /// The node ID.
     pub node: u64,
     /// Whether the node was the leader at the end.
     pub leads: bool,
-    /// Processor time that the node used during the run.
+    /// CPU time that the node used during the run.
     #[serde(rename = "cpu_us", with = "Micros")]
     pub cpu: Duration,
 }
@@ -45,7 +45,7 @@ impl Cpu {
     }
 }
 
-/// Processor time that was used before the run.
+/// CPU time used before the run.
 #[derive(Debug)]
 pub(crate) struct Meter {
     client: Duration,
@@ -78,7 +78,7 @@ impl Target {
 }
 
 impl Meter {
-    /// The processor time that was used since the start of the measurement.
+    /// CPU time used since the measurement started.
     pub(crate) fn read(&self) -> Cpu {
         let nodes = self.nodes.iter().filter_map(|(node, before)| {
             let now = Process::of(before.pid).filter(|now| now.is(before))?;
@@ -89,13 +89,13 @@ impl Meter {
     }
 }
 
-/// Whether the address belongs to this machine, as far as its text shows.
+/// Whether the address is `localhost` or a loopback IP. Does not resolve names.
 fn is_here(addr: &str) -> bool {
     let host = addr.rsplit_once(':').map_or(addr, |(host, _)| host).trim_matches(['[', ']']);
     host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }
 
-/// Processor time of this process so far.
+/// This process's CPU time so far.
 fn own_time() -> Duration {
     let Ok(usage) = getrusage(UsageWho::RUSAGE_SELF) else { return Duration::ZERO };
     let micros = [usage.user_time(), usage.system_time()]

@@ -1,15 +1,16 @@
-//! Runs the same load against etcd, for comparison: with the same workers, connections and gRPC
+//! Runs the same workload against etcd for comparison, with the same workers, connections and gRPC
 //! implementation.
 //!
-//! etcd has no sessions. So a write without an answer must not be repeated, and its outcome is
-//! unknown. The client repeats three kinds of requests at the next endpoint: all reads, writes that
-//! it could not send, and writes that etcd refused before it processed them. Requests go to the
-//! leader if it is among the endpoints, because followers would only forward them. Reads can be sent
-//! to other nodes on request. Like etcd's own clients, this client uses no other addresses than its
-//! endpoints: those that the members announce may be out of its reach.
+//! etcd has no sessions, so a write without a response must not be retried, and its outcome is
+//! unknown. The client retries on the next endpoint in three cases: reads, writes that it could not
+//! send, and writes that etcd rejected before processing them.
 //!
-//! The log index of an operation in the history is a revision of etcd's store: the revision that a
-//! write has created, or that a read has seen.
+//! Requests go to the leader if it is among the endpoints, because followers would only forward
+//! them. Reads can optionally go to other nodes. Like etcd's own clients, this client uses only its
+//! configured endpoints, because the members' advertised addresses may be unreachable.
+//!
+//! In the history, an operation's log index is an etcd revision: the one that a write created, or
+//! that a read saw.
 
 mod endpoint;
 mod errors;
@@ -32,7 +33,7 @@ use self::leader::KnownLeader;
 use crate::load::operation::{OpError, Operation};
 use crate::target::{OpAnswer, Reads};
 
-/// Pause between a failed attempt and the next attempt.
+/// Backoff between attempts.
 const PAUSE: Duration = Duration::from_millis(10);
 
 /// An etcd cluster. Clones share the connections and the known leader.
@@ -47,7 +48,7 @@ struct Shared {
     endpoints: Vec<Endpoint>,
     /// Position of the endpoint that receives the requests.
     current: AtomicUsize,
-    /// A counter that distributes the reads over the endpoints, if they are not sent to the leader.
+    /// The round-robin counter for reads that do not go to the leader.
     reader: AtomicUsize,
     known: Mutex<KnownLeader>,
     options: Options,
@@ -88,7 +89,7 @@ impl Etcd {
         self.shared.options.connections
     }
 
-    /// Runs an operation, with several attempts if necessary, until `within` is over.
+    /// Runs an operation, retrying if necessary until `within` elapses.
     pub(crate) async fn execute(
         &self,
         client: usize,
@@ -113,7 +114,7 @@ impl Etcd {
                 endpoint.execute(client, operation.clone(), serializable, attempt_deadline);
             let EtcdError { fault, may_have_effect } = match attempt.await {
                 Ok((outcome, header)) => {
-                    let index = header.as_ref().and_then(|it| it.revision.try_into().ok());
+                    let index = header.as_ref().and_then(|header| header.revision.try_into().ok());
                     let leader_term = self.follow(header).await;
                     let node = Some(position as u64 + 1);
                     return Ok(OpAnswer { outcome, leader_term, attempts, index, node });
@@ -135,7 +136,7 @@ impl Etcd {
             }
             if may_have_effect && !is_read {
                 return Err(OpError::Unknown(format!(
-                    "the write may or may not be done ({message})"
+                    "the write may or may not have been applied ({message})"
                 )));
             }
             // If a write starts too late, its outcome can only be unknown.
@@ -148,7 +149,7 @@ impl Etcd {
         }
     }
 
-    /// Deletes a key. A repeated deletion does no harm, so the client tries until the time limit.
+    /// Deletes a key. Deletion is idempotent, so the client retries until the deadline.
     pub(crate) async fn delete(&self, key: Bytes) -> Result<(), String> {
         let Shared { endpoints, options, .. } = &*self.shared;
         let deadline = Instant::now() + options.operation_timeout;

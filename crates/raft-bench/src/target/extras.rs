@@ -1,4 +1,4 @@
-//! The settings of a run that only the command line offers.
+//! Run settings that are only available from the command line.
 
 use std::path::PathBuf;
 
@@ -7,35 +7,36 @@ use super::plan::Plan;
 use crate::load::operation::{Kind, Mix};
 use crate::load::workload::Shape;
 
-/// Internal to the program `raft-client`. Settings in addition to a [`Plan`].
+/// Internal to `raft-client`. Settings in addition to a [`Plan`].
 #[derive(Clone, Debug, Default)]
 pub struct Extras {
-    /// Commands for `sh -c` that start clients of any system. They replace the system of the plan.
+    /// Commands for `sh -c` that start clients for any system. They override the plan's system.
     pub clients: Vec<String>,
-    /// The file for the standard error of these clients.
+    /// The file that receives these clients' stderr.
     pub client_log: Option<PathBuf>,
     /// Number of workers that are needed from the start, in a run whose rate decides how many
     /// workers are busy. The client programs of the other workers start on demand.
     pub workers_min: Option<usize>,
-    /// Number of workers that only read. They are the last workers.
+    /// Number of read-only workers. They are the last workers.
     pub readers: usize,
     /// Whether each put has its own key, which is read back after the run.
     pub write_once: bool,
     /// Whether some of these puts delete an earlier key instead, which must then stay absent.
     pub has_deletions: bool,
-    /// Whether only the readers work during [rests](chaos_files::progress::is_rest). This needs a rate.
+    /// Whether only the readers work during [rests](chaos_files::progress::is_rest). This needs a
+    /// rate.
     pub has_rests: bool,
-    /// Notes the keys that the warm-up and the run write.
+    /// Tracks the keys that the warm-up and the run write.
     pub written: Option<WrittenKeys>,
-    /// The user of the client.
+    /// The client's credentials.
     pub login: Option<raft_sdk::Login>,
 }
 
 impl Extras {
-    /// Checks whether the plan and these settings fit together.
+    /// Checks that these settings are compatible with the plan.
     pub fn check(&self, plan: &Plan) -> Result<(), String> {
         let mix = &plan.shape.mix;
-        let is_only = |kind| mix.kinds().all(|it| it == kind);
+        let is_only = |kind| mix.kinds().all(|other| other == kind);
         let has_clients = !self.clients.is_empty();
         let has_lists = mix.has(Kind::Append) || mix.has(Kind::Propose);
         let mistakes = [
@@ -65,7 +66,7 @@ impl Extras {
         if let Some((_, mistake)) = mistakes.into_iter().find(|(is_made, _)| *is_made) {
             return Err(mistake.to_owned());
         }
-        // The history of clients can contain appends, under the same conditions as puts.
+        // With client programs, the history can contain appends, under the same conditions as puts.
         let mix = if has_clients { Mix::only(Kind::Put) } else { mix.clone() };
         let plan = Plan { shape: Shape { mix, ..plan.shape.clone() }, ..plan.clone() };
         plan.check().map_err(|error| error.to_string())
@@ -76,12 +77,12 @@ impl Extras {
         !self.clients.is_empty() && plan.shape.mix.has(Kind::Append) && plan.history.is_some()
     }
 
-    /// The number of workers that work from the start.
+    /// The number of workers that are active from the start.
     pub(crate) fn initial_workers(&self, plan: &Plan) -> usize {
         self.workers_min.unwrap_or(usize::MAX).min(plan.workers())
     }
 
-    /// The number of the first worker that only reads.
+    /// The index of the first read-only worker.
     pub(crate) fn first_reader(&self, plan: &Plan) -> usize {
         let writers = plan.concurrency.saturating_sub(self.readers);
         writers.saturating_mul(plan.pipeline.max(1)).min(plan.workers())

@@ -1,4 +1,4 @@
-//! Finds out whether other programs take the processor time that a run needs.
+//! Detects CPU contention from unrelated processes.
 
 use std::time::Duration;
 
@@ -8,24 +8,25 @@ use tokio::time::{Instant, sleep};
 
 use super::process::Process;
 
-/// The programs that serve, load or disturb a cluster. Their processor time belongs to the run.
+/// The binaries that run, load or inject faults into a cluster. Their CPU time is attributed to the
+/// run.
 const PARTICIPANTS: [&str; 4] = ["raft-server", "etcd", "raft-client", "chaos-ctl"];
 
-/// The system counts processor time in steps of 10 ms for each process, so a shorter run shows nothing.
+/// The kernel accounts per-process CPU time in 10 ms ticks, so a shorter run cannot be measured.
 const RUN_MIN: Duration = Duration::from_millis(500);
 
-/// Duration of a measurement before the load.
+/// Duration of the sample taken before the workload.
 const SAMPLE: Duration = Duration::from_millis(200);
 
 #[derive(Debug)]
 pub(crate) enum OtherPrograms {
-    /// The result of a measurement before the load.
+    /// The result of a sample taken before the workload.
     Sampled(Option<BusyMachine>),
-    /// A measurement that lasts as long as the load.
+    /// A measurement that spans the workload.
     Running { servers: Vec<u64>, start: Option<Snapshot> },
 }
 
-/// The processor time that was used until a moment.
+/// A sample of cumulative CPU time.
 #[derive(Debug)]
 pub(crate) struct Snapshot {
     at: Instant,
@@ -35,14 +36,14 @@ pub(crate) struct Snapshot {
 }
 
 impl OtherPrograms {
-    /// Measures while the system is idle. This is for a system whose processes the bench does not know.
+    /// Samples while the system is idle. Used when the system's processes cannot be identified.
     pub(crate) async fn before_load() -> Self {
         let start = Snapshot::now(&[]);
         sleep(SAMPLE).await;
         Self::Sampled(start.and_then(|start| Snapshot::now(&[])?.busy_since(&start)))
     }
 
-    /// Begins to measure. `servers` are pids that belong to the run, whatever the name of their program.
+    /// Starts measuring. `servers` are PIDs that belong to the run, regardless of process name.
     pub(crate) fn during_load(servers: Vec<u64>) -> Self {
         Self::Running { start: Snapshot::now(&servers), servers }
     }
@@ -66,12 +67,12 @@ impl Snapshot {
             is_known && process.pid != u64::from(std::process::id())
         };
         let participants: Vec<Process> = Process::all().filter(takes_part).collect();
-        let used = participants.iter().map(|it| it.used + it.used_by_children).sum();
+        let used = participants.iter().map(|process| process.used + process.used_by_children).sum();
         Some(Self { at: Instant::now(), time: CpuTime::now()?.including(used), participants })
     }
 
     fn busy_since(&self, start: &Self) -> Option<BusyMachine> {
-        // The time of a process that has ended is known only through its parent.
+        // An exited process's CPU time is only visible through its parent.
         let is_counted = |old: &Process| {
             self.participants.iter().any(|process| process.is(old) || process.pid == old.parent)
         };

@@ -10,14 +10,16 @@ use crate::load::arrivals::ArrivalRate;
 use crate::load::operation::Kind;
 use crate::load::workload::Shape;
 
-/// Operations in flight at the end of a run get this much time, or twice the longest latency so far, but never
-/// more than their own timeout. With a rate, the run also sends its overdue operations for this time.
+/// The grace period for operations in flight at the end of a run.
+///
+/// It grows to twice the longest latency so far, but never exceeds an operation's own timeout. A
+/// fixed-rate run also drains its overdue operations for this long.
 pub const GRACE: Duration = Duration::from_secs(2);
 
-/// Internal to the program `raft-client`. Requests with larger values are faster over several connections.
+/// Internal to `raft-client`. Requests with larger values are faster over several connections.
 pub const SMALL_VALUE_BYTES_MAX: usize = 16 << 10;
 
-/// The system under load.
+/// The system under test.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "clap", derive(clap::ValueEnum))]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -26,57 +28,56 @@ pub enum System {
     /// A cluster of `raft-server` nodes.
     #[default]
     Raft,
-    /// etcd, version 3. Supports put, get and cas. It has no sessions, so a write without an answer is
-    /// unknown.
+    /// etcd v3. Supports put, get and cas. It has no sessions, so a write without a response has an
+    /// unknown outcome.
     Etcd,
 }
 
 /// The settings of a run.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The system under load.
+    /// The system under test.
     pub system: System,
     /// Number of workers.
     pub concurrency: usize,
-    /// Number of operations that each worker has in flight. If there is more than a single
-    /// operation, large writes use streams too.
+    /// Number of operations that each worker has in flight. Above 1, large writes use streams too.
     pub pipeline: usize,
     /// Total number of operations. `None`: as many as fit into the duration.
     pub requests: Option<u64>,
-    /// Time after which no new operation becomes due. Operations in flight then get [`GRACE`]. `None`:
-    /// the run ends after `requests` operations.
+    /// Time after which no new operation becomes due. Operations in flight then get [`GRACE`].
+    /// `None`: the run ends after `requests` operations.
     pub duration: Option<Duration>,
-    /// The kinds, keys and values of the operations.
+    /// The operation types, keys and values.
     pub shape: Shape,
     /// Settings for gets.
     pub reads: Reads,
-    /// Due times of the operations in an open loop. `None`: closed loop.
+    /// The open-loop arrival rate. `None`: closed loop.
     pub pace: Option<ArrivalRate>,
-    /// Duration of the load before the measurement starts.
+    /// How long the workload runs before measurement starts.
     pub warmup: Duration,
-    /// Duration of a test before the load, with requests that the leader answers at once. It
-    /// measures the round-trip time.
+    /// How long to measure the round-trip time before the workload, with requests that the leader
+    /// serves locally.
     pub calibration: Duration,
     /// Timeout of an operation, including all attempts.
     pub operation_timeout: Duration,
-    /// The run ends if no operation has succeeded for this time, because the cluster will not come
-    /// back.
+    /// The run is aborted if no operation succeeds for this long, on the assumption that the
+    /// cluster will not recover.
     pub give_up: Duration,
-    /// The run ends a second after it has seen this many changes of the leader or of its term.
+    /// The run stops one second after it has seen this many leader or term changes.
     pub faults: Option<u64>,
     /// Minimum length of a gap in the report. In a gap, no operation succeeded.
     pub gap_min: Duration,
     /// Length of the intervals in the report.
     pub interval: Duration,
-    /// Whether acknowledged writes are read back after the run. The reads wait for an unavailable
-    /// cluster for this time. `None`: no reading back.
+    /// Enables reading acknowledged writes back after the run. The reads wait this long for an
+    /// unavailable cluster. `None`: no read-back.
     pub verify: Option<Duration>,
     /// The file for the history of all operations.
     pub history: Option<PathBuf>,
-    /// Whether each key is read again after the run, for the history. If each key is written once: whether
-    /// every node must show every key.
+    /// Whether each key is read again after the run, for the history. With write-once keys, whether
+    /// every key must be visible on every node.
     pub final_reads: bool,
-    /// The event log of a chaos run that disturbs the cluster at the same time.
+    /// The event log of a concurrent chaos run on the same cluster.
     pub events: Option<PathBuf>,
 }
 
@@ -103,7 +104,7 @@ pub enum InvalidPlan {
     /// A history contains only puts, gets and swaps.
     #[error("--history supports only put, get and cas")]
     NoHistory,
-    /// Reads in the history would return writes of the warm-up, which the history does not contain.
+    /// Reads in the history would return warm-up writes, which the history does not contain.
     #[error("--history needs a run without --warmup, because it records every operation")]
     HistoryAfterWarmup,
 }
@@ -112,7 +113,7 @@ pub enum InvalidPlan {
 const UNIQUE_VALUE_BYTES_MIN: usize = 16;
 
 impl Plan {
-    /// Checks whether the settings fit together.
+    /// Checks that the settings are compatible.
     pub fn check(&self) -> Result<(), InvalidPlan> {
         let Shape { mix, sizes, .. } = &self.shape;
         let writes_lists = mix.has(Kind::Append);

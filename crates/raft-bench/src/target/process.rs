@@ -1,22 +1,21 @@
-//! The processes of this machine, as `/proc` shows them.
+//! Reads local process information from `/proc`.
 
 use std::fs;
 use std::time::Duration;
 
-/// Maximum difference between the age that a server reports and its age according to the system.
+/// Maximum difference between a server's reported uptime and its age according to the kernel.
 const AGE_SLACK: Duration = Duration::from_secs(3);
 
-/// A process on this machine, with the processor time that it had used.
+/// A local process, with a sample of its CPU time.
 #[derive(Debug)]
 pub(super) struct Process {
     pub(super) pid: u64,
     pub(super) name: String,
     pub(super) parent: u64,
-    /// Start of the process in ticks since the start of the machine. A later process with the same
-    /// pid has another start.
+    /// The start time in ticks since boot, which guards against PID reuse.
     start_ticks: u64,
     pub(super) used: Duration,
-    /// The processor time of its children that have ended.
+    /// The CPU time of its terminated children.
     pub(super) used_by_children: Duration,
 }
 
@@ -24,7 +23,7 @@ impl Process {
     /// Reads the data of a process. Returns `None` if the process or `/proc` does not exist.
     pub(super) fn of(pid: u64) -> Option<Self> {
         let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-        // The name of the process stands in parentheses and may contain any character.
+        // The process name is in parentheses and may contain any character.
         let (_pid, rest) = text.split_once('(')?;
         let (name, rest) = rest.rsplit_once(')')?;
         let fields: Vec<&str> = rest.split_whitespace().collect();
@@ -53,8 +52,9 @@ impl Process {
     /// Whether the process has about this age.
     pub(super) fn has_age(&self, age: Duration) -> bool {
         let uptime = fs::read_to_string("/proc/uptime").unwrap_or_default();
-        let uptime = uptime.split_whitespace().next().and_then(|it| it.parse().ok());
-        let uptime = uptime.and_then(|it| Duration::try_from_secs_f64(it).ok()).unwrap_or_default();
+        let uptime = uptime.split_whitespace().next().and_then(|field| field.parse().ok());
+        let uptime =
+            uptime.and_then(|secs| Duration::try_from_secs_f64(secs).ok()).unwrap_or_default();
         uptime.saturating_sub(ticks(self.start_ticks)).abs_diff(age) < AGE_SLACK
     }
 }
@@ -70,9 +70,10 @@ mod tests {
 
     #[test]
     fn this_process_is_among_all() {
-        let me = Process::of(u64::from(std::process::id())).expect("it runs");
+        let me = Process::of(u64::from(std::process::id())).expect("it is running");
         assert_eq!(me.parent, u64::from(std::os::unix::process::parent_id()));
-        let listed_process = Process::all().find(|process| process.is(&me)).expect("it still runs");
+        let listed_process =
+            Process::all().find(|process| process.is(&me)).expect("it is still running");
         assert!(
             me.start_ticks > 0 && me.used <= listed_process.used && me.name == listed_process.name
         );

@@ -1,7 +1,7 @@
-//! Loads any system through client programs of the user. Each command reaches its own node, and
-//! each worker has its own process.
+//! Drives any system through user-supplied client programs. There is one command per node, and one
+//! process per worker.
 //!
-//! No request is repeated. The answers contain no leader, term or log index.
+//! Requests are not retried. Responses do not include a leader, term or log index.
 
 use std::collections::BTreeSet;
 use std::sync::OnceLock;
@@ -23,15 +23,15 @@ use super::extras::Extras;
 use super::plan::Plan;
 use crate::load::operation::{Kind, OpError, OpResult, Operation};
 
-/// Pause after a request that did not succeed. Without it, an outage would fill the history with
-/// more unknown writes than a checker can decide.
+/// Backoff after an unsuccessful request. Without it, an outage would fill the history with more
+/// unknown writes than a checker can handle.
 pub(crate) const PAUSE: Duration = Duration::from_millis(100);
 
-/// Number of clients that start at the same time. With more, an interpreter could miss the time
-/// limit for its first answer.
+/// Number of clients that start concurrently. With more, an interpreter could miss the deadline for
+/// its first response.
 const STARTS_MAX: usize = 6;
 
-/// Time limit for the start of a spare client, which starts only when all others are busy.
+/// Startup timeout for a spare client, which starts only when all others are busy.
 const START_MAX: Duration = Duration::from_mins(1);
 
 /// The client programs of a run.
@@ -41,9 +41,9 @@ pub(crate) struct Scripts {
     clients: Vec<Mutex<Client>>,
     /// Number of clients that have started. The others are spare clients.
     running: watch::Sender<usize>,
-    /// Number of clients that start before the load.
+    /// Number of clients that start before the workload.
     initial: usize,
-    /// Notified when each running client has a request.
+    /// Notified when every running client is busy.
     all_busy: Notify,
     /// The first request to each client.
     probe: Request,
@@ -51,7 +51,7 @@ pub(crate) struct Scripts {
     pub(crate) nodes: usize,
     /// The values that the lists contained before the run, except the probes of a supervisor.
     pub(crate) earlier_values: BTreeSet<String>,
-    /// The first violation of the protocol. No request is sent after it.
+    /// The first protocol violation. No request is sent after it.
     pub(crate) violation: OnceLock<ClientError>,
 }
 
@@ -78,8 +78,8 @@ impl Scripts {
         }
     }
 
-    /// Starts all but the spare clients. Waits until each has answered, and at least one has
-    /// answered `ok`. The time limit `within` begins after the first round of answers.
+    /// Starts all but the spare clients. Waits until each has responded, at least one with `ok`.
+    /// The `within` timeout starts after the first round of responses.
     pub(crate) async fn ready(&mut self, within: Duration) -> Result<Cluster, Failure> {
         let request = &self.probe;
         let mut up = BTreeSet::new();
@@ -97,7 +97,7 @@ impl Scripts {
                         up.insert(place % self.nodes);
                         let values = values(reply).into_iter();
                         self.earlier_values
-                            .extend(values.filter(|it| !it.starts_with(PROBE_PREFIX)));
+                            .extend(values.filter(|value| !value.starts_with(PROBE_PREFIX)));
                     }
                     Err(error) => error.text().clone_into(&mut why),
                 }
@@ -107,8 +107,9 @@ impl Scripts {
                 return Ok(Cluster { name, nodes: self.nodes, up: up.len(), ..Cluster::default() });
             }
             if *deadline.get_or_insert(Instant::now() + within) <= Instant::now() {
-                let error = format!("no client answered `ok` in {}: {why}", HumanDuration(within));
-                let hint = "check that the system runs, or allow more time with --wait";
+                let error =
+                    format!("no client returned `ok` within {}: {why}", HumanDuration(within));
+                let hint = "check that the system is running, or allow more time with --wait";
                 return Err(Failure::new(ProgramExit::NotReady, error).hint(hint));
             }
             sleep(PAUSE).await;
@@ -125,9 +126,9 @@ impl Scripts {
         self.running() > self.initial
     }
 
-    /// Returns when this client runs. The next few spare clients start when all clients before them
-    /// are busy. They answer the probe before their first operation, so that latencies do not
-    /// include their start.
+    /// Returns once this client is running. The next few spare clients start when all earlier
+    /// clients are busy. They are probed before their first operation, so that latencies exclude
+    /// startup time.
     pub(crate) async fn start_when_needed(&self, client: usize) {
         self.running.subscribe().wait_for(|running| client <= *running).await.ok();
         if client == self.running() {
@@ -138,7 +139,7 @@ impl Scripts {
         }
     }
 
-    /// Whether a client has broken the protocol.
+    /// Whether a client has violated the protocol.
     pub(crate) fn has_wrong_client(&self) -> bool {
         self.violation.get().is_some()
     }
@@ -148,18 +149,18 @@ impl Scripts {
         (client % self.nodes) as u64 + 1
     }
 
-    /// A client of the command at this position, if possible an idle client.
+    /// A client for the command at this position, preferably an idle one.
     pub(crate) fn client_of(&self, position: usize) -> usize {
         self.idle_client(position).unwrap_or(position)
     }
 
-    /// A client of the command at this position that has no request.
+    /// An idle client for the command at this position.
     pub(crate) fn idle_client(&self, position: usize) -> Option<usize> {
         let mut all = (position..self.running()).step_by(self.nodes);
         all.find(|client| self.clients[*client].try_lock().is_ok())
     }
 
-    /// How often a client has exited by itself.
+    /// How many times a client has exited unexpectedly.
     pub(crate) async fn exits(&self) -> u64 {
         let mut exits = 0;
         for client in &self.clients {
@@ -168,7 +169,7 @@ impl Scripts {
         exits
     }
 
-    /// Replaces the processes that still work on a request of the load.
+    /// Replaces the processes that are still handling a workload request.
     pub(crate) async fn abandon_requests(&self) {
         for client in &self.clients {
             client.lock().await.abandon();
@@ -188,7 +189,7 @@ impl Scripts {
         let answer = match timeout(within, asking).await {
             Ok(Ok(answer)) => answer,
             Ok(Err(wrong)) => Answer::Unknown(self.violation.get_or_init(|| wrong).to_string()),
-            Err(_elapsed) => Answer::Unknown("the client did not answer in time".to_owned()),
+            Err(_elapsed) => Answer::Unknown("the client did not respond in time".to_owned()),
         };
         outcome(request, answer)
     }
@@ -199,7 +200,7 @@ impl Scripts {
         operation: &Operation,
         within: Duration,
     ) -> Result<OpAnswer, OpError> {
-        let idle = self.clients[..self.running()].iter().filter(|it| it.try_lock().is_ok());
+        let idle = self.clients[..self.running()].iter().filter(|slot| slot.try_lock().is_ok());
         // This operation takes the last idle client.
         if idle.count() <= 1 {
             self.all_busy.notify_one();
@@ -215,8 +216,8 @@ impl Scripts {
     }
 }
 
-/// Repeats the request while the program exits without an answer. [`Client::ask`] returns an error
-/// after too many exits.
+/// Retries the request as long as the process exits without responding. [`Client::ask`] returns an
+/// error after too many exits.
 async fn first_answer(client: &mut Client, request: &Request) -> Result<Answer, ClientError> {
     loop {
         let answer = client.ask(request).await?;
@@ -245,7 +246,7 @@ fn request(operation: &Operation) -> Request {
 /// A read has no effect, so its outcome is never unknown.
 fn outcome(request: &Request, answer: Answer) -> Result<Reply, OpError> {
     let message = |text: String, result: &str| {
-        if text.is_empty() { format!("the client answered `{result}`") } else { text }
+        if text.is_empty() { format!("the client returned `{result}`") } else { text }
     };
     match answer {
         Answer::Ok(reply) => Ok(reply),
@@ -257,7 +258,7 @@ fn outcome(request: &Request, answer: Answer) -> Result<Reply, OpError> {
     }
 }
 
-/// The values in an answer to `list`.
+/// The values in a `list` response.
 pub(crate) fn values(reply: Reply) -> Vec<String> {
     if let Reply::Values(values) = reply { values } else { Vec::new() }
 }

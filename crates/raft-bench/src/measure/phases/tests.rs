@@ -178,7 +178,7 @@ fn slow_request_alone_is_no_fault() {
     assert_eq!(run.recorder.phases.report(MS(100), false), PhaseReport::default());
 }
 
-/// After the first write, nothing says whether 200 ms are usual for this cluster.
+/// After the first write, it is not yet known whether 200 ms is normal for this cluster.
 #[test]
 fn whole_run_decides_whether_a_wait_is_an_outage() {
     let rows_with = |later_millis| {

@@ -1,4 +1,4 @@
-//! A value of two runs, and its change.
+//! One metric in two runs, and its change.
 
 use chaos_files::statistics::{Estimate, Prefer, Trend, apparent_trend, trend};
 use raft_console::numbers::{as_float, grouped, rounded, three_digits};
@@ -13,7 +13,7 @@ pub(super) enum Unit {
     Count,
 }
 
-/// A value of two runs that grows with the length of a run.
+/// A cumulative metric in two runs, which grows with run length.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Totals {
     pub(super) parts: [u64; 2],
@@ -25,14 +25,14 @@ pub(super) struct Totals {
 
 #[derive(Clone, Debug)]
 pub(super) struct ComparisonRow {
-    /// The name for programs.
+    /// The machine-readable name.
     pub(super) name: String,
-    /// The name for people.
+    /// The human-readable name.
     pub(super) label: String,
     pub(super) before: f64,
     pub(super) after: f64,
     pub(super) unit: Unit,
-    /// For totals: their shares of their runs. These are compared and shown instead.
+    /// For totals, the values normalised by run size. These are compared and shown instead.
     pub(super) shares: Option<[f64; 2]>,
     pub(super) trend: Trend,
     /// Whether the value makes the comparison inconclusive, unless another value is clearly worse.
@@ -55,7 +55,7 @@ impl ComparisonRow {
         }
     }
 
-    /// Compares totals by their shares, so that a longer run is not worse for its length.
+    /// Compares normalised totals, so that a longer run is not penalised for its length.
     pub(super) fn of_shares(name: &str, unit: Unit, totals: Totals, noise: f64) -> Self {
         let wholes = totals.wholes.map(|whole| as_float(whole.max(1)));
         let [before, after] = totals.parts.map(as_float);
@@ -66,7 +66,7 @@ impl ComparisonRow {
             Self::new(name, unit, shares.map(|share| Estimate::single(share.max(least))), noise)
         };
         let mut row = as_resolved_by(wholes[0].min(wholes[1]));
-        // What only the longer run can resolve is no proof, but no pass either.
+        // A difference that only the longer run can resolve is inconclusive.
         if row.trend == Trend::Same && as_resolved_by(wholes[0].max(wholes[1])).may_be_worse {
             row.trend = Trend::TooFew;
             row.may_be_worse = true;
@@ -96,7 +96,7 @@ impl ComparisonRow {
     }
 }
 
-/// A share in percent. Only a share of 0 looks like 0.
+/// Formats a fraction as a percentage. A non-zero value is never shown as 0.
 fn percent(share: f64) -> String {
     match share * 100.0 {
         0.0 => "0".to_owned(),

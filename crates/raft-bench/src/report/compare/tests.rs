@@ -54,7 +54,7 @@ fn change_must_exceed_noise_and_variation() {
         "put p99                      34.4 ms     3.00 ms    -91.3%  may be noise",
     ];
     assert_eq!(rows[..13], expected);
-    assert!(!text.contains("get p99.9"), "2000 values carry none: {text}");
+    assert!(!text.contains("get p99.9"), "2000 values are too few: {text}");
     assert_eq!(Comparison::of(&before, &before, 0.0).unwrap().ending(), Ending::NoWorse);
     let json = serde_json::to_value(&comparison).unwrap();
     assert_eq!(json["is_worse"], true);
@@ -102,8 +102,7 @@ fn a_much_worse_tail_or_average_is_no_pass() {
     }
 }
 
-/// The second run is as fast as the first, but it has outages or operations that were never
-/// done.
+/// The second run is as fast as the first, but has outages or operations that never completed.
 #[test]
 fn outages_failures_and_lost_data_are_worse() {
     let changes: [(&str, Change); 4] = [
@@ -149,7 +148,7 @@ fn few_operations_are_inconclusive() {
     assert_eq!(serde_json::to_value(&slower).unwrap()["rows"][0]["verdict"], "unclear");
     assert_eq!(compared(&few(250.0)).ending(), Ending::NoWorse);
     let lost = whole(|json| json["failed"] = 5.into());
-    assert_eq!(compared(&lost).ending(), Ending::Worse, "a failure is no matter of chance");
+    assert_eq!(compared(&lost).ending(), Ending::Worse, "a failure is not noise");
 }
 
 /// An interrupted run, or a run without measurements, is never reported as "no worse".
@@ -255,12 +254,12 @@ fn a_longer_run_is_not_worse_for_its_length() {
     let comparison = Comparison::of(&lasting(1), &lasting(20), NOISE).unwrap();
     assert_eq!(comparison.ending(), Ending::NoWorse, "{}", comparison.text());
     let row = &serde_json::to_value(&comparison).unwrap()["rows"][1];
-    assert_eq!([&row["before"], &row["after"]], [1e6, 20e6], "programs still get the totals");
+    assert_eq!([&row["before"], &row["after"]], [1e6, 20e6], "the JSON still has the totals");
     assert_eq!(row["verdict"], "same");
 }
 
-/// A run of a second cannot show a share below its shortest outage. So the outages of a long run
-/// are neither better nor a pass.
+/// A one-second run cannot resolve a share below its outage threshold, so a long run's outages are
+/// neither better nor a pass.
 #[test]
 fn a_short_baseline_cannot_clear_the_outages_of_a_long_run() {
     let short = whole(|json| {

@@ -1,4 +1,4 @@
-//! An address of etcd, and the connections to it.
+//! An etcd endpoint and its connection pool.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,12 +16,13 @@ use tonic::codegen::http::uri::PathAndQuery;
 
 use super::errors::EtcdError;
 
-/// The client sends no pings. etcd follows gRPC's keepalive rules: it closes a connection after a
-/// few pings that come more often than every five seconds, or that come while no request is in
-/// flight. So the client notices a lost node only when the node does not answer a request.
+/// Keepalive pings are disabled. etcd enforces gRPC's keepalive policy: it closes a connection
+/// after a few pings that are less than five seconds apart, or that arrive while no request is in
+/// flight. The client therefore detects a lost node only when it fails to respond to a request.
 const NO_PINGS: KeepAlive = KeepAlive { interval: Duration::MAX, patience: Duration::MAX };
 
-/// A TLS record with an empty `ClientHello`, and the first bytes of the alert with which a TLS server answers it.
+/// A TLS record with an empty `ClientHello`, and the first bytes of the alert that a TLS server
+/// responds with.
 const EMPTY_HELLO: [u8; 9] = [0x16, 3, 1, 0, 4, 1, 0, 0, 0];
 const TLS_ALERT: [u8; 2] = [0x15, 3];
 
@@ -52,7 +53,7 @@ struct Slot {
 #[derive(Debug)]
 struct Connection {
     channel: Channel,
-    /// Time of the last answer over this connection.
+    /// Time of the last response on this connection.
     last_answer: Instant,
 }
 
@@ -67,8 +68,8 @@ impl Endpoint {
         }
     }
 
-    /// Makes a call over the connection of this client. Logs in before the first call, and again
-    /// when etcd no longer accepts the token.
+    /// Makes a call on this client's connection. Logs in before the first call, and again when etcd
+    /// no longer accepts the token.
     pub(super) async fn call<A: Message + Default>(
         &self,
         client: usize,
@@ -120,7 +121,7 @@ impl Endpoint {
         }
     }
 
-    /// The connection of this client. Opens it if there is none.
+    /// Returns this client's connection, opening it if necessary.
     pub(super) async fn connect(&self, client: usize) -> Result<Channel, NodeFault> {
         let slot = &self.slots[client % self.slots.len()];
         if let Some(channel) = slot.channel() {
@@ -142,7 +143,8 @@ impl Endpoint {
         Ok(channel)
     }
 
-    /// Finds the cause of a closed connection. If etcd expects TLS, it closes other connections without an answer.
+    /// Diagnoses a closed connection. If etcd expects TLS, it silently closes plaintext
+    /// connections.
     pub(super) async fn explain(&self, fault: NodeFault) -> NodeFault {
         let is_closed =
             matches!(fault.kind, FaultKind::ConnectionClosed | FaultKind::ConnectionLost);
@@ -198,9 +200,9 @@ impl Slot {
         *self.current.lock() = None;
     }
 
-    /// Handles a request that was sent at `asked` and got no answer. If no other answer has come
-    /// over the connection since then, the node may be gone, and the next request opens a new
-    /// connection. Requests in flight keep the old connection.
+    /// Handles a timeout of a request sent at `asked`. If the connection has been silent since
+    /// then, the node may be gone, so the next request reconnects. In-flight requests keep the old
+    /// connection.
     fn discard_if_silent(&self, asked: Instant) {
         self.current.lock().take_if(|connection| connection.last_answer <= asked);
     }

@@ -1,4 +1,4 @@
-//! What the errors of etcd say about the outcome of a request.
+//! Maps etcd errors to request outcomes.
 
 use raft_sdk::internal::{NodeFault, fault_of};
 use raft_sdk::{Fault, FaultCause, FaultKind};
@@ -13,7 +13,7 @@ pub(super) struct EtcdError {
 }
 
 impl EtcdError {
-    /// The request was sent, and no answer came in time.
+    /// The request was sent, and timed out.
     pub(super) fn timed_out() -> Self {
         Self { fault: Fault::new(FaultKind::TimedOut, "").into(), may_have_effect: true }
     }
@@ -37,8 +37,8 @@ impl EtcdError {
         }
         let certain =
             |kind| Self { fault: Fault::new(kind, message).into(), may_have_effect: false };
-        // etcd returns these errors before it proposes the write. So another node may accept it, or the
-        // same node later.
+        // etcd returns these errors before it proposes the write, so a retry on this or another
+        // node may succeed.
         match message {
             "etcdserver: no leader" | "etcdserver: too many requests" => {
                 return certain(FaultKind::Overloaded);
@@ -61,7 +61,7 @@ impl EtcdError {
     }
 }
 
-/// The cause, if etcd has refused a request because of its user. After `Credentials`, the request
+/// The cause, if this is an authentication or authorisation error. After `Credentials`, the request
 /// can succeed with a new login.
 fn missing_right(status: &Status) -> Option<FaultCause> {
     match (status.code(), status.message()) {
@@ -79,12 +79,12 @@ fn missing_right(status: &Status) -> Option<FaultCause> {
     }
 }
 
-/// The kind of the refusal, if the status guarantees that the request had no effect. The codes
+/// The rejection type, if the status guarantees that the request had no effect. The codes
 /// cancelled, unknown, deadline exceeded, internal, unavailable and data loss do not guarantee
 /// this.
 fn refusal(status: &Status) -> Option<FaultKind> {
     match status.code() {
-        // The server executed the request, but its answer is too large to be sent.
+        // The server executed the request, but the response is too large to send.
         Code::ResourceExhausted if status.message().contains("trying to send message") => None,
         Code::ResourceExhausted if status.message().contains("larger than max") => {
             Some(FaultKind::TooLarge)
@@ -109,7 +109,7 @@ fn refusal(status: &Status) -> Option<FaultKind> {
     }
 }
 
-/// Whether every other node would refuse the request, too.
+/// Whether every other node would reject the request too.
 pub(super) fn is_about_the_request(kind: FaultKind) -> bool {
     matches!(kind, FaultKind::Rejected | FaultKind::TooLarge | FaultKind::OtherService)
 }

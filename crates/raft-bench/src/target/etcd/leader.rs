@@ -1,4 +1,4 @@
-//! Finds an etcd cluster and its leader.
+//! Cluster and leader discovery for etcd.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -15,20 +15,21 @@ use super::endpoint::Endpoint;
 use crate::measure::outages::LeaderTerm;
 use crate::target::CONNECTS_MAX;
 
-/// Interval between two searches for a cluster that is not available yet.
+/// Interval between discovery attempts while the cluster is unavailable.
 const SEARCH_PAUSE: Duration = Duration::from_millis(100);
 
-/// Time limit for the first search. It doubles with each search, for distant nodes and slow logins.
+/// Timeout for the first discovery attempt. It doubles each time, to allow for WAN latency and slow
+/// logins.
 const FIRST_SEARCH: Duration = Duration::from_secs(1);
 
-/// The latest known term, its leader, and the numbers of the members.
+/// The latest known term, its leader, and the member numbering.
 #[derive(Debug)]
 pub(super) struct KnownLeader {
     /// The leader is 0 if its member is unknown.
     latest: LeaderTerm,
-    /// Reports number the members from 1, and `ids[n - 1]` is etcd's id of member `n`. The
-    /// endpoints come first, and have the id 0 until they answer. Other members follow in the order
-    /// in which they were leaders.
+    /// Reports number the members from 1, and `ids[n - 1]` is member `n`'s etcd ID. The endpoints
+    /// come first, and have ID 0 until they respond. Other members follow in the order in which
+    /// they became leader.
     ids: Vec<u64>,
     endpoints: usize,
 }
@@ -44,7 +45,7 @@ impl KnownLeader {
         (position < self.endpoints).then_some(position)
     }
 
-    /// The number of the member with this id. The id 0 stands for an unknown member, and has the number 0.
+    /// The number of the member with this ID. ID 0 means an unknown member, and maps to 0.
     fn number(&mut self, id: u64) -> u64 {
         if id == 0 {
             return 0;
@@ -57,11 +58,11 @@ impl KnownLeader {
     }
 }
 
-/// What a member says about itself and its cluster.
+/// What a member reports about itself and its cluster.
 struct MemberView {
     cluster: u64,
     id: u64,
-    /// The leader's id. 0 if the user may not ask for it.
+    /// The leader's ID. 0 if the user is not permitted to query it.
     leader: u64,
     /// The leader's term. 0 if the member knows that it has no leader.
     term: u64,
@@ -95,7 +96,7 @@ impl Endpoint {
 }
 
 impl Etcd {
-    /// Finds the leader, and opens all connections that the load needs.
+    /// Finds the leader, and opens all connections that the workload needs.
     pub(crate) async fn ready(&self, within: Duration) -> Result<Cluster, ClientError> {
         let mut cluster = self.find(within).await?;
         let endpoint = &self.shared.endpoints[self.current()];
@@ -141,23 +142,26 @@ impl Etcd {
         }
     }
 
-    /// Asks every endpoint for the leader. If none knows a leader, or if they belong to different clusters, returns
-    /// the fault of each.
+    /// Queries every endpoint for the leader. If none reports one, or if they belong to different
+    /// clusters, returns each endpoint's error.
     async fn search(&self, deadline: Instant) -> Result<Cluster, Vec<NodeFault>> {
-        // The endpoints are asked in parallel, so that a silent node does not use up the time of the others.
+        // Query concurrently, so that an unresponsive node does not use up the others' time.
         let endpoints = &self.shared.endpoints;
         let views = join_all(endpoints.iter().map(|endpoint| endpoint.view(deadline))).await;
         let answers =
-            || views.iter().enumerate().filter_map(|(at, it)| Some((at, it.as_ref().ok()?)));
+            || views.iter().enumerate().filter_map(|(at, view)| Some((at, view.as_ref().ok()?)));
         let newest = answers().filter(|(_, view)| view.term > 0).max_by_key(|(_, view)| view.term);
         let Some((informant, newest)) = newest else {
-            let no_leader = || Fault::new(FaultKind::NotLeader, "it knows no leader").into();
-            return Err(views.into_iter().map(|it| it.err().unwrap_or_else(no_leader)).collect());
+            let no_leader = || Fault::new(FaultKind::NotLeader, "it has no leader").into();
+            return Err(views
+                .into_iter()
+                .map(|view| view.err().unwrap_or_else(no_leader))
+                .collect());
         };
         if answers().any(|(_, view)| view.cluster != newest.cluster) {
             let faults = views.into_iter().map(|view| match view {
                 Ok(view) => {
-                    let detail = format!("it belongs to the cluster {:x}", view.cluster);
+                    let detail = format!("it belongs to cluster {:x}", view.cluster);
                     NodeFault::new(FaultKind::Rejected, FaultCause::OtherName, detail)
                 }
                 Err(fault) => fault,
@@ -184,13 +188,14 @@ impl Etcd {
         })
     }
 
-    /// Refuses reads from followers if the client has no follower to send them to.
+    /// Rejects follower reads if the client has no follower to send them to.
     fn check_readers(&self) -> Result<(), ClientError> {
         if self.reads.from != ReadFrom::Followers {
             return Ok(());
         }
         let why = if !self.shared.known.lock().latest.names_leader() {
-            "--read-from follower needs the user root, because etcd tells no other user which member leads"
+            "--read-from follower requires the root user, because etcd reports the leader only to \
+             root"
         } else if self.reaches_leader() && self.shared.endpoints.len() == 1 {
             "--read-from follower needs the address of a follower, but the only endpoint is the leader"
         } else {
@@ -201,7 +206,7 @@ impl Etcd {
         Err(failed(FailedKind::OutOfBounds, Duration::ZERO, reasons))
     }
 
-    /// Opens the connections that the load needs. Only the current endpoint must accept them.
+    /// Opens the connections that the workload needs. Only the current endpoint must accept them.
     async fn connect_all(&self) -> Result<(), Reasons> {
         let clients: Vec<usize> = (0..self.connections()).collect();
         for (position, endpoint) in self.shared.endpoints.iter().enumerate() {
@@ -223,8 +228,7 @@ impl Etcd {
         Ok(())
     }
 
-    /// Sends a request that the node answers without asking other nodes. This measures the
-    /// round-trip time.
+    /// Measures the round-trip time with a request that the node serves locally.
     pub(crate) async fn round_trip(&self) -> Result<(), String> {
         let deadline = Instant::now() + self.shared.options.attempt_timeout;
         match self.shared.endpoints[self.current()].status(deadline).await {
@@ -233,7 +237,7 @@ impl Etcd {
         }
     }
 
-    /// The leader for the term of an answer. Searches for it if the term is new.
+    /// The leader for a response's term. Rediscovers it if the term is new.
     pub(super) async fn follow(&self, header: Option<wire::ResponseHeader>) -> Option<LeaderTerm> {
         let term = header?.raft_term;
         {

@@ -1,4 +1,4 @@
-//! The operations of a load as calls of etcd's API.
+//! Maps workload operations to etcd API calls.
 
 use bytes::Bytes;
 use raft_api::etcd as wire;
@@ -48,15 +48,15 @@ impl Endpoint {
                 if done.succeeded {
                     return Ok((OpResult::Swapped, done.header));
                 }
-                let held = done.responses.into_iter().find_map(|it| match it.response {
+                let held = done.responses.into_iter().find_map(|op| match op.response {
                     Some(Response::ResponseRange(found)) => first(found.kvs),
                     Some(_) | None => None,
                 });
                 Ok((OpResult::Mismatch(held), done.header))
             }
-            Operation::Append { .. } | Operation::Propose { .. } => {
-                Err(EtcdError::of(&Status::invalid_argument("etcd has no such operation")))
-            }
+            Operation::Append { .. } | Operation::Propose { .. } => Err(EtcdError::of(
+                &Status::invalid_argument("etcd does not support this operation"),
+            )),
         }
     }
 
@@ -65,7 +65,7 @@ impl Endpoint {
         self.call::<wire::DeleteRangeResponse>(0, &DELETE, &request, deadline).await.map(drop)
     }
 
-    /// With authentication, only root may ask for the status.
+    /// With authentication enabled, only root may query the status.
     pub(super) async fn status(
         &self,
         deadline: Instant,
@@ -73,7 +73,7 @@ impl Endpoint {
         self.call(0, &STATUS, &wire::StatusRequest {}, deadline).await
     }
 
-    /// The members that this node knows. Every user may ask for them.
+    /// This node's member list. Any user may query it.
     pub(super) async fn members(
         &self,
         deadline: Instant,
@@ -86,7 +86,7 @@ fn first(pairs: Vec<wire::KeyValue>) -> Option<Bytes> {
     pairs.into_iter().next().map(|pair| pair.value)
 }
 
-/// Expresses a compare-and-swap as a transaction of etcd.
+/// Expresses a compare-and-swap as an etcd transaction.
 fn swap(key: Bytes, expected: Option<Bytes>, value: Bytes) -> wire::TxnRequest {
     let (target, union) = match expected {
         Some(value) => (CompareTarget::Value, TargetUnion::Value(value)),
