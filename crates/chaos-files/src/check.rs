@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn machine_is_busy_if_too_few_processors_are_free() {
+    fn machine_is_busy_if_too_few_cores_are_free() {
         let busy = |others, cores| is_busy(others, cores, 3);
         assert!(busy(40, 2) && busy(15, 2) && busy(100, 64));
         assert!(!busy(10, 2), "below the threshold");

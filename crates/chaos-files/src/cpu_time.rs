@@ -20,7 +20,7 @@ pub struct CpuTime {
 /// Machine-wide CPU time since boot, in clock ticks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct MachineTime {
-    processors: u32,
+    cpus: u32,
     /// The total across all CPUs, busy or idle.
     total: u64,
     /// Time used by processes, plus steal time. Interrupt time is excluded, because much of it is
@@ -51,7 +51,7 @@ impl CpuTime {
         let then = before.machine;
         let total = u128::from(now.total.saturating_sub(then.total)).max(1);
         let sampled = u128::from(now.used.saturating_sub(then.used)) * 100 / total;
-        let available = self.at.duration_since(before.at) * now.processors;
+        let available = self.at.duration_since(before.at) * now.cpus;
         // The kernel samples CPU usage on timer interrupts. A fixed-rate workload can run in
         // lockstep with them, and then looks much heavier. Idle time is measured, so it bounds the
         // error.
@@ -66,7 +66,7 @@ impl CpuTime {
 impl MachineTime {
     /// Parses `/proc/stat`.
     fn of(stat: &str) -> Option<Self> {
-        let processors = stat.lines().skip(1).take_while(|line| line.starts_with("cpu")).count();
+        let cpus = stat.lines().skip(1).take_while(|line| line.starts_with("cpu")).count();
         let line = stat.lines().next()?.strip_prefix("cpu ")?;
         let ticks: Vec<u64> =
             line.split_whitespace().map_while(|field| field.parse().ok()).collect();
@@ -74,12 +74,7 @@ impl MachineTime {
         let [user, nice, system, idle, wait, irq, softirq, steal] = *ticks.first_chunk::<8>()?;
         let busy = user + nice + system + steal;
         let total = busy + idle + wait + irq + softirq;
-        Some(Self {
-            processors: u32::try_from(processors).ok()?,
-            total,
-            used: busy,
-            idle: idle + wait,
-        })
+        Some(Self { cpus: u32::try_from(cpus).ok()?, total, used: busy, idle: idle + wait })
     }
 }
 
@@ -95,11 +90,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_time_of_other_programs_is_what_this_one_did_not_use() {
+    fn other_cpu_time_excludes_this_process() {
         let start = Instant::now();
         let time = |seconds, used, own| CpuTime {
             at: start + Duration::from_secs(seconds),
-            machine: MachineTime { processors: 2, total: 200 * seconds, used, idle: 0 },
+            machine: MachineTime { cpus: 2, total: 200 * seconds, used, idle: 0 },
             own: Duration::from_secs(own),
         };
         let before = time(0, 500, 10);
@@ -111,8 +106,8 @@ mod tests {
     /// The workload uses 30 % of two cores, but is running at three quarters of the timer
     /// interrupts.
     #[test]
-    fn load_in_step_with_the_timer_is_no_other_program() {
-        let machine = MachineTime { processors: 2, total: 0, used: 0, idle: 0 };
+    fn timer_aliasing_is_not_blamed_on_other_processes() {
+        let machine = MachineTime { cpus: 2, total: 0, used: 0, idle: 0 };
         let before = CpuTime { at: Instant::now(), machine, own: Duration::ZERO };
         let after = CpuTime {
             at: before.at + Duration::from_secs(10),
@@ -123,9 +118,9 @@ mod tests {
     }
 
     #[test]
-    fn the_times_of_the_machine_are_in_the_first_line() {
+    fn machine_time_is_parsed_from_the_first_line() {
         let stat = "cpu  1 2 3 4 5 6 7 8 9 10\ncpu0 1 2\ncpu1 1 2\nintr 5\n";
-        let expected = MachineTime { processors: 2, total: 36, used: 14, idle: 9 };
+        let expected = MachineTime { cpus: 2, total: 36, used: 14, idle: 9 };
         assert_eq!(MachineTime::of(stat), Some(expected));
         assert_eq!(MachineTime::of("cpu  1 2\n"), None);
         assert!(CpuTime::now().is_some());

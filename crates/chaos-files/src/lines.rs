@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn damaged_lines_are_counted_and_skipped() {
+    fn corrupt_lines_are_counted_and_skipped() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("lines");
         let mut text = b"1\n{\n\n2\n".to_vec();

@@ -147,7 +147,7 @@ impl Pauses {
         let own: Vec<Window> = self.all.iter().copied().filter(is_own).collect();
 
         // The outage of an earlier fault is an outage for this fault too, however short it is.
-        let earlier = costs.iter().enumerate().filter(|(place, _)| faults[*place].took_effect);
+        let earlier = costs.iter().enumerate().filter(|(index, _)| faults[*index].took_effect);
         let shared = |pause| earlier.clone().find(|(_, cost)| cost.outage == Some(pause));
         let is_outage = |pause: &Window| min_us <= pause.length_us() || shared(*pause).is_some();
 
@@ -171,7 +171,7 @@ impl Pauses {
         FaultCost {
             first,
             outage,
-            same_outage_as: outage.and_then(shared).map(|(place, _)| place),
+            same_outage_as: outage.and_then(shared).map(|(index, _)| index),
             pause,
             later_outage: after.filter(|pause| min_us <= pause.length_us()),
             later_pause_us: (until_us < next_us)

@@ -446,7 +446,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn verdict_survives_the_file() {
+    fn verdict_round_trips() {
         use ProgramExit::{Crashed, Done, Inconclusive, NotRecovered, TooSlow, Unsafe};
         for exit in [Done, TooSlow, Inconclusive, NotRecovered, Crashed, Unsafe] {
             let mut results = Results::default();
@@ -456,7 +456,7 @@ mod tests {
     }
 
     #[test]
-    fn missing_or_unknown_verdict_is_no_pass() {
+    fn missing_or_unknown_verdict_does_not_pass() {
         for json in ["{}", r#"{"verdict":"FINE","code":0}"#] {
             assert_eq!(Results::parse(json.as_bytes()).unwrap().exit, ProgramExit::Inconclusive);
         }

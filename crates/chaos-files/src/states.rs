@@ -77,8 +77,8 @@ impl StateLine {
 
     /// Whether a responsive node is missing its role, or a leader its term.
     pub fn is_incomplete(&self) -> bool {
-        let lacks_role = self.state == NodeState::Up && self.role == Role::Unknown;
-        let lacks_term = self.role == Role::Leader && self.term == 0;
-        lacks_role || lacks_term
+        let is_role_missing = self.state == NodeState::Up && self.role == Role::Unknown;
+        let is_term_missing = self.role == Role::Leader && self.term == 0;
+        is_role_missing || is_term_missing
     }
 }

@@ -81,7 +81,7 @@ pub struct Estimate {
 impl Estimate {
     /// Throughput measured over this number of operations.
     pub fn rate(value: f64, operations: u64, variation: &Variation) -> Self {
-        Self::varying(value, variation.get(RATE), RATE_FACTOR).of_operations(operations)
+        Self::varying(value, variation.get(RATE), RATE_FACTOR).with_sample_size(operations)
     }
 
     /// A latency that was measured over this number of operations. The fraction `above` of them
@@ -92,7 +92,7 @@ impl Estimate {
         } else {
             Self::varying(as_float(us), variation, LATENCY_FACTOR)
         };
-        estimate.of_operations(operations)
+        estimate.with_sample_size(operations)
     }
 
     /// A metric based on individual events, such as the total length of a few outages.
@@ -126,7 +126,7 @@ impl Estimate {
         Self { value, range: Some(factors.map(|factor| value * factor)) }
     }
 
-    fn of_operations(self, operations: u64) -> Self {
+    fn with_sample_size(self, operations: u64) -> Self {
         if operations < OPERATIONS_MIN { Self { range: None, ..self } } else { self }
     }
 }

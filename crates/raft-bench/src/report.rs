@@ -63,7 +63,7 @@ fn write_report(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Resu
     folded(out, 4, |out| heading::write_details(out, &summary.load))?;
     counts(out, summary)?;
     folded(out, 4, |out| problems(out, summary))?;
-    answers_without_effect(out, summary)?;
+    misses(out, summary)?;
     services(out, summary)?;
     chart::availability(out, summary)?;
     failovers(out, summary)?;
@@ -147,7 +147,7 @@ fn problems(out: &mut String, summary: &Summary) -> fmt::Result {
     if summary.interrupted {
         writeln!(out, "  the run was interrupted")?;
     }
-    if summary.lacks_rights {
+    if summary.is_permission_denied {
         writeln!(out, "  the run ended early: permission denied for the key prefix bench/")?;
     } else if summary.gave_up {
         writeln!(out, "  the run ended early: the cluster stopped acknowledging requests")?;
@@ -169,7 +169,7 @@ fn problems(out: &mut String, summary: &Summary) -> fmt::Result {
 }
 
 /// The successful operations that changed nothing or found nothing.
-fn answers_without_effect(out: &mut String, summary: &Summary) -> fmt::Result {
+fn misses(out: &mut String, summary: &Summary) -> fmt::Result {
     if summary.duplicates > 0 {
         let writes = if summary.duplicates == 1 { "write was" } else { "writes were" };
         writeln!(
@@ -217,7 +217,7 @@ fn services(out: &mut String, summary: &Summary) -> fmt::Result {
         };
         // The percentage is rounded down, so 100 % means no outage at all.
         let percent = (available * 10_000.0).floor() / 100.0;
-        let what = outages_in_words(&service);
+        let what = describe_outages(&service);
         writeln!(out, "  {name:<7}available {percent:.2}%   {what}")?;
         if !idle_time.is_zero() {
             let idle_time = span(idle_time);
@@ -235,7 +235,7 @@ fn services(out: &mut String, summary: &Summary) -> fmt::Result {
     }
 }
 
-fn outages_in_words(service: &Service) -> String {
+fn describe_outages(service: &Service) -> String {
     let longest = span(service.longest);
     let total = span(service.total);
     match service.outages {

@@ -49,7 +49,7 @@ use crate::target::cpu::Meter;
 use crate::target::extras::Extras;
 use crate::target::plan::{GRACE, Plan};
 use crate::target::scripts::PAUSE;
-use crate::target::{OpAnswer, Target};
+use crate::target::{OpResponse, Target};
 use raft_sdk::{Client, Consistency, Counters, ReadFrom};
 
 /// How long a run continues after the last expected fault.
@@ -59,7 +59,7 @@ const AFTERMATH: Duration = Duration::from_secs(1);
 const FAULTS_CHECK: Duration = Duration::from_millis(100);
 
 /// Interval at which a run checks for missing permissions.
-const RIGHTS_CHECK: Duration = Duration::from_secs(1);
+const PERMISSION_CHECK: Duration = Duration::from_secs(1);
 
 /// A benchmark run, from preparation to summary.
 #[derive(Debug)]
@@ -205,7 +205,7 @@ impl Bench {
         let workers = tokio::select! {
             workers = Self::work(&self.shared, &stage, workers) => workers,
             never = self.shared.give_up() => match never {},
-            never = self.shared.stop_without_rights() => match never {},
+            never = self.shared.stop_on_permission_denied() => match never {},
             never = self.shared.count_faults() => match never {},
             never = stage.watch_stop() => match never {},
             never = self.shared.detect_stalls() => match never {},
@@ -299,7 +299,7 @@ impl RunState {
     }
 
     /// Adds an operation to the history, if the run has a history.
-    fn record(&self, record: &HistoryRecord<'_>, ended: &Result<OpAnswer, OpError>) {
+    fn record(&self, record: &HistoryRecord<'_>, ended: &Result<OpResponse, OpError>) {
         if let Some(journal) = &self.journal {
             journal.add(&self.workload, record, ended);
         }
@@ -337,7 +337,7 @@ impl RunState {
         let span = self.span(sent, now);
         self.record(&HistoryRecord { worker: worker.id, task: &task, span, node }, &ended);
         match ended {
-            Ok(OpAnswer { outcome, leader_term, attempts, index, .. }) => {
+            Ok(OpResponse { outcome, leader_term, attempts, index, .. }) => {
                 let is_miss = matches!(
                     outcome,
                     OpResult::Value(None) | OpResult::Mismatch(_) | OpResult::Differs
@@ -375,7 +375,7 @@ impl RunState {
     /// built-in clients already back off between attempts.
     async fn on_client_error(&self) {
         let Some(scripts) = self.target.scripts() else { return };
-        if scripts.has_wrong_client() {
+        if scripts.has_protocol_violation() {
             self.stop.cancel();
             self.abort.cancel();
             self.stop_read_back.cancel();
@@ -420,11 +420,11 @@ impl RunState {
     }
 
     /// Stops the run if the user does not have permission for its keys.
-    async fn stop_without_rights(&self) -> Infallible {
+    async fn stop_on_permission_denied(&self) -> Infallible {
         loop {
-            sleep(RIGHTS_CHECK).await;
+            sleep(PERMISSION_CHECK).await;
             let mut recorder = self.recorder();
-            if recorder.lacks_rights() {
+            if recorder.is_permission_denied() {
                 recorder.gave_up = true;
                 self.stop.cancel();
             }
@@ -486,7 +486,7 @@ mod tests {
         let ended = OpError::Failed("the run ended before a response arrived".to_owned());
         assert_eq!(cut_short(no_leader(), 6 * second, second), ended);
         assert_eq!(cut_short(no_leader(), 6 * second, 5 * second), no_leader());
-        let refused = OpError::Refused("the command is too large".to_owned());
-        assert_eq!(cut_short(refused.clone(), 6 * second, second), refused);
+        let rejected = OpError::Rejected("the command is too large".to_owned());
+        assert_eq!(cut_short(rejected.clone(), 6 * second, second), rejected);
     }
 }

@@ -42,7 +42,7 @@ pub struct Reads {
 
 /// The response to a successful operation.
 #[derive(Clone, Debug)]
-pub(crate) struct OpAnswer {
+pub(crate) struct OpResponse {
     pub(crate) outcome: OpResult,
     pub(crate) leader_term: Option<LeaderTerm>,
     pub(crate) attempts: u32,
@@ -97,7 +97,7 @@ impl Target {
         operation: &Operation,
         within: Duration,
         abandoned: impl Future<Output = ()>,
-    ) -> Result<OpAnswer, OpError> {
+    ) -> Result<OpResponse, OpError> {
         // Boxing keeps each worker's future small, so that the workers fit in the CPU cache.
         let done = match self {
             Self::Raft(raft) => return raft.execute(client, operation, within, abandoned).await,
@@ -191,8 +191,8 @@ impl Raft {
     }
 
     async fn round_trip(&self) -> Result<(), String> {
-        let answer = self.client().ping_leader().await.ok_or("no leader is known")?;
-        answer.map_err(|fault| fault.to_string())
+        let response = self.client().ping_leader().await.ok_or("no leader is known")?;
+        response.map_err(|fault| fault.to_string())
     }
 
     async fn execute(
@@ -201,7 +201,7 @@ impl Raft {
         operation: &Operation,
         within: Duration,
         abandoned: impl Future<Output = ()>,
-    ) -> Result<OpAnswer, OpError> {
+    ) -> Result<OpResponse, OpError> {
         let client = &self.clients[client % self.clients.len()];
         let command = match operation.clone() {
             Operation::Get { key } => {
@@ -219,14 +219,14 @@ impl Raft {
         let Applied { result, receipt } = done.map_err(|error| op_error(&error))?;
         let outcome = match Reply::decode(&result) {
             Ok(Reply::Invalid(why)) => {
-                return Err(OpError::Refused(format!("the store rejected the write: {why}")));
+                return Err(OpError::Rejected(format!("the store rejected the write: {why}")));
             }
             Ok(Reply::Cas { swapped: true, .. }) => OpResult::Swapped,
             Ok(Reply::Cas { swapped: false, actual }) => OpResult::Mismatch(actual),
             Ok(_) => OpResult::Written,
-            Err(why) => return Err(OpError::Unknown(invalid_answer(&why))),
+            Err(why) => return Err(OpError::Unknown(invalid_response(&why))),
         };
-        Ok(answered(outcome, &receipt))
+        Ok(to_response(outcome, &receipt))
     }
 
     async fn get(
@@ -235,7 +235,7 @@ impl Raft {
         query: Query,
         within: Duration,
         abandoned: impl Future<Output = ()>,
-    ) -> Result<OpAnswer, OpError> {
+    ) -> Result<OpResponse, OpError> {
         let Reads { consistency, from } = self.reads;
         let asking = client.query_from(query.encode(), consistency, from, within);
         let Some(found) = unless(abandoned, asking).await else {
@@ -243,9 +243,9 @@ impl Raft {
         };
         let Found { value, receipt } = found.map_err(|error| op_error(&error))?;
         match Answer::decode(&value) {
-            Ok(Answer::Value(value)) => Ok(answered(OpResult::Value(value), &receipt)),
-            Ok(Answer::Pairs { .. }) => Err(OpError::Failed(invalid_answer(&"pairs"))),
-            Err(why) => Err(OpError::Failed(invalid_answer(&why))),
+            Ok(Answer::Value(value)) => Ok(to_response(OpResult::Value(value), &receipt)),
+            Ok(Answer::Pairs { .. }) => Err(OpError::Failed(invalid_response(&"pairs"))),
+            Err(why) => Err(OpError::Failed(invalid_response(&why))),
         }
     }
 }
@@ -267,11 +267,11 @@ async fn unless<T>(
     }
 }
 
-fn answered(outcome: OpResult, receipt: &Receipt) -> OpAnswer {
+fn to_response(outcome: OpResult, receipt: &Receipt) -> OpResponse {
     let Receipt { leader, term, attempts, index, .. } = *receipt;
     // A node that serves a local read may not know the leader.
     let leader_term = (leader != 0).then_some(LeaderTerm { leader, term });
-    OpAnswer { outcome, leader_term, attempts, index: Some(index), node: Some(receipt.node) }
+    OpResponse { outcome, leader_term, attempts, index: Some(index), node: Some(receipt.node) }
 }
 
 fn op_error(error: &ClientError) -> OpError {
@@ -282,14 +282,14 @@ fn op_error(error: &ClientError) -> OpError {
             OpError::Denied(error.to_string())
         }
         ClientError::Failed(failed) if failed.kind.is_refusal() => {
-            OpError::Refused(error.to_string())
+            OpError::Rejected(error.to_string())
         }
         ClientError::Failed(_) => OpError::Failed(error.to_string()),
         ClientError::Unknown(_) => OpError::Unknown(error.to_string()),
     }
 }
 
-fn invalid_answer(why: &dyn Display) -> String {
+fn invalid_response(why: &dyn Display) -> String {
     format!("invalid response from the store: {why}")
 }
 

@@ -155,8 +155,8 @@ impl LivePauses {
             self.ended.iter().copied().filter(|pause| pause.to_us <= fault_us).collect();
         before.sort_unstable_by_key(|pause| pause.length_us());
         let median_us = before.get(before.len() / 2).map_or(0, |pause| pause.length_us());
-        let names_minimum = self.latest.outage_min_us.is_some();
-        let estimate_us = if names_minimum { 0 } else { outage_min_us(median_us, FLOOR_US) };
+        let has_threshold = self.latest.outage_min_us.is_some();
+        let estimate_us = if has_threshold { 0 } else { outage_min_us(median_us, FLOOR_US) };
         estimate_us.max(recurring_us(&before, fault_us))
     }
 }

@@ -39,7 +39,7 @@ type Failure = Box<dyn Error>;
 
 /// How long the watchers wait for missing events after the last put. The overall timeout is the
 /// workload's duration plus three times this value.
-const TIME_LIMIT: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Maximum number of puts in flight. At this limit, further puts are sent late.
 const PUTS_MAX: usize = 1_000;
@@ -135,7 +135,7 @@ async fn connect(endpoint: &str) -> Result<Channel, Failure> {
         stream_window: 8 << 20,
         connection_window: 16 << 20,
         frame_bytes_max: 1 << 20,
-        keepalive: KeepAlive { interval: TIME_LIMIT, patience: TIME_LIMIT },
+        keepalive: KeepAlive { interval: TIMEOUT, patience: TIMEOUT },
     };
     Ok(Channel::open(socket, address.parse()?, options).await?)
 }
@@ -351,7 +351,7 @@ impl Run {
                 Some(end) = streams.next() => errors.extend(end.err()),
             }
         };
-        let deadline = Instant::now() + TIME_LIMIT;
+        let deadline = Instant::now() + TIMEOUT;
         while let Ok(Some(end)) = timeout_at(deadline, streams.next()).await {
             errors.extend(end.err());
         }
@@ -372,7 +372,7 @@ async fn receive(stream: &mut BidiStream) -> Result<WatchResponse, Failure> {
 async fn main() -> ExitCode {
     let prefix = format!("etcd-load/{:016x}/", rand::random::<u64>());
     let run = Run { arguments: Arguments::parse(), prefix, origin: Instant::now() };
-    let limit = run.arguments.duration + 3 * TIME_LIMIT;
+    let limit = run.arguments.duration + 3 * TIMEOUT;
     match timeout(limit, run.measure()).await.unwrap_or_else(|elapsed| Err(elapsed.into())) {
         Ok(result) => {
             println!("{result}");

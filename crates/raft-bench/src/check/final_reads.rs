@@ -8,7 +8,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::load::operation::{OpError, Operation};
 use crate::target::scripts::{PAUSE, Scripts};
-use crate::target::{OpAnswer, Target};
+use crate::target::{OpResponse, Target};
 
 /// The per-attempt timeout is the overall timeout divided by this number, so that an unresponsive
 /// node leaves time to try others.
@@ -50,7 +50,7 @@ impl<'a> FinalReads<'a> {
         get: &Operation,
         turn: usize,
         asked: &[u64],
-    ) -> Result<OpAnswer, OpError> {
+    ) -> Result<OpResponse, OpError> {
         let ended = match self.target.scripts() {
             Some(scripts) => self.read_at_any_node(scripts, get, turn, asked).await,
             // The built-in clients try the other nodes themselves.
@@ -66,7 +66,7 @@ impl<'a> FinalReads<'a> {
         get: &Operation,
         turn: usize,
         asked: &[u64],
-    ) -> Result<OpAnswer, OpError> {
+    ) -> Result<OpResponse, OpError> {
         let deadline = Instant::now() + self.within;
         let attempt_timeout = self.within / ATTEMPTS_MIN;
         let mut last_error = OpError::Failed("no client could read an earlier key".to_owned());
@@ -86,11 +86,11 @@ impl<'a> FinalReads<'a> {
                     .await;
                 self.is_failing[position].store(ended.is_err(), Ordering::Relaxed);
                 match ended {
-                    Ok(answered) => return Ok(answered),
+                    Ok(response) => return Ok(response),
                     Err(error) => last_error = error,
                 }
             }
-            let must_end = self.stop_read_back.is_cancelled() || scripts.has_wrong_client();
+            let must_end = self.stop_read_back.is_cancelled() || scripts.has_protocol_violation();
             if must_end || deadline <= Instant::now() {
                 break;
             }

@@ -14,7 +14,7 @@ use super::lock;
 use super::worker::Task;
 use crate::load::operation::{OpError, OpResult, Operation};
 use crate::load::workload::Workload;
-use crate::target::OpAnswer;
+use crate::target::OpResponse;
 
 /// Maximum length of the error in a line.
 const ERROR_BYTES_MAX: usize = 200;
@@ -77,7 +77,7 @@ impl Journal {
         &self,
         workload: &Workload,
         record: &HistoryRecord<'_>,
-        ended: &Result<OpAnswer, OpError>,
+        ended: &Result<OpResponse, OpError>,
     ) {
         let HistoryRecord { worker, task, span, node } = *record;
         if let Operation::Append { data, .. } = &task.operation
@@ -91,14 +91,14 @@ impl Journal {
 
         let Some((key, input)) = key_and_input(workload, &task.operation) else { return };
         let outcome = match ended {
-            Ok(answered) => Ending::Ok(answer(workload, &answered.outcome)),
-            Err(OpError::Refused(_) | OpError::Denied(_) | OpError::Failed(_)) => Ending::Fail,
+            Ok(response) => Ending::Ok(to_output(workload, &response.outcome)),
+            Err(OpError::Rejected(_) | OpError::Denied(_) | OpError::Failed(_)) => Ending::Fail,
             Err(OpError::Unknown(_)) => Ending::Unknown,
         };
-        let answered = ended.as_ref().ok();
-        let index = answered.and_then(|answered| answered.index);
+        let response = ended.as_ref().ok();
+        let index = response.and_then(|response| response.index);
         let term =
-            answered.and_then(|answered| answered.leader_term).map(|leader_term| leader_term.term);
+            response.and_then(|response| response.leader_term).map(|leader_term| leader_term.term);
         let entry = Entry {
             process: Process(worker as u64),
             key,
@@ -107,7 +107,7 @@ impl Journal {
             returned_ns: Some(span.returned),
             outcome,
             index,
-            node: answered.and_then(|answered| answered.node).or(node),
+            node: response.and_then(|response| response.node).or(node),
             term,
         };
         match ended {
@@ -156,7 +156,7 @@ fn list_line(
     let error = ended.as_ref().err().map(short_text);
     let outcome = match ended {
         Ok(output) => ListOutcome::Ok(output),
-        Err(OpError::Refused(_) | OpError::Denied(_) | OpError::Failed(_)) => ListOutcome::Fail,
+        Err(OpError::Rejected(_) | OpError::Denied(_) | OpError::Failed(_)) => ListOutcome::Fail,
         Err(OpError::Unknown(_)) => ListOutcome::Unknown,
     };
     ListOperation {
@@ -189,7 +189,7 @@ fn key_and_input(workload: &Workload, operation: &Operation) -> Option<(String, 
     Some((String::from_utf8_lossy(key).into_owned(), input))
 }
 
-fn answer(workload: &Workload, outcome: &OpResult) -> Output {
+fn to_output(workload: &Workload, outcome: &OpResult) -> Output {
     match outcome {
         OpResult::Written => Output::Done,
         OpResult::Value(value) => {

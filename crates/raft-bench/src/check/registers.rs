@@ -72,8 +72,8 @@ impl Registers {
         if register.last.is_some_and(|last| is_found(&last)) {
             return ReadCheck::Expected;
         }
-        if let Some(place) = register.unknown_writes.iter().position(is_found) {
-            register.last = Some(register.unknown_writes.remove(place));
+        if let Some(index) = register.unknown_writes.iter().position(is_found) {
+            register.last = Some(register.unknown_writes.remove(index));
             return ReadCheck::UnknownApplied;
         }
         let actual = match workload.author(found) {

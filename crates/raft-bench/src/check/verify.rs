@@ -315,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn a_write_that_was_applied_again_is_found_at_once_or_later() {
+    fn duplicate_write_is_detected() {
         for again in [&[7, 7][..], &[7, 8, 9, 7]] {
             let writes = (0..7).chain(again.iter().copied()).chain(10..50);
             let verdict = judged(writes, &[(8, Doubt::Unknown), (9, Doubt::Unknown)]);

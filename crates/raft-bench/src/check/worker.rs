@@ -142,8 +142,8 @@ impl Worker {
             let operation = Operation::Get { key: workload.list_key(worker, list) };
             return Task { operation, key: list, number: 0 };
         }
-        if let Some(place) = workload.key_to_delete(worker, turn, self.acknowledged.len()) {
-            let (number, _) = self.acknowledged.swap_remove(place);
+        if let Some(index) = workload.key_to_delete(worker, turn, self.acknowledged.len()) {
+            let (number, _) = self.acknowledged.swap_remove(index);
             let operation = Operation::Delete { key: workload.key(worker, number) };
             return Task { operation, key: number, number };
         }
@@ -319,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn a_read_of_an_own_key_is_judged_at_once() {
+    fn owned_key_read_is_checked_immediately() {
         let workload = workload("put=1,get=1", Sharing::Nobody);
         let mut worker = Worker::new(0);
         let mut old = None;
@@ -368,7 +368,7 @@ mod tests {
     }
 
     #[test]
-    fn a_read_of_an_own_list_is_judged_at_once() {
+    fn owned_list_read_is_checked_immediately() {
         let workload = workload("append=1,get=1", Sharing::Nobody);
         let mut worker = Worker::new(0);
         while worker.record.made < 3 {

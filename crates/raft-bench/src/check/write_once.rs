@@ -21,7 +21,7 @@ use super::worker::Worker;
 use crate::load::operation::{OpResult, Operation};
 use crate::load::workload::Workload;
 use crate::target::scripts::Scripts;
-use crate::target::{OpAnswer, Target};
+use crate::target::{OpResponse, Target};
 
 /// Number of reads that must miss a lost key, and the pause between them.
 const ROUNDS: usize = 3;
@@ -139,16 +139,16 @@ impl KeyCheck<'_> {
         findings: &mut Findings,
     ) -> Vec<AcknowledgedWrite> {
         let reads = &FinalReads::new(self.target, self.wait, self.stop_read_back);
-        let mut answers = stream::iter(keys.enumerate().take_while(|_| !reads.has_given_up()))
+        let mut responses = stream::iter(keys.enumerate().take_while(|_| !reads.has_given_up()))
             .map(async |(turn, write)| {
                 let get = Operation::Get { key: self.workload.key(write.worker, write.number) };
                 (reads.read(&get, turn, &write.missed_by).await, write)
             })
             .buffer_unordered(parallel.max(1));
         let mut missing = Vec::new();
-        while let Some((ended, mut write)) = answers.next().await {
+        while let Some((ended, mut write)) = responses.next().await {
             match ended {
-                Ok(OpAnswer { outcome: OpResult::Value(value), .. })
+                Ok(OpResponse { outcome: OpResult::Value(value), .. })
                     if value == write.content(self.workload) =>
                 {
                     findings.result.checked += 1;
@@ -156,7 +156,7 @@ impl KeyCheck<'_> {
                         findings.present.push(write);
                     }
                 }
-                Ok(OpAnswer { outcome: OpResult::Value(Some(value)), .. })
+                Ok(OpResponse { outcome: OpResult::Value(Some(value)), .. })
                     if !write.is_deletion =>
                 {
                     findings.result.checked += 1;
@@ -164,7 +164,7 @@ impl KeyCheck<'_> {
                     let shown = value[..value.len().min(40)].escape_ascii();
                     findings.result.find(|| format!("{} holds \"{shown}\"", self.describe(&write)));
                 }
-                Ok(OpAnswer { node, .. }) => {
+                Ok(OpResponse { node, .. }) => {
                     write.missed_by.extend(node);
                     missing.push(write);
                 }
@@ -186,25 +186,25 @@ impl KeyCheck<'_> {
         let nodes = (0..scripts.nodes).map(async |position| {
             let mut missed = Vec::new();
             let node = scripts.node_of(position);
-            for (place, key) in sample.clone().filter(|(_, key)| !key.missed_by.contains(&node)) {
+            for (index, key) in sample.clone().filter(|(_, key)| !key.missed_by.contains(&node)) {
                 let get = Operation::Get { key: self.workload.key(key.worker, key.number) };
                 let client = scripts.client_of(position);
                 let within = self.wait / ATTEMPTS_MIN;
-                let Ok(answer) = self
+                let Ok(response) = self
                     .target
                     .execute(client, &get, within, self.stop_read_back.cancelled())
                     .await
                 else {
                     break;
                 };
-                if answer.outcome != OpResult::Value(key.content(self.workload)) {
-                    missed.push((place, node));
+                if response.outcome != OpResult::Value(key.content(self.workload)) {
+                    missed.push((index, node));
                 }
             }
             missed
         });
-        for (place, node) in join_all(nodes).await.into_iter().flatten() {
-            keys[place].missed_by.push(node);
+        for (index, node) in join_all(nodes).await.into_iter().flatten() {
+            keys[index].missed_by.push(node);
         }
     }
 

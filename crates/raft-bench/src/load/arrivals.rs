@@ -77,7 +77,7 @@ impl Schedule {
         self.passed += 1;
         self.at = match self.pace.arrivals {
             Arrivals::Constant => self.constant(self.passed),
-            Arrivals::Poisson => self.at + self.distance(),
+            Arrivals::Poisson => self.at + self.inter_arrival(),
         };
     }
 
@@ -106,7 +106,7 @@ impl Schedule {
                 let mean = until.saturating_sub(self.at).as_secs_f64() * self.pace.rate;
                 let others = Poisson::new(mean).map_or(0.0, |many| many.sample(&mut self.rng));
                 self.passed += 1 + as_count(others);
-                self.at = until + self.distance();
+                self.at = until + self.inter_arrival();
             }
         }
         self.passed - before
@@ -119,7 +119,7 @@ impl Schedule {
     }
 
     /// Draws a random inter-arrival time.
-    fn distance(&mut self) -> Duration {
+    fn inter_arrival(&mut self) -> Duration {
         // A number in (0, 1], because its logarithm must be finite.
         let uniform = 1.0 - self.rng.random::<f64>();
         Duration::from_secs_f64(-uniform.ln() / self.pace.rate)
@@ -196,9 +196,9 @@ mod tests {
             schedule.at().as_secs_f64()
         };
         let times: Vec<f64> = (0..=20_000).map(next).collect();
-        let distances: Vec<f64> = times.windows(2).map(|pair| pair[1] - pair[0]).collect();
-        let mean = distances.iter().sum::<f64>() / 20_000.0;
-        let variance = distances.iter().map(|gap| (gap - mean).powi(2)).sum::<f64>() / 20_000.0;
+        let gaps: Vec<f64> = times.windows(2).map(|pair| pair[1] - pair[0]).collect();
+        let mean = gaps.iter().sum::<f64>() / 20_000.0;
+        let variance = gaps.iter().map(|gap| (gap - mean).powi(2)).sum::<f64>() / 20_000.0;
         assert!((0.000_97..0.001_03).contains(&mean), "{mean}");
         assert!((0.000_95..0.001_05).contains(&variance.sqrt()), "{}", variance.sqrt());
     }
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn skipped_poisson_arrivals_are_as_many_as_the_rate_says() {
+    fn skipped_poisson_arrivals_match_the_rate() {
         let mut schedule = Schedule::new(POISSON, 7);
         let skipped: u64 = (1..=1000).map(|at| schedule.skip(Duration::from_secs(at))).sum();
         assert!((997_000..1_003_000).contains(&skipped), "{skipped}");

@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_come_as_often_as_their_distribution_says() {
+    fn keys_follow_their_distribution() {
         assert_eq!(drawn("seq"), (100, 100));
         let (first, last) = drawn("uniform");
         assert!((60..140).contains(&first) && (60..140).contains(&last), "{first} {last}");

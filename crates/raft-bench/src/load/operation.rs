@@ -114,10 +114,10 @@ impl Mix {
     /// Maps a random number to an operation type, by weight.
     pub(crate) fn draw(&self, word: u64) -> Kind {
         let total: u64 = self.0.iter().map(|(_, weight)| u64::from(*weight)).sum();
-        let mut place = word % total.max(1);
+        let mut index = word % total.max(1);
         for (kind, weight) in &self.0 {
-            match place.checked_sub(u64::from(*weight)) {
-                Some(rest) => place = rest,
+            match index.checked_sub(u64::from(*weight)) {
+                Some(rest) => index = rest,
                 None => return *kind,
             }
         }
@@ -132,8 +132,8 @@ impl fmt::Display for Mix {
         if let [(kind, _)] = &self.0[..] {
             return f.write_str(kind.name());
         }
-        for (place, (kind, weight)) in self.0.iter().enumerate() {
-            let comma = if place == 0 { "" } else { "," };
+        for (index, (kind, weight)) in self.0.iter().enumerate() {
+            let comma = if index == 0 { "" } else { "," };
             write!(f, "{comma}{}={weight}", kind.name())?;
         }
         Ok(())
@@ -179,7 +179,7 @@ impl FromStr for Mix {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum OpError {
     /// The cluster rejected the operation.
-    Refused(String),
+    Rejected(String),
     /// The cluster rejected the operation: permission denied.
     Denied(String),
     /// The operation did not take effect.
@@ -190,7 +190,7 @@ pub(crate) enum OpError {
 
 impl OpError {
     pub(crate) fn text(&self) -> &str {
-        let (Self::Refused(text) | Self::Denied(text) | Self::Failed(text) | Self::Unknown(text)) =
+        let (Self::Rejected(text) | Self::Denied(text) | Self::Failed(text) | Self::Unknown(text)) =
             self;
         text
     }
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn kinds_are_drawn_as_often_as_they_weigh() {
+    fn operations_are_drawn_by_weight() {
         let mix: Mix = "put=3,get=1".parse().unwrap();
         let drawn: Vec<Kind> = (0..8).map(|word| mix.draw(word)).collect();
         assert_eq!(drawn.iter().filter(|kind| **kind == Kind::Put).count(), 6);

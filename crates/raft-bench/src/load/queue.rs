@@ -31,7 +31,7 @@ pub(crate) struct QueueSettings {
     /// the same effect at the end of a run as in the middle.
     pub(crate) grace: Duration,
     /// An operation is dropped once it is overdue by this much.
-    pub(crate) time_limit: Duration,
+    pub(crate) timeout: Duration,
 }
 
 /// The operations of an open loop.
@@ -103,7 +103,7 @@ impl Queue {
             self.drop_until(&mut next, duration.saturating_sub(explained));
         }
         let elapsed = Instant::now().saturating_duration_since(self.started);
-        self.drop_until(&mut next, elapsed.saturating_sub(self.settings.time_limit));
+        self.drop_until(&mut next, elapsed.saturating_sub(self.settings.timeout));
         if self.left(&next) == 0 {
             return Ok(None);
         }
@@ -182,14 +182,14 @@ mod tests {
     /// A run that started ten seconds ago, with a million operations per second.
     fn late(settings: impl FnOnce(QueueSettings) -> QueueSettings) -> Queue {
         let pace = ArrivalRate { rate: 1e6, arrivals: Arrivals::Constant };
-        let time_limit = 30 * SECOND;
+        let timeout = 30 * SECOND;
         let settings = settings(QueueSettings {
             pace,
             seed: 1,
             requests: None,
             duration: None,
             grace: SECOND,
-            time_limit,
+            timeout,
         });
         Queue::new(Instant::now() - 10 * SECOND, settings, CancellationToken::new()).unwrap()
     }
@@ -216,7 +216,7 @@ mod tests {
 
     #[tokio::test]
     async fn an_operation_that_was_due_for_too_long_is_dropped() {
-        let queue = late(|settings| QueueSettings { time_limit: 9 * SECOND, ..settings });
+        let queue = late(|settings| QueueSettings { timeout: 9 * SECOND, ..settings });
         let (at, dropped) = take(&queue).await.unwrap();
         assert!(at >= SECOND, "{at:?}");
         assert_eq!(u128::from(dropped), at.as_micros());

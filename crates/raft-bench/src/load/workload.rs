@@ -135,8 +135,8 @@ impl Workload {
         if !self.has_deletions || !turn.is_multiple_of(DELETION_TURNS) {
             return None;
         }
-        let place = mixed(self.shape.seed, worker, turn).checked_rem(present as u64)?;
-        usize::try_from(place).ok()
+        let index = mixed(self.shape.seed, worker, turn).checked_rem(present as u64)?;
+        usize::try_from(index).ok()
     }
 
     /// Number of keys that a worker uses.

@@ -70,12 +70,12 @@ pub(crate) struct PackedLatencies {
 
 impl PackedLatencies {
     /// The histogram for the operation type at this position in the mix. It takes 0.3 MiB.
-    pub(crate) fn unpack(&self, place: usize) -> Histogram<u64> {
-        if self.histograms[place].is_empty() {
+    pub(crate) fn unpack(&self, index: usize) -> Histogram<u64> {
+        if self.histograms[index].is_empty() {
             return histogram();
         }
         Deserializer::new()
-            .deserialize(&mut &self.histograms[place][..])
+            .deserialize(&mut &self.histograms[index][..])
             .expect("was serialized by this process")
     }
 }
@@ -139,8 +139,8 @@ impl Intervals {
     }
 
     fn entry(&mut self, kind: Kind) -> &mut (IntervalRow, Histogram<u64>) {
-        let place = self.kinds.iter().position(|other| *other == kind);
-        &mut self.rows[place.expect("the operation type is in the mix")]
+        let index = self.kinds.iter().position(|other| *other == kind);
+        &mut self.rows[index.expect("the operation type is in the mix")]
     }
 
     /// Completes the last interval at the end of the run.
@@ -203,10 +203,10 @@ impl Intervals {
         chosen: impl Fn(&PackedLatencies) -> bool,
     ) -> Histogram<u64> {
         let mut sum = histogram();
-        let Some(place) = self.kinds.iter().position(|other| *other == kind) else { return sum };
+        let Some(index) = self.kinds.iter().position(|other| *other == kind) else { return sum };
         for packed in self.packed.iter().filter(|packed| chosen(packed)) {
-            if !packed.histograms[place].is_empty() {
-                sum.add(packed.unpack(place)).expect("both have the same bounds");
+            if !packed.histograms[index].is_empty() {
+                sum.add(packed.unpack(index)).expect("both have the same bounds");
             }
         }
         sum

@@ -67,7 +67,7 @@ impl LeaderTerm {
     /// Reports show an unknown leader and term as 0.
     pub(crate) const UNKNOWN: Self = Self { leader: 0, term: 0 };
 
-    pub(crate) fn names_leader(&self) -> bool {
+    pub(crate) fn has_leader(&self) -> bool {
         self.leader != 0
     }
 }
@@ -79,7 +79,7 @@ enum SinceOk {
     #[default]
     Nothing,
     /// The cluster rejected every operation.
-    OnlyRefusals,
+    OnlyRejections,
     /// At least one operation failed or has an unknown outcome.
     Trouble,
 }
@@ -193,8 +193,8 @@ impl OutageTracker {
     /// Records a successful operation. `leader_term` is the leader reported in the response, if
     /// any.
     pub(crate) fn done(&mut self, now: Instant, leader_term: Option<LeaderTerm>) {
-        if let Some(named) = leader_term.filter(LeaderTerm::names_leader) {
-            self.name_leader(named);
+        if let Some(named) = leader_term.filter(LeaderTerm::has_leader) {
+            self.backfill_leader(named);
         }
         let before = self.leader_term;
         if let Some(leader_term) = leader_term
@@ -227,7 +227,7 @@ impl OutageTracker {
 
     /// Backfills the leader in its term's records, if the term's first response did not identify
     /// it.
-    fn name_leader(&mut self, named: LeaderTerm) {
+    fn backfill_leader(&mut self, named: LeaderTerm) {
         let unnamed = Some(LeaderTerm { leader: 0, ..named });
         if self.leader_term == unnamed {
             let gaps = self.gaps.iter_mut().chain(&mut self.changes);
@@ -240,9 +240,9 @@ impl OutageTracker {
     }
 
     /// Records that the cluster rejected an operation.
-    pub(crate) fn refused(&mut self) {
+    pub(crate) fn rejected(&mut self) {
         if self.since_ok == SinceOk::Nothing {
-            self.since_ok = SinceOk::OnlyRefusals;
+            self.since_ok = SinceOk::OnlyRejections;
         }
         self.waiting = self.waiting.saturating_sub(1);
     }
@@ -274,7 +274,7 @@ impl OutageTracker {
         let between_two = self.ok > 0 && done;
         if between_two {
             self.between.saturating_record(u64::try_from(length.as_nanos()).unwrap_or(u64::MAX));
-        } else if self.since_ok == SinceOk::OnlyRefusals {
+        } else if self.since_ok == SinceOk::OnlyRejections {
             return; // The cluster was available throughout.
         }
 
@@ -399,12 +399,12 @@ mod tests {
     /// A cluster that rejects all operations is available. It is unavailable if it never responds,
     /// or if it rejects one write and does not respond to the next.
     #[test]
-    fn refusals_alone_are_no_outage() {
+    fn rejections_alone_are_not_an_outage() {
         let gaps = |ends: &[bool]| {
             let (start, mut tracker) = tracker();
-            for refused in ends {
+            for rejected in ends {
                 tracker.begin(start);
-                if *refused { tracker.refused() } else { tracker.missed() }
+                if *rejected { tracker.rejected() } else { tracker.missed() }
             }
             tracker.finish(start + ms(400));
             (tracker.gaps.len(), tracker.longest)
@@ -417,7 +417,7 @@ mod tests {
         tracker.begin(start);
         tracker.begin(start);
         tracker.done(start + ms(10), Some(FIRST));
-        tracker.refused();
+        tracker.rejected();
         tracker.begin(start + ms(20));
         tracker.done(start + ms(210), Some(FIRST));
         assert_eq!(tracker.longest, ms(200), "it counts between two successes");
@@ -462,7 +462,7 @@ mod tests {
 
     /// A second without pending operations is not an outage.
     #[test]
-    fn idle_time_is_no_gap() {
+    fn idle_time_is_not_a_gap() {
         let (start, mut tracker) = tracker();
         for second in 0..3 {
             let at = start + ms(1000 * second);
@@ -515,7 +515,7 @@ mod tests {
 
     /// Ten clients send concurrently, and each response takes 200 ms.
     #[test]
-    fn the_way_to_a_distant_cluster_is_no_outage() {
+    fn wan_latency_is_not_an_outage() {
         let (mut now, mut tracker) = tracker();
         for latency in [200, 200, 500, 200].map(ms) {
             (0..10).for_each(|_| tracker.begin(now));
@@ -541,7 +541,7 @@ mod tests {
 
     /// A late response from an old leader must not count as two leader changes.
     #[test]
-    fn a_late_answer_of_an_older_term_is_no_leader_change() {
+    fn stale_term_response_is_not_a_leader_change() {
         let (start, mut tracker) = tracker();
         for (leader, term) in [(2, 2), (1, 1), (2, 2)] {
             tracker.begin(start);

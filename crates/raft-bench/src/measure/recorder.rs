@@ -271,9 +271,9 @@ impl Recorder {
         self.end_operation(now);
         self.phases.record(sent - self.started, None);
         let waited = nanos(self.stall_detector.awake(sent, now));
-        let is_refusal = matches!(error, OpError::Refused(_) | OpError::Denied(_));
+        let is_refusal = matches!(error, OpError::Rejected(_) | OpError::Denied(_));
         if is_refusal {
-            self.class(kind).refused();
+            self.class(kind).rejected();
         } else {
             self.class(kind).missed();
         }
@@ -301,7 +301,7 @@ impl Recorder {
     }
 
     /// Whether some operation type was denied permission and has never succeeded.
-    pub(crate) fn lacks_rights(&self) -> bool {
+    pub(crate) fn is_permission_denied(&self) -> bool {
         self.tallies.iter().any(|tally| tally.denied > 0 && tally.ok == 0)
     }
 
@@ -432,7 +432,7 @@ mod tests {
 
     /// An operation waiting for a free worker is late, but that is not a cluster outage.
     #[test]
-    fn waiting_for_a_worker_is_no_outage() {
+    fn waiting_for_a_worker_is_not_an_outage() {
         let (started, mut recorder) = recorder(true);
         for second in 1..5 {
             let due = started + ms(1000 * second - 900);
@@ -451,7 +451,7 @@ mod tests {
     /// The process is stopped for three seconds. Meanwhile a write is in flight, and another
     /// operation is due.
     #[test]
-    fn stall_of_the_bench_is_no_outage() {
+    fn client_stall_is_not_an_outage() {
         let (started, mut recorder) = recorder(true);
         let sent = started + ms(10);
         recorder.begin(Kind::Put, sent, sent);
@@ -476,7 +476,7 @@ mod tests {
     /// Concurrent writes may complete in any order, but a write sent after another has completed
     /// must have a higher index.
     #[test]
-    fn a_log_that_went_back_is_noticed() {
+    fn log_index_regression_is_detected() {
         let (started, mut recorder) = recorder(false);
         recorder.index(started, 0, 9);
         recorder.index(started, 0, 8);
@@ -489,7 +489,7 @@ mod tests {
     }
 
     #[test]
-    fn kinds_are_counted_apart() {
+    fn operation_types_are_counted_separately() {
         let (started, mut recorder) = recorder(true);
         let due = started + ms(10);
         let sent = due + ms(5);

@@ -20,9 +20,9 @@ pub(crate) fn variation(intervals: &Intervals) -> Variation {
     }
     let part = |number: usize| number * count / SAMPLES..(number + 1) * count / SAMPLES;
     let parts: Vec<_> =
-        (0..SAMPLES).filter_map(|number| figures(intervals, part(number))).collect();
+        (0..SAMPLES).filter_map(|number| metrics(intervals, part(number))).collect();
     let mut ranges = Variation::new();
-    for (name, whole) in figures(intervals, 0..count).unwrap_or_default() {
+    for (name, whole) in metrics(intervals, 0..count).unwrap_or_default() {
         if whole > 0.0 {
             let range = statistics::variation(whole, parts.iter().map(|part| part[&name]));
             ranges.insert(name, range);
@@ -32,13 +32,13 @@ pub(crate) fn variation(intervals: &Intervals) -> Variation {
 }
 
 /// Throughput and latencies over consecutive intervals. `None` if no histogram starts in them.
-fn figures(intervals: &Intervals, part: Range<usize>) -> Option<BTreeMap<String, f64>> {
-    let mut figures = BTreeMap::new();
+fn metrics(intervals: &Intervals, part: Range<usize>) -> Option<BTreeMap<String, f64>> {
+    let mut metrics = BTreeMap::new();
     let mut add = |prefix: &str, nanos: &Histogram<u64>| {
         let latency = percentiles(nanos);
         let quantiles = latency.quantiles().map(|(name, us, _)| (name, us));
         for (name, us) in quantiles.into_iter().chain([("mean", latency.mean)]) {
-            figures.insert(format!("{prefix}{name}"), as_float(us));
+            metrics.insert(format!("{prefix}{name}"), as_float(us));
         }
     };
     let starts = intervals.done[part.start].at..=intervals.done[part.end - 1].at;
@@ -52,8 +52,8 @@ fn figures(intervals: &Intervals, part: Range<usize>) -> Option<BTreeMap<String,
     add("", &all);
     let packed = intervals.packed.iter().filter(|packed| is_in_part(packed));
     let seconds: f64 = packed.map(|packed| packed.length.as_secs_f64()).sum();
-    figures.insert(RATE.to_owned(), as_float(all.len()) / seconds);
-    (seconds > 0.0).then_some(figures)
+    metrics.insert(RATE.to_owned(), as_float(all.len()) / seconds);
+    (seconds > 0.0).then_some(metrics)
 }
 
 #[cfg(test)]

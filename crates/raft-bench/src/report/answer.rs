@@ -6,7 +6,7 @@ use chaos_files::load_report::{Latency, Service};
 
 use super::expect::has_percentile;
 use super::summary::Summary;
-use super::{VALUES_ABOVE_MIN, outages_in_words};
+use super::{VALUES_ABOVE_MIN, describe_outages};
 use raft_console::numbers::{as_float, grouped, rounded, span, three_digits};
 
 /// The fraction of values above p99.
@@ -98,7 +98,7 @@ fn outages(service: &Service, requests: &str) -> String {
     if has_sent_nothing {
         format!("unknown: no {requests} were sent")
     } else if service.outages > 0 {
-        outages_in_words(service)
+        describe_outages(service)
     } else if service.outage_min <= service.longest_gap {
         // A pause this long would be an outage, unless the cluster was rejecting requests
         // throughout.
@@ -115,7 +115,7 @@ mod tests {
 
     /// A value that the data does not support must not look like a measurement.
     #[test]
-    fn a_figure_says_when_it_is_in_doubt() {
+    fn uncertain_results_are_marked() {
         type SummaryChange = fn(&mut Summary);
         let table: [(SummaryChange, &str); 8] = [
             (

@@ -136,7 +136,7 @@ const LINES: usize = 6;
 pub(super) const FAULTS_MAX: usize = 4;
 
 /// Width of the margin next to the map, in columns.
-const BESIDE: usize = 30;
+const MARGIN_COLUMNS: usize = 30;
 
 /// The characters of a map, and their meanings.
 const LEGEND: [(char, &str); 6] = [
@@ -250,8 +250,8 @@ fn marks(summary: &Summary, operations: &MappedOperations<'_>, width: usize) -> 
     let mut sorted = counts.clone();
     sorted.sort_unstable();
     let usual = sorted.get(sorted.len() / 2).copied().unwrap_or(0);
-    let mark = |(place, count): (u32, u64)| {
-        let from = cell * place;
+    let mark = |(index, count): (u32, u64)| {
+        let from = cell * index;
         let overlaps = |at: Duration, length: Duration| at < from + cell && from < at + length;
         let has_outage = operations.outages.iter().any(|(at, length)| overlaps(*at, *length));
         let is_paused =
@@ -281,7 +281,7 @@ fn aside<'a>(faults: impl Iterator<Item = &'a FaultEvent>, faults_max: usize) ->
     for fault in named {
         let mut line = format!("at {}", seconds(fault.at));
         for word in fault.label().split(' ').chain(fault.role.split_whitespace()) {
-            if line.len() + word.len() >= BESIDE {
+            if line.len() + word.len() >= MARGIN_COLUMNS {
                 lines.push(std::mem::replace(&mut line, " ".to_owned()));
             }
             line.extend([" ", word]);

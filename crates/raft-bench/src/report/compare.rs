@@ -163,7 +163,8 @@ impl Comparison {
             doubts.push(format!("in the second run, {}", BusyMachine { percent }));
         }
 
-        let is_unsafe = damage(after).unwrap_or(0) > 0 || show_lost_entries(&after.forgotten);
+        let is_unsafe =
+            verification_errors(after).unwrap_or(0) > 0 || show_lost_entries(&after.forgotten);
         Ok(Self { systems: both.map(system), rows, noise, notes, doubts, is_unsafe })
     }
 
@@ -307,7 +308,7 @@ fn measured(run: &LoadReport) -> u64 {
 
 /// Number of lost, duplicated and unexpected writes, plus wrong reads. `None` if the writes were
 /// not read back.
-fn damage(run: &LoadReport) -> Option<u64> {
+fn verification_errors(run: &LoadReport) -> Option<u64> {
     let Some(Verification::Done(found)) = &run.verify else { return None };
     Some(found.lost + found.applied_twice + found.unexpected + found.wrong_reads)
 }
@@ -326,7 +327,8 @@ fn outages(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
             wholes: both.map(|run| run.elapsed_us),
             resolution: least,
         };
-        let row = ComparisonRow::of_shares(&format!("{class}s away"), Unit::Micros, totals, noise);
+        let row =
+            ComparisonRow::from_shares(&format!("{class}s away"), Unit::Micros, totals, noise);
         rows.push(ComparisonRow { label: format!("time in {class} outages"), ..row });
 
         let longest = [before.longest, after.longest].map(micros);
@@ -343,14 +345,19 @@ fn outages(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
 fn counts(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
     let wholes = both.map(|run| run.ok + run.failed + run.unknown + run.dropped);
     let share = |name, parts| {
-        ComparisonRow::of_shares(name, Unit::Count, Totals { parts, wholes, resolution: 0 }, noise)
+        ComparisonRow::from_shares(
+            name,
+            Unit::Count,
+            Totals { parts, wholes, resolution: 0 },
+            noise,
+        )
     };
     let mut rows = vec![
         share("failed", both.map(|run| run.failed)),
         share("unknown", both.map(|run| run.unknown)),
         share("dropped", both.map(|run| run.dropped)),
     ];
-    if let [Some(before), Some(after)] = both.map(damage) {
+    if let [Some(before), Some(after)] = both.map(verification_errors) {
         let estimates = [before, after].map(as_float).map(Estimate::single);
         rows.push(ComparisonRow::new("lost or wrong", Unit::Count, estimates, noise));
     }
@@ -385,8 +392,8 @@ fn latencies(both: [&LoadReport; 2], noise: f64) -> Vec<ComparisonRow> {
         if fewer == 0 {
             continue;
         }
-        let row = |figure: &str, values: [u64; 2], above: f64| {
-            let name = format!("{} {figure}", op.op);
+        let row = |metric: &str, values: [u64; 2], above: f64| {
+            let name = format!("{} {metric}", op.op);
             let estimates = [0, 1].map(|run| {
                 Estimate::latency(values[run], fewer, above, both[run].variation.get(&name))
             });

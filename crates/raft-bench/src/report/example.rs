@@ -157,7 +157,7 @@ pub(in super::super) fn summary() -> Summary {
         client_debug_build: false,
         interrupted: true,
         gave_up: false,
-        lacks_rights: false,
+        is_permission_denied: false,
         ok: 11_644,
         failed: 0,
         unknown: 1,

@@ -111,13 +111,13 @@ impl Expectation {
 
     /// Checks the expectation for a run.
     pub fn judge(&self, summary: &Summary) -> Kept {
-        match (self.judge_figure(summary), summary.class_without_success()) {
+        match (self.judge_metric(summary), summary.class_without_success()) {
             (Kept::Yes(_), Some(class)) => Kept::Untold(format!("no {class} succeeded")),
             (verdict, _) => verdict,
         }
     }
 
-    fn judge_figure(&self, summary: &Summary) -> Kept {
+    fn judge_metric(&self, summary: &Summary) -> Kept {
         let time = |micros: u64| (as_float(micros), span(Duration::from_micros(micros)));
         let number = |count: u64| (as_float(count), grouped(count));
         let (value, shown) = match self.metric {
@@ -383,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn expectations_are_judged_by_their_figures() {
+    fn expectations_are_checked_against_results() {
         let mut summary = example::summary();
         let yes = |shown: &str| Kept::Yes(shown.to_owned());
         let no = |shown: &str| Kept::No(shown.to_owned());
@@ -497,7 +497,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_expectation_is_refused() {
+    fn invalid_expectation_is_rejected() {
         let table = [
             (
                 "p99",

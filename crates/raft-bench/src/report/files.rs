@@ -62,12 +62,12 @@ impl Summary {
         write_whole(&dir.join(REPORT), &json)?;
         write_whole_with(&dir.join("intervals.csv"), |file| self.write_csv(file))?;
         write_whole(&dir.join("events.jsonl"), self.events_jsonl().as_bytes())?;
-        for (place, kind) in self.slices.kinds.iter().enumerate() {
+        for (index, kind) in self.slices.kinds.iter().enumerate() {
             let name = kind.name();
             // An unpacked histogram takes 0.3 MiB, so only one may exist at a time.
             let mut whole = histogram();
             let latencies = self.slices.packed.iter().map(|packed| {
-                let latencies = packed.unpack(place);
+                let latencies = packed.unpack(index);
                 whole.add(&latencies).expect("all have the same bounds");
                 (packed, latencies)
             });

@@ -106,7 +106,7 @@ pub struct Summary {
     pub gave_up: bool,
     /// Whether some operation type was denied permission and never succeeded.
     #[serde(skip)]
-    pub(crate) lacks_rights: bool,
+    pub(crate) is_permission_denied: bool,
     /// Number of successful operations.
     pub ok: u64,
     /// Number of failed operations.
@@ -236,9 +236,9 @@ impl Slices {
     pub(crate) fn latencies(&self, kind: Option<Kind>) -> Histogram<u64> {
         let mut all = histogram();
         for packed in &self.packed {
-            for (place, row_kind) in self.kinds.iter().enumerate() {
+            for (index, row_kind) in self.kinds.iter().enumerate() {
                 if kind.is_none_or(|kind| kind == *row_kind) {
-                    all.add(packed.unpack(place)).expect("all have the same bounds");
+                    all.add(packed.unpack(index)).expect("all have the same bounds");
                 }
             }
         }

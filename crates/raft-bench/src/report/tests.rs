@@ -79,7 +79,7 @@ retries              61 (requests that were sent again)
 
 /// The report must not blame the cluster for a pause of the benchmark.
 #[test]
-fn a_bench_that_stood_still() {
+fn a_stalled_benchmark() {
     let mut summary = summary();
     let one = Stall { at: MS(3_050), length: MS(310), asleep: false };
     summary.stalls = vec![one, Stall { at: MS(9_000), length: MS(260), asleep: false }];

@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn true_figures_get_no_warning() {
+    fn valid_results_have_no_warning() {
         let changes: [fn(&mut Summary); 5] = [
             |_| (),
             // Requests waited for an outage to end, or were dropped in it.

@@ -91,6 +91,6 @@ impl RunState {
     fn must_end(&self, scripts: &Scripts, deadline: Instant) -> bool {
         deadline <= Instant::now()
             || self.stop_read_back.is_cancelled()
-            || scripts.has_wrong_client()
+            || scripts.has_protocol_violation()
     }
 }

@@ -71,7 +71,7 @@ impl RunState {
             in_flight: recorder.in_flight,
             leader: recorder
                 .leader_term()
-                .filter(LeaderTerm::names_leader)
+                .filter(LeaderTerm::has_leader)
                 .map(|leader_term| (leader_term.leader, leader_term.term)),
             silence,
             recent: row.filter(|row| row.ok > 0).map(|row| [row.p50, row.p99, row.max]),

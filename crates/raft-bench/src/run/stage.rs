@@ -74,7 +74,7 @@ impl Stage {
                 requests,
                 duration,
                 grace,
-                time_limit: plan.operation_timeout.min(backlog),
+                timeout: plan.operation_timeout.min(backlog),
             };
             let queue = Queue::new(started, settings, run.stop.clone());
             queues.push(queue.expect("a timer costs one file descriptor"));

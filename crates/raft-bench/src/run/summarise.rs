@@ -51,7 +51,7 @@ impl Bench {
             client_debug_build: cfg!(debug_assertions),
             interrupted: shared.stop.is_cancelled() && !stopped_itself,
             gave_up: recorder.gave_up,
-            lacks_rights: recorder.lacks_rights(),
+            is_permission_denied: recorder.is_permission_denied(),
             ok,
             failed: recorder.sum(|tally| tally.failed),
             unknown: recorder.sum(|tally| tally.unknown),
@@ -259,7 +259,7 @@ mod tests {
         assert!(raw < 1_100, "{raw}");
         let p50 = ms(corrected.p50 / 1000);
         assert!((ms(2000)..ms(3000)).contains(&p50) && corrected.count > 5000, "{corrected:?}");
-        let (_, corrected) = shown(OpError::Refused("too large".into()));
+        let (_, corrected) = shown(OpError::Rejected("too large".into()));
         assert_eq!(corrected.count, 100, "a rejection is a response");
     }
 }

@@ -14,7 +14,7 @@ use raft_sdk::{Client, ClientCertificate, Options};
 use crate::load::operation::{OpError, OpResult, Operation};
 use crate::target::etcd::Etcd;
 use crate::target::plan::System;
-use crate::target::{OpAnswer, Reads};
+use crate::target::{OpResponse, Reads};
 
 /// Number of concurrent deletions.
 const DELETERS: usize = 64;
@@ -34,11 +34,11 @@ impl WrittenKeys {
     }
 
     /// Decrements the count if the write definitely had no effect.
-    pub(crate) fn end(&self, operation: &Operation, ended: &Result<OpAnswer, OpError>) {
+    pub(crate) fn end(&self, operation: &Operation, ended: &Result<OpResponse, OpError>) {
         let had_no_effect = matches!(
             ended,
-            Ok(OpAnswer { outcome: OpResult::Mismatch(_), .. })
-                | Err(OpError::Refused(_) | OpError::Denied(_) | OpError::Failed(_))
+            Ok(OpResponse { outcome: OpResult::Mismatch(_), .. })
+                | Err(OpError::Rejected(_) | OpError::Denied(_) | OpError::Failed(_))
         );
         if had_no_effect && let Some(key) = written_key(operation) {
             self.0.lock().entry(key.clone()).and_modify(|writes| *writes -= 1);

@@ -7,7 +7,7 @@ use chaos_files::load_report::Micros;
 use nix::sys::resource::{UsageWho, getrusage};
 use serde::Serialize;
 
-use super::other_programs::OtherPrograms;
+use super::other_programs::OtherProcesses;
 use super::process::Process;
 use crate::measure::outages::LeaderTerm;
 use crate::target::Target;
@@ -50,7 +50,7 @@ impl Cpu {
 pub(crate) struct Meter {
     client: Duration,
     nodes: Vec<(u64, Process)>,
-    pub(crate) other_programs: OtherPrograms,
+    pub(crate) other_programs: OtherProcesses,
 }
 
 impl Target {
@@ -61,16 +61,16 @@ impl Target {
             for status in raft.client().status_all().await {
                 let Ok(report) = status.status else { continue };
                 let process = Process::of(report.pid).filter(|process| {
-                    is_here(&status.addr)
+                    is_loopback(&status.addr)
                         && process.has_age(Duration::from_millis(report.uptime_ms))
                 });
                 nodes.extend(process.map(|process| (report.node_id, process)));
             }
         }
         let other_programs = match self {
-            Self::Scripts(_) => OtherPrograms::before_load().await,
+            Self::Scripts(_) => OtherProcesses::before_load().await,
             Self::Raft(_) | Self::Etcd(_) => {
-                OtherPrograms::during_load(nodes.iter().map(|(_, process)| process.pid).collect())
+                OtherProcesses::during_load(nodes.iter().map(|(_, process)| process.pid).collect())
             }
         };
         Meter { client: own_time(), nodes, other_programs }
@@ -90,7 +90,7 @@ impl Meter {
 }
 
 /// Whether the address is `localhost` or a loopback IP. Does not resolve names.
-fn is_here(addr: &str) -> bool {
+fn is_loopback(addr: &str) -> bool {
     let host = addr.rsplit_once(':').map_or(addr, |(host, _)| host).trim_matches(['[', ']']);
     host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }
@@ -110,7 +110,7 @@ mod tests {
     #[test]
     fn local_addresses_are_recognised() {
         let here = ["127.0.0.1:1", "[::1]:1", "localhost:1", "127.9.0.1:80"];
-        assert!(here.iter().all(|addr| is_here(addr)));
-        assert!(!["10.0.0.1:1", "example.org:1", ""].iter().any(|addr| is_here(addr)));
+        assert!(here.iter().all(|addr| is_loopback(addr)));
+        assert!(!["10.0.0.1:1", "example.org:1", ""].iter().any(|addr| is_loopback(addr)));
     }
 }

@@ -28,10 +28,10 @@ use raft_sdk::{ClientCertificate, Consistency, Counters, FaultCause, Login, Opti
 use tokio::time::{Instant, sleep};
 
 use self::endpoint::{Access, Endpoint};
-use self::errors::{EtcdError, is_about_the_request};
+use self::errors::{EtcdError, is_request_error};
 use self::leader::KnownLeader;
 use crate::load::operation::{OpError, Operation};
-use crate::target::{OpAnswer, Reads};
+use crate::target::{OpResponse, Reads};
 
 /// Backoff between attempts.
 const PAUSE: Duration = Duration::from_millis(10);
@@ -95,7 +95,7 @@ impl Etcd {
         client: usize,
         operation: &Operation,
         within: Duration,
-    ) -> Result<OpAnswer, OpError> {
+    ) -> Result<OpResponse, OpError> {
         let Shared { endpoints, options, tally, .. } = &*self.shared;
         let deadline = Instant::now() + within;
         let is_read = operation.kind().is_read();
@@ -117,7 +117,7 @@ impl Etcd {
                     let index = header.as_ref().and_then(|header| header.revision.try_into().ok());
                     let leader_term = self.follow(header).await;
                     let node = Some(position as u64 + 1);
-                    return Ok(OpAnswer { outcome, leader_term, attempts, index, node });
+                    return Ok(OpResponse { outcome, leader_term, attempts, index, node });
                 }
                 Err(error) => error,
             };
@@ -127,8 +127,8 @@ impl Etcd {
             if fault.cause == Some(FaultCause::Denied) {
                 return Err(OpError::Denied(message));
             }
-            if is_about_the_request(fault.kind) {
-                return Err(OpError::Refused(message));
+            if is_request_error(fault.kind) {
+                return Err(OpError::Rejected(message));
             }
             match &mut reader {
                 Some(reader) => *reader = (position + 1) % endpoints.len(),
@@ -158,7 +158,7 @@ impl Etcd {
             let endpoint = &endpoints[position];
             let attempt = endpoint.delete(key.clone(), Instant::now() + options.attempt_timeout);
             let Err(EtcdError { fault, .. }) = attempt.await else { return Ok(()) };
-            if is_about_the_request(fault.kind) || deadline <= Instant::now() {
+            if is_request_error(fault.kind) || deadline <= Instant::now() {
                 return Err(format!("{}: {}", endpoint.addr, *fault));
             }
             self.move_to_next_endpoint(position);

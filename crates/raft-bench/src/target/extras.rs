@@ -39,7 +39,7 @@ impl Extras {
         let is_only = |kind| mix.kinds().all(|other| other == kind);
         let has_clients = !self.clients.is_empty();
         let has_lists = mix.has(Kind::Append) || mix.has(Kind::Propose);
-        let mistakes = [
+        let conflicts = [
             (
                 self.clients.iter().any(|command| command.trim().is_empty()),
                 "--client needs a command",
@@ -63,8 +63,8 @@ impl Extras {
                 "--readers must be less than --concurrency",
             ),
         ];
-        if let Some((_, mistake)) = mistakes.into_iter().find(|(is_made, _)| *is_made) {
-            return Err(mistake.to_owned());
+        if let Some((_, conflict)) = conflicts.into_iter().find(|(is_made, _)| *is_made) {
+            return Err(conflict.to_owned());
         }
         // With client programs, the history can contain appends, under the same conditions as puts.
         let mix = if has_clients { Mix::only(Kind::Put) } else { mix.clone() };

@@ -19,7 +19,7 @@ const RUN_MIN: Duration = Duration::from_millis(500);
 const SAMPLE: Duration = Duration::from_millis(200);
 
 #[derive(Debug)]
-pub(crate) enum OtherPrograms {
+pub(crate) enum OtherProcesses {
     /// The result of a sample taken before the workload.
     Sampled(Option<BusyMachine>),
     /// A measurement that spans the workload.
@@ -35,7 +35,7 @@ pub(crate) struct Snapshot {
     participants: Vec<Process>,
 }
 
-impl OtherPrograms {
+impl OtherProcesses {
     /// Samples while the system is idle. Used when the system's processes cannot be identified.
     pub(crate) async fn before_load() -> Self {
         let start = Snapshot::now(&[]);

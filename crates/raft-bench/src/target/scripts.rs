@@ -18,7 +18,7 @@ use raft_console::units::HumanDuration;
 use tokio::sync::{Mutex, Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::OpAnswer;
+use super::OpResponse;
 use super::extras::Extras;
 use super::plan::Plan;
 use crate::load::operation::{Kind, OpError, OpResult, Operation};
@@ -88,13 +88,15 @@ impl Scripts {
         loop {
             let is_first_round = deadline.is_none();
             let asked = if is_first_round { self.running() } else { self.nodes };
-            let mut answers = stream::iter(self.clients.iter_mut().take(asked).enumerate())
-                .map(async |(place, client)| (place, first_answer(client.get_mut(), request).await))
+            let mut responses = stream::iter(self.clients.iter_mut().take(asked).enumerate())
+                .map(async |(index, client)| {
+                    (index, first_response(client.get_mut(), request).await)
+                })
                 .buffer_unordered(STARTS_MAX);
-            while let Some((place, answer)) = answers.next().await {
-                match outcome(request, answer.map_err(|error| usage(&error))?) {
+            while let Some((index, response)) = responses.next().await {
+                match outcome(request, response.map_err(|error| usage(&error))?) {
                     Ok(reply) => {
-                        up.insert(place % self.nodes);
+                        up.insert(index % self.nodes);
                         let values = values(reply).into_iter();
                         self.earlier_values
                             .extend(values.filter(|value| !value.starts_with(PROBE_PREFIX)));
@@ -140,7 +142,7 @@ impl Scripts {
     }
 
     /// Whether a client has violated the protocol.
-    pub(crate) fn has_wrong_client(&self) -> bool {
+    pub(crate) fn has_protocol_violation(&self) -> bool {
         self.violation.get().is_some()
     }
 
@@ -186,12 +188,12 @@ impl Scripts {
             return Err(OpError::Failed(wrong.to_string()));
         }
         let asking = async { self.clients[client].lock().await.ask(request).await };
-        let answer = match timeout(within, asking).await {
-            Ok(Ok(answer)) => answer,
+        let response = match timeout(within, asking).await {
+            Ok(Ok(response)) => response,
             Ok(Err(wrong)) => Answer::Unknown(self.violation.get_or_init(|| wrong).to_string()),
             Err(_elapsed) => Answer::Unknown("the client did not respond in time".to_owned()),
         };
-        outcome(request, answer)
+        outcome(request, response)
     }
 
     pub(crate) async fn execute(
@@ -199,7 +201,7 @@ impl Scripts {
         client: usize,
         operation: &Operation,
         within: Duration,
-    ) -> Result<OpAnswer, OpError> {
+    ) -> Result<OpResponse, OpError> {
         let idle = self.clients[..self.running()].iter().filter(|slot| slot.try_lock().is_ok());
         // This operation takes the last idle client.
         if idle.count() <= 1 {
@@ -212,17 +214,17 @@ impl Scripts {
             Reply::Done | Reply::Values(_) | Reply::Status(_) => OpResult::Written,
         };
         let node = Some(self.node_of(client));
-        Ok(OpAnswer { outcome, leader_term: None, attempts: 1, index: None, node })
+        Ok(OpResponse { outcome, leader_term: None, attempts: 1, index: None, node })
     }
 }
 
 /// Retries the request as long as the process exits without responding. [`Client::ask`] returns an
 /// error after too many exits.
-async fn first_answer(client: &mut Client, request: &Request) -> Result<Answer, ClientError> {
+async fn first_response(client: &mut Client, request: &Request) -> Result<Answer, ClientError> {
     loop {
-        let answer = client.ask(request).await?;
+        let response = client.ask(request).await?;
         if client.has_answered() {
-            return Ok(answer);
+            return Ok(response);
         }
     }
 }
@@ -244,11 +246,11 @@ fn request(operation: &Operation) -> Request {
 }
 
 /// A read has no effect, so its outcome is never unknown.
-fn outcome(request: &Request, answer: Answer) -> Result<Reply, OpError> {
+fn outcome(request: &Request, response: Answer) -> Result<Reply, OpError> {
     let message = |text: String, result: &str| {
         if text.is_empty() { format!("the client returned `{result}`") } else { text }
     };
-    match answer {
+    match response {
         Answer::Ok(reply) => Ok(reply),
         Answer::Fail(text) => Err(OpError::Failed(message(text, "fail"))),
         Answer::Unknown(text) if matches!(request, Request::Get { .. } | Request::List) => {

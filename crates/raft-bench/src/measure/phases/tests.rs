@@ -169,7 +169,7 @@ fn lost_supervisor_is_no_recovery_and_own_pause_is_no_outage() {
 }
 
 #[test]
-fn slow_request_alone_is_no_fault() {
+fn slow_request_alone_is_not_a_fault() {
     let mut run = Script::new();
     run.health(Health::Healthy);
     run.write(10, 1);

@@ -56,7 +56,7 @@ impl ComparisonRow {
     }
 
     /// Compares normalised totals, so that a longer run is not penalised for its length.
-    pub(super) fn of_shares(name: &str, unit: Unit, totals: Totals, noise: f64) -> Self {
+    pub(super) fn from_shares(name: &str, unit: Unit, totals: Totals, noise: f64) -> Self {
         let wholes = totals.wholes.map(|whole| as_float(whole.max(1)));
         let [before, after] = totals.parts.map(as_float);
         let shares = [before / wholes[0], after / wholes[1]];

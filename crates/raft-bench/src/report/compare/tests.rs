@@ -85,16 +85,16 @@ fn equal_runs_pass_and_half_the_rate_is_worse() {
 
 /// In the second run, 4 % of the requests take 1.5 s. The median and the rate stay the same.
 #[test]
-fn a_much_worse_tail_or_average_is_no_pass() {
+fn a_much_worse_tail_or_average_does_not_pass() {
     for count in [20, 2_000, 50_000] {
-        let with = |figure: &str, us: u64| {
+        let with = |metric: &str, us: u64| {
             whole(|json| {
                 json["ops"][0]["latency_us"]["count"] = count.into();
-                json["ops"][0]["latency_us"][figure] = us.into();
+                json["ops"][0]["latency_us"][metric] = us.into();
             })
         };
-        for (figure, values) in [("p99", [77_000, 1_503_000]), ("mean", [63_000, 114_000])] {
-            let [before, after] = values.map(|us| with(figure, us));
+        for (metric, values) in [("p99", [77_000, 1_503_000]), ("mean", [63_000, 114_000])] {
+            let [before, after] = values.map(|us| with(metric, us));
             let worse = Comparison::of(&before, &after, NOISE).unwrap();
             assert_ne!(worse.ending(), Ending::NoWorse, "{count}: {}", worse.text());
             assert_eq!(Comparison::of(&after, &before, NOISE).unwrap().ending(), Ending::NoWorse);
@@ -215,7 +215,7 @@ fn a_comparison_repeats_the_warnings_of_a_saved_run() {
 
 /// Only nine latencies of the example are above p99.9.
 #[test]
-fn a_few_very_slow_requests_are_no_pass() {
+fn a_few_very_slow_requests_do_not_pass() {
     let after = whole(|json| {
         let latency = &mut json["ops"][0]["latency_us"];
         latency["p99_9"] = (latency["p99_9"].as_u64().unwrap() * 25).into();
@@ -226,14 +226,14 @@ fn a_few_very_slow_requests_are_no_pass() {
 
 #[test]
 fn a_higher_rate_with_faults_is_noise_and_gets_no_cause() {
-    let calm = |rate: f64| {
+    let baseline = |rate: f64| {
         whole(|json| {
             json["events"] = json!([]);
             json["failovers"] = json!([]);
             json["ops_per_s"] = rate.into();
         })
     };
-    let text = |rate| Comparison::of(&calm(rate), &whole(|_| ()), NOISE).unwrap().text();
+    let text = |rate| Comparison::of(&baseline(rate), &whole(|_| ()), NOISE).unwrap().text();
     assert!(text(800.0).contains("%  within noise\ntime in write"), "{}", text(800.0));
     assert!(!text(800.0).contains("with faults"), "{}", text(800.0));
     assert!(text(960.0).contains("\nlongest failover                   0      361 ms       new\n"));
@@ -273,7 +273,7 @@ fn a_short_baseline_cannot_clear_the_outages_of_a_long_run() {
 }
 
 #[test]
-fn etcd_stands_beside_this_store() {
+fn etcd_is_comparable_with_this_store() {
     let etcd = whole(|json| json["load"]["system"] = "etcd".into());
     let text = Comparison::of(&etcd, &whole(|_| ()), NOISE).unwrap().text();
     assert!(text.trim_start().starts_with("etcd        raft    change\n"), "{text}");

@@ -54,7 +54,7 @@ struct Slot {
 struct Connection {
     channel: Channel,
     /// Time of the last response on this connection.
-    last_answer: Instant,
+    last_response: Instant,
 }
 
 impl Endpoint {
@@ -91,7 +91,7 @@ impl Endpoint {
                 slot.log_in(authenticator, channel, logins, deadline).await?;
                 self.send(slot, channel, path, request, deadline).await
             }
-            answer => answer,
+            response => response,
         }
     }
 
@@ -105,18 +105,18 @@ impl Endpoint {
     ) -> Result<A, EtcdError> {
         let asked = Instant::now();
         let call = channel.unary(path.clone(), request, MESSAGE_BYTES_MAX);
-        let Ok(answer) = timeout_at(deadline, call).await else {
+        let Ok(response) = timeout_at(deadline, call).await else {
             slot.discard_if_silent(asked);
             return Err(EtcdError::timed_out());
         };
-        match answer.map_err(|status| EtcdError::of(&status)) {
+        match response.map_err(|status| EtcdError::of(&status)) {
             Err(error) if !error.fault.kind.is_answer() => {
                 slot.discard();
                 Err(EtcdError { fault: self.greeting.fault().unwrap_or(error.fault), ..error })
             }
-            answer => {
-                slot.note_answer();
-                answer
+            response => {
+                slot.note_response();
+                response
             }
         }
     }
@@ -139,7 +139,7 @@ impl Endpoint {
             channel.use_token(&authenticator.token);
         }
         *slot.current.lock() =
-            Some(Connection { channel: channel.clone(), last_answer: Instant::now() });
+            Some(Connection { channel: channel.clone(), last_response: Instant::now() });
         Ok(channel)
     }
 
@@ -151,7 +151,7 @@ impl Endpoint {
         if !is_closed || self.access.certificate.is_some() {
             return fault;
         }
-        match timeout(self.connect_timeout * 2, self.answer_to_tls()).await {
+        match timeout(self.connect_timeout * 2, self.probe_tls()).await {
             Ok(Ok(TLS_ALERT)) => {
                 NodeFault::new(FaultKind::Rejected, FaultCause::Certificate, "it requires TLS")
             }
@@ -159,12 +159,12 @@ impl Endpoint {
         }
     }
 
-    async fn answer_to_tls(&self) -> std::io::Result<[u8; 2]> {
+    async fn probe_tls(&self) -> std::io::Result<[u8; 2]> {
         let mut stream = TcpStream::connect(&*self.addr).await?;
         stream.write_all(&EMPTY_HELLO).await?;
-        let mut answer = [0; 2];
-        stream.read_exact(&mut answer).await?;
-        Ok(answer)
+        let mut response = [0; 2];
+        stream.read_exact(&mut response).await?;
+        Ok(response)
     }
 }
 
@@ -190,9 +190,9 @@ impl Slot {
         })
     }
 
-    fn note_answer(&self) {
+    fn note_response(&self) {
         if let Some(connection) = &mut *self.current.lock() {
-            connection.last_answer = Instant::now();
+            connection.last_response = Instant::now();
         }
     }
 
@@ -204,6 +204,6 @@ impl Slot {
     /// then, the node may be gone, so the next request reconnects. In-flight requests keep the old
     /// connection.
     fn discard_if_silent(&self, asked: Instant) {
-        self.current.lock().take_if(|connection| connection.last_answer <= asked);
+        self.current.lock().take_if(|connection| connection.last_response <= asked);
     }
 }

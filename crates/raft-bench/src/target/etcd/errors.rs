@@ -29,7 +29,7 @@ impl EtcdError {
     /// Interprets the status of a failed attempt.
     pub(super) fn of(status: &Status) -> Self {
         let message = status.message();
-        if let Some(cause) = missing_right(status) {
+        if let Some(cause) = auth_error_cause(status) {
             return Self {
                 fault: NodeFault::new(FaultKind::Rejected, cause, message),
                 may_have_effect: false,
@@ -46,7 +46,7 @@ impl EtcdError {
             "etcdserver: rpc not supported for learner" => return certain(FaultKind::NotLeader),
             _ => (),
         }
-        if let Some(kind) = refusal(status) {
+        if let Some(kind) = rejection(status) {
             return certain(kind);
         }
         if message.starts_with("etcdserver: ") {
@@ -63,7 +63,7 @@ impl EtcdError {
 
 /// The cause, if this is an authentication or authorisation error. After `Credentials`, the request
 /// can succeed with a new login.
-fn missing_right(status: &Status) -> Option<FaultCause> {
+fn auth_error_cause(status: &Status) -> Option<FaultCause> {
     match (status.code(), status.message()) {
         (Code::PermissionDenied, _) | (_, "etcdserver: permission denied") => {
             Some(FaultCause::Denied)
@@ -82,7 +82,7 @@ fn missing_right(status: &Status) -> Option<FaultCause> {
 /// The rejection type, if the status guarantees that the request had no effect. The codes
 /// cancelled, unknown, deadline exceeded, internal, unavailable and data loss do not guarantee
 /// this.
-fn refusal(status: &Status) -> Option<FaultKind> {
+fn rejection(status: &Status) -> Option<FaultKind> {
     match status.code() {
         // The server executed the request, but the response is too large to send.
         Code::ResourceExhausted if status.message().contains("trying to send message") => None,
@@ -110,6 +110,6 @@ fn refusal(status: &Status) -> Option<FaultKind> {
 }
 
 /// Whether every other node would reject the request too.
-pub(super) fn is_about_the_request(kind: FaultKind) -> bool {
+pub(super) fn is_request_error(kind: FaultKind) -> bool {
     matches!(kind, FaultKind::Rejected | FaultKind::TooLarge | FaultKind::OtherService)
 }

@@ -148,9 +148,10 @@ impl Etcd {
         // Query concurrently, so that an unresponsive node does not use up the others' time.
         let endpoints = &self.shared.endpoints;
         let views = join_all(endpoints.iter().map(|endpoint| endpoint.view(deadline))).await;
-        let answers =
+        let responses =
             || views.iter().enumerate().filter_map(|(at, view)| Some((at, view.as_ref().ok()?)));
-        let newest = answers().filter(|(_, view)| view.term > 0).max_by_key(|(_, view)| view.term);
+        let newest =
+            responses().filter(|(_, view)| view.term > 0).max_by_key(|(_, view)| view.term);
         let Some((informant, newest)) = newest else {
             let no_leader = || Fault::new(FaultKind::NotLeader, "it has no leader").into();
             return Err(views
@@ -158,7 +159,7 @@ impl Etcd {
                 .map(|view| view.err().unwrap_or_else(no_leader))
                 .collect());
         };
-        if answers().any(|(_, view)| view.cluster != newest.cluster) {
+        if responses().any(|(_, view)| view.cluster != newest.cluster) {
             let faults = views.into_iter().map(|view| match view {
                 Ok(view) => {
                     let detail = format!("it belongs to cluster {:x}", view.cluster);
@@ -170,18 +171,18 @@ impl Etcd {
         }
 
         let mut known = self.shared.known.lock();
-        for (position, view) in answers() {
+        for (position, view) in responses() {
             known.ids[position] = view.id;
         }
         let leader = known.number(newest.leader);
         known.latest = LeaderTerm { leader, term: newest.term };
-        let answering_leader = known.position().filter(|position| views[*position].is_ok());
+        let responsive_leader = known.position().filter(|position| views[*position].is_ok());
         drop(known);
-        self.shared.current.store(answering_leader.unwrap_or(informant), Ordering::Relaxed);
+        self.shared.current.store(responsive_leader.unwrap_or(informant), Ordering::Relaxed);
         Ok(Cluster {
             name: format!("etcd {}", newest.version).trim_end().to_owned(),
             nodes: endpoints.len(),
-            up: answers().count(),
+            up: responses().count(),
             leader,
             term: newest.term,
             debug_build: false,
@@ -193,7 +194,7 @@ impl Etcd {
         if self.reads.from != ReadFrom::Followers {
             return Ok(());
         }
-        let why = if !self.shared.known.lock().latest.names_leader() {
+        let why = if !self.shared.known.lock().latest.has_leader() {
             "--read-from follower requires the root user, because etcd reports the leader only to \
              root"
         } else if self.reaches_leader() && self.shared.endpoints.len() == 1 {
