@@ -1,6 +1,5 @@
 //! The human-readable report. It fits in 80 columns and shows only measured values.
 
-mod answer;
 mod brief;
 mod chart;
 pub(crate) mod compare;
@@ -9,6 +8,7 @@ pub(crate) mod example;
 pub(crate) mod expect;
 pub(crate) mod files;
 mod heading;
+mod headline;
 mod json;
 mod phases;
 pub(crate) mod summary;
@@ -117,7 +117,7 @@ fn ending(out: &mut String, summary: &Summary, remarks: &str) -> fmt::Result {
     if !checks.is_empty() {
         write!(out, "\n{checks}")?;
     }
-    folded(out, answer::NAME_COLUMNS, |out| answer::write(out, summary))
+    folded(out, headline::NAME_COLUMNS, |out| headline::write(out, summary))
 }
 
 /// A node's name. 0 means an unknown node.

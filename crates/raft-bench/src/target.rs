@@ -5,7 +5,7 @@ pub(crate) mod clean;
 pub(crate) mod cpu;
 pub(crate) mod etcd;
 pub(crate) mod extras;
-mod other_programs;
+mod other_processes;
 pub(crate) mod plan;
 mod process;
 pub(crate) mod scripts;

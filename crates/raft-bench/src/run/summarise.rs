@@ -30,7 +30,7 @@ impl Bench {
         cpu: Cpu,
     ) -> Summary {
         let shared = &*self.shared;
-        let busy = self.meter.other_programs.read();
+        let busy = self.meter.other_processes.read();
         let Counters { retries, duplicates, faults } = shared.target.counters();
         let before = &self.counters_before;
         let mut recorder = shared.recorder();

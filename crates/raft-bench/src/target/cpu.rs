@@ -7,7 +7,7 @@ use chaos_files::load_report::Micros;
 use nix::sys::resource::{UsageWho, getrusage};
 use serde::Serialize;
 
-use super::other_programs::OtherProcesses;
+use super::other_processes::OtherProcesses;
 use super::process::Process;
 use crate::measure::outages::LeaderTerm;
 use crate::target::Target;
@@ -50,7 +50,7 @@ impl Cpu {
 pub(crate) struct Meter {
     client: Duration,
     nodes: Vec<(u64, Process)>,
-    pub(crate) other_programs: OtherProcesses,
+    pub(crate) other_processes: OtherProcesses,
 }
 
 impl Target {
@@ -67,13 +67,13 @@ impl Target {
                 nodes.extend(process.map(|process| (report.node_id, process)));
             }
         }
-        let other_programs = match self {
+        let other_processes = match self {
             Self::Scripts(_) => OtherProcesses::before_load().await,
             Self::Raft(_) | Self::Etcd(_) => {
                 OtherProcesses::during_load(nodes.iter().map(|(_, process)| process.pid).collect())
             }
         };
-        Meter { client: own_time(), nodes, other_programs }
+        Meter { client: own_time(), nodes, other_processes }
     }
 }
 
