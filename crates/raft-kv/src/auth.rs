@@ -1,8 +1,8 @@
-//! Users, roles and rights, which version 3 of the rules adds. Internal.
+//! Role-based access control (RBAC), added in state machine version 3. Internal.
 //!
-//! A node only finds out who a client is, and writes this [`Identity`] before the client's command. The store
-//! decides about the rights when it applies the command. So a node that lags can neither use a revoked right
-//! nor miss a new one.
+//! A node only authenticates a client, and prefixes its command with the resulting [`Identity`].
+//! The store authorizes the command at apply time. A lagging node therefore can neither use a
+//! revoked permission nor miss a new one.
 
 mod change;
 mod identity;
@@ -20,23 +20,23 @@ pub use self::rights::{Decision, Grants, Rights};
 use crate::messages::{Permission, Role};
 use crate::request::StoreError;
 
-/// The name of the role that has all rights, and of the user that must have this role.
+/// The name of the superuser role, and of the user that must have it.
 pub const ROOT: &str = "root";
 
 /// Maximum number of users, and of roles.
 pub const NAMES_MAX: usize = 10_000;
 
-/// Maximum length of the name of a user or a role.
+/// Maximum length of a user or role name.
 pub const NAME_BYTES_MAX: usize = 256;
 
-/// Maximum number of roles of a user.
+/// Maximum number of roles per user.
 pub const USER_ROLES_MAX: usize = 128;
 
-/// Maximum number of permissions of a role.
+/// Maximum number of permissions per role.
 pub const PERMISSIONS_MAX: usize = 4096;
 
-/// The users of a restored cluster continue at a random revision in this range. A JSON number can
-/// represent each of these revisions exactly.
+/// A restored cluster continues at a random auth revision in this range. All of these revisions are
+/// exactly representable as JSON numbers.
 const RESTORED_REVISION_MIN: u64 = 1 << 32;
 const RESTORED_REVISIONS: u64 = 1 << 48;
 
@@ -44,39 +44,39 @@ const RESTORED_REVISIONS: u64 = 1 << 48;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Auth {
     pub(crate) is_enabled: bool,
-    /// Rises with each change of a user or a role. It is 0 under older rules.
+    /// Incremented whenever a user or role changes. 0 in older state machine versions.
     pub(crate) revision: u64,
     users: OrdMap<String, Arc<User>>,
     roles: OrdMap<String, Arc<Grants>>,
     /// The oldest key comes first.
     pub(crate) token_keys: Vec<TokenKey>,
-    /// The length of all names, hashes and keys of permissions.
+    /// The total length of all names, hashes and permission keys.
     bytes: u64,
-    /// The number of users, roles, permissions, and roles of users.
+    /// The number of users, roles, permissions and role assignments.
     items: usize,
 }
 
-/// A user, as the store and its image have it.
+/// A user, as represented in the store and its image.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct User {
     /// The name, which is not empty.
     #[prost(string, tag = "1")]
     pub name: String,
-    /// The hash of the password. `None` for a user that cannot log in.
+    /// The password hash. `None` if the user cannot log in.
     #[prost(bytes = "bytes", optional, tag = "2")]
     pub hash: Option<Bytes>,
     /// The names of its roles, in ascending order.
     #[prost(string, repeated, tag = "3")]
     pub roles: Vec<String>,
-    /// The revision at which the user got its password. Older tokens are invalid.
+    /// The revision at which the password was set. Older tokens are invalid.
     #[prost(uint64, tag = "4")]
     pub serial: u64,
 }
 
-/// The public half of a key with which a member signs tokens.
+/// The public half of a member's token signing key.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct TokenKey {
-    /// The id of the member.
+    /// The member ID.
     #[prost(uint64, tag = "1")]
     pub member: u64,
     /// The key.
@@ -90,7 +90,7 @@ impl Auth {
         Self { is_enabled, revision: revision.max(1), ..Self::default() }
     }
 
-    /// Whether the rules of the store have users.
+    /// Whether the state machine version supports users.
     pub fn is_supported(&self) -> bool {
         self.revision > 0
     }
@@ -110,7 +110,7 @@ impl Auth {
         self.users.get(name).map(|user| &**user)
     }
 
-    /// All users, in the order of their names.
+    /// All users, sorted by name.
     pub fn users(&self) -> impl ExactSizeIterator<Item = &User> {
         self.users.values().map(|user| &**user)
     }
@@ -125,7 +125,7 @@ impl Auth {
         self.roles.keys().map(String::as_str)
     }
 
-    /// All roles, in the order of their names.
+    /// All roles, sorted by name.
     pub fn roles(&self) -> impl ExactSizeIterator<Item = Role> {
         self.roles.iter().map(|(name, grants)| Role {
             name: name.clone().into(),
@@ -133,31 +133,30 @@ impl Auth {
         })
     }
 
-    /// The keys that check tokens.
+    /// The token verification keys.
     pub fn token_keys(&self) -> &[TokenKey] {
         &self.token_keys
     }
 
-    /// The length of all names, hashes and keys of permissions.
+    /// The total length of all names, hashes and permission keys.
     pub fn bytes(&self) -> u64 {
         self.bytes
     }
 
-    /// The number of things that need memory besides their data.
+    /// The number of items that incur memory overhead.
     pub fn items(&self) -> usize {
         self.items
     }
 
-    /// The identity of a token that was issued at `revision`. `None` if the user is gone or has a
-    /// newer password, or if the revision is later than this table, which then cannot judge the
-    /// token.
+    /// The identity for a token issued at `revision`. `None` if the user was deleted or has a newer
+    /// password, or if the token is newer than this table and so cannot be validated.
     pub fn identify(&self, name: &Arc<str>, revision: u64) -> Option<Identity> {
         let serial = self.user(name).map(|user| user.serial)?;
         let is_valid = (serial..=self.revision).contains(&revision);
         is_valid.then(|| Identity::User { name: Arc::clone(name), serial: Some(serial) })
     }
 
-    /// Makes the tokens of all other clusters invalid, even of clusters with the same key and from
+    /// Invalidates the tokens of all other clusters, even those with the same key and restored from
     /// the same backup. The table and all passwords move to a random revision, so a foreign token
     /// is either older than its user's password or newer than the table.
     pub(crate) fn end_tokens(&mut self, random: u64) {
@@ -171,7 +170,7 @@ impl Auth {
         }
     }
 
-    /// The present rights of a client. All routes to the store take the rights from here.
+    /// A client's current permissions. Every access path to the store uses this method.
     pub fn rights(&self, identity: &Identity) -> Result<Rights, StoreError> {
         match identity {
             Identity::Node => Ok(Rights::All),
@@ -183,7 +182,7 @@ impl Auth {
         }
     }
 
-    /// The rights of a client that has no token, and that the cluster file does not restrict.
+    /// The permissions of a client that has no token and is not restricted by the cluster file.
     fn rights_of_unknown(&self, name: Option<&str>) -> Result<Rights, StoreError> {
         if !self.is_enabled {
             return Ok(Rights::All);
@@ -201,10 +200,10 @@ impl Auth {
         if roles.iter().any(|role| role == ROOT) {
             return Ok(Rights::All);
         }
-        Ok(Rights::Limited(roles.iter().filter_map(|it| self.roles.get(it).cloned()).collect()))
+        Ok(Rights::Limited(roles.iter().filter_map(|role| self.roles.get(role).cloned()).collect()))
     }
 
-    /// Adds a user, or replaces the user with its name. It does not change the revision.
+    /// Adds or replaces a user, without changing the revision.
     pub fn put_user(&mut self, mut user: User) -> Result<(), AuthError> {
         user.roles.sort_unstable();
         user.roles.dedup();
@@ -223,7 +222,7 @@ impl Auth {
         Ok(())
     }
 
-    /// Adds a role, or replaces the role with its name. It does not change the revision.
+    /// Adds or replaces a role, without changing the revision.
     pub fn put_role(&mut self, name: &str, permissions: Vec<Permission>) -> Result<(), AuthError> {
         let is_full = self.roles.len() == NAMES_MAX && !self.roles.contains_key(name);
         AuthError::first_of([
@@ -265,6 +264,7 @@ impl User {
 }
 
 fn size_of_role(name: &str, permissions: &[Permission]) -> (u64, usize) {
-    let keys = permissions.iter().map(|it| it.key.len() + it.range_end.len()).sum::<usize>();
+    let keys =
+        permissions.iter().map(|range| range.key.len() + range.range_end.len()).sum::<usize>();
     ((name.len() + keys) as u64, 1 + permissions.len())
 }

@@ -1,5 +1,4 @@
-//! Building blocks of all encodings. An encoding begins with a tag byte, and its fields follow
-//! without padding.
+//! Binary encoding primitives. An encoding consists of a tag byte followed by unpadded fields.
 //!
 //! ```text
 //! bytes     len u32 · that many bytes
@@ -7,18 +6,18 @@
 //! flag      0 or 1
 //! ```
 //!
-//! Numbers are little-endian. Every value has exactly one encoding, and readers accept no other
-//! bytes. Bytes after the last field are an error, too.
+//! Integers are little-endian. The encoding is canonical: every value has exactly one, and readers
+//! reject anything else, including trailing bytes.
 
 use bytes::Bytes;
 
 /// Why bytes could not be decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
-    /// The input ends before the value does.
+    /// The input is truncated.
     #[error("cut short")]
     Truncated,
-    /// The input continues after the value.
+    /// The input has trailing bytes.
     #[error("{0} bytes too many")]
     Trailing(usize),
     /// The first byte is an unknown tag.
@@ -27,7 +26,7 @@ pub enum DecodeError {
     /// A byte that must be 0 or 1 has another value.
     #[error("{0} where 0 or 1 belongs")]
     NotAFlag(u8),
-    /// A text is not valid UTF-8.
+    /// A string is not valid UTF-8.
     #[error("text that is not UTF-8")]
     NotUtf8,
 }
@@ -81,7 +80,7 @@ impl<'a> Reader<'a> {
         if self.flag()? { self.bytes().map(Some) } else { Ok(None) }
     }
 
-    /// Number of unread bytes. Callers use it to limit the counts that they accept from the input.
+    /// Number of unread bytes. Callers use it to bound counts read from the input.
     pub(crate) fn remaining(&self) -> usize {
         self.rest.len()
     }
@@ -127,8 +126,8 @@ impl Writer {
 
     /// # Panics
     ///
-    /// If there are 4 GiB or more. The limits on keys and values are far lower. A caller that
-    /// ignores them must not write a wrong length.
+    /// Panics on 4 GiB or more. Key and value limits are far lower, but a caller that ignores them
+    /// must not write a truncated length.
     pub(crate) fn bytes(self, bytes: &[u8]) -> Self {
         let len = u32::try_from(bytes.len()).expect("keys and values are far below 4 GiB");
         let mut this = self.u32(len);
@@ -144,7 +143,7 @@ impl Writer {
         }
     }
 
-    /// Appends bytes without their length.
+    /// Appends bytes without a length prefix.
     #[cfg(feature = "store")]
     pub(crate) fn rest(mut self, bytes: &[u8]) -> Self {
         self.out.extend_from_slice(bytes);

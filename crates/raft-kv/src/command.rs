@@ -1,4 +1,4 @@
-//! Commands, which change the store, and the replies to them.
+//! Commands, which modify the store, and their replies.
 //!
 //! ```text
 //! put      1 · key bytes · value bytes
@@ -20,7 +20,7 @@ use bytes::Bytes;
 use crate::codec::{DecodeError, Reader, Writer};
 use crate::{KEY_BYTES_MAX, VALUE_BYTES_MAX};
 
-/// A change of the store.
+/// A write to the store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
     /// Sets a key.
@@ -35,7 +35,7 @@ pub enum Command {
         /// The key.
         key: Bytes,
     },
-    /// Compares and swaps: changes a key if it has the expected value.
+    /// Compare-and-swap: changes a key if it has the expected value.
     Cas {
         /// The key.
         key: Bytes,
@@ -44,17 +44,16 @@ pub enum Command {
         /// The new value. `None` removes the key.
         value: Option<Bytes>,
     },
-    /// Appends to the value of a key. A key that is not set starts with an empty value. Unlike
-    /// after a put, the value shows how many times the command was applied.
+    /// Appends to a key's value. A missing key is treated as empty. Unlike with a put, the value
+    /// reveals how many times the command was applied.
     Append {
         /// The key.
         key: Bytes,
         /// The bytes to append.
         data: Bytes,
     },
-    /// Applies data that only the client understands. The store does not keep the data. It counts
-    /// the proposals and includes their data in a running hash, so that replicas with different
-    /// proposals have different states.
+    /// Applies opaque data, which the store does not keep. It counts the proposals and folds their
+    /// data into a running hash, so that replicas with different proposals have different states.
     Propose {
         /// The data.
         data: Bytes,
@@ -88,14 +87,14 @@ pub enum Reply {
     },
     /// The proposal was counted.
     Proposed {
-        /// Number of proposals so far, including this proposal.
+        /// Number of proposals so far, including this one.
         count: u64,
     },
     /// The command was invalid and changed nothing.
     Invalid(String),
 }
 
-/// Why the store refuses a command.
+/// Why the store rejected a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidCommand {
     /// The bytes could not be decoded.
@@ -112,12 +111,12 @@ pub enum InvalidCommand {
     ValueTooLong(usize),
 }
 
-/// Checks whether the store would accept these bytes as a command. Call this before the command
-/// enters the log, because a later refusal costs a round of replication.
+/// Checks whether the store would accept these bytes as a command. Call this before appending the
+/// command to the log, because rejecting it later costs a replication round.
 pub fn validate(bytes: &[u8]) -> Result<(), String> {
     CommandRef::parse_valid(bytes).map(drop).map_err(|error| match error {
         // The client may believe that the cluster runs another state machine.
-        InvalidCommand::Unreadable(why) => format!("not a command of the key-value store: {why}"),
+        InvalidCommand::Unreadable(why) => format!("invalid key-value store command: {why}"),
         other => other.to_string(),
     })
 }
@@ -129,8 +128,8 @@ const PROPOSE: u8 = 4;
 pub(crate) const INVALID: u8 = 5;
 const APPEND: u8 = 6;
 
-/// A command that borrows its parts. So the store can check and apply a command without copying
-/// data that it does not keep.
+/// A borrowed command, which the store can validate and apply without copying data that it does not
+/// keep.
 #[derive(Clone, Copy)]
 pub(crate) enum CommandRef<'a> {
     Put { key: &'a [u8], value: &'a [u8] },
@@ -211,8 +210,8 @@ impl Command {
         .finish()
     }
 
-    /// Decodes a command. Its parts share the memory of the input. This function does not check the
-    /// limits on keys and values; [`validate`] and the store do.
+    /// Decodes a command without copying. Does not check key and value limits; [`validate`] and the
+    /// store do.
     pub fn decode(bytes: &Bytes) -> Result<Self, DecodeError> {
         let part = |part: &[u8]| bytes.slice_ref(part);
         Ok(match CommandRef::parse(bytes)? {
@@ -241,7 +240,7 @@ impl Command {
 }
 
 impl Reply {
-    /// Encodes the reply. The most frequent reply needs no memory of its own.
+    /// Encodes the reply. The most common reply does not allocate.
     pub fn encode(&self) -> Bytes {
         match self {
             Self::Put { replaced: false } => return Bytes::from_static(&[PUT, 0]),
@@ -258,7 +257,7 @@ impl Reply {
         .finish()
     }
 
-    /// Decodes a reply. Its parts share the memory of the input.
+    /// Decodes a reply. Its byte fields share the input buffer.
     pub fn decode(bytes: &Bytes) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes);
         let reply = match reader.u8()? {

@@ -1,17 +1,17 @@
-//! The keys in the store's tree.
+//! Tree keys with small-string optimization.
 
 use std::borrow::Borrow;
 use std::cmp::Ordering;
 use std::sync::Arc;
 
-/// The longest key that a node of the tree contains directly.
+/// The longest key stored inline in a tree node.
 const SHORT_MAX: usize = 30;
 
-/// A key. A clone needs no further memory. While an image exists, each write copies a node of the
-/// tree with all its keys, and this copy must not grow with the length of the keys.
+/// A key that can be cloned without allocating. While an image exists, each write copies a tree
+/// node with all its keys, and that cost must not grow with key length.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Key {
-    /// The length, and the bytes followed by zeros.
+    /// The length and the zero-padded bytes.
     Short(u8, [u8; SHORT_MAX]),
     Long(Arc<[u8]>),
 }
@@ -21,7 +21,7 @@ impl Key {
         Self::short(key).unwrap_or_else(|| Self::Long(key.into()))
     }
 
-    /// The key in its inline form, if it is short enough. The tree finds this form faster than a
+    /// Returns an inline key, if `key` is short enough. Lookups are faster with it than with a
     /// slice.
     #[inline]
     pub(crate) fn short(key: &[u8]) -> Option<Self> {
@@ -49,7 +49,7 @@ impl Borrow<[u8]> for Key {
 impl Ord for Key {
     #[inline]
     fn cmp(&self, other: &Self) -> Ordering {
-        // Numbers have the same order as the bytes, and need no call of `memcmp`.
+        // Big-endian integers sort like their bytes, and avoid a `memcmp` call.
         let numbers = |len: u8, bytes: &[u8; SHORT_MAX]| {
             let number = |half: Option<&[u8; 16]>| half.map(|half| u128::from_be_bytes(*half));
             (number(bytes.first_chunk()), number(bytes.last_chunk()), len)
@@ -73,15 +73,18 @@ impl PartialOrd for Key {
 mod tests {
     use super::*;
 
-    /// Short and long keys have one order, and a clone shares the bytes of a long key.
+    /// Short and long keys sort consistently, and clones of a long key share its bytes.
     #[test]
     fn keys_of_all_lengths_are_ordered_and_cheap_to_clone() {
         assert_eq!(size_of::<Key>(), 32);
         let keys: Vec<Key> = (0..300).map(|len| Key::from_slice(&vec![0; len])).collect();
         assert!(keys.is_sorted_by(|one, next| one < next && one != next));
         let changed = |at: usize, byte: u8| [vec![0; at], vec![byte]].concat();
-        let words: Vec<_> = (0..33).flat_map(|at| [0, 1, 255].map(|it| changed(at, it))).collect();
-        for (one, other) in words.iter().flat_map(|one| words.iter().map(move |it| (one, it))) {
+        let samples: Vec<_> =
+            (0..33).flat_map(|at| [0, 1, 255].map(|byte| changed(at, byte))).collect();
+        for (one, other) in
+            samples.iter().flat_map(|one| samples.iter().map(move |other| (one, other)))
+        {
             assert_eq!(Key::from_slice(one).cmp(&Key::from_slice(other)), one.cmp(other));
         }
         let clones = keys.clone();

@@ -1,4 +1,4 @@
-//! Sets of keys, written as etcd writes them.
+//! Key ranges in etcd's notation.
 
 use std::ops::Bound;
 
@@ -9,8 +9,8 @@ use bytes::Bytes;
 pub struct KeyRange<'a> {
     /// The first key.
     pub key: &'a [u8],
-    /// The end, exclusive. If it is empty, the range has only `key`. If it is a single zero byte, the
-    /// range has no end.
+    /// The exclusive end. If empty, the range contains only `key`. A single zero byte means
+    /// unbounded.
     pub range_end: &'a [u8],
 }
 
@@ -32,17 +32,17 @@ impl<'a> KeyRange<'a> {
         }
     }
 
-    /// Whether the range names a single key.
+    /// Whether the range specifies a single key.
     pub fn is_single(&self) -> bool {
         self.range_end.is_empty()
     }
 
-    /// Whether no key can lie in the range.
+    /// Whether the range cannot contain any key.
     pub fn is_empty(&self) -> bool {
         !self.contains(self.key)
     }
 
-    /// Whether the key lies in the range.
+    /// Whether the range contains the key.
     pub fn contains(&self, key: &[u8]) -> bool {
         match self.end() {
             Bound::Included(only) => key == only,
@@ -52,10 +52,10 @@ impl<'a> KeyRange<'a> {
     }
 }
 
-/// The `range_end` of all keys that begin with `prefix`. Internal.
+/// The `range_end` that selects all keys starting with `prefix`. Internal.
 pub fn prefix_end(prefix: &[u8]) -> Bytes {
     let Some(last) = prefix.iter().rposition(|&byte| byte != 0xff) else {
-        return Bytes::from_static(&[0]); // The range has no end.
+        return Bytes::from_static(&[0]); // The range is unbounded.
     };
     let mut end = prefix[..=last].to_vec();
     end[last] += 1;

@@ -1,14 +1,14 @@
-//! Decides when leases end. The time is a parameter, so the simulator runs this code. Internal.
+//! Lease expiry. Time is passed in, so that the simulator can run this code. Internal.
 //!
-//! Every node has a clock, and starts a timer when it sees a new serial number of a lease. The client
-//! has sent its grant or renewal before that moment, so no timer ends too early. The leader proposes
-//! to revoke an overdue lease if it still has the same serial number. With this condition, an
-//! expiry is harmless even if it is late, repeated, or from a node that has not applied all
-//! entries.
+//! Every node has a clock, and starts a timer when it sees a new serial number for a lease. The
+//! client sent its grant or renewal before that, so no timer fires early. The leader proposes
+//! revoking an overdue lease, conditional on its serial number. This makes an expiry harmless even
+//! if it is late, duplicated, or proposed by a node that has not applied all entries.
 //!
-//! A client cannot renew its lease while there is no leader. So a node that sees a new leader extends
-//! its timers, but each timer only once: otherwise frequent elections could keep a lease for ever.
-//! An extended timer runs only while there is a leader, so a second outage does not use up the extension.
+//! A client cannot renew its lease while there is no leader, so a node extends its timers when it
+//! sees a new leader. Each timer is extended only once, or frequent elections could keep a lease
+//! alive forever. An extended timer runs only while there is a leader, so a second outage does not
+//! use up the extension.
 
 use std::time::Duration;
 
@@ -16,13 +16,13 @@ use crate::request::Revoke;
 use crate::tree::Tree;
 use crate::{Lease, Store};
 
-/// The time between two calls of [`LeaseClock::tick`].
+/// The interval between calls to [`LeaseClock::tick`].
 pub const TICK: Duration = Duration::from_millis(100);
 
-/// The leader repeats an expiry after this time, if the lease still exists.
+/// The leader retries an expiry after this delay if the lease still exists.
 pub const RETRY: Duration = Duration::from_secs(1);
 
-/// After an election, a client has this time or its TTL for a renewal, whichever is shorter.
+/// The grace period for renewing a lease after an election, unless its TTL is shorter.
 pub const GRACE_MAX: Duration = Duration::from_secs(10);
 
 /// A tick returns at most this many expiries.
@@ -35,23 +35,24 @@ const STARTS_MAX: usize = 1000;
 /// so the timers of revoked leases cannot pile up.
 const SWEEPS_MAX: usize = 2 * STARTS_MAX;
 
-/// The timers of all leases on one node. A restarted node needs a new clock, which gives each lease
-/// its full TTL. The clock can stay when the node receives a snapshot, because serial numbers are
-/// the same on all nodes.
+/// A node's lease timers.
+///
+/// A restarted node needs a new clock, which gives each lease its full TTL. The clock remains valid
+/// after installing a snapshot, because serial numbers are the same on all nodes.
 #[derive(Clone, Debug, Default)]
 pub struct LeaseClock {
     timers: Tree<i64, Timer>,
-    /// The ids of all timers, ordered by [`Timer::due`].
+    /// The IDs of all timers, ordered by [`Timer::due`].
     queue: Tree<(Nanos, i64), ()>,
-    /// The highest serial number that has got a timer.
+    /// The highest serial number for which a timer was started.
     serial: u64,
-    /// The id at which the search for revoked leases continues.
+    /// The ID at which the sweep for revoked leases resumes.
     sweep_from: i64,
-    /// The term of the latest leader, and the time at which this node learned of that leader.
+    /// The latest leader's term, and when this node learned of it.
     election: Option<(u64, Duration)>,
     /// The time of the last tick.
     last_tick: Nanos,
-    /// The total time in which this node has known no leader.
+    /// The total time that this node has spent without a known leader.
     outages: Nanos,
     is_behind: bool,
 }
@@ -60,7 +61,7 @@ pub struct LeaseClock {
 struct Timer {
     serial: u64,
     deadline: Nanos,
-    /// When the clock looks at the timer again: at the deadline, and repeatedly after it.
+    /// When the timer is next checked: at the deadline, and periodically after that.
     due: Nanos,
     /// [`LeaseClock::outages`] when the deadline was last extended, or [`NOT_EXTENDED`].
     outages: Nanos,
@@ -69,7 +70,7 @@ struct Timer {
 /// An `Option` would make each timer larger.
 const NOT_EXTENDED: Nanos = Nanos::MAX;
 
-/// A time in half the memory of a `Duration`. The longest TTL needs half of its range.
+/// A timestamp half the size of a `Duration`. The longest TTL uses half of its range.
 type Nanos = u64;
 
 fn nanos(time: Duration) -> Nanos {
@@ -77,11 +78,12 @@ fn nanos(time: Duration) -> Nanos {
 }
 
 impl LeaseClock {
-    /// Follows the store, and returns the expiries to propose. Their outcome does not matter.
+    /// Syncs the timers with the store, and returns the expiries to propose. The caller can ignore
+    /// their outcome.
     ///
-    /// The caller reads the monotonic time `now` after the last change of the store. `leader_term` is
-    /// the current term if the node knows a leader. `room` is the number of expiries that the node can
-    /// propose: 0 unless it leads.
+    /// `now` is monotonic, and must be read after the last change to the store. `leader_term` is
+    /// the current term if a leader is known. `capacity` is the number of expiries that the node
+    /// can propose: 0 unless it is the leader.
     pub fn tick(
         &mut self,
         now: Duration,
@@ -103,17 +105,18 @@ impl LeaseClock {
         self.expire(nanos(now), store, room)
     }
 
-    /// Whether the last tick has left new serial numbers unread, so that the next one should not wait.
+    /// Whether the last tick left a backlog of serial numbers, so that the next one should run
+    /// immediately.
     pub fn is_behind(&self) -> bool {
         self.is_behind
     }
 
-    /// Whether the clock has no timer.
+    /// Whether the clock has no timers.
     pub fn is_empty(&self) -> bool {
         self.timers.len() == 0
     }
 
-    /// The time that a lease has left on this node.
+    /// A lease's remaining TTL on this node.
     pub fn remaining(&self, now: Duration, lease: Lease) -> Duration {
         match self.timers.get(&lease.id).filter(|(_, timer)| timer.serial == lease.serial) {
             Some((_, timer)) => {
@@ -157,7 +160,7 @@ impl LeaseClock {
             if now < due {
                 break;
             }
-            let (_, mut timer) = *self.timers.get(&id).expect("the queue has only timers");
+            let (_, mut timer) = *self.timers.get(&id).expect("every queue entry has a timer");
             // If the lease has a newer serial number, `start_timers` has yet to reach it.
             let Some(lease) = store.lease(id).filter(|lease| lease.serial == timer.serial) else {
                 self.remove(id);
@@ -167,7 +170,7 @@ impl LeaseClock {
             if now < deadline {
                 timer = Timer { deadline, due: deadline, outages: self.outages, ..timer };
             } else if room == 0 {
-                // The node may lead at the next tick, and perhaps only briefly.
+                // The node may be the leader at the next tick, if only briefly.
                 timer.due = now + 1;
             } else if expiries.len() < room {
                 expiries.push(Revoke::expiry(id, timer.serial));
@@ -180,8 +183,8 @@ impl LeaseClock {
         expiries
     }
 
-    /// The deadline of a timer with the extension for an election. The clock computes it on demand,
-    /// because an election would otherwise have to update all timers, and there may be millions.
+    /// A timer's deadline, including the election grace period. It is computed lazily, because an
+    /// election would otherwise have to update every timer, and there may be millions.
     fn extended_deadline(&self, timer: &Timer, lease: Lease) -> Nanos {
         if timer.outages != NOT_EXTENDED {
             return timer.deadline.saturating_add(self.outages - timer.outages);

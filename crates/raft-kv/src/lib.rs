@@ -1,12 +1,12 @@
 //! The key-value store that ships with the server: an ordered map, its commands and their encoding.
 //!
-//! This crate knows nothing of Raft, disks or networks. A [`Command`] changes the [`Store`] and
+//! This crate is independent of Raft, disks and networks. A [`Command`] modifies the [`Store`] and
 //! returns a [`Reply`]. A [`Query`] reads the store and returns an [`Answer`]. Each of these types
 //! has exactly one encoding. The decoders accept untrusted bytes: they return a value or a
 //! [`DecodeError`], never panic, and never allocate more memory than the length of the input.
 //!
-//! Revisions, transactions, watches, leases and users are in hidden modules, which are internal to the project.
-//! Applications use them through `raft-sdk` or etcd's API.
+//! Revisions, transactions, watches, leases and users are in hidden modules, which are internal to
+//! the project. Applications use them through `raft-sdk` or etcd's API.
 //!
 //! The store is deterministic: the same commands in the same order give the same replies and the
 //! same snapshot, byte for byte.
@@ -57,9 +57,9 @@ pub const KEY_BYTES_MAX: usize = 4 << 10;
 /// Maximum length of a value in bytes.
 pub const VALUE_BYTES_MAX: usize = 8 << 20;
 
-/// Maximum number of pairs in the answer to a range query.
+/// Maximum number of pairs returned by a range query.
 pub const RANGE_PAIRS_MAX: usize = 10_000;
 
-/// Maximum size of all keys and values in the answer to a range query, in bytes. The store still
-/// returns a single larger pair.
+/// Maximum total size of the keys and values returned by a range query, in bytes. A single larger
+/// pair is still returned.
 pub const RANGE_BYTES_MAX: usize = 1 << 20;

@@ -1,9 +1,9 @@
-//! The keys and transactions of locks and elections. They follow etcd's clients, so that all locks of
-//! the same name exclude each other. Internal.
+//! Distributed lock and leader election recipes. They match those of etcd's clients, so all locks
+//! with the same name are mutually exclusive. Internal.
 //!
-//! Each client puts the key `NAME/LEASE` with its lease. The key with the lowest create revision holds
-//! the lock, and every other client waits for the deletion of the key before its own. An election is a
-//! lock whose keys have values.
+//! Each client puts the key `NAME/LEASE` with its lease. The key with the lowest create revision
+//! holds the lock, and every other client waits for its predecessor's key to be deleted. An
+//! election is a lock whose keys have values.
 
 use bytes::Bytes;
 
@@ -17,12 +17,12 @@ use crate::messages::{
 };
 use crate::prefix_end;
 
-/// The key of a client that holds a lock or waits for it.
+/// The key of a lock holder or waiter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Claim {
     /// The key.
     pub key: Bytes,
-    /// The create revision of the key. It rises from holder to holder, so it is a fencing token.
+    /// The key's create revision. It increases with each holder, so it serves as a fencing token.
     pub revision: i64,
 }
 
@@ -33,7 +33,7 @@ pub enum LockState {
     Holds,
     /// The client must check again when this key or its own is deleted.
     Behind {
-        /// The key before the client's own.
+        /// The predecessor's key.
         key: Bytes,
         /// A revision at which both keys existed.
         revision: i64,
@@ -42,12 +42,12 @@ pub enum LockState {
     Lost,
 }
 
-/// The prefix of all keys of a lock.
+/// The key prefix of a lock.
 pub fn prefix(name: &[u8]) -> Bytes {
     [name, b"/"].concat().into()
 }
 
-/// The key of the client with this lease. Go writes a negative number with a sign.
+/// The key of the client with this lease. As in Go, a negative ID is formatted with a sign.
 pub fn key(name: &[u8], lease: i64) -> Bytes {
     let sign = if lease < 0 { "-" } else { "" };
     [name, format!("/{sign}{:x}", lease.unsigned_abs()).as_bytes()].concat().into()
@@ -66,8 +66,8 @@ pub fn holder(name: &[u8]) -> RangeRequest {
     }
 }
 
-/// Creates the client's key, unless it exists. The candidate of an election has a value, which also
-/// replaces the value of an existing key. [`Claim::from_response`] reads the response.
+/// Creates the client's key if it does not exist. An election candidate passes a value, which also
+/// overwrites that of an existing key. [`Claim::from_response`] parses the response.
 pub fn enqueue(name: &[u8], lease: i64, value: Option<Bytes>) -> TxnRequest {
     // A key that does not exist compares as if its create revision were 0.
     let absent = Claim { key: key(name, lease), revision: 0 };
@@ -94,8 +94,8 @@ pub fn enqueue(name: &[u8], lease: i64, value: Option<Bytes>) -> TxnRequest {
 }
 
 impl Claim {
-    /// Reads the response to [`enqueue`]: the claim, and whether it holds the lock already. `None` for
-    /// the response to another transaction.
+    /// Parses the response to [`enqueue`] into the claim and whether it already holds the lock.
+    /// Returns `None` for any other response.
     pub fn from_response(name: &[u8], lease: i64, response: &TxnResponse) -> Option<(Self, bool)> {
         // The positions of the operations in both branches of `enqueue`.
         const OWN_KEY: usize = 0;
@@ -121,8 +121,8 @@ impl Claim {
         }
     }
 
-    /// Reads the client's [`LockState`]. One transaction looks at the client's key and the earlier
-    /// keys, so a client whose lease has ended never takes itself for the holder.
+    /// Reads the client's [`LockState`]. The client's key and its predecessors are read atomically,
+    /// so a client that has lost its lease never mistakes itself for the holder.
     pub fn check(&self, name: &[u8]) -> TxnRequest {
         self.guarded(Op::RequestRange(RangeRequest {
             sort_order: SortOrder::Descend.into(),
@@ -150,14 +150,14 @@ impl Claim {
 }
 
 impl LockState {
-    /// Reads the response to [`Claim::check`]. `None` for the response to another transaction.
+    /// Parses the response to [`Claim::check`]. Returns `None` for any other response.
     pub fn from_response(response: &TxnResponse) -> Option<Self> {
         if !response.succeeded {
             return Some(Self::Lost);
         }
         let revision = response.header?.revision;
         let before = keys_read_by(response, 0)?.first();
-        Some(before.map_or(Self::Holds, |it| Self::Behind { key: it.key.clone(), revision }))
+        Some(before.map_or(Self::Holds, |kv| Self::Behind { key: kv.key.clone(), revision }))
     }
 }
 
@@ -165,7 +165,7 @@ fn op(request: Op) -> RequestOp {
     RequestOp { request: Some(request) }
 }
 
-/// The keys that the operation at this position has read.
+/// The keys read by the operation at this position.
 fn keys_read_by(response: &TxnResponse, position: usize) -> Option<&[KeyValue]> {
     match response.responses.get(position)?.response.as_ref()? {
         OpResult::ResponseRange(range) => Some(&range.kvs),
@@ -237,7 +237,10 @@ mod tests {
         let (new, _) = enter(store, 1, None);
         assert!(!run(store, old.release()).succeeded);
         assert!(!run(store, old.proclaim(1, "stale".into())).succeeded);
-        assert_eq!([&old, &new].map(|it| state_of(store, it)), [LockState::Lost, LockState::Holds]);
+        assert_eq!(
+            [&old, &new].map(|claim| state_of(store, claim)),
+            [LockState::Lost, LockState::Holds]
+        );
     }
 
     #[test]

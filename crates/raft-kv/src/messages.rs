@@ -1,5 +1,5 @@
-//! The messages of the store's requests and responses, generated from `store.proto` and `auth.proto` in `proto/etcd`.
-//! They are also the messages of etcd's API. Internal.
+//! The store's request and response messages, which are also those of etcd's API. Generated from
+//! `store.proto` and `auth.proto` in `proto/etcd`. Internal.
 
 #![expect(clippy::pedantic, reason = "generated code")]
 

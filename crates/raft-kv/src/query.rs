@@ -1,4 +1,4 @@
-//! Queries, which read the store, and the answers to them.
+//! Queries, which read the store, and their responses.
 //!
 //! ```text
 //! get    1 · key bytes
@@ -12,7 +12,7 @@ use bytes::Bytes;
 
 use crate::codec::{DecodeError, Reader, Writer};
 
-/// A read of the store.
+/// A read from the store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Query {
     /// Reads a key.
@@ -39,12 +39,11 @@ pub enum Query {
 pub enum Answer {
     /// The value of a key, if it is set.
     Value(Option<Bytes>),
-    /// Keys with their values, in ascending order of the keys.
+    /// Key-value pairs in ascending key order.
     Pairs {
         /// The keys and values.
         pairs: Vec<(Bytes, Bytes)>,
-        /// Whether a limit cut the answer short. The client can continue directly after the last
-        /// key.
+        /// Whether a limit truncated the response. The client can resume just after the last key.
         more: bool,
     },
 }
@@ -67,7 +66,7 @@ impl Query {
         .finish()
     }
 
-    /// Decodes a query. Its parts share the memory of the input.
+    /// Decodes a query without copying.
     pub fn decode(bytes: &Bytes) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes);
         let query = match reader.u8()? {
@@ -85,7 +84,7 @@ impl Query {
 }
 
 impl Answer {
-    /// Encodes the answer.
+    /// Encodes the response.
     pub fn encode(&self) -> Bytes {
         match self {
             Self::Value(value) => {
@@ -95,7 +94,7 @@ impl Answer {
             Self::Pairs { pairs, more } => {
                 let size = pairs.iter().map(|(key, value)| key.len() + value.len());
                 let size = size.sum::<usize>() + PAIR_BYTES_MIN * pairs.len();
-                let count = u32::try_from(pairs.len()).expect("an answer has few pairs");
+                let count = u32::try_from(pairs.len()).expect("the number of pairs is bounded");
                 let mut writer = Writer::new(RANGE, size).flag(*more).u32(count);
                 for (key, value) in pairs {
                     writer = writer.bytes(key).bytes(value);
@@ -106,7 +105,7 @@ impl Answer {
         .finish()
     }
 
-    /// Decodes an answer. Its parts share the memory of the input.
+    /// Decodes a response without copying keys or values.
     pub fn decode(bytes: &Bytes) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes);
         let answer = match reader.u8()? {

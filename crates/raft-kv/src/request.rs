@@ -1,4 +1,4 @@
-//! The commands that version 2 of the rules adds, and their responses. Internal.
+//! The commands added in state machine version 2, and their responses. Internal.
 //!
 //! ```text
 //! request   tag · Protobuf message
@@ -25,53 +25,53 @@ use crate::messages::{
 };
 use crate::{KEY_BYTES_MAX, KeyRange, VALUE_BYTES_MAX};
 
-/// Maximum number of comparisons and operations in a transaction, with all nested transactions.
+/// Maximum number of comparisons and operations in a transaction, including nested ones.
 pub const OPERATIONS_MAX: usize = 16_384;
 
-/// Maximum time to live of a lease, in seconds.
+/// Maximum lease TTL in seconds.
 pub const TTL_MAX: i64 = 9_000_000_000;
 
-/// The lease id of a key that is not attached to a lease.
+/// The lease ID of a key that is not attached to a lease.
 pub(crate) const NO_LEASE: i64 = 0;
 
-/// A command that needs version 2 of the rules.
+/// A command that requires state machine version 2.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Request {
     /// Sets a key.
     Put(PutRequest),
-    /// Deletes the keys of a range.
+    /// Deletes a range of keys.
     DeleteRange(DeleteRangeRequest),
     /// Runs a transaction.
     Txn(TxnRequest),
-    /// Gives up the history before a revision.
+    /// Discards the history before a revision.
     Compact(CompactionRequest),
-    /// Creates a lease. Its id must not be 0.
+    /// Creates a lease. Its ID must not be 0.
     Grant(LeaseGrantRequest),
-    /// Gives a lease a new serial number.
+    /// Renews a lease by assigning it a new serial number.
     Renew(LeaseKeepAliveRequest),
-    /// Ends a lease, and deletes its keys.
+    /// Revokes a lease and deletes its keys.
     Revoke(Revoke),
 }
 
-/// The request to end a lease.
+/// A request to revoke a lease.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct Revoke {
     /// The lease.
     #[prost(int64, tag = "1")]
     pub id: i64,
-    /// For an expiry: the serial number that the lease must still have. So a late or repeated expiry
-    /// cannot end a lease that has been renewed since.
+    /// For an expiry, the lease's expected serial number. This prevents a late or duplicate expiry
+    /// from revoking a lease that has since been renewed.
     #[prost(uint64, optional, tag = "2")]
     pub serial: Option<u64>,
-    /// Each key of the lease must begin with one of these prefixes. The empty prefix allows all keys.
-    /// From version 3 of the rules on, the identity of the command restricts the keys instead.
+    /// Every attached key must start with one of these prefixes. The empty prefix allows all keys.
+    /// Since state machine version 3, the command's identity restricts the keys instead.
     #[prost(bytes = "bytes", repeated, tag = "3")]
     pub prefixes: Vec<Bytes>,
 }
 
 /// The result of a [`Request`]. Its headers contain only revisions.
 #[derive(Clone, Debug, PartialEq)]
-#[expect(missing_docs, reason = "each variant answers the request of the same name")]
+#[expect(missing_docs, reason = "each variant matches the request of the same name")]
 pub enum Response {
     Put(PutResponse),
     DeleteRange(DeleteRangeResponse),
@@ -82,7 +82,8 @@ pub enum Response {
     Revoke(LeaseRevokeResponse),
 }
 
-/// Why a request or a read failed. The store is unchanged. The numbers are the codes in responses.
+/// Why a request or a read failed. The store is unchanged. The discriminants are the error codes in
+/// responses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, prost::Enumeration)]
 #[repr(i32)]
 #[expect(missing_docs, reason = "the messages describe the variants")]
@@ -90,38 +91,38 @@ pub enum StoreError {
     #[error("the request is malformed")]
     Malformed = 0,
     #[error(
-        "the cluster has no revisions, transactions and leases until `raft-client upgrade` has run"
+        "revisions, transactions and leases are unavailable until `raft-client upgrade` has run"
     )]
     NotUpgraded = 1,
     #[error("the key is empty")]
     KeyEmpty = 2,
-    #[error("the key has more than the {KEY_BYTES_MAX} bytes allowed")]
+    #[error("the key is too long: the limit is {KEY_BYTES_MAX} bytes")]
     KeyTooLong = 3,
-    #[error("the value has more than the {VALUE_BYTES_MAX} bytes allowed")]
+    #[error("the value is too large: the limit is {VALUE_BYTES_MAX} bytes")]
     ValueTooLong = 4,
     #[error("the key does not exist")]
     KeyNotFound = 5,
-    #[error("a put that keeps the old value has a value")]
+    #[error("a put that keeps the old value must not specify a value")]
     ValueProvided = 6,
-    #[error("a put that keeps the old lease has a lease")]
+    #[error("a put that keeps the old lease must not specify a lease")]
     LeaseProvided = 7,
     #[error("the transaction changes a key twice")]
     DuplicateKey = 8,
     #[error("the transaction has too many operations")]
     TooManyOperations = 9,
-    #[error("an operation of the transaction is empty")]
+    #[error("the transaction contains an empty operation")]
     OperationEmpty = 10,
-    #[error("the order of the range is unknown")]
+    #[error("invalid sort option")]
     InvalidSortOption = 11,
-    #[error("the revision is compacted")]
+    #[error("the revision has been compacted")]
     Compacted = 12,
-    #[error("the revision lies in the future")]
+    #[error("the revision is in the future")]
     FutureRevision = 13,
     #[error("the lease does not exist")]
     LeaseNotFound = 14,
-    #[error("the lease exists already")]
+    #[error("the lease already exists")]
     LeaseExists = 15,
-    #[error("a lease lasts at most {TTL_MAX} seconds")]
+    #[error("the lease TTL is too large: the limit is {TTL_MAX} seconds")]
     TtlTooLong = 16,
     #[error("the lease was renewed")]
     LeaseRenewed = 17,
@@ -129,27 +130,27 @@ pub enum StoreError {
     PermissionDenied = 18,
     #[error("the request reads too many keys or bytes")]
     ReadsTooMuch = 19,
-    #[error("the cluster needs a user and a password")]
+    #[error("the cluster requires a user name and password")]
     NoCredentials = 20,
     #[error("the token is invalid or has expired")]
     InvalidToken = 21,
 }
 
 impl StoreError {
-    /// The error in the result of any command or query, if the sender lacks the rights for it.
+    /// Extracts an authentication or authorization error from the result of any command or query.
     #[inline]
     pub fn denial_in(result: &[u8]) -> Option<Self> {
         let &[ERROR, code] = result else { return None };
         Self::try_from(i32::from(code)).ok().filter(|error| error.is_denial())
     }
 
-    /// Whether the client lacks valid credentials or a right.
+    /// Whether this is an authentication or authorization error.
     pub fn is_denial(self) -> bool {
         matches!(self, Self::PermissionDenied | Self::NoCredentials | Self::InvalidToken)
     }
 }
 
-/// What a request does with some keys.
+/// How a request accesses keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyUse {
     /// The response depends on the keys.
@@ -171,19 +172,19 @@ const ERROR: u8 = 31;
 const PREFIXES_MAX: usize = OPERATIONS_MAX;
 
 impl Revoke {
-    /// Ends the lease, whichever keys it has.
+    /// Revokes the lease, regardless of its keys.
     pub fn new(id: i64) -> Self {
         Self { id, serial: None, prefixes: vec![Bytes::new()] }
     }
 
-    /// Ends the lease if it still has this serial number.
+    /// Revokes the lease if it still has this serial number.
     pub fn expiry(id: i64, serial: u64) -> Self {
         Self { serial: Some(serial), ..Self::new(id) }
     }
 }
 
 impl Request {
-    /// Whether a command has the tag of a request, and not that of a [`crate::Command`].
+    /// Whether a command is tagged as a request rather than a [`crate::Command`].
     pub fn has_tag(command: &[u8]) -> bool {
         matches!(command.first(), Some(PUT..=REVOKE))
     }
@@ -201,7 +202,7 @@ impl Request {
         }
     }
 
-    /// Decodes a command. The parts share the memory of the input. See also [`Request::check`].
+    /// Decodes a command without copying keys or values. See also [`Request::check`].
     pub fn decode(command: &Bytes) -> Result<Self, StoreError> {
         let (tag, message) = split(command)?;
         match tag {
@@ -223,8 +224,8 @@ impl Request {
         }
     }
 
-    /// The keys that the request may read or write, in both branches of a transaction. Requests for
-    /// leases and compactions name no keys.
+    /// The keys that the request may read or write, in both branches of a transaction. Lease and
+    /// compaction requests do not specify keys.
     pub fn keys(&self) -> Vec<(KeyRange<'_>, KeyUse)> {
         let mut keys = Vec::new();
         match self {
@@ -244,7 +245,8 @@ impl Request {
         keys
     }
 
-    /// The leases that the request may renew, revoke or attach a key to, in both branches of a transaction.
+    /// The leases that the request may renew, revoke or attach a key to, in both branches of a
+    /// transaction.
     pub fn leases(&self) -> Vec<i64> {
         let mut leases = Vec::new();
         match self {
@@ -273,18 +275,23 @@ fn leases_of_txn(txn: &TxnRequest, leases: &mut Vec<i64>) {
 
 /// The keys that a transaction may read or write, in both branches.
 pub fn keys_of_txn(txn: &TxnRequest) -> Vec<(KeyRange<'_>, KeyUse)> {
-    let compared = txn.compare.iter().map(|it| KeyRange::new(&it.key, &it.range_end));
+    let compared =
+        txn.compare.iter().map(|compare| KeyRange::new(&compare.key, &compare.range_end));
     let mut keys: Vec<_> = compared.map(|range| (range, KeyUse::Read)).collect();
     for op in txn.success.iter().chain(&txn.failure).filter_map(|op| op.request.as_ref()) {
         match op {
-            Op::RequestRange(it) => {
-                keys.push((KeyRange::new(&it.key, &it.range_end), KeyUse::Read));
+            Op::RequestRange(range) => {
+                keys.push((KeyRange::new(&range.key, &range.range_end), KeyUse::Read));
             }
-            Op::RequestPut(it) => {
-                add_written_range(KeyRange::new(&it.key, &[]), it.prev_kv, &mut keys);
+            Op::RequestPut(put) => {
+                add_written_range(KeyRange::new(&put.key, &[]), put.prev_kv, &mut keys);
             }
-            Op::RequestDeleteRange(it) => {
-                add_written_range(KeyRange::new(&it.key, &it.range_end), it.prev_kv, &mut keys);
+            Op::RequestDeleteRange(delete) => {
+                add_written_range(
+                    KeyRange::new(&delete.key, &delete.range_end),
+                    delete.prev_kv,
+                    &mut keys,
+                );
             }
             Op::RequestTxn(nested) => keys.extend(keys_of_txn(nested)),
         }
@@ -318,8 +325,8 @@ impl Response {
         }
     }
 
-    /// Decodes the result of a request. `None` if the bytes are no such result, so that the outcome of
-    /// the request is unknown.
+    /// Decodes the result of a request. Returns `None` if the bytes are not a valid result, in
+    /// which case the outcome is unknown.
     pub fn decode(result: &Bytes) -> Option<Result<Self, StoreError>> {
         let (tag, message) = split(result).ok()?;
         let response = match (tag, &*message) {
@@ -331,15 +338,15 @@ impl Response {
             (RENEW, _) => decode(message).map(Self::Renew),
             (REVOKE, _) => decode(message).map(Self::Revoke),
             (ERROR, &[code]) => return StoreError::try_from(i32::from(code)).ok().map(Err),
-            // Version 1 of the rules does not know the tag.
+            // State machine version 1 does not recognise the tag.
             (crate::command::INVALID, _) => return Some(Err(StoreError::NotUpgraded)),
             _ => return None,
         };
         response.ok().map(Ok)
     }
 
-    /// Like [`Response::decode`], but decodes only the header, which is the first field of every response. Returns
-    /// it with the other fields.
+    /// Like [`Response::decode`], but decodes only the header, which is the first field of every
+    /// response. Returns it with the other fields.
     pub fn split_header(result: &Bytes) -> Option<Result<(ResponseHeader, Bytes), StoreError>> {
         const FIRST_FIELD: u8 = 0x0a;
         let [PUT..=REVOKE, FIRST_FIELD, ..] = result[..] else {

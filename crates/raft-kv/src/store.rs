@@ -1,20 +1,23 @@
-//! The ordered map, and its image: a frozen copy, from which a snapshot is written.
+//! The MVCC store, and its image: a copy-on-write view from which a snapshot is written.
 //!
-//! The map is a persistent data structure: a clone shares all data with its original and is created in constant time.
-//! So the server takes a snapshot image without stopping the following commands. The map is a B-tree whose branches and
-//! leaves contain short keys directly. A search among a hundred thousand keys follows only a handful of pointers; a
-//! binary tree would follow several at each level. The store copies keys and values out of the command, because a small
-//! value would otherwise keep the whole message in memory. Only [`Store::apply_and_keep`] shares the buffer of a large
-//! value with its command.
+//! The map is a persistent data structure: cloning takes constant time and shares all data. The
+//! server can therefore take a snapshot without blocking later commands. The map is a B-tree that
+//! stores short keys inline. A lookup among a hundred thousand keys follows only a handful of
+//! pointers; a binary tree would follow several at each level. The store copies keys and values out
+//! of the command, because a small value would otherwise pin the whole message in memory. Only
+//! [`Store::apply_and_keep`] shares a large value's buffer with its command.
 //!
-//! A new store follows version 1 of the rules, and has only keys and values. Version 2 adds revisions, history, leases
-//! and the commands of [`crate::request`]. Version 3 adds the users and roles of [`crate::auth`].
+//! A new store starts at state machine version 1, which has only keys and values. Version 2 adds
+//! revisions, history, leases and the commands in [`crate::request`]. Version 3 adds the users and
+//! roles in [`crate::auth`].
 //!
 //! # Invariants
 //!
-//! * The same commands in the same order give the same replies and the same image. The store reads no clock.
-//! * From version 2 on, a command that changes keys raises the revision by exactly 1, however many keys it changes.
-//! * A reader sees all changes of a command, or none, even if the store executes a long command in parts.
+//! * The same commands in the same order produce the same replies and the same image. The store
+//!   never reads a clock.
+//! * Since version 2, a command that changes any number of keys increments the revision by
+//!   exactly 1.
+//! * Commands are atomic to readers, even long ones that execute incrementally.
 //! * A command reads only the newest 1 MiB of the history, which every node has.
 
 mod authorization;
@@ -62,9 +65,9 @@ pub struct Store {
     proposals: u64,
     /// A running hash over the data and the order of all proposals.
     proposals_hash: u64,
-    /// The version of the rules.
+    /// The state machine version.
     rules: u32,
-    /// Rises by one with each command that changes a key.
+    /// Incremented by each command that changes a key.
     revision: i64,
     /// The revision before the running command.
     base_revision: i64,
@@ -75,13 +78,13 @@ pub struct Store {
     auth: Arc<Auth>,
 }
 
-/// The first version of the rules with revisions, history and leases.
+/// The first state machine version with revisions, history and leases.
 const RULES_WITH_REVISIONS: u32 = 2;
 
-/// The first version of the rules with users and roles.
+/// The first state machine version with users and roles.
 const RULES_WITH_USERS: u32 = 3;
 
-/// The newest version of the rules.
+/// The latest state machine version.
 pub const RULES_MAX: u32 = 3;
 
 impl Default for Store {
@@ -102,17 +105,18 @@ impl Default for Store {
     }
 }
 
-/// Two stores are equal if all commands have the same effect on them. Their older history may differ.
+/// Two stores are equal if all commands have the same effect on them. Their older history may
+/// differ.
 impl PartialEq for Store {
     fn eq(&self, other: &Self) -> bool {
-        let numbers = |it: &Self| {
+        let numbers = |store: &Self| {
             (
-                it.proposals,
-                it.proposals_hash,
-                it.rules,
-                it.revision,
-                it.compacted,
-                it.window_start(),
+                store.proposals,
+                store.proposals_hash,
+                store.rules,
+                store.revision,
+                store.compacted,
+                store.window_start(),
             )
         };
         let first = self.window_start();
@@ -147,9 +151,9 @@ impl Store {
         self.apply_encoded(command, None)
     }
 
-    /// Applies a command like [`Store::apply_bytes`], but does not copy a value that makes up most
-    /// of the command. This value keeps the memory of the command, which should therefore not be a
-    /// part of a larger piece of memory.
+    /// Like [`Store::apply_bytes`], but does not copy a value that makes up most of the command.
+    /// Such a value pins the command's buffer, which should therefore not be a slice of a larger
+    /// allocation.
     pub fn apply_and_keep(&mut self, command: &Bytes) -> Bytes {
         self.apply_encoded(command, Some(command))
     }
@@ -178,20 +182,21 @@ impl Store {
         .encode()
     }
 
-    /// The number of bytes by which an encoded command would enlarge the store now. 0 for a command
-    /// that is invalid or frees space. A compare-and-swap counts as if it found the expected value,
-    /// because earlier commands may still write that value.
+    /// How many bytes an encoded command would currently add to the store. 0 if it is invalid or
+    /// frees space. A compare-and-swap is assumed to succeed, because earlier commands may still
+    /// write the expected value.
     pub fn growth(&self, command: &[u8]) -> u64 {
         self.growth_with(command, 0)
     }
 
-    /// Like [`Store::growth`], if each new item (see [`Store::items`]) needs `overhead` more bytes.
+    /// Like [`Store::growth`], but adds `overhead` bytes per new item (see [`Store::items`]).
     /// Internal.
     #[doc(hidden)]
     pub fn growth_with(&self, command: &[u8], overhead: u64) -> u64 {
         let command = self.bare(command);
         if self.is_auth_change(command) {
-            let adds_item = AuthChange::of_command(command).is_some_and(|it| it.adds_item());
+            let adds_item =
+                AuthChange::of_command(command).is_some_and(|change| change.adds_item());
             return if adds_item { command.len() as u64 + overhead } else { 0 };
         }
         if self.is_request(command) {
@@ -216,7 +221,7 @@ impl Store {
         }
     }
 
-    /// Answers a query.
+    /// Executes a query.
     pub fn query(&self, query: &Query) -> Answer {
         match query {
             Query::Get { key } => Answer::Value(self.get(key).cloned()),
@@ -224,7 +229,7 @@ impl Store {
         }
     }
 
-    /// Answers an encoded query, and encodes the answer.
+    /// Executes an encoded query, and encodes the response.
     pub fn query_bytes(&self, query: &[u8]) -> Result<Bytes, String> {
         let denied = |error| Ok(Response::encode(&Err(error)));
         let (rights, query) = match self.auth.split_rights(query) {
@@ -232,7 +237,7 @@ impl Store {
             Err(error) => return denied(error),
         };
         let query = Query::decode(&Bytes::copy_from_slice(query))
-            .map_err(|error| format!("not a query of the key-value store: {error}"))?;
+            .map_err(|error| format!("invalid key-value store query: {error}"))?;
         if rights.decide_query(&query).is_err() {
             return denied(StoreError::PermissionDenied);
         }
@@ -301,7 +306,7 @@ impl Store {
     }
 
     /// Sets a key, and attaches it to `lease`, which may be [`NO_LEASE`]. Returns whether the key
-    /// had a value before. If `memory` contains the value, the store may share it and not copy it.
+    /// existed. If `memory` contains the value, the store may share it instead of copying it.
     fn set(&mut self, key: &[u8], value: &[u8], lease: i64, memory: Option<&Bytes>) -> bool {
         let shared_value = memory.and_then(|memory| shared(value, memory));
         // The map and the history share a long value.
@@ -374,7 +379,7 @@ impl Store {
         let mut size = 0;
         let range = match end {
             [] => KeyRange::new(start, KeyRange::ALL.range_end),
-            // No key lies before this end, but a `KeyRange` would read it as "no end".
+            // No key sorts before this end, but a `KeyRange` would treat it as unbounded.
             [0] => return Answer::Pairs { pairs, more: false },
             end => KeyRange::new(start, end),
         };
@@ -390,13 +395,13 @@ impl Store {
     }
 }
 
-/// Returns a value that shares the memory of its command, if it is most of the command.
+/// Returns the value as a slice of the command's buffer, if it makes up most of the command.
 fn shared(value: &[u8], memory: &Bytes) -> Option<Bytes> {
     let is_most = memory.len() < value.len() + value.len() / 4;
     (is_most && memory.as_ptr_range().contains(&value.as_ptr())).then(|| memory.slice_ref(value))
 }
 
-/// Copies a value. If no image and no answer shares the old value, the copy takes over its memory.
+/// Copies a value, reusing the old value's buffer unless an image or a response shares it.
 fn copied_over(old: Bytes, value: &[u8]) -> Bytes {
     match old.try_into_mut() {
         Ok(mut old) if old.len() == value.len() => {
@@ -434,7 +439,7 @@ mod tests {
         Reply::decode(&store.apply_bytes(&command)).unwrap()
     }
 
-    /// The predicted growth is the actual growth, except that a predicted growth is never negative.
+    /// Predicted growth matches actual growth, but is never negative.
     #[test]
     fn growth_is_predicted() {
         let key = Bytes::from_static(b"key");
@@ -468,8 +473,8 @@ mod tests {
         assert_eq!(store.growth(b"no command"), 0);
     }
 
-    /// A new value takes over the memory of an old value of the same length, but not while an image
-    /// or an answer still needs the old value.
+    /// A new value reuses the buffer of an old value of the same length, unless an image or a
+    /// response still references it.
     #[test]
     fn an_overwritten_value_stays_in_images_and_answers() {
         let key = Bytes::from_static(b"key");
@@ -489,7 +494,7 @@ mod tests {
         assert_eq!(store.get(b"key").unwrap(), &[3; 100][..]);
     }
 
-    /// Only a large value keeps the memory of its command, and only if the caller allows it.
+    /// Only a large value shares its command's buffer, and only if the caller allows it.
     #[test]
     fn a_large_value_keeps_its_memory() {
         for (len, allowed, is_kept) in [(1000, true, true), (10, true, false), (1000, false, false)]

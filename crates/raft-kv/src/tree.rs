@@ -1,8 +1,10 @@
-//! An ordered map that can be cloned in constant time, and that counts the keys of any range in logarithmic time.
+//! A persistent order-statistic B+ tree, with constant-time clones and logarithmic-time range
+//! counts.
 //!
-//! It is a B+ tree whose clones share their nodes. A write copies the shared nodes on its path.
+//! Nodes are copy-on-write: clones share them, and a write copies the shared nodes on its path.
 //!
-//! * All leaves have the same depth. Only the last node of each level can be less than about half full.
+//! * All leaves have the same depth. Only the last node of each level can be less than about half
+//!   full.
 //! * For each child, a branch stores the number of its keys and a lower bound for these keys. A
 //!   first child has the same bound as its branch. At the left edge of the tree, the bound is
 //!   meaningless.
@@ -18,11 +20,12 @@ use std::{fmt, slice};
 
 use triomphe::Arc;
 
-/// The most items of a leaf, and of a branch. While a clone exists, most writes copy a leaf, and few copy a branch.
+/// Maximum number of items per leaf and per branch. While a clone exists, most writes copy a leaf,
+/// and few copy a branch.
 const LEAF_MAX: usize = 16;
 const BRANCH_MAX: usize = 32;
 
-/// A node has memory for at most this many further items.
+/// A node's maximum spare capacity, in items.
 const SPARE_MAX: usize = 2;
 
 #[derive(Clone)]
@@ -68,7 +71,7 @@ impl<K, V> Tree<K, V> {
         iter
     }
 
-    /// The items from this key on.
+    /// Iterates over the items, starting at this key.
     pub(crate) fn iter_from<Q: Ord + ?Sized>(&self, first: &Q) -> Iter<'_, K, V>
     where
         K: Borrow<Q>,
@@ -98,7 +101,8 @@ impl<K, V> Tree<K, V> {
         leaf.get(search(leaf, key).ok()?)
     }
 
-    /// The leaf in which a key belongs. `visit` gets each branch on the way, and the position of the chosen child.
+    /// Finds the leaf for a key. Calls `visit` with each branch on the path and the index of the
+    /// chosen child.
     #[inline]
     fn leaf_of<'a, Q: Ord + ?Sized>(
         &'a self,
@@ -146,7 +150,7 @@ impl<K: Ord + Clone, V: Clone> Tree<K, V> {
         }
     }
 
-    /// Returns the former value.
+    /// Returns the previous value.
     pub(crate) fn insert(&mut self, key: K, value: V) -> Option<V> {
         let (former, right) = self.0.insert(key, value, true);
         if let Some((bound, right)) = right {
@@ -188,8 +192,8 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
         }
     }
 
-    /// Returns the former value, and the new right neighbour if the node was split. `is_last` says
-    /// whether the node is the last of its level.
+    /// Returns the previous value, and the new right sibling if the node was split. `is_last` is
+    /// set for the last node on its level.
     fn insert(&mut self, key: K, value: V, is_last: bool) -> (Option<V>, Option<Child<K, V>>) {
         let is_appended = match &mut self.node {
             Node::Leaf(items) => {
@@ -225,7 +229,7 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
         if len <= max {
             return None;
         }
-        // Each branch needs two children, so that a small child has a neighbour.
+        // Each branch needs two children, so that an underfull child has a sibling.
         let at = if keeps_most { len - 2 } else { len / 2 };
         let (bound, right) = match &mut self.node {
             Node::Leaf(items) => split(Arc::make_mut(items), at, Self::of_items),
@@ -251,7 +255,7 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
                 let removed = child.remove(key)?;
                 let (len, max) = child.fill();
                 if len + 1 < max / 2 {
-                    // The first child has no left neighbour, so the second child merges into it.
+                    // The first child has no left sibling, so the second child merges into it.
                     Self::merge(children, at.max(1));
                 }
                 removed
@@ -261,7 +265,7 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
         Some(removed)
     }
 
-    /// Merges a child into its left neighbour. If the result is too large, each gets half of it.
+    /// Merges a child into its left sibling. If the result is too large, it is split evenly.
     fn merge(children: &mut Vec<Child<K, V>>, at: usize) {
         let (_, right) = remove_at(children, at);
         let (_, left) = &mut children[at - 1];
@@ -277,9 +281,8 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
     }
 }
 
-/// A binary search with conditional jumps, which the processor predicts, so it can load the next
-/// key early. The standard library's search uses conditional moves, which must wait for each
-/// comparison.
+/// A branching binary search: the CPU predicts the branches, and loads the next key speculatively.
+/// The standard library's search uses conditional moves, which must wait for each comparison.
 #[inline]
 fn search<K: Borrow<Q>, Q: Ord + ?Sized, T>(items: &[(K, T)], key: &Q) -> Result<usize, usize> {
     let mut low = 0;
@@ -343,7 +346,7 @@ fn split<K: Clone, T, N>(items: &mut Vec<(K, T)>, at: usize, node: fn(Vec<(K, T)
     (first_key.clone(), node(right))
 }
 
-/// Frees the spare memory. After `shrink_to_fit`, the allocator would keep up to half of it.
+/// Frees spare capacity. With `shrink_to_fit`, the allocator would keep up to half of it.
 fn fit<T>(items: &mut Vec<T>) {
     let mut fitting = Vec::with_capacity(items.len());
     fitting.append(items);
@@ -351,7 +354,7 @@ fn fit<T>(items: &mut Vec<T>) {
 }
 
 impl<'a, K, V> Iter<'a, K, V> {
-    /// Goes to the first item below a node.
+    /// Descends to the first item below a node.
     fn descend(&mut self, mut node: &'a Node<K, V>) {
         loop {
             match node {

@@ -1,15 +1,17 @@
-//! The watchers of a node: which client gets which events, and when. Internal.
+//! Watch fan-out with per-stream backpressure: which client receives which events, and when.
+//! Internal.
 //!
-//! [`Watchers`] has no I/O and no clock. Its driver passes requests, the time and the store to it, and
-//! takes responses out of it.
+//! [`Watchers`] is sans-I/O and has no clock. Its driver passes in requests, the time and the
+//! store, and takes out responses.
 //!
-//! Watchers that are up to date share one position in the history, so each change is read once. A
-//! watcher whose stream is full is *behind*: it keeps only the revision that it needs next, and later
-//! catches up from the history. The node keeps the history for watchers that read in time: see
-//! [`Watchers::unread_from`]. Any other watcher is cancelled if the history has moved on.
+//! Up-to-date watchers share one cursor into the history, so each change is read once. A watcher
+//! whose stream is full is *behind* (*unsynced* in etcd): it remembers only the next revision that
+//! it needs, and later catches up from the history. The node retains history for watchers that read
+//! promptly: see [`Watchers::unread_from`]. Any other watcher is cancelled once its history has
+//! been dropped.
 //!
-//! The work is done in rounds. A round sends the new changes, answers requests, and lets one stream
-//! catch up. It can pause after each change and each event.
+//! Work is done in rounds. A round sends new changes, handles requests, and lets one stream catch
+//! up. It can yield after each change and each event.
 
 mod index;
 mod pass;
@@ -31,7 +33,7 @@ use self::response::RESPONSE_BYTES;
 use crate::messages::WatchResponse;
 use crate::{KeyRange, Store};
 
-/// The work for a call of [`Watchers::advance`] that takes a fraction of a millisecond.
+/// A work budget with which [`Watchers::advance`] takes a fraction of a millisecond.
 pub const WORK: usize = 1_000;
 
 /// The units of work for creating and for cancelling a watcher.
@@ -41,37 +43,38 @@ const CANCEL_WORK: usize = 4;
 /// Visiting this many watchers is a unit of work.
 const WATCHERS_PER_WORK: usize = 16;
 
-/// The maximum number of watchers. It limits the steps that visit all watchers.
+/// The maximum number of watchers. It bounds the cost of steps that visit all watchers.
 const WATCHERS_MAX: usize = 100_000;
 
-/// The memory that a watcher counts for, besides its keys.
+/// The memory charged per watcher, excluding its keys.
 const WATCHER_BYTES: usize = 768;
 
-/// The memory that an open stream counts for.
+/// The memory charged per open stream.
 const STREAM_BYTES: usize = 4 << 10;
 
-/// A stream is *stalled* when its client has read nothing for this time. It ends if memory is short.
+/// A stream is *stalled* once its client has read nothing for this long. It is closed under memory
+/// pressure.
 const STALL_MAX: Duration = Duration::from_secs(1);
 
-/// The node keeps history for a stream that is behind for up to this time, unless the stream is stalled.
+/// How long the node retains history for a stream that is behind but not stalled.
 const BEHIND_MAX: Duration = Duration::from_secs(10);
 
-/// The maximum number of requests that a round answers.
+/// The maximum number of requests handled per round.
 const ROUND_JOBS_MAX: usize = 256;
 
-/// The limits of all watchers of a node.
+/// Node-wide watch limits.
 #[derive(Clone, Copy, Debug)]
 pub struct WatchLimits {
-    /// The memory for streams and watchers. Beyond it, new ones are refused.
+    /// The memory budget for streams and watchers. Once it is exhausted, new ones are rejected.
     pub watchers_bytes_max: usize,
-    /// The memory for the unsent responses of all streams. The events of one revision for one watcher
-    /// are encoded in parts if they need more than half of it.
+    /// The memory budget for unsent responses across all streams. If one watcher's events for a
+    /// single revision need more than half of it, they are encoded in chunks.
     pub unsent_bytes_max: usize,
-    /// A stream with more unsent bytes gets no events of further revisions.
+    /// A stream with more unsent bytes than this receives no events for later revisions.
     pub stream_bytes_max: usize,
-    /// The size from which on a response is split, if its watcher allows fragments.
+    /// The size at which a response is fragmented, if its watcher allows that.
     pub fragment_bytes: usize,
-    /// The time between the progress notifications of a watcher without events.
+    /// The interval between progress notifications for an idle watcher.
     pub progress_interval: Duration,
 }
 
@@ -87,11 +90,11 @@ impl Default for WatchLimits {
     }
 }
 
-/// Identifies a stream. No id is used twice.
+/// Identifies a stream. IDs are never reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct StreamId(u64);
 
-/// A stream, and a watch id in it.
+/// A stream, and a watch ID in it.
 type WatcherId = (StreamId, i64);
 
 /// All watch streams of a node.
@@ -103,22 +106,23 @@ pub struct Watchers {
     index: WatcherIndex,
     /// The watchers of closed streams that are still in the index.
     closed: Vec<(StreamId, BTreeMap<i64, Watcher>)>,
-    /// The first revision that the up-to-date watchers have not got.
+    /// The next revision to deliver to up-to-date watchers.
     position: i64,
-    /// A lower bound of the revisions needed by watchers that are behind but read in time.
-    /// `i64::MAX` if there is no such watcher.
+    /// A low watermark for the revisions needed by watchers that are behind but reading promptly.
+    /// `i64::MAX` if there are none.
     oldest_behind: i64,
     round: Round,
-    /// No watcher is created or cancelled by a request while a pass is unfinished.
+    /// Requests never create or cancel a watcher while a pass is in progress.
     pass: Option<Pass>,
     jobs: VecDeque<(StreamId, Job)>,
-    /// The streams that have watchers that are behind, and space for their events.
+    /// Streams with lagging watchers and enough capacity for their events.
     catching_up: VecDeque<StreamId>,
     /// The streams that [`Watchers::take_ready`] will return.
     ready: BTreeSet<StreamId>,
-    /// Before this time a tick has nothing to do, because no stream has unsent responses or is behind.
+    /// Before this time a tick has nothing to do, because no stream has unsent responses or is
+    /// behind.
     idle_until: Duration,
-    /// The work that the running call may still do.
+    /// The remaining work budget of the current call.
     work: usize,
 }
 
@@ -133,7 +137,7 @@ struct Memory {
 /// What remains of the current round.
 #[derive(Debug, Default)]
 struct Round {
-    /// The revision of the store when the round began.
+    /// The store revision at the start of the round.
     revision: i64,
     /// The number of jobs that the round has yet to run. A round runs only jobs that were queued
     /// before it began, so its revision is recent enough for them.
@@ -151,19 +155,19 @@ struct Stream {
     /// The key and the range end of each cancelled watcher whose last response is still in
     /// `responses`.
     cancelled: VecDeque<(Bytes, Bytes)>,
-    /// The cost of unanswered requests, of batches, and of responses that have not been sent.
+    /// The cost of pending requests, batches and unsent responses.
     unsent: usize,
     /// The part of `unsent` that the driver has taken.
     taken_bytes: usize,
-    /// The free memory without which catching up would fail again.
+    /// The free memory required for the next catch-up attempt to succeed.
     bytes_needed: usize,
     /// Whether a watcher may be behind.
     is_behind: bool,
     /// Whether the stream is in [`Watchers::catching_up`].
     is_queued: bool,
-    /// Whether a progress request waits for the watchers that are behind.
+    /// Whether a progress request is waiting for lagging watchers.
     owes_progress: bool,
-    /// Whether a watcher has ever asked for progress notifications.
+    /// Whether any watcher has ever requested progress notifications.
     notifies: bool,
     notify_at: Option<Duration>,
     stalled_since: Option<Duration>,
@@ -179,9 +183,9 @@ struct Watcher {
     /// position may be higher.
     next: i64,
     state: WatcherState,
-    /// Whether the watcher has got no event since it was created.
+    /// Whether the watcher has yet to receive its first event.
     is_new: bool,
-    /// Whether the watcher has got no event in this interval of progress notifications.
+    /// Whether the watcher has received no events in the current progress interval.
     is_quiet: bool,
     batch: Batch,
 }
@@ -189,7 +193,7 @@ struct Watcher {
 #[derive(Clone, Copy, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "the independent options of a request")]
 struct WatchOptions {
-    /// 0 asks for the changes after the current revision.
+    /// 0 starts after the current revision.
     start_revision: i64,
     puts: bool,
     deletes: bool,
@@ -202,10 +206,10 @@ struct WatchOptions {
 enum WatcherState {
     UpToDate,
     Behind,
-    /// The watcher is behind, and the running pass has had no space for one of its events.
+    /// The watcher is behind, and one of its events did not fit during the current pass.
     Stopped,
-    /// The events of the revision `next` can never fit in memory together. The running pass only adds up
-    /// their lengths, and the response encodes them as the client reads.
+    /// The events of the revision `next` can never fit in memory together. The running pass only
+    /// adds up their lengths, and the response encodes them as the client reads.
     Oversized,
 }
 
@@ -230,7 +234,8 @@ impl Watchers {
         }
     }
 
-    /// Changes the limits. Existing watchers and responses stay, even if they exceed them. Internal.
+    /// Changes the limits. Existing watchers and responses are kept, even if they exceed them.
+    /// Internal.
     #[doc(hidden)]
     pub fn set_limits(&mut self, limits: WatchLimits) {
         self.memory.limits = limits;
@@ -246,13 +251,13 @@ impl Watchers {
         self.streams.len()
     }
 
-    /// The memory of all streams, watchers and unsent responses.
+    /// The memory used by all streams, watchers and unsent responses.
     pub fn bytes(&self) -> usize {
         self.memory.watchers + self.memory.unsent
     }
 
-    /// The first revision that the store must keep, even if it is compacted or exceeds the usual limit.
-    /// Otherwise the node would cancel a watcher that reads in time.
+    /// The first revision that the store must retain, even if it is compacted or exceeds the usual
+    /// limit. Otherwise the node would cancel a watcher that is reading promptly.
     pub fn unread_from(&self) -> i64 {
         if self.index.len() == 0 { i64::MAX } else { self.position.min(self.oldest_behind) }
     }
@@ -268,7 +273,7 @@ impl Watchers {
         Some(id)
     }
 
-    /// Ends a stream with all its watchers and responses.
+    /// Closes a stream, dropping its watchers and responses.
     pub fn close(&mut self, id: StreamId) {
         let Some(stream) = self.streams.remove(&id) else { return };
         self.memory.watchers -= STREAM_BYTES;
@@ -277,14 +282,14 @@ impl Watchers {
         self.closed.push((id, stream.watchers));
     }
 
-    /// Whether neither the driver nor [`Watchers::tick`] has ended the stream.
+    /// Whether neither the driver nor [`Watchers::tick`] has closed the stream.
     pub fn is_open(&self, id: StreamId) -> bool {
         self.streams.contains_key(&id)
     }
 
-    /// The driver calls this method with the monotonic time, about every 100 ms. A tick queues
-    /// progress notifications, and resumes streams that have waited for memory. If more than half
-    /// of the memory for responses is in use, it ends stalled streams, the largest first.
+    /// Queues progress notifications, and resumes streams that were waiting for memory. The driver
+    /// calls this with the monotonic time, about every 100 ms. If more than half of the response
+    /// budget is in use, stalled streams are closed, largest first.
     pub fn tick(&mut self, now: Duration) {
         if now < self.idle_until {
             return;
@@ -315,9 +320,12 @@ impl Watchers {
             if !stream.is_behind {
                 stream.behind_since = None;
             } else if now < *stream.behind_since.get_or_insert(now) + BEHIND_MAX {
-                let behind =
-                    stream.watchers.values().filter(|it| it.state != WatcherState::UpToDate);
-                self.oldest_behind = behind.map(|it| it.next).fold(self.oldest_behind, i64::min);
+                let behind = stream
+                    .watchers
+                    .values()
+                    .filter(|watcher| watcher.state != WatcherState::UpToDate);
+                self.oldest_behind =
+                    behind.map(|watcher| watcher.next).fold(self.oldest_behind, i64::min);
             }
         }
 
@@ -333,11 +341,10 @@ impl Watchers {
         }
     }
 
-    /// Ends all stalled streams, because the node needs their memory. `now` is the time of the last
-    /// tick.
+    /// Closes all stalled streams to reclaim their memory. `now` is the time of the last tick.
     pub fn end_stalled(&mut self, now: Duration) {
         let is_stalled =
-            |it: &Stream| it.stalled_since.is_some_and(|since| since + STALL_MAX <= now);
+            |stream: &Stream| stream.stalled_since.is_some_and(|since| since + STALL_MAX <= now);
         let stalled = self.streams.iter().filter(|(_, stream)| is_stalled(stream));
         for id in stalled.map(|(&id, _)| id).collect::<Vec<_>>() {
             self.close(id);
@@ -351,8 +358,9 @@ impl Watchers {
             || !(self.jobs.is_empty() && self.catching_up.is_empty() && self.closed.is_empty())
     }
 
-    /// Sends events and answers requests. A unit of `work` is about one change or one event. Returns
-    /// whether work remains. The store may be another one than before, even with a lower revision.
+    /// Sends events and handles requests. A unit of `work` is about one change or one event.
+    /// Returns whether work remains. The store may have been replaced since the last call, even by
+    /// one with a lower revision.
     pub fn advance(&mut self, store: &Store, work: usize) -> bool {
         self.work = work;
         while self.work > 0 {
@@ -398,8 +406,9 @@ impl Watchers {
         true
     }
 
-    /// Moves the shared position without reading the history. Each watcher keeps the old position as its
-    /// own, and catching up then decides whether it continues, waits for its revision, or is cancelled.
+    /// Moves the shared position without reading the history. Each watcher keeps the old position
+    /// as its own, and catching up then decides whether it continues, waits for its revision, or is
+    /// cancelled.
     fn move_position(&mut self, position: i64) {
         let old = std::mem::replace(&mut self.position, position);
         if self.index.len() == 0 {
@@ -419,13 +428,13 @@ impl Watchers {
         self.work = 0;
     }
 
-    /// The streams that have got responses or were ended since the last call.
+    /// The streams that have new responses or were closed since the last call.
     pub fn take_ready(&mut self) -> Vec<StreamId> {
         std::mem::take(&mut self.ready).into_iter().collect()
     }
 
-    /// The ranges from which a stream may still get events: those of its watchers, of its requests for watchers, and of
-    /// cancelled watchers with responses that the driver has not taken.
+    /// The ranges for which a stream may still receive events: those of its watchers, its pending
+    /// create requests, and cancelled watchers with responses that the driver has not taken.
     pub fn ranges(&self, id: StreamId) -> impl Iterator<Item = KeyRange<'_>> {
         self.streams.get(&id).into_iter().flat_map(move |stream| {
             // A queued request counts as unsent, so a stream without unsent bytes skips the search
@@ -436,11 +445,12 @@ impl Watchers {
                 .filter_map(|(_, job)| job.watcher());
             let watchers = stream.watchers.values().chain(requested);
             let cancelled = stream.cancelled.iter().map(|(key, end)| KeyRange::new(key, end));
-            watchers.map(|it| KeyRange::new(&it.key, &it.range_end)).chain(cancelled)
+            watchers.map(|watcher| KeyRange::new(&watcher.key, &watcher.range_end)).chain(cancelled)
         })
     }
 
-    /// Takes the next response of a stream. It counts as unsent until [`Watchers::sent`] reports it.
+    /// Takes the next response of a stream. It counts as unsent until [`Watchers::sent`] reports
+    /// it.
     pub fn pop(&mut self, id: StreamId) -> Option<EncodedResponse> {
         let stream = self.streams.get_mut(&id)?;
         let (first, allows_fragments) = stream.responses.front_mut()?;
@@ -448,7 +458,7 @@ impl Watchers {
         let fragment = if *allows_fragments { first.split_fragment(bytes) } else { None };
         let response = fragment.or_else(|| stream.responses.pop_front().map(|(whole, _)| whole))?;
         stream.taken_bytes += response.cost();
-        // A refusal is both `created` and `canceled`, and has no entry in `cancelled`.
+        // A rejection is both `created` and `canceled`, and has no entry in `cancelled`.
         if response.head.canceled && !response.head.created {
             stream.cancelled.pop_front();
         }
@@ -459,8 +469,8 @@ impl Watchers {
         Some(response)
     }
 
-    /// Reports that the client has accepted data. `cost` is that of the responses that are now sent
-    /// completely. The driver must also report the responses that it drops when their stream ends.
+    /// Reports that the client has accepted data. `cost` covers the responses that are now fully
+    /// sent. The driver must also report responses that it drops when their stream closes.
     pub fn sent(&mut self, id: StreamId, cost: usize) {
         self.memory.unsent -= cost;
         let Some(stream) = self.streams.get_mut(&id) else { return };
@@ -470,7 +480,7 @@ impl Watchers {
         stream.queue_if_due(id, &self.memory, &mut self.catching_up);
     }
 
-    /// Takes the next response of a stream, for a client in the same process.
+    /// Takes a stream's next response, for an in-process client.
     pub fn receive(&mut self, id: StreamId) -> Option<WatchResponse> {
         let response = self.pop(id)?;
         self.sent(id, response.cost());
@@ -522,7 +532,7 @@ impl Memory {
         self.limits.unsent_bytes_max.saturating_sub(self.unsent)
     }
 
-    /// The unsent bytes above which a stream is full. The limit falls with the free memory, so that slow
+    /// The high watermark for a stream's unsent bytes. It shrinks with free memory, so that slow
     /// streams leave memory for the others.
     fn stream_bytes_max(&self) -> usize {
         self.limits.stream_bytes_max.min(self.free() / 16)
@@ -534,9 +544,11 @@ impl Stream {
         self.unsent <= memory.stream_bytes_max()
     }
 
-    /// Lets the stream catch up if it is behind, and has enough space to make a pass worthwhile.
+    /// Queues the stream for catch-up if it is behind and has enough capacity to make a pass
+    /// worthwhile.
     fn queue_if_due(&mut self, id: StreamId, memory: &Memory, queue: &mut VecDeque<StreamId>) {
-        // If the limit has fallen, the next pass needs less, because it encodes the revision in parts.
+        // If the limit was lowered, the next pass needs less, because it encodes the revision in
+        // chunks.
         let bytes_needed = self.bytes_needed.min(memory.limits.unsent_bytes_max / 2);
         let has_space =
             self.unsent <= memory.stream_bytes_max() / 2 && bytes_needed <= memory.free();
@@ -548,7 +560,7 @@ impl Stream {
 }
 
 impl Watcher {
-    /// The memory that the watcher counts for, with its entry in the index.
+    /// The memory charged for the watcher, including its index entry.
     fn bytes(&self) -> usize {
         WATCHER_BYTES + 2 * (self.key.len() + self.range_end.len())
     }

@@ -1,8 +1,8 @@
-//! Changes of the users and roles.
+//! Changes to users and roles.
 //!
 //! ```text
 //! command  24 · Protobuf message
-//! result   24 · revision of the keys u64 · after an error: code u8
+//! result   24 · store revision u64 · on error: code u8
 //! ```
 
 use bytes::Bytes;
@@ -18,11 +18,10 @@ use crate::{KEY_BYTES_MAX, KeyRange};
 
 const CHANGE: u8 = 24;
 
-/// The store keeps this many keys of each member. A member generates a new ephemeral key at each
-/// start.
+/// Maximum number of keys kept per member. A member generates a new ephemeral key at every startup.
 const MEMBER_KEYS_MAX: usize = 4;
 
-/// The limit for the keys of all members, including former members.
+/// Maximum number of keys across all members, including former ones.
 const TOKEN_KEYS_MAX: usize = 256;
 
 /// A change. Each kind uses only some fields.
@@ -37,21 +36,21 @@ pub struct AuthChange {
     /// The name of the role.
     #[prost(string, tag = "3")]
     pub role: String,
-    /// The hash of the password.
+    /// The password hash.
     #[prost(bytes = "bytes", optional, tag = "4")]
     pub hash: Option<Bytes>,
     /// The permission. Its type does not matter for a revocation.
     #[prost(message, optional, tag = "5")]
     pub permission: Option<Permission>,
-    /// The new key for tokens.
+    /// The new token key.
     #[prost(message, optional, tag = "6")]
     pub token_key: Option<TokenKey>,
-    /// For [`ChangeKind::SetUpRoot`]: the revision that the users and roles must still have.
+    /// For [`ChangeKind::SetUpRoot`]: the expected auth revision.
     #[prost(uint64, tag = "7")]
     pub revision: u64,
 }
 
-/// The kinds of changes. Most are calls of etcd's service `Auth`.
+/// The type of a change. Most correspond to methods of etcd's `Auth` service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]
 #[expect(missing_docs, reason = "the names describe the changes")]
@@ -69,12 +68,13 @@ pub enum ChangeKind {
     GrantPermission = 10,
     RevokePermission = 11,
     AddTokenKey = 12,
-    /// Creates the user root if it is missing, gives it its role and this password, and enables authentication.
+    /// Creates the root user if needed, grants it the root role, sets its password, and enables
+    /// authentication.
     SetUpRoot = 13,
 }
 
-/// Why users and roles did not change. The numbers are the codes in results. Where etcd has the same error, the
-/// text is etcd's, which clients compare.
+/// Why an auth change failed. The discriminants are the error codes in results. Errors that also
+/// exist in etcd use etcd's message, because clients match on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error, prost::Enumeration)]
 #[repr(i32)]
 #[expect(missing_docs, reason = "the messages describe the variants")]
@@ -105,19 +105,19 @@ pub enum AuthError {
     PermissionNotGranted = 11,
     #[error("revision of auth store is old")]
     OldRevision = 12,
-    #[error("the name of a user or a role has at most {NAME_BYTES_MAX} bytes")]
+    #[error("user or role name is too long: the limit is {NAME_BYTES_MAX} bytes")]
     NameTooLong = 13,
-    #[error("a key of a permission has at most {KEY_BYTES_MAX} bytes")]
+    #[error("permission key is too long: the limit is {KEY_BYTES_MAX} bytes")]
     KeyTooLong = 14,
-    #[error("a cluster has at most {NAMES_MAX} users")]
+    #[error("a cluster can have at most {NAMES_MAX} users")]
     TooManyUsers = 15,
-    #[error("a cluster has at most {NAMES_MAX} roles")]
+    #[error("a cluster can have at most {NAMES_MAX} roles")]
     TooManyRoles = 16,
-    #[error("a user has at most {USER_ROLES_MAX} roles")]
+    #[error("a user can have at most {USER_ROLES_MAX} roles")]
     TooManyRolesOfUser = 17,
-    #[error("a role has at most {PERMISSIONS_MAX} permissions")]
+    #[error("a role can have at most {PERMISSIONS_MAX} permissions")]
     TooManyPermissions = 18,
-    #[error("the cluster has no users and roles until `raft-client upgrade` has run")]
+    #[error("users and roles are unavailable until `raft-client upgrade` has run")]
     NotUpgraded = 19,
 }
 
@@ -134,7 +134,7 @@ impl AuthError {
 }
 
 impl AuthChange {
-    /// A change of this kind that concerns this user and this role. Either name may be empty.
+    /// Creates a change for the given user and role. Either name may be empty.
     pub fn new(kind: ChangeKind, user: impl Into<String>, role: impl Into<String>) -> Self {
         Self { kind: kind.into(), user: user.into(), role: role.into(), ..Self::default() }
     }
@@ -148,13 +148,14 @@ impl AuthChange {
         Writer::new(CHANGE, self.encoded_len()).rest(&self.encode_to_vec()).finish()
     }
 
-    /// Decodes a command without an identity. The parts are copies, because the store keeps them.
+    /// Decodes a command without an identity. The fields are copied, because the store retains
+    /// them.
     pub fn of_command(command: &[u8]) -> Option<Self> {
         Self::decode(command.strip_prefix(&[CHANGE])?).ok()
     }
 
     /// Whether the change adds an item to the table. Other changes must succeed even if the quota
-    /// is full.
+    /// is exhausted.
     pub(crate) fn adds_item(&self) -> bool {
         use ChangeKind::{AddRole, AddUser, GrantPermission, GrantRole};
         matches!(self.kind(), AddUser | GrantRole | AddRole | GrantPermission)
@@ -165,7 +166,8 @@ impl AuthChange {
         Writer::new(CHANGE, 0).u64(revision.cast_unsigned()).rest(code.as_slice()).finish()
     }
 
-    /// Decodes the result of a change, which is the revision of the keys. `None` if the bytes are no such result.
+    /// Decodes the result of a change, which is the store revision. Returns `None` if the bytes are
+    /// not a valid result.
     pub fn decode_result(result: &[u8]) -> Option<Result<i64, AuthError>> {
         match result.strip_prefix(&[CHANGE])?.split_first_chunk()? {
             (revision, []) => Some(Ok(i64::from_le_bytes(*revision))),
@@ -180,7 +182,7 @@ pub(super) fn is_too_long(permission: &Permission) -> bool {
 }
 
 impl Auth {
-    /// Applies a change. After an error, the table is unchanged.
+    /// Applies a change. On error, the table is unchanged.
     pub(crate) fn apply(&mut self, change: AuthChange) -> Result<(), AuthError> {
         let kind = change.kind();
         let AuthChange { user: name, role, hash, permission, token_key, revision, .. } = change;
@@ -189,11 +191,13 @@ impl Auth {
         let is_root = |name: &str| self.is_enabled && name == ROOT;
         match kind {
             ChangeKind::Unknown => return Err(AuthError::Invalid),
-            // As in etcd, these changes keep the revision.
+            // As in etcd, these changes do not bump the revision.
             ChangeKind::Enable => return self.enable(),
             ChangeKind::AddTokenKey => return self.add_token_key(token_key),
             ChangeKind::Disable if !self.is_enabled => return Ok(()),
-            ChangeKind::GrantRole if user.as_ref().is_some_and(|it| it.roles.contains(&role)) => {
+            ChangeKind::GrantRole
+                if user.as_ref().is_some_and(|user| user.roles.contains(&role)) =>
+            {
                 return Ok(());
             }
             ChangeKind::Disable => self.is_enabled = false,
@@ -230,7 +234,7 @@ impl Auth {
                 return Err(AuthError::OldRevision);
             }
             ChangeKind::SetUpRoot => {
-                let mut roles = self.user(ROOT).map(|it| it.roles.clone()).unwrap_or_default();
+                let mut roles = self.user(ROOT).map(|root| root.roles.clone()).unwrap_or_default();
                 roles.push(ROOT.to_owned());
                 self.put_user(User { name: ROOT.to_owned(), hash, roles, serial })?;
                 self.is_enabled = true;
@@ -255,7 +259,7 @@ impl Auth {
         keys.retain(|other| *other != key);
         let member_positions: Vec<_> =
             (0..keys.len()).filter(|&at| keys[at].member == key.member).collect();
-        // At a limit, drop the oldest key of this member, or else the oldest key of all.
+        // At a limit, evict this member's oldest key, or else the oldest key overall.
         if member_positions.len() >= MEMBER_KEYS_MAX {
             keys.remove(member_positions[0]);
         } else if keys.len() >= TOKEN_KEYS_MAX {
@@ -266,16 +270,17 @@ impl Auth {
     }
 
     fn revoke_role(&mut self, mut user: User, role: &str) -> Result<(), AuthError> {
-        let at = user.roles.iter().position(|it| it == role).ok_or(AuthError::RoleNotGranted)?;
+        let at =
+            user.roles.iter().position(|name| name == role).ok_or(AuthError::RoleNotGranted)?;
         user.roles.remove(at);
         self.put_user(user)
     }
 
-    /// Deletes a role and revokes it from its users, so that they do not get a later role with the
-    /// same name.
+    /// Deletes a role and revokes it from its users, so that they do not inherit a later role with
+    /// the same name.
     fn delete_role(&mut self, role: &str) -> Result<(), AuthError> {
         self.remove_role(role).ok_or(AuthError::RoleNotFound)?;
-        let holders = self.users().filter(|user| user.roles.iter().any(|it| it == role));
+        let holders = self.users().filter(|user| user.roles.iter().any(|name| name == role));
         let holders: Vec<_> = holders.cloned().collect();
         holders.into_iter().try_for_each(|user| self.revoke_role(user, role))
     }
@@ -288,7 +293,7 @@ impl Auth {
             return Err(AuthError::Invalid);
         }
         let mut permissions = self.permissions_besides(role, &new)?;
-        permissions.insert(permissions.partition_point(|it| it.key <= new.key), new);
+        permissions.insert(permissions.partition_point(|other| other.key <= new.key), new);
         self.put_role(role, permissions)
     }
 
@@ -300,14 +305,15 @@ impl Auth {
         self.put_role(role, others)
     }
 
-    /// The permissions of a role for other ranges.
+    /// A role's permissions, except the one for `range`.
     fn permissions_besides(
         &self,
         role: &str,
         range: &Permission,
     ) -> Result<Vec<Permission>, AuthError> {
         let all = self.role(role).ok_or(AuthError::RoleNotFound)?.iter();
-        let is_other = |it: &&Permission| it.key != range.key || it.range_end != range.range_end;
+        let is_other =
+            |other: &&Permission| other.key != range.key || other.range_end != range.range_end;
         Ok(all.filter(is_other).cloned().collect())
     }
 }

@@ -1,7 +1,7 @@
 //! The sender of a command or a query, which the node encodes as a prefix.
 //!
 //! ```text
-//! 23 · 0 · command                                a sender with all rights
+//! 23 · 0 · command                                a sender with full access
 //! 23 · 1 · role bytes · command                   a client in the cluster file, with its permissions
 //! 23 · 2 · name bytes · command                   the name in a certificate, if the cluster file has no `access`
 //! 23 · 3 · name bytes · serial u64 · command      a user; the serial number is 0 for a certificate
@@ -27,30 +27,31 @@ const LISTED: u8 = 1;
 const CERTIFICATE: u8 = 2;
 const USER: u8 = 3;
 
-/// The encoded serial number of a user that a certificate names.
+/// The encoded serial number of a user authenticated by certificate.
 const NO_SERIAL: u64 = 0;
 
-/// Who a client is, as far as its node has checked.
+/// A client's identity, as far as its node has verified it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Identity {
-    /// A client without credentials. It has all rights while authentication is disabled, and otherwise none.
+    /// A client without credentials. It has full access while authentication is disabled, and none
+    /// otherwise.
     Anonymous,
-    /// The name in a certificate. The client is anonymous while authentication is disabled, and otherwise the
-    /// user with this name.
+    /// The name in a certificate. The client is anonymous while authentication is disabled, and
+    /// otherwise the user with this name.
     Certificate(Arc<str>),
     /// A user of the store.
     User {
         /// Its name.
         name: Arc<str>,
-        /// If the client has shown a token: the serial number of the user's password. `None` if a
-        /// certificate names the user.
+        /// The serial number of the user's password, if the client presented a token. `None` for
+        /// certificate authentication.
         serial: Option<u64>,
     },
-    /// A client whose keys the cluster file lists.
+    /// A client whose permitted keys are listed in the cluster file.
     Listed(Rights),
-    /// A node, or a client to which the cluster file gives the rights of a node.
+    /// A node, or a client that the cluster file grants node permissions.
     Node,
-    /// A client whose credentials are invalid. It has no rights.
+    /// A client with invalid credentials. It has no permissions.
     Invalid,
 }
 
@@ -64,12 +65,12 @@ enum Sender<'a> {
 }
 
 impl Identity {
-    /// Whether the rights come from the cluster file, and not from the users.
+    /// Whether the permissions come from the cluster file rather than from RBAC.
     pub fn is_listed(&self) -> bool {
         matches!(self, Self::Listed(_) | Self::Node)
     }
 
-    /// The name of the user that the client is, or may be.
+    /// The client's user name, or potential user name.
     pub fn name(&self) -> Option<&str> {
         match self {
             Self::Certificate(name) | Self::User { name, .. } => Some(name),
@@ -77,7 +78,7 @@ impl Identity {
         }
     }
 
-    /// Writes the identity before a command.
+    /// Prefixes a command with the identity.
     fn prefix(&self, command: Bytes) -> Bytes {
         let out = Writer::new(IDENTIFIED, command.len() + self.name().map_or(0, str::len));
         let out = match self {
@@ -92,18 +93,18 @@ impl Identity {
             Self::User { name, serial } => {
                 out.rest(&[USER]).bytes(name.as_bytes()).u64(serial.unwrap_or(NO_SERIAL))
             }
-            // A token of the user with the empty name, which cannot exist.
+            // A token for the empty user name, which cannot exist.
             Self::Invalid => out.rest(&[USER]).bytes(b"").u64(1),
         };
         out.rest(&command).finish()
     }
 
-    /// The command for a change of users or roles.
+    /// Encodes an auth change as a command.
     pub fn change(&self, change: &AuthChange) -> Bytes {
         self.prefix(change.encode())
     }
 
-    /// The query for the store. The node has checked the query of a listed client.
+    /// Prepares a query for the store. For a listed client, the node has already authorized it.
     pub fn query(&self, query: Bytes) -> Result<Bytes, StoreError> {
         refuse_internal(&query)?;
         let sender = if self.is_listed() { &Self::Node } else { self };
@@ -141,7 +142,7 @@ pub fn without_identity(command: &[u8]) -> &[u8] {
     split(command).map_or(command, |(_, rest)| rest)
 }
 
-/// The name of the user or of the certificate that has sent a command.
+/// The user or certificate name of a command's sender.
 pub fn sender_name(command: &[u8]) -> Option<&str> {
     let (sender, _) = split(command)?;
     match sender {
@@ -151,9 +152,9 @@ pub fn sender_name(command: &[u8]) -> Option<&str> {
 }
 
 impl Auth {
-    /// Adds the client's identity to a command where needed. This table may be older than the table
-    /// with which the store will check the command. For a listed client, the node has already
-    /// checked the command, except for the keys of its leases.
+    /// Adds the client's identity to a command where needed. This table may be older than the one
+    /// that the store will check the command against. For a listed client, the node has already
+    /// authorized the command, except for the keys attached to its leases.
     pub fn command_for(&self, identity: &Identity, command: Bytes) -> Result<Bytes, StoreError> {
         refuse_internal(&command)?;
         if let Identity::Listed(rights @ Rights::Limited(_)) = identity
@@ -162,18 +163,19 @@ impl Auth {
         {
             return Ok(match request {
                 _ if self.is_supported() => identity.prefix(command),
-                // Version 2 of the rules checks only the keys of a revocation.
+                // State machine version 2 checks only the keys of a revocation.
                 Request::Revoke(revoke) => {
-                    let writable = rights.permissions().filter(|it| it.perm_type() != Type::Read);
-                    let prefixes = writable.map(|it| it.key.clone()).collect();
+                    let writable =
+                        rights.permissions().filter(|grant| grant.perm_type() != Type::Read);
+                    let prefixes = writable.map(|grant| grant.key.clone()).collect();
                     Request::Revoke(Revoke { prefixes, ..revoke }).encode()
                 }
                 _ => command,
             });
         }
 
-        // Authentication cannot be enabled without the user root, so a cluster without users saves
-        // the prefix.
+        // Authentication cannot be enabled without the root user, so a cluster without users can
+        // omit the prefix.
         let has_users = self.is_enabled || !self.users.is_empty();
         Ok(match identity {
             Identity::Listed(_) | Identity::Node if has_users => Identity::Node.prefix(command),
@@ -184,13 +186,13 @@ impl Auth {
         })
     }
 
-    /// Whether the store must look at the sender of this command or query.
+    /// Whether the store must check the sender of this command or query.
     #[inline]
     pub(crate) fn guards(&self, command: &[u8]) -> bool {
         self.is_enabled || command.first() == Some(&IDENTIFIED)
     }
 
-    /// Returns the rights of the sender, and the command or query without its identity.
+    /// Returns the sender's permissions, and the command or query without its identity.
     pub(crate) fn split_rights<'a>(
         &self,
         command: &'a [u8],

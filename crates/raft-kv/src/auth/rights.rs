@@ -1,4 +1,4 @@
-//! The keys that a client may read and write, and the rights that each command needs.
+//! Key range permissions: what a client may read and write, and what each command requires.
 
 use std::ops::Bound;
 use std::sync::Arc;
@@ -12,12 +12,12 @@ use crate::messages::permission::Type;
 use crate::request::{KeyUse, Request, StoreError};
 use crate::{Command, KeyRange, Query, prefix_end};
 
-/// The rights of a client.
+/// A client's permissions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Rights {
-    /// The client may do everything.
+    /// The client has full access.
     All,
-    /// The client may use the keys of all these roles. Adjacent ranges add up.
+    /// The client may access the keys of all these roles. Adjacent ranges are combined.
     Limited(SmallVec<[Arc<Grants>; 2]>),
 }
 
@@ -37,15 +37,16 @@ enum End {
     Open,
 }
 
-/// Whether a client may do something. The error says what it may not do.
+/// An authorization decision. The error describes what was denied.
 pub type Decision = Result<(), &'static str>;
 
 impl Grants {
-    /// Prepares the permissions for searches. A permission of an unknown type allows nothing.
+    /// Indexes the permissions for lookup. A permission of an unknown type grants nothing.
     pub(super) fn new(permissions: Vec<Permission>) -> Self {
         let [read, write] = [Type::Read, Type::Write].map(|kind| {
-            let grants_kind =
-                |it: &&Permission| [kind, Type::Readwrite].map(i32::from).contains(&it.perm_type);
+            let grants_kind = |grant: &&Permission| {
+                [kind, Type::Readwrite].map(i32::from).contains(&grant.perm_type)
+            };
             merged(permissions.iter().filter(grants_kind).map(range_of).collect())
         });
         Self { permissions, read, write }
@@ -70,7 +71,8 @@ impl Grants {
 fn range_of(permission: &Permission) -> (Bytes, End) {
     let Permission { key, range_end, .. } = permission;
     match (&**key, &**range_end) {
-        // This is how etcd writes all keys. Proposals and open ranges of `raft.v1` also need the empty key.
+        // etcd's notation for all keys. Proposals and unbounded ranges in `raft.v1` also need the
+        // empty key.
         ([0], [0]) => (Bytes::new(), End::Open),
         (_, [0]) => (key.clone(), End::Open),
         // A single key. The next possible key has one more zero byte.
@@ -109,15 +111,18 @@ impl End {
 }
 
 impl Rights {
-    /// The rights for the keys with these prefixes.
+    /// Permissions for the given key prefixes.
     pub fn limited(read: &[impl AsRef<[u8]>], write: &[impl AsRef<[u8]>]) -> Self {
         let of_prefix = |kind: Type, prefix: &[u8]| Permission {
             perm_type: kind.into(),
             key: Bytes::copy_from_slice(prefix),
             range_end: prefix_end(prefix),
         };
-        let read = read.iter().map(|it| of_prefix(Type::Read, it.as_ref()));
-        Self::of(read.chain(write.iter().map(|it| of_prefix(Type::Write, it.as_ref()))).collect())
+        let read = read.iter().map(|prefix| of_prefix(Type::Read, prefix.as_ref()));
+        Self::of(
+            read.chain(write.iter().map(|prefix| of_prefix(Type::Write, prefix.as_ref())))
+                .collect(),
+        )
     }
 
     pub(super) fn of(permissions: Vec<Permission>) -> Self {
@@ -136,13 +141,14 @@ impl Rights {
         }
     }
 
-    /// `None` if the client may not use this key. Otherwise it may use all keys from there to the result.
+    /// Returns the end of the permitted range starting at `key`, or `None` if access to `key` is
+    /// denied.
     pub(crate) fn end_after(&self, key: &[u8], key_use: KeyUse) -> Option<Bound<&[u8]>> {
         let Self::Limited(roles) = self else { return Some(Bound::Unbounded) };
         roles.iter().filter_map(|grants| grants.end_after(key, key_use)).max().map(End::as_bound)
     }
 
-    /// Whether the client may use the first key and all other keys of the range.
+    /// Whether the client may access the start key and every other key in the range.
     pub fn allows(&self, range: KeyRange<'_>, key_use: KeyUse) -> bool {
         self.covers(range.key, range.end(), key_use)
     }
@@ -158,8 +164,8 @@ impl Rights {
         }
     }
 
-    /// Whether both rights come from the same versions of the same roles. Compares only pointers,
-    /// and no permissions.
+    /// Whether both values come from the same versions of the same roles. Compares pointers, not
+    /// permissions.
     pub fn is_identical(&self, other: &Self) -> bool {
         let pointers =
             |rights: &Self| rights.roles().iter().map(Arc::as_ptr).collect::<SmallVec<[_; 2]>>();
@@ -171,17 +177,18 @@ impl Rights {
         *self == Self::All || self.roles().iter().any(|grants| !grants.write.is_empty())
     }
 
-    /// Fails unless the client may use the whole range.
+    /// Fails unless the client may access the whole range.
     pub fn check(&self, range: KeyRange<'_>, key_use: KeyUse) -> Result<(), StoreError> {
         if self.allows(range, key_use) { Ok(()) } else { Err(StoreError::PermissionDenied) }
     }
 
-    /// Fails unless the client may do everything.
+    /// Fails unless the client has full access.
     pub fn check_all(&self) -> Result<(), StoreError> {
         if *self == Self::All { Ok(()) } else { Err(StoreError::PermissionDenied) }
     }
 
-    /// Whether the client may make this request, apart from the keys of its [leases](Request::leases).
+    /// Whether the client may make this request, apart from the keys of its
+    /// [leases](Request::leases).
     pub fn allows_request(&self, request: &Request) -> bool {
         match request {
             _ if *self == Self::All => true,
@@ -195,7 +202,7 @@ impl Rights {
         }
     }
 
-    /// Decides about a command.
+    /// Authorizes a command.
     pub fn decide_command(&self, command: &Command) -> Decision {
         self.decide(command.view())
     }
@@ -206,18 +213,18 @@ impl Rights {
             | CommandRef::Delete { key }
             | CommandRef::Append { key, .. } => self.decide_write(key),
             CommandRef::Cas { key, .. } => self.decide_swap(key),
-            // A proposal has no key, so it needs the right to write the empty key.
+            // A proposal has no key, so it requires write permission on the empty key.
             CommandRef::Propose { .. } => self.decide_write(b""),
         }
     }
 
-    /// Decides about a query.
+    /// Authorizes a query.
     pub fn decide_query(&self, query: &Query) -> Decision {
         let range = match query {
             Query::Get { key } => KeyRange::new(key, &[]),
             Query::Range { start, end, .. } => match &**end {
                 [] => KeyRange::new(start, KeyRange::ALL.range_end),
-                // No key lies before this end, but a `KeyRange` would read it as "no end".
+                // No key sorts before this end, but a `KeyRange` would treat it as unbounded.
                 [0] => KeyRange::new(start, &[]),
                 end => KeyRange::new(start, end),
             },
@@ -229,7 +236,7 @@ impl Rights {
         self.check(KeyRange::new(key, &[]), KeyUse::Write).or(Err("may not write this key"))
     }
 
-    /// The answer to a compare-and-swap can contain the current value.
+    /// A compare-and-swap response can reveal the current value.
     fn decide_swap(&self, key: &[u8]) -> Decision {
         self.decide_write(key)?;
         let read = self.check(KeyRange::new(key, &[]), KeyUse::Read);

@@ -1,4 +1,5 @@
-//! No lease ends early, every abandoned lease ends, and the clock's work and memory have limits.
+//! No lease expires early, every abandoned lease expires, and the clock's work and memory are
+//! bounded.
 
 use bytes::Bytes;
 
@@ -26,7 +27,7 @@ fn renew(id: i64) -> Request {
     Request::Renew(LeaseKeepAliveRequest { id })
 }
 
-/// Returns whether the request has succeeded.
+/// Returns whether the request succeeded.
 fn apply(store: &mut Store, request: &Request) -> bool {
     Response::decode(&store.apply_bytes(&request.encode())).unwrap().is_ok()
 }
@@ -75,7 +76,8 @@ fn new_leader_after_an_outage_leaves_time_for_a_renewal() {
     }
 }
 
-/// The first leader's disk stalls before a renewal reaches it, and the next election waits for the disks.
+/// The first leader's disk stalls before a renewal reaches it, and the next election waits for the
+/// disks.
 #[test]
 fn second_outage_does_not_use_up_the_time_for_a_renewal() {
     let (store, mut clock) = one_lease(5);
@@ -108,7 +110,7 @@ fn flood_of_leases_expires_in_limited_steps() {
         let now = ms(if store.lease_count() < 1500 && room > 0 { 1100 } else { 1000 });
         let expiries = clock.tick(now, &store, Some(1), room);
         assert_eq!(expiries.len(), count);
-        assert!(expiries.into_iter().all(|it| apply(&mut store, &Request::Revoke(it))));
+        assert!(expiries.into_iter().all(|expiry| apply(&mut store, &Request::Revoke(expiry))));
     }
     assert!(clock.is_empty() && store.lease_count() == 0);
 }
@@ -138,7 +140,7 @@ impl Node {
     }
 }
 
-/// Three nodes that apply one log with delays, and the promises that clients have got.
+/// Three nodes that apply the same log with delays, and the guarantees given to clients.
 struct Cluster {
     random: u64,
     now: Duration,
@@ -146,7 +148,7 @@ struct Cluster {
     committed: Store,
     nodes: [Node; 3],
     term: u64,
-    /// Expiries on their way to the log.
+    /// Expiry proposals in flight.
     proposed: Vec<Revoke>,
     /// The time until which each lease must last.
     promised: BTreeMap<i64, Duration>,
@@ -185,14 +187,14 @@ impl Cluster {
         *applied = self.log.len();
     }
 
-    /// The clocks of the nodes have different origins.
+    /// Each node's clock has a different offset.
     fn tick(&mut self, node: u8, leads: bool) {
         let Node { store, clock, .. } = &mut self.nodes[usize::from(node)];
         let now = self.now + ms(77_777) * node.into();
         self.proposed.extend(clock.tick(now, store, Some(self.term), usize::from(leads) * 8));
     }
 
-    /// Any node may believe that it leads. Expiries are lost, delayed and repeated.
+    /// Any node may believe that it is the leader. Expiries are dropped, delayed and duplicated.
     fn step_with_faults(&mut self, seed: u64) {
         let node = self.draw(3);
         let delay = self.draw(60);
@@ -236,7 +238,7 @@ fn random_faults_end_no_lease_early_and_every_abandoned_lease() {
             cluster.step_with_faults(seed);
             expired_under_faults += before.saturating_sub(cluster.committed.lease_count());
         }
-        // The clients are gone, and each tick has another leader. The longest TTL is 3 s.
+        // The clients are gone, and the leader changes on every tick. The longest TTL is 3 s.
         let end = cluster.now + ms(6000) + 3 * TICK;
         while cluster.now < end {
             let leader = cluster.draw(3);

@@ -1,5 +1,5 @@
-//! The checks of a request that do not depend on the store. They have the order of etcd's checks, so
-//! that a request with two faults gets the same error.
+//! Stateless request validation. The checks run in the same order as etcd's, so a request that
+//! fails several of them returns the same error.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -17,7 +17,7 @@ use crate::{KEY_BYTES_MAX, KeyRange, VALUE_BYTES_MAX};
 pub(super) const DEPTH_MAX: usize = 32;
 
 impl Request {
-    /// Checks the request. Each list of a transaction may have `list_max` items.
+    /// Validates the request. Each list in a transaction may have up to `list_max` items.
     pub fn check(&self, list_max: usize) -> Result<(), StoreError> {
         match self {
             Self::Put(put) => check_put(put),
@@ -32,7 +32,7 @@ impl Request {
     }
 }
 
-/// Checks a read.
+/// Validates a range request.
 pub fn check_range(range: &RangeRequest) -> Result<(), StoreError> {
     check_key(&range.key)?;
     let is_known = SortOrder::try_from(range.sort_order).is_ok()
@@ -40,12 +40,12 @@ pub fn check_range(range: &RangeRequest) -> Result<(), StoreError> {
     if is_known { Ok(()) } else { Err(StoreError::InvalidSortOption) }
 }
 
-/// Checks a transaction. Each of its lists may have `list_max` items. For a nested transaction, the
-/// limit falls by the length of its parent's longest list.
+/// Validates a transaction. Each list may have up to `list_max` items. For a nested transaction,
+/// the limit is reduced by the length of its parent's longest list.
 pub fn check_txn(txn: &TxnRequest, list_max: usize) -> Result<(), StoreError> {
     check_operations(txn, list_max)?;
     for branch in [&txn.success, &txn.failure] {
-        // A shortcut: an empty branch or a single put cannot write a key twice.
+        // Fast path: an empty branch or a single put cannot write a key twice.
         let is_single_put = matches!(&branch[..], [RequestOp { request: Some(Op::RequestPut(_)) }]);
         if !branch.is_empty() && !is_single_put {
             written_keys(branch)?;
@@ -54,7 +54,7 @@ pub fn check_txn(txn: &TxnRequest, list_max: usize) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// Whether no branch of the transaction changes a key, so that it need not enter the log.
+/// Whether all branches are read-only, so that the transaction can bypass the log.
 pub fn is_read_only(txn: &TxnRequest) -> bool {
     let mut ops = txn.success.iter().chain(&txn.failure);
     ops.all(|op| match &op.request {
@@ -64,8 +64,8 @@ pub fn is_read_only(txn: &TxnRequest) -> bool {
     })
 }
 
-/// Decodes a transaction. An operation of two bytes needs over a hundred in memory, so the function
-/// counts the operations first.
+/// Decodes a transaction. Operations are counted first, because a two-byte operation takes over a
+/// hundred bytes once decoded.
 pub fn decode_txn(message: Bytes) -> Result<TxnRequest, StoreError> {
     count_operations(&message, 0, &mut 0)?;
     super::decode(message)
@@ -90,7 +90,7 @@ fn count_operations(txn: &[u8], depth: usize, count: &mut usize) -> Result<(), S
     })
 }
 
-/// Visits the number and the content of each length-delimited field of a message.
+/// Calls `visit` with the number and content of each length-delimited field.
 pub(super) fn fields(
     message: &[u8],
     mut visit: impl FnMut(u32, &[u8]) -> Result<(), StoreError>,
@@ -101,7 +101,7 @@ pub(super) fn fields(
     })
 }
 
-/// Visits the number of each field of a message, and its content if it has a length.
+/// Calls `visit` with the number of each field, and its content if it is length-delimited.
 pub(super) fn all_fields(
     mut message: &[u8],
     mut visit: impl FnMut(u32, Option<&[u8]>) -> Result<(), StoreError>,
@@ -170,11 +170,14 @@ impl<'a> WrittenKeys<'a> {
     }
 
     fn is_deleted(&self, key: &'a [u8]) -> bool {
-        self.deletions.range::<&[u8], _>(..=key).next_back().is_some_and(|(_, it)| it.contains(key))
+        self.deletions
+            .range::<&[u8], _>(..=key)
+            .next_back()
+            .is_some_and(|(_, range)| range.contains(key))
     }
 
     fn delete(&mut self, mut range: KeyRange<'a>) {
-        // etcd overlooks a range without an end here, and its clients may rely on that.
+        // etcd ignores unbounded ranges here, and its clients may rely on that.
         if range.is_empty() || range.end() == Bound::Unbounded {
             return;
         }
@@ -199,8 +202,8 @@ impl<'a> WrittenKeys<'a> {
     }
 }
 
-/// Refuses a branch that puts a key twice, or puts and deletes it. Like etcd, the function allows a
-/// nested put before a deletion in a later nested transaction.
+/// Rejects a branch that puts a key twice, or puts and deletes it. As in etcd, a nested put may
+/// precede a deletion in a later nested transaction.
 fn written_keys(branch: &[RequestOp]) -> Result<WrittenKeys<'_>, StoreError> {
     let ops = || branch.iter().filter_map(|op| op.request.as_ref());
     let mut keys = WrittenKeys::default();

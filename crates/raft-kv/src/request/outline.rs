@@ -1,12 +1,12 @@
 //! Estimates the cost of a request from its encoding, which is much faster than decoding it.
 //!
-//! The answers are exact for the encodings that Protobuf's libraries write. For a message with repeated fields or with
-//! explicit default values, they can be too high, but never too low.
+//! The estimates are exact for encodings produced by Protobuf libraries. For a message with
+//! duplicate fields or explicit default values, they can be too high, but never too low.
 
 use super::check::{DEPTH_MAX, all_fields, fields};
 use super::{DELETE_RANGE, PUT, REVOKE, StoreError, TXN};
 
-/// The numbers of the fields of a transaction, of an operation, and of their parts.
+/// Field numbers of a transaction, an operation, and their nested messages.
 const COMPARE: u32 = 1;
 const SUCCESS: u32 = 2;
 const FAILURE: u32 = 3;
@@ -19,13 +19,14 @@ const RANGE_REVISION: u32 = 4;
 const COMPARE_RANGE_END: u32 = 64;
 const PUT_LEASE: u32 = 3;
 
-/// The cost of a request, in any state. Internal.
+/// The cost of a request, independent of the store's state. Internal.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Outline {
-    /// The most keys, leases and links from leases to keys that the request adds or overwrites.
+    /// An upper bound on the keys, leases and lease attachments that the request adds or
+    /// overwrites.
     pub items_written_max: u64,
-    /// Whether the time of the request depends on the store, and not only on its own length.
+    /// Whether the execution time depends on the store, not just on the request size.
     pub may_take_long: bool,
 }
 
@@ -35,7 +36,7 @@ impl Outline {
         let simple = Self { items_written_max: 1, may_take_long: false };
         let outline = match command.split_first() {
             Some((&PUT, put)) => {
-                items_of_put(put).map(|it| Self { items_written_max: it, ..simple })
+                items_of_put(put).map(|items| Self { items_written_max: items, ..simple })
             }
             Some((&DELETE_RANGE, delete)) => {
                 has_any(delete, &[RANGE_END]).map(|may_take_long| Self { may_take_long, ..simple })
@@ -44,7 +45,7 @@ impl Outline {
             Some((&REVOKE, _)) => Ok(Self { may_take_long: true, ..simple }),
             _ => Ok(simple),
         };
-        // After an error, the store cannot decode the command either, so the command is cheap.
+        // On error, the store cannot decode the command either, so it is cheap.
         outline.unwrap_or(simple)
     }
 
@@ -87,7 +88,7 @@ impl Outline {
     }
 }
 
-/// A put writes a key, and the link from its lease.
+/// A put writes a key and its lease attachment, if any.
 fn items_of_put(put: &[u8]) -> Result<u64, StoreError> {
     has_any(put, &[PUT_LEASE]).map(|has_lease| 1 + u64::from(has_lease))
 }

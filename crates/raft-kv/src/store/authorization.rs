@@ -1,5 +1,4 @@
-//! What version 3 of the rules adds to the store: it checks the rights of each command's sender, and changes its
-//! users and roles.
+//! Apply-time authorization and changes to users and roles, added in state machine version 3.
 
 use std::sync::Arc;
 
@@ -18,37 +17,38 @@ impl Store {
         &self.auth
     }
 
-    /// The present rights of a client.
+    /// A client's current permissions.
     pub fn rights(&self, identity: &Identity) -> Result<Rights, StoreError> {
         self.auth.rights(identity)
     }
 
     /// Replaces the users and roles of a new store.
     pub fn import_auth(&mut self, auth: Auth) {
-        assert!(self.auth.is_supported() && auth.is_supported(), "both need the newest rules");
+        assert!(self.auth.is_supported() && auth.is_supported(), "both must support users");
         self.auth = Arc::new(auth);
     }
 
-    /// Makes the tokens of a former cluster invalid. `random` differs for each new cluster.
+    /// Invalidates the previous cluster's tokens. `random` must differ for each new cluster.
     pub fn end_tokens(&mut self, random: u64) {
         Arc::make_mut(&mut self.auth).end_tokens(random);
     }
 }
 
 impl Store {
-    /// Whether the command must pass [`Store::authorize`]. Older rules must answer as if they knew no identities.
+    /// Whether the command must pass [`Store::authorize`]. Older state machine versions must behave
+    /// as if identities did not exist.
     #[inline]
     pub(super) fn is_guarded(&self, command: &[u8]) -> bool {
         self.auth.guards(command) && self.auth.is_supported()
     }
 
-    /// The command without its identity, by the rules that the store follows now.
+    /// Strips the command's identity, if the current state machine version supports identities.
     #[inline]
     pub(super) fn bare<'a>(&self, command: &'a [u8]) -> &'a [u8] {
         if self.is_guarded(command) { without_identity(command) } else { command }
     }
 
-    /// Returns the command without its identity, if its sender has the rights for it now.
+    /// Returns the command without its identity, if its sender is currently permitted to run it.
     pub(super) fn authorize(&self, command: &Bytes) -> Result<Bytes, StoreError> {
         let (rights, rest) = self.auth.split_rights(command)?;
         let command = command.slice_ref(rest);
@@ -57,8 +57,8 @@ impl Store {
         } else if let Ok(command) = CommandRef::parse(rest) {
             rights.decide(command).is_ok()
         } else if let Ok(request) = Request::decode(&command) {
-            // The client needs the right to write all keys of each lease. Otherwise it could keep
-            // the keys of others alive, delete them, or prevent their deletion.
+            // The client needs write permission on all keys attached to each lease. Otherwise it
+            // could keep other clients' keys alive, delete them, or prevent their deletion.
             let is_own = |id| self.allows_lease(&rights, id, KeyUse::Write);
             rights.allows_request(&request) && request.leases().into_iter().all(is_own)
         } else {

@@ -1,4 +1,5 @@
-//! Runs a request in parts: one operation of a transaction at a time, and a deletion some keys at a time.
+//! Incremental request execution: one transaction operation, or one batch of deleted keys, at a
+//! time.
 
 use bytes::Bytes;
 
@@ -9,15 +10,16 @@ use crate::messages::request_op::Request as Op;
 use crate::messages::response_op::Response as OpResult;
 use crate::request::{OPERATIONS_MAX, Request, Response, StoreError};
 
-/// A request that has begun.
+/// A request in progress.
 #[derive(Debug)]
 pub(super) struct Execution {
     request: Request,
-    /// For a transaction: the outcomes of its comparisons, the operations that run, and their results so far.
+    /// For a transaction: the outcomes of its comparisons, the operations that run, and their
+    /// results so far.
     outcomes: Vec<bool>,
     ops: Vec<Op>,
     results: Vec<OpResult>,
-    /// What the running deletion has deleted so far.
+    /// The partial result of the deletion in progress.
     deletion: DeleteRangeResponse,
     pub(super) budget: ReadBudget,
 }
@@ -44,7 +46,7 @@ impl Execution {
         })
     }
 
-    /// Runs the whole request. After an error, the store is unchanged.
+    /// Runs the request to completion. On error, the store is unchanged.
     pub(super) fn run(
         mut self,
         store: &mut Store,
@@ -66,8 +68,8 @@ impl Execution {
         }
     }
 
-    /// Runs the next part, which deletes at most `keys_max` keys. Returns the response after the last part.
-    /// After an error, the store still has the changes of the earlier parts.
+    /// Runs the next batch, which deletes at most `keys_max` keys. Returns the response after the
+    /// last batch. On error, earlier batches are not rolled back.
     pub(super) fn run_part(
         &mut self,
         store: &mut Store,
@@ -110,7 +112,7 @@ impl Execution {
     }
 }
 
-/// Whether an operation can fail although [`Store::plan`] has accepted it.
+/// Whether an operation can still fail after [`Store::plan`] has accepted it.
 fn can_fail(op: &Op) -> bool {
     match op {
         Op::RequestPut(put) => put.prev_kv || put.ignore_value || put.ignore_lease,

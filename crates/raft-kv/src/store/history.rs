@@ -1,19 +1,18 @@
-//! The recent changes, for watches and for reads at old revisions.
+//! The MVCC history: recent changes, for watches and for reads at past revisions.
 //!
-//! Only the newest [`WINDOW_BYTES`] are replicated state: every node has them, so a command may depend
-//! on them. Older changes are a cache, which each node limits by itself.
+//! Only the newest [`WINDOW_BYTES`] are replicated state: every node has them, so a command may
+//! depend on them. Older changes are a cache, which each node bounds independently.
 //!
-//! The changes are copied into blocks of bytes. So the history writes memory sequentially, and a
-//! put can overwrite the old value in the map in place. A block refers to large values instead of
-//! copying them. A deletion can cover the whole store, so for a deletion the block refers to all
-//! keys and values that are longer than a reference.
+//! Changes are copied into byte blocks, so memory is written sequentially and a put can overwrite
+//! the old value in the map in place. Large values are referenced instead of copied. A deletion can
+//! cover the whole store, so it references every key and value that is larger than a reference.
 //!
 //! ```text
 //! change   revision i64 · key length u32 · key · old version · new version
 //! version  `ABSENT`, or length u32 · create revision, mod revision, version, lease i64 · value
 //! ```
 //!
-//! If a length has the bit `SHARED`, the key or value is the next one in a list beside the bytes.
+//! If a length has the `SHARED` bit set, the key or value is the next item in a separate list.
 
 mod sections;
 
@@ -28,45 +27,45 @@ use self::sections::Sections;
 use super::version::{Change, Entry, KeyInfo, Value, Version};
 use crate::key::Key;
 
-/// The size of the history that every node keeps. The rules depend on this number.
+/// The amount of history that every node retains. State machine behaviour depends on this value.
 pub const WINDOW_BYTES: u64 = 1 << 20;
 
-/// The default limit of the history in memory.
+/// The default memory limit for the history.
 const LIMIT_DEFAULT: u64 = 64 << 20;
 
-/// A block is closed when its changes have this size.
+/// A block is closed once its changes reach this size.
 const BLOCK_BYTES: u64 = 32 << 10;
 
-/// The longest value that a block contains directly: for a put, and for a deletion.
+/// The longest value stored inline in a block, for puts and for deletions.
 const COPIED_MAX: usize = 2 << 10;
 const DELETED_COPIED_MAX: usize = 64;
 
-/// Marks the length of a key or value that the block refers to.
+/// Set in the length of a referenced key or value.
 const SHARED: u32 = 1 << 31;
 
 /// The length of a version that does not exist.
 const ABSENT: u32 = u32::MAX;
 
-/// Changes in the order of their revisions. A clone copies only the open block.
+/// Changes in revision order. A clone copies only the open block.
 #[derive(Clone, Debug)]
 pub(crate) struct History {
     closed: Vector<Arc<Block>>,
     open: Block,
     sections: Sections,
-    /// The position of the first change that is still there.
+    /// The position of the oldest retained change.
     start: u64,
-    /// All changes from this revision on are there.
+    /// All changes from this revision onwards are retained.
     complete_from: i64,
     pub(super) limits: HistoryLimits,
 }
 
-/// How much history a node keeps. The shared window and the last revision stay in any case.
+/// How much history a node retains. The shared window and the last revision are always kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HistoryLimits {
     /// The size above which the oldest changes are dropped.
     pub bytes: u64,
-    /// The first revision that watchers have yet to read. The changes from there on stay despite
-    /// `bytes` and compactions, up to `unread_bytes`.
+    /// The first revision that watchers have yet to read. Changes from there onwards are retained
+    /// despite `bytes` and compactions, up to `unread_bytes`.
     pub unread_from: i64,
     /// Unread changes are dropped if the history would exceed this size after a deletion of all
     /// keys. The deletion is counted in advance, so a real deletion never causes the drop.
@@ -99,7 +98,7 @@ impl Default for History {
 }
 
 impl History {
-    /// An empty history, which will get all changes from this revision on.
+    /// Creates an empty history that starts at this revision.
     pub(super) fn from_revision(complete_from: i64) -> Self {
         Self {
             closed: Vector::new(),
@@ -149,7 +148,7 @@ impl History {
         open.end += change.size();
         open.count += 1;
         if open.end - open.start >= BLOCK_BYTES {
-            // The copy has the exact size, and the open block stays in the processor's cache.
+            // The copy has no spare capacity, and the open block stays in the CPU cache.
             self.closed.push_back(Arc::new(Block {
                 data: open.data.clone(),
                 shared_keys: open.shared_keys.drain(..).collect(),
@@ -163,8 +162,8 @@ impl History {
         }
     }
 
-    /// Drops the blocks that are compacted or above the limit, but little more than `bytes`, so that
-    /// no call causes a pause. The changes of the revision `newest` stay. A deletion of all keys would add
+    /// Drops blocks that are compacted or over the limit, but not much more than `bytes` per call,
+    /// to avoid stalls. Changes at revision `newest` are kept. Deleting all keys would add
     /// `deletable` bytes.
     pub(super) fn trim(&mut self, compacted: i64, newest: i64, deletable: u64, bytes: u64) {
         let stop = self.start + bytes + 2 * BLOCK_BYTES;
@@ -188,14 +187,14 @@ impl History {
         }
     }
 
-    /// The changes from this revision on, as far as they are there.
+    /// The retained changes from this revision onwards.
     pub(super) fn changes(&self, from: i64) -> impl Iterator<Item = Change<'_>> {
         let changes = self.blocks(move |block| block.last_revision < from).flat_map(Block::changes);
         changes.skip_while(move |change| change.revision < from)
     }
 
-    /// Like [`History::changes`], without the first changes, whose size is `skipped`. The time for the
-    /// search does not depend on this size.
+    /// Like [`History::changes`], but skips the first `skipped` bytes of changes. The seek time is
+    /// independent of `skipped`.
     pub(crate) fn changes_after(
         &self,
         from: i64,
@@ -212,8 +211,8 @@ impl History {
         })
     }
 
-    /// The oldest revision from which on all changes are there and have at most this size. The result
-    /// does not depend on the boundaries of the blocks.
+    /// The first revision of the longest complete suffix that fits in `bytes`. The result is
+    /// independent of block boundaries.
     pub(super) fn start_of_newest(&self, bytes: u64) -> i64 {
         let first = self.open.end.saturating_sub(bytes);
         if first <= self.start {
@@ -238,7 +237,7 @@ impl History {
         Self { closed, open, sections, start, complete_from: revision, ..*self }
     }
 
-    /// The blocks after those that are too old. The last is always the open block.
+    /// The blocks that are not too old. The open block always comes last.
     fn blocks(&self, is_too_old: impl Fn(&Block) -> bool) -> impl Iterator<Item = &Block> {
         let closed = self.partition_point(is_too_old)..self.closed.len();
         closed.map(|at| &*self.closed[at]).chain([&self.open])

@@ -1,4 +1,4 @@
-//! The image of the store in snapshots. Its version is that of the rules.
+//! Snapshot serialization. An image's version is the state machine version.
 //!
 //! ```text
 //! version 1  "raftkv1\n" · proposals u64 · their hash u64 · pairs u64 · (key bytes · value bytes)…
@@ -6,18 +6,17 @@
 //!            revision · compacted revision · last serial number · leases · (id · ttl · serial number)… ·
 //!            (key bytes · version)… ·
 //!            first revision of the history · changes · (revision · key bytes · old version · new version)…
-//! version 3  "raftkv3\n" · the fields of version 2 · revision of the users · whether they are enabled ·
-//!            users · (Protobuf bytes)… · roles · (Protobuf bytes)… · keys for tokens · (Protobuf bytes)…
+//! version 3  "raftkv3\n" · the fields of version 2 · auth revision · auth enabled ·
+//!            users · (Protobuf bytes)… · roles · (Protobuf bytes)… · token keys · (Protobuf bytes)…
 //! version    value bytes · create revision · mod revision · version · lease
 //! ```
 //!
-//! Each version of a change begins with a byte: 0 for none, 1 if the version follows, and 2 for an old version that
-//! an earlier change in the image has as its new version.
+//! Each version in a change starts with a flag byte: 0 if it is absent, 1 if it follows, and 2 for
+//! an old version that equals the new version of an earlier change in the image.
 //!
-//! Numbers without a type are varints as in Protobuf. Keys and serial numbers are in strictly ascending
-//! order, so every state has exactly one image, apart from the length of its history. The image contains
-//! its own length, and other data may follow it. It has no checksum, because the snapshot file has its
-//! own.
+//! Untyped numbers are Protobuf varints. Keys and serial numbers are strictly ascending, so every
+//! state has exactly one image, apart from the length of its history. The image is self-delimiting,
+//! and other data may follow it. It has no checksum, because the snapshot file has one.
 
 use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
@@ -35,7 +34,7 @@ use crate::messages::Role;
 use crate::request::NO_LEASE;
 use crate::{KEY_BYTES_MAX, VALUE_BYTES_MAX};
 
-/// The state of the store at a certain moment, for a snapshot.
+/// A point-in-time copy of the store, for a snapshot.
 #[derive(Clone, Debug)]
 pub struct StoreImage(pub(super) Store);
 
@@ -48,22 +47,22 @@ const PRESENT: u8 = 1;
 const REPEATED: u8 = 2;
 
 impl Store {
-    /// Takes an image of the current state. The caller can write it while the store applies further
+    /// Takes an image of the current state. The caller can write it while the store keeps applying
     /// commands.
     pub fn image(&self) -> StoreImage {
         self.image_with_history(WINDOW_BYTES)
     }
 
-    /// Like [`Store::image`], with up to this many bytes of history, but at least the window that all
-    /// nodes share. Internal.
+    /// Like [`Store::image`], with up to this many bytes of history, but at least the window that
+    /// all nodes share. Internal.
     #[doc(hidden)]
     pub fn image_with_history(&self, bytes: u64) -> StoreImage {
         let first = self.history.start_of_newest(bytes.max(WINDOW_BYTES)).max(self.compacted);
         StoreImage(Self { history: self.history.since(first), ..self.clone() })
     }
 
-    /// Reads an image. Reads exactly the bytes of the image in small pieces, so the caller should
-    /// buffer the input.
+    /// Restores a store from an image. Consumes exactly the image's bytes in small reads, so the
+    /// input should be buffered.
     pub fn restore(input: &mut dyn Read) -> io::Result<Self> {
         let rules = match &read_array::<8>(input)? {
             b"raftkv1\n" => 1,
@@ -72,7 +71,7 @@ impl Store {
             [b'r', b'a', b'f', b't', b'k', b'v', version, b'\n'] => {
                 return Err(of_version(*version));
             }
-            _ => return Err(damaged("does not begin like one")),
+            _ => return Err(damaged("bad magic number")),
         };
         let proposals = read_u64(input)?;
         let proposals_hash = read_u64(input)?;
@@ -93,7 +92,7 @@ impl Store {
             }
             let entry = read_entry(input, rules)?;
             if entry.info.lease != NO_LEASE && store.lease(entry.info.lease).is_none() {
-                return Err(damaged("a key has a lease that does not exist"));
+                return Err(damaged("a key is attached to an unknown lease"));
             }
             store.bytes += (key.len() + entry.value.len()) as u64;
             store.insert(Key::from_slice(&key), entry);
@@ -250,7 +249,7 @@ fn read_messages<M: Message + Default>(
 ) -> io::Result<()> {
     for _ in 0..read_varint(input)? {
         let message = M::decode(&*read_bytes(input, usize::MAX)?).ok();
-        message.and_then(&mut add).ok_or_else(|| damaged("a user, a role or a key is wrong"))?;
+        message.and_then(&mut add).ok_or_else(|| damaged("invalid user, role or key"))?;
     }
     Ok(())
 }
@@ -315,11 +314,11 @@ fn read_varint(input: &mut dyn Read) -> io::Result<u64> {
             return Ok(number);
         }
     }
-    Err(damaged("a number longer than any can be"))
+    Err(damaged("varint too long"))
 }
 
 fn write_bytes(out: &mut impl Write, bytes: &[u8]) -> io::Result<()> {
-    let len = u32::try_from(bytes.len()).expect("keys and values were checked before they came in");
+    let len = u32::try_from(bytes.len()).expect("keys and values were validated on insertion");
     out.write_all(&len.to_le_bytes())?;
     out.write_all(bytes)
 }
@@ -327,7 +326,7 @@ fn write_bytes(out: &mut impl Write, bytes: &[u8]) -> io::Result<()> {
 fn read_bytes(input: &mut dyn Read, len_max: usize) -> io::Result<Bytes> {
     let len = u32::from_le_bytes(read_array(input)?);
     if usize::try_from(len).map_or(true, |len| len_max < len) {
-        return Err(damaged("a key or value longer than any can be"));
+        return Err(damaged("key or value too long"));
     }
     // The buffer grows with the actual data, so a wrong length wastes no memory.
     let mut bytes = Vec::with_capacity(usize::try_from(len).unwrap_or(0).min(WRITE_BYTES));
@@ -353,19 +352,19 @@ fn read_array<const LEN: usize>(input: &mut dyn Read) -> io::Result<[u8; LEN]> {
 }
 
 fn cut_short() -> io::Error {
-    let message = "the image of the store is cut short";
+    let message = "the store image is truncated";
     io::Error::new(io::ErrorKind::UnexpectedEof, message)
 }
 
 /// The image may be intact, but it has an unknown format version.
 fn of_version(version: u8) -> io::Error {
     let text = format!(
-        "the image of the store is in format version {}, and this program reads up to {RULES_MAX}",
+        "the store image has format version {}, but this binary only reads up to {RULES_MAX}",
         version.escape_ascii()
     );
     io::Error::new(io::ErrorKind::Unsupported, text)
 }
 
 fn damaged(how: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, format!("not an image of the store: {how}"))
+    io::Error::new(io::ErrorKind::InvalidData, format!("invalid store image: {how}"))
 }

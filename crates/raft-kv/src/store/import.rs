@@ -1,4 +1,4 @@
-//! Fills a new store with the keys and leases of another system.
+//! Imports keys and leases from another system into a new store.
 
 use bytes::Bytes;
 
@@ -9,8 +9,8 @@ use crate::messages::LeaseGrantRequest;
 use crate::request::{NO_LEASE, OPERATIONS_MAX, Request, StoreError};
 use crate::{KEY_BYTES_MAX, VALUE_BYTES_MAX};
 
-/// These methods change neither the revision nor the history. The caller ends with
-/// [`Store::skip_revisions`], up to the highest revision of a key or beyond.
+/// These methods change neither the revision nor the history. Afterwards, call
+/// [`Store::skip_revisions`] to advance to at least the highest key revision.
 #[doc(hidden)]
 impl Store {
     /// Adds a lease, if a client could have granted it.
@@ -21,7 +21,7 @@ impl Store {
         self.grant(grant).map(drop)
     }
 
-    /// Adds a copy of a new key and of its value. Its lease must exist.
+    /// Copies a new key and its value into the store. Its lease must exist.
     pub fn import_key(
         &mut self,
         key: &[u8],

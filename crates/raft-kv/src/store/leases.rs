@@ -1,4 +1,4 @@
-//! The leases and their keys. The store has no clock: a lease ends only by a command.
+//! Leases and their attached keys. The store has no clock, so only a command can expire a lease.
 
 use std::ops::Bound;
 
@@ -17,28 +17,28 @@ use crate::tree::Tree;
 /// A lease in the store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Lease {
-    /// Its id, which is not 0.
+    /// Its ID, which is not 0.
     pub id: i64,
-    /// The number of seconds that it lasts after its grant or renewal.
+    /// Its TTL in seconds, counted from the grant or last renewal.
     pub ttl: i64,
-    /// The number of its grant or last renewal. One counter, which begins at 1, numbers the grants
-    /// and renewals of all leases.
+    /// The serial number of its grant or last renewal. All leases share one counter, which starts
+    /// at 1.
     pub serial: u64,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Leases {
     by_id: Tree<i64, Lease>,
-    /// The id for each serial number.
+    /// The ID for each serial number.
     by_serial: Tree<u64, i64>,
-    /// The keys that have a lease, ordered by the id of that lease.
+    /// The attached keys, ordered by lease ID.
     keys: Tree<(i64, Key), ()>,
     /// The highest serial number so far.
     pub(super) serial: u64,
 }
 
 impl Leases {
-    /// Adds a lease, or replaces the lease with the same id.
+    /// Adds a lease, or replaces the lease with the same ID.
     pub(super) fn insert(&mut self, lease: Lease) {
         if let Some(old) = self.by_id.insert(lease.id, lease) {
             self.by_serial.remove(&old.serial);
@@ -62,13 +62,13 @@ impl Leases {
         }
     }
 
-    /// The keys of a lease from `first` on, in ascending order.
+    /// A lease's keys in ascending order, starting at `first`.
     fn keys_from(&self, id: i64, first: &[u8]) -> impl Iterator<Item = &Key> + use<'_> {
         let keys = self.keys.iter_from(&(id, Key::from_slice(first))).map(|(link, ())| link);
         keys.take_while(move |(lease, _)| *lease == id).map(|(_, key)| key)
     }
 
-    /// The number of leases and of their keys.
+    /// The number of leases plus attached keys.
     pub(super) fn items(&self) -> usize {
         self.by_id.len() + self.keys.len()
     }
@@ -76,7 +76,7 @@ impl Leases {
 
 #[doc(hidden)]
 impl Store {
-    /// The lease with this id.
+    /// The lease with this ID.
     pub fn lease(&self, id: i64) -> Option<Lease> {
         self.leases.by_id.get(&id).map(|&(_, lease)| lease)
     }
@@ -86,7 +86,8 @@ impl Store {
         self.leases.by_id.len()
     }
 
-    /// The leases that were granted or renewed after this serial number, in that order. 0 gives all.
+    /// The leases granted or renewed after this serial number, in that order. Pass 0 for all
+    /// leases.
     pub fn leases_after(&self, serial: u64) -> impl Iterator<Item = Lease> {
         let ids =
             self.leases.by_serial.iter_from(&serial).skip_while(move |(other, _)| *other == serial);
@@ -98,8 +99,8 @@ impl Store {
         self.leases.keys_from(id, &[]).map(Key::as_slice)
     }
 
-    /// Whether a client may use all keys of a lease. This takes one search for each range in
-    /// `rights`, however many keys the lease has.
+    /// Whether a client may access all keys attached to a lease. Takes one lookup per range in
+    /// `rights`, regardless of the number of keys.
     pub fn allows_lease(&self, rights: &Rights, id: i64, key_use: KeyUse) -> bool {
         let mut next = self.leases.keys_from(id, &[]).next();
         while let Some(key) = next {
@@ -132,8 +133,8 @@ impl Store {
         Ok(LeaseKeepAliveResponse { header: ResponseHeader::at(self.revision), id, ttl })
     }
 
-    /// Deletes up to `keys_max` keys of a lease. If there were fewer, ends the lease and returns
-    /// the response.
+    /// Deletes up to `keys_max` of a lease's keys. If there were fewer, removes the lease and
+    /// returns the response.
     pub(super) fn revoke(
         &mut self,
         revoke: &Revoke,
@@ -143,7 +144,8 @@ impl Store {
         if revoke.serial.is_some_and(|serial| serial != lease.serial) {
             return Err(StoreError::LeaseRenewed);
         }
-        let is_allowed = |key: &[u8]| revoke.prefixes.iter().any(|it: &Bytes| key.starts_with(it));
+        let is_allowed =
+            |key: &[u8]| revoke.prefixes.iter().any(|prefix: &Bytes| key.starts_with(prefix));
         let keys: Vec<Key> = self.leases.keys_from(lease.id, &[]).take(keys_max).cloned().collect();
         if !keys.iter().map(Key::as_slice).all(is_allowed) {
             return Err(StoreError::PermissionDenied);

@@ -1,7 +1,8 @@
-//! Applies a command whose time depends on the size of the store, without a long pause.
+//! Cooperative execution of commands whose cost depends on the store size, to avoid long stalls.
 //!
-//! Such a command runs in parts on a clone of the store. Meanwhile, readers and snapshots see the store
-//! before the command, and the node can send heartbeats. At the end, the clone replaces the store.
+//! Such a command runs in batches on a copy-on-write clone of the store. Meanwhile, readers and
+//! snapshots see the previous state, and the node can send heartbeats. On completion, the clone
+//! replaces the store.
 
 use std::collections::VecDeque;
 
@@ -16,7 +17,7 @@ use crate::key::Key;
 use crate::request::{Outline, Request, Response, StoreError};
 use crate::tree::Tree;
 
-/// The cost of a part and of the deletion of a key, in the steps of a [`ReadBudget`].
+/// The cost per batch and per deleted key, in [`ReadBudget`] steps.
 const PART_STEPS: u64 = 128;
 const DELETION_STEPS: u64 = 16;
 
@@ -26,7 +27,7 @@ const STEP_BYTES: u64 = 32;
 /// The number of [`Maps`] that one call frees.
 const FREED_MAX: usize = 16;
 
-/// The long command that is running, and the memory that earlier ones have left.
+/// The long command in progress, and the garbage left by earlier ones.
 #[derive(Debug, Default)]
 pub struct LongCommands {
     running: Option<Box<LongCommand>>,
@@ -38,8 +39,9 @@ struct LongCommand {
     command: Bytes,
     store: Store,
     progress: Progress,
-    /// The maps before each further part of a deletion. Each shares all data with the next one, except for the
-    /// keys of one part. So dropping them in order frees the deleted keys in parts too.
+    /// The maps between the batches of a deletion. Each shares all data with the next, except for
+    /// one batch of keys. Dropping them in order therefore frees the deleted keys incrementally
+    /// too.
     maps: Vec<Maps>,
 }
 
@@ -52,9 +54,10 @@ enum Progress {
 }
 
 impl LongCommands {
-    /// Runs the next part of a long command, which deletes at most `keys_max` keys. Returns its cost in the steps
-    /// of a [`ReadBudget`], or 0 if nothing is left that takes long. The store must not change until the caller
-    /// passes the same bytes to [`LongCommands::finish`], or goes on to another command.
+    /// Runs the next batch of a long command, which deletes at most `keys_max` keys. Returns its
+    /// cost in [`ReadBudget`] steps, or 0 if no expensive work remains. The store must not change
+    /// until the caller passes the same bytes to [`LongCommands::finish`], or moves on to another
+    /// command.
     #[inline]
     pub fn prepare(&mut self, store: &Store, command: &Bytes, keys_max: usize) -> u64 {
         match &mut self.running {
@@ -69,8 +72,8 @@ impl LongCommands {
         }
     }
 
-    /// Applies a command that is completely prepared, and returns its result. For any other command, the store
-    /// stays unchanged. The caller must call this method for every command.
+    /// Applies a fully prepared command, and returns its result. Any other command leaves the store
+    /// unchanged. Must be called for every command.
     #[inline]
     pub fn finish(&mut self, store: &mut Store, command: &Bytes) -> Option<Bytes> {
         let running = self.running.take().filter(|running| running.is_for(command))?;
@@ -88,7 +91,7 @@ impl LongCommands {
         Some(Response::encode(&result))
     }
 
-    /// Forgets the work for the running command, and frees all that earlier commands have left.
+    /// Discards the command in progress, and frees all garbage from earlier commands.
     pub fn abandon(&mut self) {
         *self = Self::default();
     }
@@ -98,7 +101,8 @@ impl LongCommands {
         self.unused.drain(..FREED_MAX.min(self.unused.len()));
     }
 
-    /// The memory of the history of this store, and of what the running command has added to its clone.
+    /// The memory used by the store's history, plus what the running command has added to its
+    /// clone.
     pub fn history_bytes(&self, store: &Store) -> u64 {
         let running = self.running.as_ref().map_or(0, |running| running.store.history_bytes());
         running.max(store.history_bytes())

@@ -1,4 +1,4 @@
-//! Reads of ranges, at the current revision or at an older one.
+//! Range reads at the current or a past revision (MVCC).
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -14,26 +14,25 @@ use crate::messages::range_request::{SortOrder, SortTarget};
 use crate::messages::{RangeRequest, RangeResponse, ResponseHeader};
 use crate::request::StoreError;
 
-/// The work and the memory that a read may need. Beyond them, it fails with
-/// [`StoreError::ReadsTooMuch`].
+/// The work and memory that a read may use before it fails with [`StoreError::ReadsTooMuch`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReadBudget {
     /// The number of keys and changes that the read may visit.
     pub steps: u64,
-    /// The size of the response, with an overhead for each key.
+    /// The response size, including a per-key overhead.
     pub bytes: u64,
-    /// A command must take the same steps on all nodes, so it skips no change and no key.
+    /// A command must take the same steps on all nodes, so it never skips changes or keys.
     is_of_command: bool,
 }
 
-/// The memory that a key in a response needs besides its data, until the response is encoded. The rules
-/// depend on this number.
+/// The per-key memory overhead of a response until it is encoded. State machine behaviour depends
+/// on this value.
 const KEY_VALUE_OVERHEAD: usize = 192;
 
-/// The search for a revision in the history takes about as long as this many steps.
+/// The approximate cost of seeking to a revision in the history.
 const SEARCH_STEPS: u64 = 256;
 
-/// A read goes back through about this many changes of a key at most.
+/// The approximate limit on how many changes to a key a read walks back through.
 const RARE_CHANGES_MAX: i64 = 8;
 
 /// A selection with a low limit sorts its keys only when it has twice this number.
@@ -46,10 +45,10 @@ impl ReadBudget {
     /// For a read on the thread that also sends heartbeats.
     pub const SHORT: Self = Self::new(1000, 256 << 10);
 
-    /// For the reads and the response of a command. The rules depend on these numbers.
+    /// For a command's reads and response. State machine behaviour depends on these values.
     pub(super) const COMMAND: Self = Self { is_of_command: true, ..Self::new(250_000, 15 << 20) };
 
-    /// The budget for a read outside the log.
+    /// Creates a budget for a read that bypasses the log.
     pub const fn new(steps: u64, bytes: u64) -> Self {
         Self { steps, bytes, is_of_command: false }
     }
@@ -59,7 +58,7 @@ impl ReadBudget {
         Ok(())
     }
 
-    /// Takes the memory for a key and its value in the response.
+    /// Charges the budget for a key and its value in the response.
     pub(super) fn take_bytes(&mut self, key: &[u8], value: &[u8]) -> Result<(), StoreError> {
         let bytes = (KEY_VALUE_OVERHEAD + key.len() + value.len()) as u64;
         self.bytes = self.bytes.checked_sub(bytes).ok_or(StoreError::ReadsTooMuch)?;
@@ -78,7 +77,7 @@ impl Store {
         self.view_range(request, budget).map(RangeView::into_message)
     }
 
-    /// Like [`Store::range`], but copies no keys.
+    /// Like [`Store::range`], but does not copy keys.
     pub fn view_range(
         &self,
         request: &RangeRequest,
@@ -88,7 +87,8 @@ impl Store {
         self.select(request, &mut budget)
     }
 
-    /// A hash of all keys with their values, revisions and leases. A revision of 0 is the current one.
+    /// A hash of all keys with their values, revisions and leases. A revision of 0 is the current
+    /// one.
     pub fn hash(&self, revision: i64, mut budget: ReadBudget) -> Result<u32, StoreError> {
         self.check_readable(revision)?;
         let mut hash = 0;
@@ -110,8 +110,8 @@ impl Store {
         self.check_revision(revision.max(0), || self.oldest_revision())
     }
 
-    /// Checks the revision of a read, if the store has the history from `oldest` on. A revision of
-    /// 0 stands for the current one.
+    /// Checks a read's revision against a history that starts at `oldest`. Revision 0 means the
+    /// current one.
     pub(super) fn check_revision(
         &self,
         revision: i64,
@@ -155,7 +155,8 @@ impl Store {
                 // A response that will be too large fails before its keys are collected.
                 response_budget.take_bytes(key, &[])?;
             }
-            // The same holds for a high limit: the selection has at most twice as many keys as the response.
+            // The same holds for a high limit: the selection has at most twice as many keys as the
+            // response.
             if selection.found.len() as u64 / 2 > keys_max {
                 return Err(StoreError::ReadsTooMuch);
             }
@@ -193,22 +194,24 @@ impl Store {
         end.saturating_sub(self.pairs.rank(range.key))
     }
 
-    /// Finds the first change of a key after this revision, by going back from the key's last
-    /// change. Returns `None` at the creation of the key, or if the key seems to change often. For
-    /// such a busy key, a forward search from the revision soon finds a change.
+    /// Finds the first change to a key after this revision by walking back from its latest change.
+    /// Returns `None` on reaching the key's creation, or if the key appears to be hot. For a hot
+    /// key, a forward scan from the revision soon finds a change.
     fn rare_change_after(
         &self,
         key: &[u8],
         revision: i64,
         budget: &mut ReadBudget,
     ) -> Result<Option<Change<'_>>, StoreError> {
-        let Some(mut at) = self.entry(key).map(|it| it.info.mod_revision) else { return Ok(None) };
+        let Some(mut at) = self.entry(key).map(|entry| entry.info.mod_revision) else {
+            return Ok(None);
+        };
         loop {
             budget.take_steps(SEARCH_STEPS)?;
             let mut changes = self.history.changes(at);
-            let found = changes.find(|it| it.key == key || budget.take_steps(1).is_err());
-            // The search may have used up the budget. The caller's own search then fails at once.
-            let Some(change) = found.filter(|it| it.key == key) else { return Ok(None) };
+            let found = changes.find(|change| change.key == key || budget.take_steps(1).is_err());
+            // The search may have exhausted the budget. The caller's scan then fails immediately.
+            let Some(change) = found.filter(|change| change.key == key) else { return Ok(None) };
             match change.old.map(|old| old.info.mod_revision) {
                 Some(before) if before <= revision => return Ok(Some(change)),
                 Some(before) if (before - revision) / RARE_CHANGES_MAX <= at - before => {
@@ -219,7 +222,7 @@ impl Store {
         }
     }
 
-    /// Collects the changes of a range after this revision.
+    /// Collects the changes to a range after this revision.
     fn former(
         &self,
         range: KeyRange<'_>,
@@ -230,7 +233,7 @@ impl Store {
         let may_skip = !budget.is_of_command;
         let needs_one_change = may_skip && range.is_single();
         let is_unchanged =
-            || self.entry(range.key).is_some_and(|it| it.info.mod_revision <= revision);
+            || self.entry(range.key).is_some_and(|entry| entry.info.mod_revision <= revision);
         let is_current = revision <= 0 || self.revision <= revision;
         if is_current || (needs_one_change && is_unchanged()) {
             return Ok(former);
@@ -267,8 +270,8 @@ impl Store {
         }
     }
 
-    /// Visits the keys of a range in ascending order, while `visit` wants more. The former versions take the place of
-    /// the current keys. Returns whether it has visited all keys.
+    /// Visits the keys in a range in ascending order until `visit` returns `false`. The versions in
+    /// `former` override the current ones. Returns whether all keys were visited.
     fn visit<'a>(
         &'a self,
         range: KeyRange<'_>,
@@ -277,7 +280,8 @@ impl Store {
         mut visit: impl FnMut(KeyVersion<'a>, &mut ReadBudget) -> Result<bool, StoreError>,
     ) -> Result<bool, StoreError> {
         let mut former = former.versions.iter().map(|(&key, &old)| (key, old)).peekable();
-        let current = self.entries(range).map(|(key, it)| (key.as_slice(), Some(it.version())));
+        let current =
+            self.entries(range).map(|(key, entry)| (key.as_slice(), Some(entry.version())));
         let mut current = current.peekable();
         loop {
             let is_former_next =
@@ -300,7 +304,7 @@ impl Store {
     }
 }
 
-/// What distinguishes a range at an old revision from its current keys.
+/// The difference between a range at a past revision and its current state.
 #[derive(Default)]
 struct FormerVersions<'a> {
     /// The old versions of the keys that have changed since.
@@ -315,8 +319,8 @@ struct Selection<'a, 'r> {
     found: Vec<KeyVersion<'a>>,
     /// One more than the limit, to see whether there are more keys.
     wanted: usize,
-    /// Whether only the first keys can be in the result. Like etcd, the store sorts only these keys if
-    /// the request has a sort target, but neither an order nor a filter.
+    /// Whether only the first keys can be in the result. Like etcd, the store sorts only these keys
+    /// if the request has a sort target, but neither an order nor a filter.
     takes_first: bool,
 }
 
@@ -368,7 +372,7 @@ impl<'a, 'r> Selection<'a, 'r> {
         is_taken
     }
 
-    /// Sorts the keys, and keeps the wanted ones. Keys that compare as equal stay in ascending order.
+    /// Sorts the keys and truncates them to `wanted`. Ties stay in ascending key order.
     fn sort(&mut self) {
         let order = self.request.sort_order();
         let target = self.request.sort_target();
@@ -390,7 +394,7 @@ impl<'a, 'r> Selection<'a, 'r> {
         self.found.truncate(self.wanted);
     }
 
-    /// The result, and whether the limit has shortened it.
+    /// Returns the result, and whether the limit truncated it.
     fn finish(mut self) -> (Vec<KeyVersion<'a>>, bool) {
         self.sort();
         let more = self.found.len() == self.wanted;

@@ -1,4 +1,4 @@
-//! The response to a range while its keys are still in the store. Encoding it needs no copy of each key.
+//! A zero-copy range response, which borrows its keys from the store until it is encoded.
 
 use bytes::BytesMut;
 use prost::encoding::{self, WireType};
@@ -20,13 +20,13 @@ pub struct RangeView<'a> {
     pub(super) count: i64,
 }
 
-/// The numbers of the fields of a [`RangeResponse`].
+/// The field numbers of a [`RangeResponse`].
 const HEADER: u32 = 1;
 const KVS: u32 = 2;
 const MORE: u32 = 3;
 const COUNT: u32 = 4;
 
-/// A field of a message: its number and its value. Protobuf leaves out zero and empty fields.
+/// A field number and value. Protobuf omits zero and empty fields.
 #[derive(Clone, Copy)]
 enum Field<'a> {
     Number(u32, i64),

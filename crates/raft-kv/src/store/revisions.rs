@@ -1,5 +1,4 @@
-//! What version 2 of the rules adds to the store as a whole: the upgrade, the revisions, and the
-//! application of requests.
+//! Store-wide features of state machine version 2: the upgrade, revisions and request execution.
 
 use bytes::Bytes;
 
@@ -13,18 +12,19 @@ use crate::messages::request_op::Request as Op;
 use crate::messages::{CompactionResponse, PutRequest, ResponseHeader, TxnRequest};
 use crate::request::{NO_LEASE, OPERATIONS_MAX, Request, Response, StoreError};
 
-/// A call of [`Store::limit_history`] drops about this much at most.
+/// The approximate limit on how much one call to [`Store::limit_history`] drops.
 const TRIMMED_BYTES_MAX: u64 = 4 << 20;
 
 #[doc(hidden)]
 impl Store {
-    /// The version of the rules.
+    /// The state machine version.
     pub fn rules(&self) -> u32 {
         self.rules
     }
 
-    /// Raises the version of the rules, and changes no key. At version 2, an empty store stays at revision 1. Any other
-    /// store is compacted at revision 2, so that no watcher expects events for its old keys.
+    /// Upgrades the state machine version without changing any key. At version 2, an empty store
+    /// stays at revision 1. Any other store is compacted at revision 2, so that no watcher expects
+    /// events for its existing keys.
     pub fn use_rules(&mut self, rules: u32) {
         let before = self.rules;
         self.rules = before.max(rules.min(RULES_MAX));
@@ -36,8 +36,8 @@ impl Store {
         }
     }
 
-    /// Raises the revision, and compacts the store there. The keys keep their revisions. Does nothing
-    /// under version 1 of the rules.
+    /// Bumps the revision, and compacts the store up to it. Keys keep their revisions. Does nothing
+    /// in state machine version 1.
     pub fn skip_revisions(&mut self, count: i64) {
         if self.rules >= RULES_WITH_REVISIONS && count > 0 {
             self.revision += count;
@@ -59,13 +59,14 @@ impl Store {
         self.compacted
     }
 
-    /// The first revision from which on this node has all changes. It can be one above
-    /// [`Store::revision`], if the last revision was too large for the node's snapshot.
+    /// The revision at which this node's complete history starts. It can be one above
+    /// [`Store::revision`] if the last revision was too large for the node's snapshot.
     pub fn oldest_revision(&self) -> i64 {
         self.history.complete_from().max(self.compacted)
     }
 
-    /// The changes from this revision on, in order. Fails before [`Store::oldest_revision`].
+    /// The changes from this revision onwards, in order. Fails if it precedes
+    /// [`Store::oldest_revision`].
     pub fn changes(&self, from: i64) -> Result<impl Iterator<Item = Change<'_>>, StoreError> {
         self.check_upgraded()?;
         if from < self.oldest_revision() {
@@ -79,35 +80,35 @@ impl Store {
         self.entry(key).map(|entry| entry.info)
     }
 
-    /// The memory of the history, which [`Store::bytes`] does not count.
+    /// The memory used by the history, which [`Store::bytes`] excludes.
     pub fn history_bytes(&self) -> u64 {
         self.history.bytes()
     }
 
-    /// Limits the history of this node. The store drops a large surplus in steps, during further commands
-    /// and calls of this method.
+    /// Bounds this node's history. A large excess is dropped incrementally, by later commands and
+    /// calls to this method.
     pub fn limit_history(&mut self, limits: HistoryLimits) {
         self.history.limits = limits;
         self.trim_history(TRIMMED_BYTES_MAX);
     }
 
-    /// Keeps only the changes of the last revision, in a clone that applies no further command.
+    /// Keeps only the last revision's changes. For a clone that will not apply any more commands.
     pub fn drop_older_history(&mut self) {
         self.history = self.history.since(self.revision.max(self.history.complete_from()));
     }
 
-    /// The number of things that need memory besides their data: keys, leases, the links from leases
-    /// to their keys, and the items of [`Store::auth`].
+    /// The number of items that incur memory overhead: keys, leases, lease attachments, and the
+    /// items in [`Store::auth`].
     pub fn items(&self) -> usize {
         self.pairs.len() + self.leases.items() + self.auth.items()
     }
 
-    /// The length of the data of all [`Store::items`].
+    /// The total data size of all [`Store::items`].
     pub fn item_bytes(&self) -> u64 {
         self.bytes + self.auth.bytes()
     }
 
-    /// A hash of the numbers that describe the state. Version 1 of the rules has none.
+    /// A hash of the counters that summarize the state. `None` in state machine version 1.
     pub fn digest(&self) -> Option<u64> {
         let revisions = [self.revision, self.compacted].map(i64::to_le_bytes);
         let counts = [self.bytes, self.items() as u64, self.leases.serial].map(u64::to_le_bytes);
@@ -121,7 +122,7 @@ impl Store {
         }
     }
 
-    /// Like [`crate::validate`], by the rules that the store follows now.
+    /// Like [`crate::validate`], but for the current state machine version.
     pub fn validate(&self, command: &[u8]) -> Result<(), String> {
         self.validate_bytes(&Bytes::copy_from_slice(command))
     }
@@ -145,7 +146,7 @@ impl Store {
         checked.map_err(|error| error.to_string())
     }
 
-    /// Fails under version 1 of the rules.
+    /// Fails in state machine version 1.
     pub fn check_upgraded(&self) -> Result<(), StoreError> {
         if self.rules >= RULES_WITH_REVISIONS { Ok(()) } else { Err(StoreError::NotUpgraded) }
     }
@@ -157,8 +158,8 @@ impl Store {
         self.history.complete_from() <= from
     }
 
-    /// The changes from a revision on that the store [keeps](Store::keeps), without the first changes,
-    /// whose size is `skipped`.
+    /// The changes starting at a [retained](Store::keeps) revision, skipping the first `skipped`
+    /// bytes.
     pub(crate) fn kept_changes(&self, from: i64, skipped: u64) -> impl Iterator<Item = Change<'_>> {
         self.history.changes_after(from, skipped)
     }
@@ -173,7 +174,7 @@ impl Store {
         self.history.skip(from, ranges, try_spend)
     }
 
-    /// The history from a revision on that the store keeps. It shares its memory with the store.
+    /// The history starting at a retained revision. It shares memory with the store.
     pub(crate) fn history_since(&self, revision: i64) -> History {
         self.history.since(revision)
     }
@@ -183,7 +184,8 @@ impl Store {
         self.history.start_of_newest(WINDOW_BYTES).max(self.compacted)
     }
 
-    /// Whether the command is a request. Version 1 of the rules must answer as if it knew none.
+    /// Whether the command is a request. State machine version 1 must behave as if requests did not
+    /// exist.
     pub(super) fn is_request(&self, command: &[u8]) -> bool {
         self.rules >= RULES_WITH_REVISIONS && Request::has_tag(command)
     }
@@ -197,7 +199,7 @@ impl Store {
         result
     }
 
-    /// Ends a command, before which the history had this size.
+    /// Completes a command. `history_before` is the size of the history before it ran.
     #[inline]
     pub(super) fn end_command(&mut self, history_before: u64) {
         self.base_revision = self.revision;
@@ -229,7 +231,7 @@ impl Store {
         Ok(CompactionResponse { header: ResponseHeader::at(self.revision) })
     }
 
-    /// The most bytes by which a request can enlarge the store. Deletions in it do not count.
+    /// An upper bound on the bytes that a request adds to the store, ignoring its deletions.
     pub(super) fn growth_of_request(&self, request: &Request, overhead: u64) -> u64 {
         match request {
             Request::Put(put) => self.growth_of_put(put, overhead),

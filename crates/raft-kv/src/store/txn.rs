@@ -1,4 +1,4 @@
-//! Puts, deletions of ranges and transactions.
+//! Puts, range deletions and transactions.
 
 use std::cell::LazyCell;
 use std::cmp::Ordering;
@@ -83,7 +83,8 @@ impl Store {
         Ok(PutResponse { header: ResponseHeader::at(self.revision), prev_kv })
     }
 
-    /// Deletes the first keys of a range, and adds them to `so_far`. Returns the response when no key is left.
+    /// Deletes the first keys of a range, and adds them to `so_far`. Returns the response when no
+    /// key is left.
     pub(super) fn delete_range(
         &mut self,
         delete: &DeleteRangeRequest,
@@ -116,8 +117,8 @@ impl Store {
         if is_missing { Err(StoreError::KeyNotFound) } else { Ok(()) }
     }
 
-    /// Chooses the operations, and checks them against the state before the transaction: first the
-    /// puts and then the reads, as etcd does. The reads may use the history from `oldest` on.
+    /// Selects the operations, and validates them against the state before the transaction: puts
+    /// first, then reads, as in etcd. Reads may use the history starting at `oldest`.
     pub(super) fn plan<'t>(
         &self,
         txn: &'t TxnRequest,
@@ -161,8 +162,8 @@ impl Store {
         Ok(())
     }
 
-    /// Whether a comparison holds for each key of its range. A range without keys compares like a key
-    /// whose numbers are 0, except that no comparison of its value holds.
+    /// Whether a comparison holds for every key in its range. An empty range compares like a key
+    /// whose metadata is all 0, except that value comparisons always fail.
     fn holds(&self, compare: &Compare, budget: &mut ReadBudget) -> Result<bool, StoreError> {
         let mut is_empty = true;
         for (_, entry) in self.entries(KeyRange::new(&compare.key, &compare.range_end)) {
@@ -197,7 +198,7 @@ fn branch(txn: &TxnRequest, succeeded: bool) -> impl Iterator<Item = &Op> {
     ops.iter().filter_map(|op| op.request.as_ref())
 }
 
-/// Gives the results of the operations the structure of their transaction.
+/// Nests the flat operation results to match the transaction's structure.
 fn nest(
     txn: &TxnRequest,
     outcomes: &mut std::vec::IntoIter<bool>,
@@ -220,8 +221,8 @@ fn expected_value(compare: &Compare) -> &[u8] {
     }
 }
 
-/// As in etcd, an operand of the wrong kind is 0, an unknown target is equal, and an unknown operator
-/// holds.
+/// As in etcd, an operand of the wrong type counts as 0, an unknown target compares equal, and an
+/// unknown operator succeeds.
 fn holds_for(compare: &Compare, info: KeyInfo, value: &[u8]) -> bool {
     let operand = match (CompareTarget::try_from(compare.target), &compare.target_union) {
         (Ok(CompareTarget::Version), Some(TargetUnion::Version(number)))

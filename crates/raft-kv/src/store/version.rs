@@ -1,15 +1,15 @@
-//! A key at one revision, and a change of a key.
+//! MVCC key versions, and the changes between them.
 
 use bytes::Bytes;
 
 use crate::messages::event::EventType;
 use crate::messages::{Event, KeyValue};
 
-/// An upper bound for the size of a change in a block, without its key and values. The rules depend
-/// on this number.
+/// An upper bound on the size of a change in a block, excluding its key and values. State machine
+/// behaviour depends on this value.
 pub(super) const CHANGE_OVERHEAD: usize = 96;
 
-/// What the store knows of a key besides its value.
+/// A key's metadata.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct KeyInfo {
     /// The revision at which the key was last created.
@@ -39,12 +39,12 @@ pub struct Version<'a> {
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Value<'a> {
-    /// A part of a block of the history.
+    /// A slice of a history block.
     Copied(&'a [u8]),
     Shared(&'a Bytes),
 }
 
-/// A put or a deletion of a key. A revision can have several changes, even of the same key.
+/// A put or a deletion. A revision can contain several changes, even to the same key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Change<'a> {
     /// The revision of the command.
@@ -58,11 +58,11 @@ pub struct Change<'a> {
 }
 
 impl KeyInfo {
-    /// Under version 1 of the rules, every key has these revisions.
+    /// The metadata of every key in state machine version 1.
     pub(super) const FIRST: Self =
         Self { create_revision: 1, mod_revision: 1, version: 1, lease: 0 };
 
-    /// The numbers of a key after a put at this revision.
+    /// A key's metadata after a put at this revision.
     pub(super) fn after_put(old: Option<Self>, revision: i64, lease: i64) -> Self {
         match old {
             Some(old) => Self { mod_revision: revision, version: old.version + 1, lease, ..old },
@@ -113,7 +113,7 @@ impl PartialEq for Version<'_> {
 impl Eq for Version<'_> {}
 
 impl Change<'_> {
-    /// The event for a watcher, with the old version if `prev_kv` asks for it.
+    /// The watch event, including the old version if `prev_kv` is set.
     pub fn event(&self, prev_kv: bool) -> Event {
         let (kind, kv) = match self.new {
             Some(new) => (EventType::Put, new.to_message(self.key)),
@@ -127,9 +127,9 @@ impl Change<'_> {
         Event { r#type: kind.into(), kv: Some(kv), prev_kv }
     }
 
-    /// The memory that the change counts for. The rules depend on this number.
+    /// The accounted size of the change. State machine behaviour depends on this value.
     pub fn size(&self) -> u64 {
-        let len = |version: Option<Version<'_>>| version.map_or(0, |it| it.value().len());
+        let len = |version: Option<Version<'_>>| version.map_or(0, |version| version.value().len());
         (CHANGE_OVERHEAD + self.key.len() + len(self.old) + len(self.new)) as u64
     }
 }

@@ -1,4 +1,4 @@
-//! Finds the watchers of a key.
+//! Indexes watchers by key, by prefix, and by range (in an interval tree).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -25,10 +25,10 @@ pub(super) struct WatcherIndex {
     len: usize,
 }
 
-/// An end of a range.
+/// A range endpoint.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Point {
-    /// Directly before this key, or with `true` directly after it.
+    /// Just before this key, or just after it if the flag is set.
     At(Key, bool),
     AfterAllKeys,
 }
@@ -72,7 +72,8 @@ impl WatcherIndex {
         }
     }
 
-    /// Adds the watchers of a key to `found`, either those of one stream or all. Returns the work.
+    /// Adds a key's watchers to `found`, optionally only those of one stream. Returns the work
+    /// done.
     pub(super) fn find(
         &self,
         key: &[u8],
@@ -89,8 +90,8 @@ impl WatcherIndex {
         let mut searched = self.prefixes.len();
         if !self.ranges.is_empty() {
             let key = Key::from_slice(key);
-            let place = Interval::new(Point::At(key.clone(), false), Point::At(key, true));
-            let ranges = self.ranges.find_all_overlap(&place);
+            let point = Interval::new(Point::At(key.clone(), false), Point::At(key, true));
+            let ranges = self.ranges.find_all_overlap(&point);
             searched += 8 + ranges.len();
             for (_, ids) in ranges {
                 add(ids);
@@ -100,7 +101,7 @@ impl WatcherIndex {
     }
 }
 
-/// Changes the watchers of an entry. The map keeps no empty entries.
+/// Updates an entry's watchers, and removes the entry if it becomes empty.
 fn update_entry(
     map: &mut BTreeMap<Bytes, Ids>,
     key: &Bytes,

@@ -1,9 +1,8 @@
-//! Passes over the history, which turn changes into responses.
+//! History scans (*passes*), which turn changes into responses.
 //!
-//! The shared pass serves the watchers that are up to date. Any other pass serves the watchers of
-//! one stream that are behind, and first skips the history that has none of their keys. A pass
-//! collects the events of each watcher in a batch, and a batch becomes a response only with whole
-//! revisions.
+//! The shared pass serves up-to-date watchers. A catch-up pass serves one stream's lagging
+//! watchers, and first skips history that does not affect their keys. A pass batches each watcher's
+//! events, and only whole revisions become a response.
 
 use std::collections::VecDeque;
 
@@ -19,38 +18,39 @@ use super::{
 use crate::messages::WatchResponse;
 use crate::{Change, KeyRange, Store};
 
-/// A stream that catches up reads about this many changes, and then lets the others continue.
+/// A catch-up pass reads about this many changes before yielding to other streams.
 const CATCH_UP_CHANGES: usize = 4_096;
 
-/// If a stream has more watchers than this that are behind, reading a section of the history is
-/// faster than searching it for each watcher.
+/// If a stream has more lagging watchers than this, scanning a history section is faster than
+/// searching it once per watcher.
 const SKIPPING_WATCHERS_MAX: usize = 256;
 
-/// etcd sends this many past events to a new watcher in one response, and its tests expect that even of
-/// large events. So the first response may exceed the limit of a stream by [`FIRST_RESPONSE_FACTOR`].
+/// etcd sends this many past events to a new watcher in one response, and its tests expect that
+/// even for large events. The first response may therefore exceed the stream limit by
+/// [`FIRST_RESPONSE_FACTOR`].
 const FIRST_RESPONSE_EVENTS: usize = 1_000;
 const FIRST_RESPONSE_FACTOR: usize = 16;
 
 /// Encoding this many bytes is a unit of work.
 const WORK_BYTES: usize = 1 << 10;
 
-/// gRPC's clients accept no larger message.
+/// The largest message that gRPC clients accept.
 const MESSAGE_BYTES_MAX: usize = i32::MAX as usize - RESPONSE_BYTES;
 
 const TOO_LARGE: &str =
-    "the events of a revision exceed 2 GiB, and the watcher allows no fragments";
+    "the events of a revision exceed 2 GiB, and the watcher does not allow fragments";
 
 #[derive(Debug, Default)]
 pub(super) struct Pass {
-    /// The stream that catches up. `None` for the shared pass.
+    /// The stream that is catching up. `None` for the shared pass.
     stream: Option<StreamId>,
     /// The first revision that has not been read completely.
     revision: i64,
-    /// The size of the changes of `revision` that have been read.
+    /// The size of the changes already read from `revision`.
     skipped: u64,
     last_revision: i64,
     changes: usize,
-    /// The watchers that still wait for the current change.
+    /// The watchers still waiting for the current change.
     targets: Vec<WatcherId>,
     /// The event of the current change, without and with the old version.
     events: [Option<Bytes>; 2],
@@ -70,7 +70,8 @@ pub(super) struct Batch {
     /// The number of events and the cost before this revision.
     events_before: usize,
     cost_before: usize,
-    /// The length of all events of this revision, also of those that did not fit, and of the longest.
+    /// The total length of this revision's events, including those that did not fit, and the length
+    /// of the longest.
     revision_len: usize,
     event_len_max: usize,
 }
@@ -80,7 +81,7 @@ impl Pass {
         Self { revision, last_revision, ..Self::default() }
     }
 
-    /// The state of the watchers that get events from this pass.
+    /// The state of the watchers that this pass serves.
     fn served_state(&self) -> WatcherState {
         if self.stream.is_some() { WatcherState::Behind } else { WatcherState::UpToDate }
     }
@@ -97,7 +98,7 @@ impl Batch {
 }
 
 impl Watchers {
-    /// Cancels the watchers of a stream whose events are gone, and begins a pass for the others.
+    /// Cancels the stream's watchers whose history is gone, and starts a pass for the others.
     pub(super) fn begin_catch_up(&mut self, id: StreamId, store: &Store) -> Option<Pass> {
         let stream = self.streams.get_mut(&id)?;
         stream.is_queued = false;
@@ -185,7 +186,7 @@ impl Watchers {
         true
     }
 
-    /// Offers a change to its watchers. Returns whether all have had it.
+    /// Offers a change to its watchers. Returns whether all of them were reached.
     fn distribute(&mut self, pass: &mut Pass, change: &Change<'_>) -> bool {
         if pass.targets.is_empty() {
             let work = self.index.find(change.key, pass.stream, &mut pass.targets);
@@ -203,8 +204,8 @@ impl Watchers {
         pass.targets.is_empty()
     }
 
-    /// Adds a change to the batch of a watcher, or stops the watcher if there is no space. Returns the
-    /// work of encoding.
+    /// Adds a change to a watcher's batch, or stops the watcher if it does not fit. Returns the
+    /// encoding work.
     fn offer(&mut self, pass: &mut Pass, (id, watch_id): WatcherId, change: &Change<'_>) -> usize {
         let Some(Stream { watchers, unsent, bytes_needed, .. }) = self.streams.get_mut(&id) else {
             return 0;
@@ -260,7 +261,7 @@ impl Watchers {
             }
         }
 
-        // The event does not fit, and a batch must not keep a part of a revision.
+        // The event does not fit, and a batch must not contain a partial revision.
         let dropped = batch.drop_revision();
         *unsent -= dropped;
         memory.unsent -= dropped;
@@ -305,7 +306,7 @@ impl Watchers {
             self.ready.insert(id);
         }
 
-        // The store may have been replaced since the pass has read the revision.
+        // The store may have been replaced since the pass read the revision.
         let is_whole = next < pass.revision && next <= store.revision() && store.keeps(next);
         if state == WatcherState::Oversized && is_whole {
             let len = batch.revision_len;
@@ -342,7 +343,7 @@ impl Watchers {
         }
     }
 
-    /// Notes that the watchers of the pass have everything before `revision`.
+    /// Records that the pass has delivered everything before `revision`.
     fn end_catch_up(&mut self, id: StreamId, revision: i64) {
         let Some(stream) = self.streams.get_mut(&id) else { return };
         stream.is_behind = false;
@@ -364,7 +365,7 @@ impl Watchers {
 }
 
 impl Memory {
-    /// The memory for the events of a large revision that are encoded at a time.
+    /// The memory needed for one encoded chunk of a large revision.
     fn cost_of_large_revision(&self, event_len_max: usize, has_fragments: bool) -> usize {
         let fragment = if has_fragments { self.limits.fragment_bytes } else { 0 };
         (2 * (ENCODED_AT_ONCE + fragment + event_len_max)).min(self.limits.unsent_bytes_max / 2)

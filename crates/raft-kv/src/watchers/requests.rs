@@ -1,4 +1,4 @@
-//! The requests of a stream, and the responses that report progress.
+//! Watch stream requests and progress notifications.
 
 use bytes::Bytes;
 
@@ -13,23 +13,23 @@ use crate::messages::watch_request::RequestUnion;
 use crate::messages::{ResponseHeader, WatchCreateRequest, WatchRequest, WatchResponse};
 use crate::{KEY_BYTES_MAX, KeyRange, Store};
 
-/// In a request to create a watcher, this id lets the node choose the next free id.
+/// In a create request, asks the node to assign the next free ID.
 const ANY_ID: i64 = 0;
 
-/// The watch id of a response that is not about a particular watcher.
+/// The watch ID of a response that is not about a particular watcher.
 const NO_WATCHER: i64 = -1;
 
-// The reasons for refusing a watcher. The first three are etcd's.
+// Reasons for rejecting a watcher. The first three are etcd's.
 const COMPACTED: &str = "etcdserver: mvcc: required revision has been compacted";
 const RANGE_EMPTY: &str = "mvcc: watcher range is empty";
 const ID_IN_USE: &str = "mvcc: duplicate watch ID provided on the WatchStream";
 const TOO_MANY: &str = "etcdserver: too many requests";
 const KEY_TOO_LONG: &str = "etcdserver: request is too large";
 
-/// Work for a stream that waits for its round.
+/// Queued work for a stream.
 #[derive(Debug)]
 pub(super) enum Job {
-    /// Creates a watcher with this id, which may be [`ANY_ID`].
+    /// Creates a watcher with this ID, which may be [`ANY_ID`].
     Create(i64, Box<Watcher>),
     Refuse(&'static str),
     Cancel(i64),
@@ -51,7 +51,7 @@ impl Job {
     }
 
     fn create(request: &WatchCreateRequest) -> Self {
-        // The empty key stands for the smallest valid key.
+        // The empty key means the smallest valid key.
         let key: &[u8] = if request.key.is_empty() { &[0] } else { &request.key };
         if request.start_revision < 0 {
             return Self::Refuse(COMPACTED);
@@ -59,7 +59,7 @@ impl Job {
         if KeyRange::new(key, &request.range_end).is_empty() {
             return Self::Refuse(RANGE_EMPTY);
         }
-        // The range that begins after the longest key has one more byte.
+        // A range that starts just after the longest key needs one more byte.
         if key.len().max(request.range_end.len()) > KEY_BYTES_MAX + 1 {
             return Self::Refuse(KEY_TOO_LONG);
         }
@@ -88,13 +88,16 @@ impl Job {
 }
 
 impl Watchers {
-    /// Whether the driver may pass on another request of this stream. If not, it asks again when the
-    /// stream is ready, or after it has sent something. A stream that is full of events accepts requests.
+    /// Whether the driver may submit another request for this stream. If not, it checks again when
+    /// the stream is ready, or after sending something. A stream that is full of events still
+    /// accepts requests.
     pub fn accepts_requests(&self, id: StreamId) -> bool {
-        self.streams.get(&id).is_some_and(|it| it.unsent <= 2 * self.memory.stream_bytes_max())
+        self.streams
+            .get(&id)
+            .is_some_and(|stream| stream.unsent <= 2 * self.memory.stream_bytes_max())
     }
 
-    /// Queues a request. The answers have the order of the requests.
+    /// Queues a request. Responses are sent in request order.
     pub fn request(&mut self, id: StreamId, request: WatchRequest) {
         let job = match request.request_union {
             Some(RequestUnion::CreateRequest(create)) => Job::create(&create),
@@ -105,7 +108,7 @@ impl Watchers {
         self.queue(id, job);
     }
 
-    /// Queues the refusal of a create request.
+    /// Queues the rejection of a create request.
     pub fn refuse(&mut self, id: StreamId, reason: &'static str) {
         self.queue(id, Job::Refuse(reason));
     }
@@ -183,7 +186,7 @@ impl Watchers {
         }
     }
 
-    /// Answers a waiting progress request, unless a watcher of the stream is behind.
+    /// Responds to a pending progress request, unless one of the stream's watchers is behind.
     pub(super) fn answer_progress(&mut self, id: StreamId) {
         let Some(stream) = self.streams.get_mut(&id) else { return };
         if stream.is_behind || !std::mem::take(&mut stream.owes_progress) {
@@ -217,8 +220,8 @@ impl Watchers {
 
 impl Watcher {
     /// Whether a progress response may report `revision`, the last one before the shared position.
-    /// The client resumes after the reported revision, so the watcher must have got all events up
-    /// to it, and must not be ahead of it.
+    /// The client resumes after the reported revision, so the watcher must have received all events
+    /// up to it, and must not be ahead of it.
     fn has_reached(&self, revision: i64) -> bool {
         self.state == WatcherState::UpToDate
             && self.options.start_revision <= revision
@@ -231,7 +234,7 @@ impl WatchResponse {
         Self { header: ResponseHeader::at(revision), ..Self::default() }
     }
 
-    /// The end of a watcher that could begin again at `compact_revision`.
+    /// The final response for a watcher that could be recreated at `compact_revision`.
     pub(super) fn compacted(compact_revision: i64) -> Self {
         Self { compact_revision, ..Self::at(0) }
     }

@@ -10,19 +10,19 @@ use crate::messages::WatchResponse;
 use crate::store::History;
 use crate::{Change, KeyRange, Store};
 
-/// The memory of a response besides its events.
+/// The memory overhead per response.
 pub(super) const RESPONSE_BYTES: usize = 256;
 
-/// The memory of an event besides its encoding.
+/// The memory overhead per event.
 const EVENT_BYTES: usize = 64;
 
-/// More than the encoding of a response without its events.
+/// An upper bound on the encoded size of a response without events.
 const HEAD_BYTES_MAX: usize = 64;
 
 /// A response encodes about this many bytes of a large revision at a time.
 pub(super) const ENCODED_AT_ONCE: usize = 32 << 10;
 
-/// A response of a watch stream. Its encoding is that of `head`, followed by all events.
+/// A watch response, encoded as `head` followed by all events.
 #[derive(Debug)]
 pub struct EncodedResponse {
     /// The response without its events. The header has only the revision.
@@ -33,7 +33,7 @@ pub struct EncodedResponse {
     cost: usize,
 }
 
-/// The events of a revision that are too many to encode at once. They stay in the history's form.
+/// A revision with too many events to encode up front. They stay in the history's format.
 #[derive(Debug)]
 struct LargeRevision {
     history: History,
@@ -56,7 +56,7 @@ impl EncodedResponse {
         Self::new(head, VecDeque::new(), RESPONSE_BYTES)
     }
 
-    /// The response with the events of the watcher's next revision, whose encoding has `len` bytes.
+    /// Creates a response for the watcher's next revision, whose events encode to `len` bytes.
     pub(super) fn of_large_revision(
         head: WatchResponse,
         store: &Store,
@@ -78,17 +78,17 @@ impl EncodedResponse {
         response
     }
 
-    /// The memory that the response counts for until it is sent.
+    /// The memory charged for the response until it is sent.
     pub fn cost(&self) -> usize {
         self.cost
     }
 
-    /// The length of the encoding of the events that are left.
+    /// The encoded length of the remaining events.
     pub fn events_len(&self) -> usize {
         self.events.iter().map(Bytes::len).sum::<usize>() + self.unencoded_len()
     }
 
-    /// Whether any bytes of events are left.
+    /// Whether any event data remains.
     pub fn has_events(&self) -> bool {
         !self.events.is_empty()
     }
@@ -114,8 +114,8 @@ impl EncodedResponse {
         self.head
     }
 
-    /// Takes the first events, at least one, as a fragment of less than `bytes`. Returns `None` if the
-    /// whole response needs no more than that.
+    /// Takes the first events, at least one, as a fragment of less than `bytes`. Returns `None` if
+    /// the whole response needs no more than that.
     pub(super) fn split_fragment(&mut self, bytes: usize) -> Option<Self> {
         let mut count = 0;
         let mut len = HEAD_BYTES_MAX;
@@ -130,7 +130,7 @@ impl EncodedResponse {
             count += 1;
         }
         let events: VecDeque<Bytes> = self.events.drain(..count).collect();
-        // The cost of a large revision lasts until its last fragment is sent.
+        // A large revision is charged until its last fragment is sent.
         let cost = match self.rest {
             Some(_) => 0,
             None => events.iter().map(|event| cost_of_event(event)).sum(),
@@ -143,7 +143,7 @@ impl EncodedResponse {
         self.rest.as_ref().map_or(0, |rest| rest.len)
     }
 
-    /// Encodes further events of a large revision, if any are left.
+    /// Encodes the next chunk of a large revision, if any.
     fn encode_more(&mut self) {
         let Some(rest) = self.rest.as_mut().filter(|rest| rest.len > 0) else { return };
         let left = rest.len.saturating_sub(ENCODED_AT_ONCE);

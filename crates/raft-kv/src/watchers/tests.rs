@@ -1,4 +1,4 @@
-//! Single cases of watches. `model` and `long_history` have the random tests.
+//! Example-based watch tests. The randomized tests are in `model` and `long_history`.
 
 mod long_history;
 mod model;
@@ -75,7 +75,7 @@ fn progress() -> WatchRequest {
     request(RequestUnion::ProgressRequest(WatchProgressRequest {}))
 }
 
-/// A response in a few words: the watch id, the revision of the header, and the content.
+/// Summarizes a response: the watch ID, the header revision and the content.
 fn describe(response: &WatchResponse) -> String {
     let mut words = vec![format!("{}@{}", response.watch_id, response.header.unwrap().revision)];
     words.extend(response.created.then(|| "created".to_owned()));
@@ -110,20 +110,20 @@ impl Member {
         let calls = (1..100_000).find(|_| !self.watchers.advance(&self.store, WORK));
         let unread_from = self.watchers.unread_from();
         self.store.limit_history(HistoryLimits { bytes: 0, unread_from, unread_bytes: 20 << 20 });
-        calls.expect("the work ends")
+        calls.expect("the work terminates")
     }
 
-    /// Writes more than a stream takes at a time, and compacts it.
+    /// Writes more than a stream can buffer, and compacts it.
     fn write_and_compact(&mut self) {
         self.put(&["a"; 30], 100_000);
         let revision = self.store.revision();
         compact(&mut self.store, revision);
     }
 
-    /// The number of events that the client gets, unless its watcher is cancelled.
+    /// The number of events that the client receives, unless its watcher is cancelled.
     fn event_count(&mut self) -> Option<usize> {
         let responses = self.receive_from(self.stream);
-        responses.iter().map(|it| (!it.canceled).then_some(it.events.len())).sum()
+        responses.iter().map(|response| (!response.canceled).then_some(response.events.len())).sum()
     }
 
     fn send(&mut self, request: WatchRequest) {
@@ -282,7 +282,7 @@ fn history_is_not_kept_for_a_late_stream_or_beyond_its_limit() {
     slow.tick(10);
     (0..4).for_each(|_| flooded.write_and_compact());
     assert!(flooded.store.history_bytes() <= 20 << 20);
-    assert_eq!([stalled, slow, flooded].map(|mut it| it.event_count()), [None; 3]);
+    assert_eq!([stalled, slow, flooded].map(|mut member| member.event_count()), [None; 3]);
 }
 
 #[test]
@@ -344,7 +344,7 @@ fn change_reaches_exactly_the_watchers_whose_ranges_contain_its_key() {
         let key: u32 = random.random_range(1000..2000);
         member.put(&[&key.to_string()], 1);
         let reached: BTreeSet<_> =
-            member.receive_from(member.stream).iter().map(|it| it.watch_id).collect();
+            member.receive_from(member.stream).iter().map(|response| response.watch_id).collect();
         assert!(
             ranges.iter().filter(|(_, range)| range.contains(&key)).map(|(id, _)| id).eq(&reached)
         );
@@ -418,7 +418,10 @@ fn huge_revision_takes_many_calls_and_one_response() {
     delete_prefix(&mut member.store, "a");
     assert!(member.advance() > 10_000 / WORK);
     let responses = member.receive_from(member.stream);
-    assert_eq!(responses.iter().map(|it| it.events.len()).collect::<Vec<_>>(), [10_000]);
+    assert_eq!(
+        responses.iter().map(|response| response.events.len()).collect::<Vec<_>>(),
+        [10_000]
+    );
 }
 
 #[test]
@@ -451,7 +454,7 @@ fn revision_that_cannot_fit_in_memory_is_encoded_as_the_client_reads() {
     member.advance();
     assert!(member.watchers.bytes() <= idle + 100_000);
     let mut responses = member.receive();
-    responses.sort_by_key(|it| it.as_bytes()[0]);
+    responses.sort_by_key(|summary| summary.as_bytes()[0]);
     let expected = [
         "0@6 -a16<2 -a26<3 -a36<4",
         "0@7 +a7",
@@ -498,7 +501,7 @@ fn client_that_reads_no_answers_cannot_send_requests_without_end() {
     assert!(member.watchers.accepts_requests(member.stream));
 }
 
-/// The driver checks the rights for these ranges before it takes a response.
+/// The driver checks permissions for these ranges before it takes a response.
 #[test]
 fn range_counts_from_the_request_until_the_last_response_is_taken() {
     let mut store = Store::new();

@@ -1,4 +1,4 @@
-//! Users, roles and rights: version 3 of the rules.
+//! RBAC in state machine version 3.
 
 use bytes::Bytes;
 use proptest::prelude::*;
@@ -32,7 +32,8 @@ fn grant(store: &mut Store, role: &str, kind: Type, keys: [&[u8]; 2]) -> Result<
     apply(store, &AuthChange { permission, ..AuthChange::new(GrantPermission, "", role) })
 }
 
-/// A store with authentication. The user `u` has the role `r`, which may use `a` to `c`, and write `w`.
+/// A store with authentication. The user `u` has the role `r`, which may use `a` to `c`, and write
+/// `w`.
 fn guarded() -> (Store, Identity) {
     let mut store = Store::new();
     store.use_rules(RULES_MAX);
@@ -123,7 +124,7 @@ fn use_of_a_lease_needs_the_right_to_write_all_its_keys() {
     }
 }
 
-/// A node that lags has prepared the command, and the store still decides with its present users.
+/// Even if a lagging node prepared the command, the store authorizes it against the current users.
 #[test]
 fn store_denies_a_command_that_was_prepared_before_a_revocation() {
     let write = Command::Put { key: "a".into(), value: "1".into() }.encode();
@@ -200,18 +201,19 @@ fn invalid_change_has_its_error_and_changes_nothing() {
 fn users_roles_and_keys_have_limits_and_count_in_the_quota() {
     let (mut store, _) = guarded();
     let mut fill = |add: &dyn Fn(&mut Store, &str) -> Result<(), AuthError>| {
-        let first_error = |at: usize| add(&mut store, &at.to_string()).err().map(|it| (at, it));
+        let first_error =
+            |at: usize| add(&mut store, &at.to_string()).err().map(|error| (at, error));
         (0..).find_map(first_error).unwrap()
     };
     assert_eq!(
-        fill(&|it, name| change(it, AddUser, name, "")),
+        fill(&|store, name| change(store, AddUser, name, "")),
         (NAMES_MAX - 2, AuthError::TooManyUsers)
     );
     assert_eq!(
-        fill(&|it, name| change(it, AddRole, "", name)),
+        fill(&|store, name| change(store, AddRole, "", name)),
         (NAMES_MAX - 1, AuthError::TooManyRoles)
     );
-    let roles = fill(&|it, name| change(it, GrantRole, "0", name));
+    let roles = fill(&|store, name| change(store, GrantRole, "0", name));
     assert_eq!(roles, (USER_ROLES_MAX, AuthError::TooManyRolesOfUser));
     assert_eq!(store.items(), 2 * NAMES_MAX + USER_ROLES_MAX + 4);
     let mut auth = (**store.auth()).clone();
@@ -220,7 +222,7 @@ fn users_roles_and_keys_have_limits_and_count_in_the_quota() {
 
     let growth = |kind| store.growth(&Identity::Node.change(&AuthChange::new(kind, "u", "r")));
     assert_eq!(
-        [AddUser, GrantRole, ChangePassword, RevokeRole].map(|it| growth(it) > 0),
+        [AddUser, GrantRole, ChangePassword, RevokeRole].map(|kind| growth(kind) > 0),
         [true, true, false, false]
     );
     for (member, start) in (1..=300).map(|member| (member, 0)).chain((0..9).map(|start| (1, start)))
@@ -231,7 +233,7 @@ fn users_roles_and_keys_have_limits_and_count_in_the_quota() {
     }
     let keys = store.auth().token_keys();
     let of_first: Vec<_> =
-        keys.iter().filter(|it| it.member == 1).map(|it| it.public_key[0]).collect();
+        keys.iter().filter(|key| key.member == 1).map(|key| key.public_key[0]).collect();
     assert_eq!((keys.len(), of_first), (256, vec![5, 6, 7, 8]));
 }
 
@@ -250,7 +252,7 @@ fn image_has_the_users_and_their_rights() {
     assert_ne!(restored.digest(), store.digest());
 }
 
-/// An older program may apply the same log.
+/// An older binary may apply the same log.
 #[test]
 fn older_rules_know_no_identities_and_no_users() {
     let mut store = upgraded();
@@ -312,7 +314,7 @@ proptest! {
         }
         for range in ends[1..].iter().flat_map(|key| ends.iter().map(|end| KeyRange::new(key, end))) {
             let mut needed = keys.iter().filter(|key| range.contains(key) || ***key == *range.key);
-            let expected = needed.all(|key| granted.iter().any(|it| it.contains(key)));
+            let expected = needed.all(|key| granted.iter().any(|grant| grant.contains(key)));
             prop_assert_eq!(rights.allows(range, KeyUse::Read), expected, "{:?} in {:?}", range, granted);
             prop_assert!(!rights.allows(range, KeyUse::Write));
         }

@@ -1,4 +1,4 @@
-//! Every value survives its encoding, has exactly one encoding, and all other bytes are refused.
+//! Every value round-trips and has exactly one encoding. All other input is rejected.
 
 use bytes::Bytes;
 use proptest::prelude::*;
@@ -88,7 +88,7 @@ proptest! {
         prop_assert_eq!(word.decode(&word.encode()), Ok(word));
     }
 
-    /// Bytes that are shorter or longer than the encoding are refused.
+    /// Truncated input and trailing bytes are rejected.
     #[test]
     fn cut_and_trailing_bytes_are_refused(word in words(), surplus in 1..9_usize) {
         let bytes = word.encode();
@@ -99,7 +99,7 @@ proptest! {
         prop_assert_eq!(word.decode(&longer), Err(DecodeError::Trailing(surplus)));
     }
 
-    /// Changed bytes give an error, or another value with exactly this encoding.
+    /// Mutated bytes decode to an error, or to another value with exactly this encoding.
     #[test]
     fn each_value_has_one_encoding(word in words(), position: prop::sample::Index, byte: u8) {
         let mut bytes = word.encode().to_vec();
@@ -111,7 +111,7 @@ proptest! {
         }
     }
 
-    /// No bytes make a decoder panic, and only valid commands change the store.
+    /// No input makes a decoder panic, and only valid commands change the store.
     #[test]
     fn garbage_is_survived(tag in 0..9_u8, garbage in prop::collection::vec(any::<u8>(), 0..40)) {
         let bytes = Bytes::from([&[tag], &garbage[..]].concat());
@@ -136,7 +136,7 @@ proptest! {
     }
 }
 
-/// A wrong count or length is refused before any memory is allocated for it.
+/// A wrong count or length is rejected before any memory is allocated for it.
 #[test]
 fn lengths_that_lie_cost_nothing() {
     let huge = [&[2, 0][..], &u32::MAX.to_le_bytes(), &[0; 16]].concat();
@@ -145,7 +145,7 @@ fn lengths_that_lie_cost_nothing() {
     assert_eq!(Command::decode(&huge.into()), Err(DecodeError::Truncated));
 }
 
-/// These encodings are stored on disks, so they must never change.
+/// These encodings are persisted, so they must never change.
 #[test]
 fn stored_encodings_are_unchanged() {
     let bytes = Bytes::from_static;
@@ -198,7 +198,7 @@ fn limits_are_kept() {
                 assert_eq!(reply, Reply::Invalid(error));
                 assert_eq!(store, Store::new());
             }
-            (complaint, verdict) => panic!("wanted {complaint:?}, got {verdict:?}"),
+            (complaint, verdict) => panic!("expected {complaint:?}, got {verdict:?}"),
         }
     }
 }

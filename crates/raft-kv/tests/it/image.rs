@@ -42,7 +42,7 @@ proptest! {
         prop_assert_eq!(image_of(&restored), image_of(&store));
     }
 
-    /// Every truncated image is refused.
+    /// Every truncated image is rejected.
     #[test]
     fn cut_images_are_refused(commands in prop::collection::vec(commands(), 0..20)) {
         let mut store = Store::new();
@@ -56,7 +56,7 @@ proptest! {
         }
     }
 
-    /// Changed images give an error or a state with exactly this image, but never a panic.
+    /// A mutated image yields an error or a state with exactly this image, but never a panic.
     #[test]
     fn altered_images_are_survived(position: prop::sample::Index, byte: u8) {
         let mut store = Store::new();
@@ -108,7 +108,7 @@ fn a_state_has_one_image() {
     assert_ne!(image_of(&short), image_of(&long));
 }
 
-/// Damaged images are refused, whatever the damage is.
+/// Images with various types of corruption are rejected.
 #[test]
 fn garbage_is_refused() {
     let refusal = |bytes: &[u8]| {
@@ -125,11 +125,11 @@ fn garbage_is_refused() {
         out
     };
     assert!(Store::restore(&mut &image(&[(b"a", b""), (b"b", b"")])[..]).is_ok());
-    assert!(refusal(b"something else altogether").contains("begin"));
+    assert!(refusal(b"something else altogether").contains("magic number"));
     assert!(refusal(&image(&[(b"b", b""), (b"a", b"")])).contains("order"));
     assert!(refusal(&image(&[(b"a", b""), (b"a", b"")])).contains("order"));
     assert!(refusal(&image(&[(b"", b"")])).contains("order"));
-    assert!(refusal(&image(&[(&[1; 4097], b"")])).contains("longer"));
+    assert!(refusal(&image(&[(&[1; 4097], b"")])).contains("too long"));
     // If the count is too large, the reader stops at the end of the input.
     let mut endless = image(&[]);
     let at = endless.len() - 8;

@@ -1,4 +1,4 @@
-//! Tests of the public interface of the store.
+//! Tests for the store's public API.
 
 #![cfg(test)]
 

@@ -120,7 +120,7 @@ proptest! {
 fn pairs_of(answer: Answer) -> (Vec<(Bytes, Bytes)>, bool) {
     match answer {
         Answer::Pairs { pairs, more } => (pairs, more),
-        Answer::Value(value) => panic!("a range gives pairs, not {value:?}"),
+        Answer::Value(value) => panic!("expected pairs, got {value:?}"),
     }
 }
 
@@ -128,7 +128,7 @@ fn all(start: Bytes) -> Query {
     Query::Range { start, end: Bytes::new(), limit: 0 }
 }
 
-/// Answers have limits for pairs and for bytes, but always contain at least one pair.
+/// Responses are bounded in pairs and bytes, but always contain at least one pair.
 #[test]
 fn answers_are_bounded() {
     let mut store = Store::new();

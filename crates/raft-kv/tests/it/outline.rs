@@ -1,4 +1,4 @@
-//! The outline of a request, against the decoded request.
+//! Checks request outlines against the decoded requests.
 
 use bytes::Bytes;
 use proptest::prelude::*;
@@ -47,7 +47,7 @@ fn requests() -> impl Strategy<Value = Request> {
             )),
         ];
     let op = op.prop_recursive(3, 16, 4, |op| txns_of(op).prop_map(Op::RequestTxn));
-    op.prop_filter_map("a read is no command", |op| match op {
+    op.prop_filter_map("a read is not a command", |op| match op {
         Op::RequestPut(put) => Some(Request::Put(put)),
         Op::RequestDeleteRange(delete) => Some(Request::DeleteRange(delete)),
         Op::RequestTxn(txn) => Some(Request::Txn(txn)),
@@ -66,7 +66,7 @@ fn cost_of(op: &Op) -> (u64, bool) {
                 let costs = ops.iter().filter_map(|op| op.request.as_ref()).map(cost_of);
                 costs.fold((0, false), |sum, cost| (sum.0 + cost.0, sum.1 || cost.1))
             });
-            let compares_range = txn.compare.iter().any(|it| !it.range_end.is_empty());
+            let compares_range = txn.compare.iter().any(|compare| !compare.range_end.is_empty());
             (success.0.max(failure.0), success.1 || failure.1 || compares_range)
         }
     }
@@ -90,7 +90,7 @@ proptest! {
         prop_assert_eq!((items_written_max, may_take_long), expected(request));
     }
 
-    /// Protobuf merges messages that follow each other.
+    /// Protobuf merges concatenated messages.
     #[test]
     fn outline_is_never_too_low(first in requests(), second in requests(), at: prop::sample::Index, byte in 0..40_u8) {
         let merged = [&first.encode()[..], &second.encode()[1..]].concat();

@@ -1,4 +1,4 @@
-//! Single requests of version 2 of the rules: their encoding, their checks and their limits.
+//! Encoding, validation and limits of the requests in state machine version 2.
 
 use bytes::Bytes;
 use proptest::prelude::*;
@@ -55,8 +55,8 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat()
 }
 
-/// Logs contain the requests, the divergence check hashes the responses and the digest, and snapshots
-/// contain the image. So none of these bytes may ever change.
+/// None of these bytes may ever change: the Raft log contains the requests, the divergence check
+/// hashes the responses and the digest, and snapshots contain the image.
 #[test]
 fn requests_responses_and_image_have_fixed_bytes() {
     let compare = Compare {
@@ -114,12 +114,15 @@ fn image_has_each_version_of_the_history_once() {
 #[test]
 fn a_request_for_another_state_machine_is_refused_by_name() {
     let store = Store::new();
-    for refusal in [store.validate(b"{}").unwrap_err(), store.query_bytes(b"{}").unwrap_err()] {
-        assert!(refusal.ends_with("of the key-value store: unknown kind 123"), "{refusal}");
+    for (what, error) in [
+        ("command", store.validate(b"{}").unwrap_err()),
+        ("query", store.query_bytes(b"{}").unwrap_err()),
+    ] {
+        assert_eq!(error, format!("invalid key-value store {what}: unknown kind 123"));
     }
 }
 
-/// An older program must be able to apply the same log and to read the same snapshot.
+/// An older binary must be able to apply the same log and read the same snapshot.
 #[test]
 fn rules_1_know_no_requests() {
     let mut store = Store::new();
@@ -180,7 +183,8 @@ fn revoke_deletes_only_keys_that_still_have_the_lease_and_are_allowed() {
         assert_eq!(run(&mut store, &refused), Err(StoreError::PermissionDenied));
     }
     run(&mut store, &revoke(&["web/", "db/"])).unwrap();
-    let deleted: Vec<_> = store.changes(store.revision()).unwrap().map(|it| it.key).collect();
+    let deleted: Vec<_> =
+        store.changes(store.revision()).unwrap().map(|change| change.key).collect();
     assert_eq!(deleted, [&b"db/a"[..], b"web/a", b"web/b"]);
     assert_eq!((store.len(), store.items()), (1, 1));
 }
@@ -268,7 +272,7 @@ fn short_read_gives_up_at_its_budget() {
 proptest! {
     #![proptest_config(crate::revisions::seeded(2000))]
 
-    /// A panic would stop every node, again after each restart.
+    /// A panic would put every node into a crash loop.
     #[test]
     fn garbage_is_answered(tag in 16..=22_u8, body in prop::collection::vec(0..36_u8, 0..24)) {
         let mut store = upgraded();

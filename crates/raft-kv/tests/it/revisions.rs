@@ -1,5 +1,5 @@
-//! Random commands under version 2 of the rules: the history matches the earlier states, and no
-//! result depends on how much history a node has.
+//! Property tests for state machine version 2: the history matches earlier states, and no result
+//! depends on how much history a node retains.
 
 use std::collections::BTreeMap;
 
@@ -78,7 +78,7 @@ fn read(store: &Store, revision: i64) -> Result<Vec<KeyValue>, StoreError> {
     store.range(&all_at(revision), ReadBudget::UNLIMITED).map(|response| response.kvs)
 }
 
-/// Applies a command in parts that delete a single key.
+/// Applies a command incrementally, deleting one key per batch.
 fn apply_in_parts(store: &mut Store, command: &Bytes) -> Bytes {
     let mut long = LongCommands::default();
     while long.prepare(store, command, 1) > 0 {}
@@ -101,7 +101,7 @@ fn check_history(store: &Store, states: &BTreeMap<i64, Vec<KeyValue>>) {
         assert!(read(store, revision).unwrap() == *state, "read at {revision}");
         let Some(next) = states.get(&(revision + 1)) else { continue };
         let mut keys: BTreeMap<_, _> =
-            state.iter().map(|it| (it.key.clone(), it.clone())).collect();
+            state.iter().map(|kv| (kv.key.clone(), kv.clone())).collect();
         let changes = store.changes(revision + 1).unwrap();
         for change in changes.take_while(|change| change.revision == revision + 1) {
             let event = change.event(true);
@@ -149,7 +149,7 @@ proptest! {
             // Without a new revision, no key has changed.
             prop_assert!(*states.entry(full.revision()).or_insert_with(|| state.clone()) == state);
             for id in 1..3 {
-                let attached = state.iter().filter(|it| it.lease == id).map(|it| &*it.key);
+                let attached = state.iter().filter(|kv| kv.lease == id).map(|kv| &*kv.key);
                 prop_assert!(short.lease_keys(id).eq(attached));
             }
         }
@@ -160,7 +160,7 @@ proptest! {
     }
 }
 
-/// A replica skips a repeated write, although it has prepared the write.
+/// A replica skips a duplicate write even if it has already prepared it.
 #[test]
 fn skipped_long_command_changes_nothing() {
     let mut store = upgraded();
@@ -199,7 +199,7 @@ fn history_stays_within_its_limit_but_keeps_the_last_revision() {
     let all = DeleteRangeRequest { key: "\0".into(), range_end: "\0".into(), prev_kv: false };
     run(&mut store, &Request::DeleteRange(all)).unwrap();
     assert_eq!(store.changes(store.revision()).unwrap().count(), 8000);
-    // A snapshot has no room for this revision.
+    // This revision is too large for a snapshot.
     let restored = Store::restore(&mut &image_of(&store, 0)[..]).unwrap();
     assert_eq!(restored.changes(store.revision()).err(), Some(StoreError::Compacted));
     assert_eq!(read(&restored, store.revision()), Ok(Vec::new()));
@@ -208,7 +208,7 @@ fn history_stays_within_its_limit_but_keeps_the_last_revision() {
     assert!(store.history_bytes() <= 2 << 20);
 }
 
-/// The store sorts in steps, to keep only few keys in memory.
+/// The store sorts incrementally, to keep few keys in memory.
 #[test]
 fn limit_applies_after_sorting_the_whole_range() {
     let mut store = upgraded();
@@ -220,7 +220,7 @@ fn limit_applies_after_sorting_the_whole_range() {
     let request =
         RangeRequest { limit: 3, sort_order, sort_target, max_create_revision: 500, ..all_at(0) };
     let response = store.range(&request, ReadBudget::UNLIMITED).unwrap();
-    let revisions: Vec<i64> = response.kvs.iter().map(|it| it.create_revision).collect();
+    let revisions: Vec<i64> = response.kvs.iter().map(|kv| kv.create_revision).collect();
     assert_eq!((revisions, response.more, response.count), (vec![500, 499, 498], true, 1000));
 }
 
@@ -237,7 +237,7 @@ fn damaged_image_of_rules_2_never_panics() {
         let mut flipped = image.clone();
         flipped[at] ^= 0x81;
         assert!(
-            Store::restore(&mut &flipped[..]).ok().is_none_or(|it| it != store),
+            Store::restore(&mut &flipped[..]).ok().is_none_or(|restored| restored != store),
             "flip at {at}"
         );
     }

@@ -1,10 +1,10 @@
-//! Lets a reader skip the parts of the history that have none of its keys.
+//! A lazily built key index, with which a reader skips history that does not affect its keys.
 //!
 //! Consecutive blocks form a section. The first reader of a section sorts references to its keys,
-//! and each later reader needs one binary search. So writes do no sorting, and all watchers that
+//! and each later reader needs one binary search. Writes therefore never sort, and watchers that
 //! resume together share one pass.
 //!
-//! A reference has four bytes, which fit into the overhead that each change counts for.
+//! A reference takes four bytes, which the per-change overhead covers.
 
 use std::cmp::Ordering::{Equal, Greater, Less};
 use std::sync::{Arc, OnceLock};
@@ -15,13 +15,14 @@ use imbl::Vector;
 use super::{Block, History};
 use crate::KeyRange;
 
-/// A section has at least this many changes. Larger sections leave more of the newest changes outside any section.
+/// A section has at least this many changes. Larger sections leave more of the newest changes
+/// outside any section.
 pub(crate) const SECTION_CHANGES: usize = 2048;
 
-/// The search for a range in a section takes about as long as reading this many changes.
+/// Looking up a range in a section costs about as much as reading this many changes.
 const SEARCH_WORK: usize = 4;
 
-/// The sections of all closed blocks, except for some of the oldest and of the newest blocks.
+/// Sections covering all closed blocks, except some of the oldest and newest.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sections {
     all: Vector<Arc<Section>>,
@@ -37,14 +38,14 @@ pub(super) struct Sections {
 struct Section {
     blocks: Box<[Arc<Block>]>,
     last_revision: i64,
-    /// Each key once for each block that has it, in the order of the keys and then of the blocks.
+    /// One entry per key and block, sorted by key and then by block.
     keys: OnceLock<Box<[KeyRef]>>,
 }
 
-/// Where a key is in a section.
+/// The location of a key in a section.
 #[derive(Clone, Copy, Debug)]
 struct KeyRef {
-    /// The number of the block in its section.
+    /// The block's index in its section.
     block: u16,
     /// The offset of a change in the block's bytes, or [`SHARED_KEY`] plus the index of a shared
     /// key.
@@ -61,7 +62,7 @@ impl Sections {
         Self { end, ..Self::default() }
     }
 
-    /// Notes that the last of these blocks is new.
+    /// Registers the last block in `closed` as new.
     pub(super) fn add_last(&mut self, closed: &Vector<Arc<Block>>) {
         let last = closed.back().expect("the history has just closed a block");
         self.pending_blocks += 1;
@@ -79,21 +80,21 @@ impl Sections {
         }
     }
 
-    /// Notes that the history drops its first block. A section must not keep the block in memory.
+    /// Called when the history drops its first block, which no section may keep alive.
     pub(super) fn remove_first(&mut self, first: &Block) {
         if self.end <= first.start {
             self.pending_blocks -= 1;
             self.pending_changes -= first.count;
-        } else if self.all.front().is_some_and(|it| it.start() == first.start) {
+        } else if self.all.front().is_some_and(|section| section.start() == first.start) {
             self.all.pop_front();
         }
     }
 }
 
 impl History {
-    /// Returns the revision at which a reader of these ranges can continue: no change from `from`
-    /// up to that revision, exclusive, lies in a range. Before each section, `try_spend` gets the
-    /// work for searching it, in changes, and can end the search by returning `false`.
+    /// Returns the revision at which a reader of these ranges can resume: no change from `from` up
+    /// to that revision, exclusive, affects them. Before each section is searched, `try_spend` is
+    /// called with the cost in changes, and can return `false` to stop.
     pub(crate) fn skip(
         &self,
         mut from: i64,
@@ -101,8 +102,9 @@ impl History {
         mut try_spend: impl FnMut(usize) -> bool,
     ) -> i64 {
         let sections = &self.sections.all;
-        let start = self.blocks(|block| block.last_revision < from).next().map_or(0, |it| it.start);
-        let first = match sections.binary_search_by(|it| it.start().cmp(&start)) {
+        let start =
+            self.blocks(|block| block.last_revision < from).next().map_or(0, |block| block.start);
+        let first = match sections.binary_search_by(|section| section.start().cmp(&start)) {
             Ok(at) => at,
             Err(0) => return from,
             Err(next) => next - 1,
@@ -130,18 +132,20 @@ impl Section {
         self.blocks[0].start
     }
 
-    /// The first block that may have a change of the range from this revision on. It is exact for a single key.
+    /// The first block that may contain a change to the range at or after `from`. Exact for a
+    /// single key.
     fn first_block(&self, range: &KeyRange<'_>, from: i64) -> Option<usize> {
         let keys = self.keys.get_or_init(|| self.sorted_keys());
-        let is_too_old = |it: KeyRef| self.blocks[usize::from(it.block)].last_revision < from;
-        let is_before = |&it: &KeyRef| match self.key(it).cmp(range.key) {
+        let is_too_old =
+            |key_ref: KeyRef| self.blocks[usize::from(key_ref.block)].last_revision < from;
+        let is_before = |&key_ref: &KeyRef| match self.key(key_ref).cmp(range.key) {
             Less => true,
-            Equal => is_too_old(it),
+            Equal => is_too_old(key_ref),
             Greater => false,
         };
         let first = keys
             .get(keys.partition_point(is_before))
-            .filter(|&&it| range.contains(self.key(it)))?;
+            .filter(|&&key_ref| range.contains(self.key(key_ref)))?;
         Some(if range.is_single() { first.block.into() } else { 0 })
     }
 

@@ -1,4 +1,5 @@
-//! Histories with many sections: reads and watchers that skip sections miss nothing, and need little work.
+//! Histories with many sections: reads and watchers that skip sections miss nothing, and need
+//! little work.
 
 use super::*;
 use crate::messages::request_op::Request as Op;
@@ -56,7 +57,8 @@ fn skipping_changes_no_read_and_no_event() {
     for seed in 0..6 {
         let mut random = TestRng::from_seed(RngAlgorithm::ChaCha, &[seed; 32]);
         let (store, states) = written(&mut random);
-        for (old, (key, end)) in states.iter().flat_map(|it| RANGES.map(|range| (it, range))) {
+        for (old, (key, end)) in states.iter().flat_map(|state| RANGES.map(|range| (state, range)))
+        {
             let from = old.revision();
             let keys = |store: &Store| {
                 store.range(&read(key, end, from), ReadBudget::UNLIMITED).unwrap().kvs
@@ -78,11 +80,12 @@ fn skipping_changes_no_read_and_no_event() {
                 watchers
                     .request(stream, create(WatchCreateRequest { range_end, ..prefix(key, from) }));
                 while watchers.advance(&store, random.random_range(1..3 * WORK)) {}
-                let events =
-                    std::iter::from_fn(|| watchers.receive(stream)).flat_map(|it| it.events);
-                let changes = store.kept_changes(from, 0).filter(|it| range.contains(it.key));
+                let events = std::iter::from_fn(|| watchers.receive(stream))
+                    .flat_map(|response| response.events);
+                let changes =
+                    store.kept_changes(from, 0).filter(|change| range.contains(change.key));
                 assert!(
-                    events.eq(changes.map(|it| it.event(false))),
+                    events.eq(changes.map(|change| change.event(false))),
                     "seed {seed}: {key} from {from}"
                 );
             }
@@ -115,7 +118,9 @@ fn read_at_an_old_revision_takes_steps_for_its_own_keys() {
     put_others(&mut store, 100_000);
     put(&mut store, "changed", 1);
     let count = |key, end, steps| {
-        store.range(&read(key, end, 3), ReadBudget::new(steps, u64::MAX)).map(|it| it.count)
+        store
+            .range(&read(key, end, 3), ReadBudget::new(steps, u64::MAX))
+            .map(|response| response.count)
     };
     assert_eq!(count("quiet", "", 1), Ok(1));
     assert_eq!(count("never", "", 3000), Err(StoreError::ReadsTooMuch), "the first reader sorts");
@@ -129,8 +134,8 @@ fn read_at_an_old_revision_takes_steps_for_its_own_keys() {
     );
 }
 
-/// A command must take the same steps on all nodes, although only some nodes have sorted their
-/// sections, and older programs have none.
+/// A command must take the same steps on all nodes, even though only some have sorted their
+/// sections, and older binaries have none.
 #[test]
 fn command_takes_a_step_for_each_later_change_and_each_counted_key() {
     let mut store = upgraded();
@@ -138,7 +143,8 @@ fn command_takes_a_step_for_each_later_change_and_each_counted_key() {
     put_others(&mut store, 4744);
     store.range(&read("a", "b", 2), ReadBudget::UNLIMITED).unwrap();
     let all = RangeRequest { count_only: true, ..read("m/", "m0", 0) };
-    // Each read takes 256 steps for the search, and one for a key that it finds. A command has 250 000.
+    // Each read takes 256 steps for the search, and one for a key that it finds. A command has
+    // 250 000.
     for (read, count, fits) in [
         (read("never", "", 2), 50, true),
         (read("quiet", "", 2), 50, false),

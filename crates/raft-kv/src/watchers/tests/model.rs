@@ -1,5 +1,6 @@
-//! Random writes, requests, snapshots and restarts, with little memory and little work for each call. The
-//! model is the list of all changes: each watcher must get exactly its part of this list.
+//! Model-based test with random writes, requests, snapshots and restarts, under tight memory and
+//! work budgets. The model is the list of all changes: each watcher must receive exactly those that
+//! match it.
 
 use super::*;
 use crate::KeyRange;
@@ -44,7 +45,7 @@ impl Watch {
     /// Checks that these are all events up to the revision.
     fn advance(&mut self, revision: i64, events: &[Event], log: &[Event]) {
         let Self { request, next } = &*self;
-        assert!(*next <= revision + 1, "the position goes back from {next} to {revision}");
+        assert!(*next <= revision + 1, "the position regressed from {next} to {revision}");
         let wanted = log.iter().filter(|event| {
             let kv = event.kv.as_ref().unwrap();
             (*next..=revision).contains(&kv.mod_revision)
@@ -178,7 +179,7 @@ impl Run {
                 "compacted"
             }
         } else if id == -1 {
-            client.watches.values_mut().for_each(|it| it.advance(revision, &[], &self.log));
+            client.watches.values_mut().for_each(|watch| watch.advance(revision, &[], &self.log));
             client.progress = Some(revision);
             "progress"
         } else {
@@ -221,7 +222,7 @@ impl Run {
             _ => _ = self.watchers.advance(&self.store, 1 + few * few * few),
         }
         let streams = self.watchers.streams.values();
-        assert_eq!(self.watchers.memory.unsent, streams.map(|it| it.unsent).sum::<usize>());
+        assert_eq!(self.watchers.memory.unsent, streams.map(|stream| stream.unsent).sum::<usize>());
     }
 
     fn tick(&mut self, time: Duration) {
@@ -229,12 +230,12 @@ impl Run {
         self.watchers.tick(self.now);
     }
 
-    /// Lets all clients read until nothing more happens.
+    /// Drains all streams until nothing more happens.
     fn settle(&mut self) {
         self.clients.retain(|client| self.watchers.is_open(client.stream));
         loop {
             let mut calls = 0..10_000;
-            assert!(calls.any(|_| !self.watchers.advance(&self.store, 50)), "the work ends");
+            assert!(calls.any(|_| !self.watchers.advance(&self.store, 50)), "the work terminates");
             if (0..self.clients.len()).filter(|&at| self.receive(at)).count() == 0 {
                 self.tick(Duration::ZERO);
                 if !self.watchers.has_work() {
@@ -292,5 +293,5 @@ fn watchers_get_exactly_their_changes_in_random_runs() {
         run.finish();
         seen.append(&mut run.seen);
     }
-    assert_eq!(seen.len(), 8, "some kinds of responses did not occur: {seen:?}");
+    assert_eq!(seen.len(), 8, "some response types did not occur: {seen:?}");
 }
