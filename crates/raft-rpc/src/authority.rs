@@ -1,11 +1,11 @@
-//! Repairs the `:authority` of calls from clients that do not put a host and a port there.
+//! Rewrites an `:authority` pseudo-header that is not `host:port`.
 //!
-//! Some gRPC clients put the whole target there, which may be several addresses or the path of a
-//! unix socket. h2 accepts only `host:port`, and resets such a call. The server does not use the
-//! value, so [`repair`] replaces it in the header block before h2 reads it. Header blocks are
-//! compressed (HPACK, RFC 7541) with a table that both ends maintain. The new value has the length
-//! of the old value, so the size of the table stays the same, and later calls that refer to the
-//! entry by its number find the new value.
+//! Some gRPC clients send their whole target, which may be several addresses or a Unix socket path.
+//! h2 accepts only `host:port`, and resets such a call. The server does not use the value, so
+//! [`repair`] replaces it in the header block before h2 reads it. Header blocks are compressed
+//! (HPACK, RFC 7541) with a dynamic table that both ends maintain. The replacement has the same
+//! length, so the table size is unchanged, and later calls that reference the entry by index see
+//! the new value.
 
 use http::uri::Authority;
 
@@ -20,7 +20,7 @@ pub(crate) fn repair(block: &[u8]) -> Option<Vec<u8>> {
     let mut copied = 0;
     while let Some(&first) = block.get(reader.at) {
         let field = reader.at;
-        // The first bits give the kind of the field, and the other bits begin a number (§6).
+        // The leading bits encode the field's representation, and the rest start an integer (§6).
         let is_indexed = first & 0x80 != 0;
         if is_indexed {
             if reader.number(7)? == AUTHORITY {
@@ -77,15 +77,15 @@ fn put_text(text: &[u8], out: &mut Vec<u8>) {
     let prefix_max = 0x7f;
     let mut length = text.len();
     if length < prefix_max {
-        out.push(u8::try_from(length).expect("it has seven bits"));
+        out.push(u8::try_from(length).expect("the value fits in seven bits"));
     } else {
         out.push(0x7f);
         length -= prefix_max;
         while length >= 0x80 {
-            out.push(0x80 | u8::try_from(length & 0x7f).expect("it has seven bits"));
+            out.push(0x80 | u8::try_from(length & 0x7f).expect("the value fits in seven bits"));
             length >>= 7;
         }
-        out.push(u8::try_from(length).expect("it has seven bits"));
+        out.push(u8::try_from(length).expect("the value fits in seven bits"));
     }
     out.extend_from_slice(text);
 }
@@ -102,7 +102,7 @@ struct Text<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// Reads an integer that begins in the last `bits` bits of the next byte (RFC 7541 §5.1).
+    /// Reads an integer with a `bits`-bit prefix (RFC 7541 §5.1).
     fn number(&mut self, bits: u32) -> Option<usize> {
         let max = (1_usize << bits) - 1;
         let mut number = usize::from(self.byte()?) & max;
@@ -160,7 +160,7 @@ const CODES: [u32; 31] = [
 const SYMBOLS: &[u8; 95] = b"012aceiost %-./3456789=A_bdfghlmnpru:BCDEFGHIJKLMNOPQRSTUVWYjkqvwxyz\
     &*,;XZ!\"()?'+|#>\0$@[]~^}<`{";
 
-/// The last symbol does not stand for a character. Its code is only used for padding.
+/// The EOS symbol, whose code is only used for padding.
 const END_OF_TEXT: usize = 256;
 
 /// Decodes the canonical Huffman code of HPACK. A symbol that is not valid in an authority becomes
@@ -271,7 +271,7 @@ mod tests {
         assert_eq!(decompress(&[]).unwrap(), b"");
         assert_eq!(decompress(&[0xff]), None, "padding of a whole byte");
         assert_eq!(decompress(&[0x00]), None, "padding of zeros");
-        assert_eq!(decompress(&[0xff; 4]), None, "the end of the text is no symbol");
+        assert_eq!(decompress(&[0xff; 4]), None, "EOS is not a valid symbol");
         let complete: u64 = (0..31).map(|bits| u64::from(CODES[bits]) << (30 - bits)).sum();
         assert_eq!(complete, 1 << 30);
         assert_eq!(CODES[..16].iter().sum::<u32>(), 95);

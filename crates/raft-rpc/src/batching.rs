@@ -1,7 +1,7 @@
-//! Sends everything that a connection writes in one turn with one system call.
+//! Write coalescing: everything that a connection writes in one turn is sent with one system call.
 //!
-//! h2 writes the header and the data of each frame of 1 KiB or more separately, and flushes after it.
-//! Each write costs a system call, a TCP segment, and often a wake-up of the receiver.
+//! h2 writes the header and the data of each frame of 1 KiB or more separately, and flushes after
+//! it. Each write costs a system call, a TCP segment, and often a wake-up of the receiver.
 
 use std::io;
 use std::pin::Pin;
@@ -13,23 +13,24 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::keepalive::Progress;
 
-/// A socket that collects small writes. h2 owns one clone, and the task that polls h2 another.
+/// A socket that coalesces small writes. h2 owns one clone, and the task that polls h2 owns
+/// another.
 #[derive(Debug)]
 pub(crate) struct BatchingSocket<T>(Arc<Mutex<WriteBatch<T>>>);
 
 #[derive(Debug)]
 struct WriteBatch<T> {
     socket: T,
-    /// At most [`BATCH_MAX`] bytes. If there is no room, a write waits for the socket.
+    /// At most [`BATCH_MAX`] bytes. When the buffer is full, writes wait for the socket.
     unsent: BytesMut,
-    /// Whether flushes wait for the end of the turn.
+    /// Whether flushes are deferred until the end of the turn.
     is_in_turn: bool,
-    /// Whether the unsent bytes wait for the next turn.
+    /// Whether the unsent bytes are held until the next turn.
     is_kept: bool,
     /// The error at the end of the last turn. The next flush returns it.
     error: Option<io::Error>,
     progress: Progress,
-    /// Whether the socket had no room for the last write.
+    /// Whether the last write would have blocked.
     is_full: bool,
 }
 
@@ -63,7 +64,7 @@ impl<T> BatchingSocket<T> {
         self.batch().progress.clone()
     }
 
-    /// Lets the writes of this turn wait for the next turn, if `keep` says so.
+    /// Holds this turn's writes until the next turn if `keep` returns `true`.
     pub(crate) fn keep_unsent_if(&self, keep: impl FnOnce(&[u8]) -> bool) {
         let mut batch = self.batch();
         batch.is_kept = keep(&batch.unsent);
@@ -75,8 +76,8 @@ impl<T> BatchingSocket<T> {
 }
 
 impl<T: AsyncWrite + Unpin> BatchingSocket<T> {
-    /// Runs `work`, and then sends its writes. If the socket is full, it wakes the task later, and the
-    /// next turn sends the rest.
+    /// Runs `work`, and then sends its writes. If the socket is full, it wakes the task later, and
+    /// the next turn sends the rest.
     pub(crate) fn turn<R>(
         &self,
         context: &mut Context<'_>,
@@ -109,8 +110,8 @@ impl<T: AsyncWrite + Unpin> WriteBatch<T> {
         Poll::Ready(Ok(()))
     }
 
-    /// Counts a write as progress only if the socket was full before. The socket's buffer accepts
-    /// data even on a dead connection, but only the other end can make room in a full buffer.
+    /// Counts a write as progress only if the socket was full before. The send buffer accepts data
+    /// even on a dead connection, but only the peer can drain it.
     fn note_write(&mut self, is_full: bool) {
         let was_full = std::mem::replace(&mut self.is_full, is_full);
         if was_full && !is_full {

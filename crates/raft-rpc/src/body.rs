@@ -13,11 +13,11 @@ use tonic::Status;
 use crate::frame;
 use crate::response_budget::{Reservation, ResponseBudget};
 
-/// The other end receives no more data on this stream.
+/// The peer is no longer receiving data on this stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Disconnected;
 
-/// A body from the other end, in the form that tonic reads.
+/// An incoming body that tonic can read.
 #[derive(Debug)]
 pub struct Incoming {
     stream: RecvStream,
@@ -69,22 +69,22 @@ impl Body for Incoming {
     }
 }
 
-/// Returns the next chunk of a body. A caller that requests the next chunk has space for it, so the
-/// flow-control window opens at once.
+/// Returns the next chunk of a body. A caller that polls for a chunk has space for it, so its
+/// flow-control capacity is released immediately.
 pub(crate) fn poll_data(
     stream: &mut RecvStream,
     context: &mut Context<'_>,
 ) -> Poll<Option<Result<Bytes, h2::Error>>> {
     let piece = ready!(stream.poll_data(context));
     if let Some(Ok(piece)) = &piece {
-        // An error is ignored: the stream has ended, and the next call reports that.
+        // Ignore errors: the stream has closed, which the next call reports.
         drop(stream.flow_control().release_capacity(piece.len()));
     }
     Poll::Ready(piece)
 }
 
-/// Sends a body as fast as the peer reads it. With `response_budget`, each chunk needs memory from there. If
-/// there is not enough, the call ends with an error.
+/// Sends a body, subject to flow control. Each chunk reserves memory from `response_budget`, if
+/// given. If the budget is exhausted, the call fails.
 pub(crate) async fn pump<B>(
     body: B,
     stream: &mut SendStream<Bytes>,
@@ -99,7 +99,7 @@ pub(crate) async fn pump<B>(
             frame = poll_fn(|context| body.as_mut().poll_frame(context)) => frame,
             _reset = poll_fn(|context| stream.poll_reset(context)) => return,
         };
-        // Errors are ignored: if sending fails, the stream has ended, and there is no receiver.
+        // Ignore errors: if sending fails, the stream has closed and there is no receiver.
         match next.map(|frame| frame.map(Frame::into_data)) {
             None => {
                 drop(stream.send_data(Bytes::new(), true));
@@ -139,7 +139,7 @@ fn with_reservation(data: Bytes, response_budget: Option<&ResponseBudget>) -> Op
     }
 }
 
-/// Sends a chunk of a body as fast as the other end accepts it.
+/// Sends a body chunk, subject to flow control.
 pub(crate) async fn send(
     mut data: Bytes,
     stream: &mut SendStream<Bytes>,
@@ -147,7 +147,7 @@ pub(crate) async fn send(
     poll_fn(|context| poll_send(&mut data, stream, context)).await
 }
 
-/// Sends as much of a chunk as the other end accepts now. Ready when the whole chunk is sent.
+/// Sends as much of a chunk as flow control allows. Ready once the whole chunk is sent.
 pub(crate) fn poll_send(
     data: &mut Bytes,
     stream: &mut SendStream<Bytes>,

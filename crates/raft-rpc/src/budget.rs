@@ -1,8 +1,7 @@
-//! Limits the memory for incomplete messages.
+//! Admission control: a memory budget for partially received messages.
 //!
-//! The server assembles a message completely before it is processed, and the sender may be slow.
-//! The limit applies to the incomplete messages of all connections together. If a chunk would
-//! exceed it, the server refuses the call.
+//! The server buffers a whole message before processing it, and the sender may be slow. All
+//! connections share the budget. If a chunk would exceed it, the server rejects the call.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -11,7 +10,7 @@ use tonic::Status;
 
 use crate::Limit;
 
-/// The memory for all connections.
+/// The budget shared by all connections.
 #[derive(Clone, Debug)]
 pub(crate) struct Budget(Arc<Pool>);
 
@@ -21,7 +20,7 @@ struct Pool {
     max: Limit,
 }
 
-/// The part of the memory that one message uses.
+/// One message's share of the budget.
 #[derive(Debug, Default)]
 pub struct Share {
     /// `None` means that there is no limit.
@@ -40,7 +39,7 @@ impl Budget {
 }
 
 impl Share {
-    /// Changes the memory of this message to `bytes`.
+    /// Resizes this message's share to `bytes`.
     pub fn hold(&mut self, bytes: usize) -> Result<(), Status> {
         let Some(pool) = &self.pool else { return Ok(()) };
         if bytes == self.held {
@@ -71,7 +70,7 @@ impl Drop for Share {
 mod tests {
     use super::*;
 
-    /// Memory that a message frees, because it ends or needs less, is available for other messages.
+    /// Memory released by dropping or shrinking a share is available to other messages.
     #[test]
     fn freed_memory_serves_other_messages() {
         let budget = Budget::new(100.into());

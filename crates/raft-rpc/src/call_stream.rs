@@ -1,8 +1,8 @@
-//! Calls that share a stream, and so share frames and system calls.
+//! Request pipelining: calls share a stream, and therefore frames and system calls.
 //!
-//! The server answers in the order of the requests, so answers carry no id. No request is held back
-//! to fill a batch: the stream's task sends all queued requests whenever it runs. One timer in this
-//! task serves the deadlines of all calls.
+//! The server responds in request order, so responses carry no ID. Requests are never held back to
+//! fill a batch: the stream's task sends all queued requests whenever it runs. A single timer in
+//! this task handles all deadlines.
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
@@ -21,18 +21,16 @@ use tonic::{Code, Status};
 use crate::client::Channel;
 use crate::{BidiStream, Disconnected};
 
-/// Bytes of requests in the stream that the server has no room for. Further requests stay in the
-/// queue.
+/// The limit on request bytes blocked by flow control. Additional requests stay in the queue.
 const UNSENT_MAX: usize = 64 << 10;
 
-/// If many answers arrive together, the task passes them to their callers in groups. So the server
-/// works on the next requests of one group while the client still works on the answers of the
-/// others. Each group costs the server a disk sync.
+/// When many responses arrive together, the task delivers them in groups. The server can then
+/// process one group's next requests while the client is still handling the other responses. Each
+/// group costs the server an fsync.
 const GROUPS: usize = 3;
 const GROUP_MIN: usize = 64;
 
-/// Sends calls of one method over a stream, and opens a new stream when it must. It is internal to the
-/// project.
+/// Pipelines calls to one method over a stream, and reopens the stream when needed. Internal.
 #[derive(Debug)]
 pub struct CallStream<M> {
     channel: Channel,
@@ -41,38 +39,38 @@ pub struct CallStream<M> {
     current: Mutex<Option<Arc<Queue<M>>>>,
 }
 
-/// The answer to a call. Dropping it cancels the call: see [`CallStream::call`].
+/// A pending response. Dropping it cancels the call: see [`CallStream::call`].
 #[derive(Debug)]
 pub struct StreamedCall<M> {
     queue: Arc<Queue<M>>,
     notice: oneshot::Receiver<Notice>,
 }
 
-/// Why a call has no answer.
+/// Why a call received no response.
 #[derive(Clone, Debug)]
 pub enum Loss {
-    /// The request was never sent, or the server ended the stream without accepting it.
+    /// The request was never sent, or the server closed the stream without accepting it.
     NotSent,
     /// The stream broke, or could not be opened.
     Broken(Status),
 }
 
-/// What the task of a stream tells a caller.
+/// A notification from the stream's task to a caller.
 #[derive(Debug)]
 enum Notice {
     Answer(Result<Bytes, Loss>),
-    /// The deadline has passed. The answer will arrive in this channel.
+    /// The deadline has passed. The response will arrive on this channel.
     Late(oneshot::Receiver<Notice>),
 }
 
-/// A call, as the task of its stream knows it.
+/// The stream task's handle to a call.
 #[derive(Debug)]
 struct Caller {
     notices: oneshot::Sender<Notice>,
     deadline: Option<Instant>,
 }
 
-/// What the calls share with the task of their stream.
+/// State shared between the calls and their stream's task.
 #[derive(Debug)]
 struct Queue<M> {
     state: Mutex<QueueState<M>>,
@@ -82,13 +80,14 @@ struct Queue<M> {
 
 #[derive(Debug)]
 struct QueueState<M> {
-    /// The requests that have not been sent. Each belongs to a caller, so the callers limit their size.
+    /// The requests that have not been sent. Each belongs to a caller, so the callers limit their
+    /// size.
     unsent: VecDeque<(M, Caller)>,
-    /// No call has an earlier deadline.
+    /// A lower bound on the deadlines of all calls.
     first_deadline: Option<Instant>,
-    /// The number of calls whose callers still wait.
+    /// The number of callers still waiting.
     callers: usize,
-    /// Whether the stream takes no further calls. It ends with its last caller.
+    /// Whether the stream is closed to new calls. It terminates with its last caller.
     is_closed: bool,
     task: Option<Waker>,
 }
@@ -96,29 +95,29 @@ struct QueueState<M> {
 /// The task of a stream.
 struct Sender<M> {
     queue: Arc<Queue<M>>,
-    /// The callers of the requests that were sent, in the same order.
+    /// The callers of in-flight requests, in request order.
     waiting: VecDeque<Caller>,
     /// Fires at [`QueueState::first_deadline`].
     timer: Pin<Box<Sleep>>,
 }
 
 impl<M: Message + 'static> CallStream<M> {
-    /// Prepares calls of the streaming method `path`. The limit applies to each answer.
+    /// Creates a call stream for the streaming method `path`. The limit applies to each response.
     pub fn new(channel: Channel, path: PathAndQuery, bytes_max: usize) -> Self {
         Self { channel, path, bytes_max, current: Mutex::default() }
     }
 
-    /// Begins a call.
+    /// Starts a call.
     ///
-    /// A cancelled call is not sent any more. If it was sent already, later calls use a new stream, so
-    /// they do not wait for its answer. The old stream is reset when no caller is left, and the server
-    /// then drops the requests that it has not begun.
+    /// A call that is cancelled while queued is never sent. If it was already sent, later calls use
+    /// a new stream to avoid head-of-line blocking. The old stream is reset once no caller is left,
+    /// and the server then drops the requests that it has not started.
     pub fn call(&self, request: M) -> StreamedCall<M> {
         self.begin(request, None)
     }
 
-    /// Makes a call, and waits for its answer until `deadline`. After the deadline, returns the
-    /// call as the error; the call continues.
+    /// Makes a call, and waits for its response until `deadline`. On timeout, returns the still
+    /// pending call as the error.
     pub async fn call_until(
         &self,
         request: M,
@@ -176,7 +175,7 @@ impl<M> Drop for CallStream<M> {
 }
 
 impl<M> StreamedCall<M> {
-    /// Returns the answer, or `None` when the deadline has passed.
+    /// Returns the response, or `None` when the deadline has passed.
     fn poll_notice(&mut self, context: &mut Context<'_>) -> Poll<Option<Result<Bytes, Loss>>> {
         Poll::Ready(match ready!(Pin::new(&mut self.notice).poll(context)) {
             Ok(Notice::Answer(answer)) => Some(answer),
@@ -184,7 +183,7 @@ impl<M> StreamedCall<M> {
                 self.notice = next;
                 None
             }
-            // The task answers every request that it has sent.
+            // The task completes every request that it has sent.
             Err(_dropped) => Some(Err(Loss::NotSent)),
         })
     }
@@ -220,7 +219,7 @@ impl<M> Drop for StreamedCall<M> {
 
 impl Caller {
     fn answer(self, answer: Result<Bytes, Loss>) {
-        // A caller that has given up does not receive its answer.
+        // A caller that has given up does not receive its response.
         drop(self.notices.send(Notice::Answer(answer)));
     }
 
@@ -290,8 +289,8 @@ impl<M: Message> Sender<M> {
         }
     }
 
-    /// Sends requests and passes on their answers until the stream ends. Returns the outcome of the
-    /// requests that have no answer by then.
+    /// Sends requests and delivers responses until the stream closes. Returns the outcome for
+    /// requests that are still in flight.
     fn poll(&mut self, stream: &mut BidiStream, context: &mut Context<'_>) -> Poll<Loss> {
         self.check_deadlines(context);
         for _ in 0..(self.waiting.len() / GROUPS).max(GROUP_MIN) {
@@ -332,23 +331,26 @@ impl<M: Message> Sender<M> {
         }
     }
 
-    /// Passes an answer to the call that has waited longest.
+    /// Delivers a response to the oldest in-flight call.
     fn answer(&mut self, message: Option<Result<Bytes, Status>>) -> Result<(), Loss> {
         let broken = |why: &str| Loss::Broken(Status::internal(why));
         let message = message.ok_or(Loss::NotSent)?.map_err(|status| match status.code() {
-            // One answer is too large. All waiting calls get this error, and `OutOfRange` would
-            // wrongly tell them that they had no effect.
+            // One response is too large. All in-flight calls receive this error, and `OutOfRange`
+            // would wrongly imply that they had no effect.
             Code::OutOfRange => broken(status.message()),
             _ => Loss::Broken(status),
         })?;
-        let next = self.waiting.pop_front().ok_or_else(|| broken("an answer without a request"))?;
+        let next = self
+            .waiting
+            .pop_front()
+            .ok_or_else(|| broken("received a response without a request"))?;
         next.answer(Ok(message));
         Ok(())
     }
 }
 
 impl<M> Sender<M> {
-    /// Ends all calls. Those in the queue were never sent, and dropping their channels reports this.
+    /// Fails all calls. Queued calls were never sent, which dropping their channels signals.
     fn end(&mut self, loss: &Loss) {
         let mut state = self.queue.lock();
         state.is_closed = true;
@@ -359,9 +361,9 @@ impl<M> Sender<M> {
     }
 }
 
-/// A runtime that shuts down drops the task, and a caller may wait in another runtime.
+/// Runtime shutdown drops the task, and a caller may be waiting on another runtime.
 impl<M> Drop for Sender<M> {
     fn drop(&mut self) {
-        self.end(&Loss::Broken(Status::cancelled("the task of the stream has ended")));
+        self.end(&Loss::Broken(Status::cancelled("the stream's task has terminated")));
     }
 }

@@ -1,5 +1,4 @@
-//! The client: one HTTP/2 connection, with unary calls, streams, and the calls of tonic's generated
-//! clients.
+//! The client: one HTTP/2 connection for unary calls, streams and tonic's generated clients.
 
 use std::fmt;
 use std::future::poll_fn;
@@ -28,7 +27,7 @@ use crate::stream::BidiStream;
 #[cfg(feature = "tls")]
 use crate::tls::TlsStream;
 
-/// A connection for calls. It is cheap to clone, and closes when the last clone is dropped.
+/// A gRPC connection. It is cheap to clone, and closes when the last clone is dropped.
 #[derive(Clone, Debug)]
 pub struct Channel {
     requests: SendRequest<Bytes>,
@@ -39,14 +38,14 @@ pub struct Channel {
 
 #[derive(Debug)]
 struct ChannelState {
-    /// Whether the connection was closed because the server did not answer a ping.
+    /// Whether the connection was closed because a keepalive ping timed out.
     silent: Arc<AtomicBool>,
     /// The task of the connection, and the tasks that send bodies and streams.
     tasks: Mutex<JoinSet<()>>,
     token: OnceLock<SharedToken>,
 }
 
-/// The value of the header `token`, which several connections share. It is internal to the project.
+/// The value of the `token` header, shared between connections. Internal.
 #[doc(hidden)]
 pub type SharedToken = Arc<Mutex<Option<HeaderValue>>>;
 
@@ -59,17 +58,17 @@ pub struct Options {
     pub connection_window: u32,
     /// The maximum size of an HTTP/2 frame that the server may send.
     pub frame_bytes_max: u32,
-    /// When the client sends pings, and how long it waits for their answers.
+    /// The keepalive interval and timeout.
     pub keepalive: KeepAlive,
 }
 
-/// The reason why a call has no answer.
+/// Why a call received no response.
 #[derive(Debug)]
 pub enum Broken {
     /// The request had no effect: the connection was closed before anything was sent, or the server
     /// refused the stream without processing it (RFC 9113 §8.7).
     NotSent(h2::Error),
-    /// The server did not answer a ping, so the client closed the connection.
+    /// A keepalive ping timed out, so the client closed the connection.
     Silent,
     /// The connection or the stream broke.
     Lost(h2::Error),
@@ -78,9 +77,9 @@ pub enum Broken {
 impl fmt::Display for Broken {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::NotSent(_) => f.write_str("it was not taken"),
-            Self::Silent => f.write_str("the other end keeps silent"),
-            Self::Lost(_) => f.write_str("the connection broke"),
+            Self::NotSent(_) => f.write_str("the request was not accepted"),
+            Self::Silent => f.write_str("keepalive timed out"),
+            Self::Lost(_) => f.write_str("connection lost"),
         }
     }
 }
@@ -103,7 +102,7 @@ impl From<Broken> for Status {
 }
 
 impl Channel {
-    /// Opens an HTTP/2 connection to `authority`, as in `host:port`, on this socket.
+    /// Opens an HTTP/2 connection to `authority` (`host:port`) over this socket.
     pub async fn open<T>(
         socket: T,
         authority: Authority,
@@ -195,7 +194,7 @@ impl Channel {
         let trailers = body.trailers().await.map_err(|error| self.lost(error))?;
         check_end(trailers.as_ref())?;
         let message =
-            assembly.finish(bytes_max)?.ok_or_else(|| Status::internal("an empty answer"))?;
+            assembly.finish(bytes_max)?.ok_or_else(|| Status::internal("empty response"))?;
         A::decode(message).map_err(|error| Status::internal(error.to_string()))
     }
 
@@ -205,7 +204,7 @@ impl Channel {
         self.open_stream(path, bytes_max).await
     }
 
-    /// Begins a bidirectional stream of messages. The limit applies to each message.
+    /// Opens a bidirectional stream. The limit applies to each message.
     pub async fn open_stream(
         &self,
         path: PathAndQuery,
@@ -217,7 +216,7 @@ impl Channel {
         Ok(BidiStream::calling(self.clone(), answer, outward, bytes_max))
     }
 
-    /// Lets all further calls carry this token, while it has a value. This method is internal to the project.
+    /// Attaches this token to all subsequent calls, whenever it is set. Internal.
     #[doc(hidden)]
     pub fn use_token(&self, token: &SharedToken) {
         self.shared.token.get_or_init(|| Arc::clone(token));
@@ -273,10 +272,10 @@ impl Channel {
         parts.scheme = Some(self.scheme.clone());
         parts.authority = Some(self.authority.clone());
         parts.path_and_query = Some(path);
-        Uri::from_parts(parts).expect("all three parts are there")
+        Uri::from_parts(parts).expect("scheme, authority and path are set")
     }
 
-    /// Starts a task that ends with the connection at the latest.
+    /// Spawns a task that cannot outlive the connection.
     pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let mut tasks = self.shared.tasks.lock().unwrap_or_else(PoisonError::into_inner);
         while tasks.try_join_next().is_some() {}
@@ -319,7 +318,7 @@ impl tower::Service<Request<tonic::body::Body>> for Channel {
     }
 }
 
-/// Reads and writes until the connection ends or the server does not answer a ping.
+/// Drives the connection until it closes or a keepalive ping times out.
 async fn drive<T>(
     mut connection: h2::client::Connection<BatchingSocket<T>, Bytes>,
     socket: BatchingSocket<T>,
@@ -343,11 +342,10 @@ async fn drive<T>(
     }
 }
 
-/// Checks that a response body follows. If a response consists only of headers, they contain the
-/// status.
+/// Checks that a response body follows. A trailers-only response carries the status in its headers.
 pub(crate) fn check_head(head: &http::response::Parts) -> Result<(), Status> {
     if head.status != http::StatusCode::OK {
-        return Err(Status::unknown(format!("HTTP status {} instead of an answer", head.status)));
+        return Err(Status::unknown(format!("unexpected HTTP status {}", head.status)));
     }
     match crate::header(&head.headers, "grpc-status") {
         Some(_) => check_end(Some(&head.headers)),
@@ -358,12 +356,15 @@ pub(crate) fn check_head(head: &http::response::Parts) -> Result<(), Status> {
 /// Checks the status at the end of a response.
 pub(crate) fn check_end(trailers: Option<&HeaderMap>) -> Result<(), Status> {
     // Decoding a status copies all headers.
-    if trailers.and_then(|it| crate::header(it, "grpc-status")).is_some_and(|code| code == "0") {
+    if trailers
+        .and_then(|trailers| crate::header(trailers, "grpc-status"))
+        .is_some_and(|code| code == "0")
+    {
         return Ok(());
     }
     match trailers.and_then(Status::from_header_map) {
         Some(status) if status.code() == tonic::Code::Ok => Ok(()),
         Some(status) => Err(status),
-        None => Err(Status::internal("the answer ends without a status")),
+        None => Err(Status::internal("the response ended without a status")),
     }
 }

@@ -1,5 +1,4 @@
-//! The encoding of a message in the body of a call: a flag, a length of four bytes, and the
-//! message.
+//! gRPC's length-prefixed framing: a compression flag, a four-byte length, and the message.
 
 use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
 use http::header::{HeaderMap, HeaderName, HeaderValue};
@@ -23,7 +22,7 @@ pub(crate) type Decompress = fn(&[u8], usize) -> Result<Bytes, Status>;
 
 /// Appends a message with gRPC's prefix to a buffer.
 pub fn put(message: &impl Message, out: &mut BytesMut) {
-    put_with(message.encoded_len(), out, |out| message.encode(out).expect("there is room"));
+    put_with(message.encoded_len(), out, |out| message.encode(out).expect("capacity was reserved"));
 }
 
 /// Like [`put`], for a message of `length` bytes that `encode` appends. Internal.
@@ -32,9 +31,9 @@ pub fn put_with(length: usize, out: &mut BytesMut, encode: impl FnOnce(&mut Byte
     let end = out.len() + PREFIX + length;
     out.reserve(PREFIX + length);
     out.put_u8(UNCOMPRESSED);
-    out.put_u32(u32::try_from(length).expect("a message has less than 4 GiB"));
+    out.put_u32(u32::try_from(length).expect("a message is smaller than 4 GiB"));
     encode(out);
-    assert_eq!(out.len(), end, "a message has the announced length");
+    assert_eq!(out.len(), end, "a message has the declared length");
 }
 
 /// Assembles a body that must consist of a single message.
@@ -157,8 +156,8 @@ impl StreamDecoder {
 }
 
 /// Copies the first chunk of a message into a buffer. If a quarter of the message has arrived, the
-/// buffer has room for all of it, so that the following chunks cause no further copies. A sender
-/// cannot reserve much memory for data that it does not send.
+/// buffer is sized for all of it, so later chunks cause no reallocation. A sender cannot reserve
+/// much memory for data that it never sends.
 fn message_buffer(first: &[u8], more: usize) -> BytesMut {
     let length = first.get(1..PREFIX).map_or(0, |mut length| length.get_u32() as usize);
     let arrived = first.len() + more;
@@ -168,17 +167,17 @@ fn message_buffer(first: &[u8], more: usize) -> BytesMut {
     buffer
 }
 
-/// Returns the length of the message that begins here, including its prefix, or `None` if the
-/// prefix is incomplete.
+/// Returns the length of the next message including its prefix, or `None` if the prefix is
+/// incomplete.
 fn framed_len(head: &[u8], max: usize, may_be_compressed: bool) -> Result<Option<usize>, Status> {
     let Some(prefix) = head.get(..PREFIX) else { return Ok(None) };
     match prefix[0] {
         UNCOMPRESSED => (),
         COMPRESSED if may_be_compressed => (),
         COMPRESSED => {
-            return Err(Status::internal("a compressed message in a call without grpc-encoding"));
+            return Err(Status::internal("received a compressed message without grpc-encoding"));
         }
-        flag => return Err(Status::internal(format!("a message with the unknown flag {flag}"))),
+        flag => return Err(Status::internal(format!("invalid compression flag {flag}"))),
     }
     let length = (&prefix[1..]).get_u32() as usize;
     if max < length {
@@ -194,7 +193,7 @@ pub(crate) fn too_large(found: &str, max: usize) -> Status {
     ))
 }
 
-/// Replaces tonic's code for a message that is too large by the code in gRPC's documentation.
+/// Replaces tonic's code for an oversized message with the one that gRPC specifies.
 pub(crate) fn with_standard_code(status: Status) -> Status {
     match status.code() {
         Code::OutOfRange => Status::resource_exhausted(status.message()),
@@ -202,9 +201,9 @@ pub(crate) fn with_standard_code(status: Status) -> Status {
     }
 }
 
-/// The error for a body that ends too early.
+/// The error for a truncated body.
 pub(crate) fn cut_short() -> Status {
-    Status::internal("the body ends within a message")
+    Status::internal("the body ended in the middle of a message")
 }
 
 /// Returns the trailers with the status of a call.
@@ -212,11 +211,11 @@ pub(crate) fn end(ended: Result<(), Status>) -> HeaderMap {
     let mut trailers = HeaderMap::with_capacity(1);
     match ended {
         Ok(()) => drop(trailers.insert(GRPC_STATUS, OK)),
-        // If the message of the status does not fit into a header, only its code is sent.
+        // If the status message is not a valid header value, send only the code.
         Err(status) => {
             if status.add_header(&mut trailers).is_err() {
                 let plain = Status::new(status.code(), "");
-                plain.add_header(&mut trailers).expect("a number fits into a header");
+                plain.add_header(&mut trailers).expect("a status code is a valid header value");
             }
         }
     }
@@ -235,7 +234,7 @@ mod tests {
         assembly.finish(max).map_err(|status| status.code())
     }
 
-    /// A message stays the same however it is divided into chunks, and any other body is refused.
+    /// A message stays the same however it is divided into chunks, and any other body is rejected.
     #[test]
     fn a_body_is_one_message() {
         let body = [0, 0, 0, 0, 3, b'a', b'b', b'c'];
@@ -264,7 +263,7 @@ mod tests {
         Ok((messages, stream.is_empty()))
     }
 
-    /// Messages stay the same however they are divided into chunks, and anything else is refused.
+    /// Messages stay the same however they are divided into chunks, and anything else is rejected.
     #[test]
     fn a_stream_is_its_messages() {
         let body = [0, 0, 0, 0, 3, b'a', b'b', b'c', 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, b'd'];

@@ -1,9 +1,9 @@
-//! Finds a header of a call.
+//! Header lookup.
 
 use http::{HeaderMap, HeaderValue};
 
-/// Returns the first value of the header with this name in lower case. A call has few headers, so a scan is faster
-/// than the hash table. Internal.
+/// Returns the first value of a header, given its lower-case name. A call has few headers, so a
+/// linear scan is faster than hashing. Internal.
 #[doc(hidden)]
 #[inline]
 pub fn header<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a HeaderValue> {

@@ -1,7 +1,7 @@
-//! Detects a connection whose other end no longer answers.
+//! HTTP/2 keepalive: detects an unresponsive peer with pings.
 //!
-//! A ping and its answer wait behind all earlier data, for a long time on a slow link. So a connection counts as silent
-//! only if it makes no other progress either.
+//! A ping and its ack queue behind all earlier data, which can take a long time on a slow link. A
+//! connection therefore times out only if it makes no other progress either.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -12,12 +12,13 @@ use std::time::Duration;
 use h2::{Ping, PingPong};
 use tokio::time::{Instant, Sleep};
 
-/// When to send pings, and how long to wait for their answers.
+/// The keepalive interval and timeout.
 #[derive(Clone, Copy, Debug)]
 pub struct KeepAlive {
-    /// The time between an answer and the next ping.
+    /// The time between an ack and the next ping.
     pub interval: Duration,
-    /// How long to wait for an answer. The wait begins again if the other end has sent or taken data meanwhile.
+    /// How long to wait for an ack. The timeout restarts if the peer has sent or read data in the
+    /// meantime.
     pub patience: Duration,
 }
 
@@ -35,12 +36,12 @@ impl Progress {
     }
 }
 
-/// Sends pings repeatedly.
+/// Sends periodic pings.
 #[derive(Debug)]
 pub(crate) struct Pinger {
     pings: PingPong,
     settings: KeepAlive,
-    /// The time of the next ping, or the time limit for the current answer.
+    /// When the next ping is due, or the deadline for the pending ack.
     next: Pin<Box<Sleep>>,
     awaits_pong: bool,
     progress: Progress,
@@ -52,7 +53,7 @@ impl Pinger {
         Self { pings, settings, next, awaits_pong: false, progress }
     }
 
-    /// Ready when an answer takes too long, or when the connection has ended.
+    /// Ready when a ping times out or the connection has closed.
     pub(crate) fn poll_silence(&mut self, context: &mut Context<'_>) -> Poll<()> {
         loop {
             if self.awaits_pong {
@@ -78,7 +79,7 @@ impl Pinger {
         }
     }
 
-    /// Ready when the time for an answer has passed without progress.
+    /// Ready once the timeout elapses without progress.
     fn poll_pong_timeout(&mut self, context: &mut Context<'_>) -> Poll<()> {
         loop {
             ready!(self.next.as_mut().poll(context));
@@ -96,7 +97,7 @@ mod tests {
 
     use super::*;
 
-    /// Lets the present time limit pass, and returns whether the connection then counts as silent.
+    /// Fires the current timer, and returns whether the connection has then timed out.
     async fn is_silent_at_time_limit(pinger: &mut Pinger) -> bool {
         pinger.next.as_mut().reset(Instant::now());
         pinger.next.as_mut().await;
@@ -111,7 +112,7 @@ mod tests {
         let settings = KeepAlive { interval: hour, patience: hour };
         let progress = Progress::default();
         let mut pinger = Pinger::new(connection.ping_pong().unwrap(), settings, progress.clone());
-        assert!(!is_silent_at_time_limit(&mut pinger).await, "it sends its ping");
+        assert!(!is_silent_at_time_limit(&mut pinger).await, "the first timer only sends a ping");
         for _ in 0..3 {
             progress.note();
             assert!(!is_silent_at_time_limit(&mut pinger).await);

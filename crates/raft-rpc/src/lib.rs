@@ -1,17 +1,17 @@
-//! gRPC on HTTP/2 for small calls, whose overhead usually costs more than the calls themselves.
+//! Low-overhead gRPC over HTTP/2 for small calls, where overhead usually dominates.
 //!
-//! The protocol is standard gRPC, so the other end can be any gRPC client or server. This crate
-//! avoids the general layers in between. For each call, they create a task, several boxed futures,
-//! a route, a timer and three bodies, which is more than half of the cost of a small call.
+//! The protocol is standard gRPC, so the peer can be any gRPC client or server. This crate bypasses
+//! the generic middleware layers. For each call, they create a task, several boxed futures, a
+//! route, a timer and three bodies, which is more than half the cost of a small call.
 //!
-//! * [`server::serve`] answers the calls of a [`server::Handler`] in the task of their connection. It
-//!   handles all calls of one read together, and sends many answers
-//!   in one write. All other calls go to tonic's [`tonic::service::Routes`].
-//! * A [`BidiStream`] is a bidirectional stream of messages, for both ends. It sends several messages
-//!   together, and does not copy a message that arrived in one chunk.
+//! * [`server::serve`] runs a [`server::Handler`]'s calls on the connection's task. It handles all
+//!   calls from one read together, and coalesces responses into one write. All other calls go to
+//!   tonic's [`tonic::service::Routes`].
+//! * A [`BidiStream`] is a bidirectional stream of messages, for both ends. It sends several
+//!   messages together, and does not copy a message that arrived in one chunk.
 //! * [`client::Channel`] makes unary calls itself, and works with generated clients for all other
 //!   calls.
-//! * [`tls`] protects the connections.
+//! * [`tls`] secures the connections.
 
 #![cfg_attr(not(feature = "server"), allow(dead_code, reason = "only the server uses some parts"))]
 
@@ -53,7 +53,7 @@ pub use {
     limit::{Limit, LimitedSemaphore},
 };
 
-// Former names of public items, for programs that use them.
+// Former names of public items, kept for backward compatibility.
 #[doc(hidden)]
 #[deprecated(note = "renamed to `Disconnected`")]
 pub use body::Disconnected as Gone;

@@ -1,4 +1,4 @@
-//! Limits that change while they are in use, because they follow the memory of the process.
+//! Dynamic limits, which track the memory available to the process.
 
 use std::fmt;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -6,12 +6,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use tokio::sync::Semaphore;
 
-/// A maximum that can change between uses. It is cheap to clone, and internal to the project.
+/// A limit that can change at run time. Cheap to clone. Internal.
 #[derive(Clone)]
 pub struct Limit(Arc<dyn Fn() -> usize + Send + Sync>);
 
-/// A semaphore with as many permits as a [`Limit`] says. If the limit falls, the holders keep their permits, and
-/// nobody gets a new one until enough have returned. It is internal to the project.
+/// A semaphore sized by a [`Limit`]. If the limit drops, holders keep their permits, and no new
+/// ones are issued until enough are released. Internal.
 #[derive(Debug)]
 pub struct LimitedSemaphore {
     limit: Limit,
@@ -22,17 +22,17 @@ pub struct LimitedSemaphore {
 }
 
 impl Limit {
-    /// Creates a limit that asks this function, which must be quick.
+    /// Creates a limit computed by this function, which must be cheap.
     pub fn new(present: impl Fn() -> usize + Send + Sync + 'static) -> Self {
         Self(Arc::new(present))
     }
 
-    /// The present maximum.
+    /// The current value.
     pub fn get(&self) -> usize {
         (self.0)()
     }
 
-    /// Returns a limit that follows from this one.
+    /// Returns a limit derived from this one.
     #[must_use]
     pub fn map(&self, derive: impl Fn(usize) -> usize + Send + Sync + 'static) -> Self {
         let source = self.clone();
@@ -59,7 +59,7 @@ impl LimitedSemaphore {
         Self { limit, semaphore, size: AtomicUsize::new(0), resizing: Mutex::default() }
     }
 
-    /// Returns the semaphore, after adapting it to the present limit. Call this function for each use.
+    /// Resizes the semaphore to the current limit, and returns it. Call this for every use.
     pub fn current(&self) -> &Arc<Semaphore> {
         if self.size.load(Ordering::Acquire) != self.max() {
             self.resize();
@@ -67,12 +67,12 @@ impl LimitedSemaphore {
         &self.semaphore
     }
 
-    /// The present limit.
+    /// The current limit.
     pub fn max(&self) -> usize {
         self.limit.get().min(Semaphore::MAX_PERMITS)
     }
 
-    /// The number of permits that are held. It may exceed a limit that has fallen.
+    /// The number of permits held. It may exceed a limit that was lowered.
     pub fn held(&self) -> usize {
         self.size.load(Ordering::Acquire).saturating_sub(self.semaphore.available_permits())
     }

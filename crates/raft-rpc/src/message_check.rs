@@ -1,4 +1,4 @@
-//! Lets a handler refuse the messages of a call, whichever code serves the call.
+//! Lets a handler reject a call's messages, regardless of which code serves the call.
 
 use std::fmt;
 
@@ -7,13 +7,12 @@ use tonic::Status;
 
 type Check = dyn Fn(&Bytes) -> Result<(), Status> + Send + Sync;
 
-/// The check that each message of a call must pass, after its decompression. It is internal to the
-/// project.
+/// A check that each of a call's messages must pass after decompression. Internal.
 #[doc(hidden)]
 pub struct MessageCheck(Box<Check>);
 
 impl MessageCheck {
-    /// Creates a check. Its error takes the place of the message.
+    /// Creates a check. If it fails, its error is returned instead of the message.
     pub fn new(check: impl Fn(&Bytes) -> Result<(), Status> + Send + Sync + 'static) -> Self {
         Self(Box::new(check))
     }

@@ -1,5 +1,4 @@
-//! Reads large chunks from a stream, because rustls asks for 4 KiB at a time, and h2 for about one
-//! frame.
+//! Read-ahead buffering, because rustls reads only 4 KiB at a time, and h2 about one frame.
 
 use std::io;
 use std::pin::Pin;
@@ -9,11 +8,11 @@ use bytes::{Buf as _, BytesMut};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_util::io::poll_read_buf;
 
-/// A stream that reads ahead while there is much data, and keeps no buffer otherwise.
+/// A stream that reads ahead under load, and holds no buffer otherwise.
 #[derive(Debug)]
 pub(crate) struct ReadAhead<T> {
     pub(crate) stream: T,
-    /// Data that has been read and not taken.
+    /// Buffered data that has not been consumed.
     ahead: BytesMut,
     /// Whether the last read filled its buffer, so that there is probably more data.
     more: bool,
@@ -91,7 +90,7 @@ mod tests {
 
     use super::*;
 
-    /// All bytes arrive in their order, with any sizes of reads and writes.
+    /// All bytes arrive in order, regardless of read and write sizes.
     #[tokio::test]
     async fn read_ahead_keeps_all_bytes_in_order() {
         let sent: Vec<u8> = (0..400_000_u32).map(|number| (number % 251) as u8).collect();

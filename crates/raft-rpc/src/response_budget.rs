@@ -1,8 +1,8 @@
-//! Limits the memory for responses that clients have not read yet.
+//! Backpressure for slow readers: a memory budget for responses that clients have not read yet.
 //!
-//! A client can send many requests and read no responses. So each large response reserves memory,
-//! from a limit for its connection and a limit for all connections, until its last byte is sent. If
-//! there is not enough memory, a read waits and is executed again later.
+//! A client can send many requests without reading any responses. Each large response therefore
+//! reserves memory from a per-connection and a global budget until its last byte is sent. If either
+//! is exhausted, a read waits and is re-executed later.
 
 use std::sync::Arc;
 
@@ -11,8 +11,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::Limit;
 
-/// The memory for the responses of one connection. Requests to tonic's services have this value as
-/// an extension.
+/// A connection's memory budget for responses. It is available to tonic services as a request
+/// extension.
 #[derive(Clone, Debug)]
 pub struct ResponseBudget {
     own: Arc<Semaphore>,
@@ -20,8 +20,8 @@ pub struct ResponseBudget {
     all_max: Limit,
 }
 
-/// The reserved memory of a response. It is freed when this value is dropped. If a tonic service
-/// adds it to the extensions of a response, the server keeps it until the response is sent.
+/// Memory reserved for a response, released on drop. If a tonic service adds it to the response
+/// extensions, the server holds it until the response is sent.
 #[derive(Clone, Debug)]
 pub struct Reservation(Arc<Permits>);
 
@@ -36,15 +36,14 @@ struct Permits {
 /// limited anyway.
 const SMALL_MAX: usize = 1 << 10;
 
-/// The number of connections whose responses can use up the memory for all connections.
+/// The number of connections that it takes to exhaust the global budget.
 const CONNECTIONS: usize = 8;
 
-/// The semaphores count fractions of the limit for all connections, and not bytes; the whole limit
-/// has this many parts. So a waiting response still gets its turn if the limit falls below its
-/// size.
+/// The total number of permits. The semaphores count fractions of the global limit rather than
+/// bytes, so a waiting response is not starved if the limit drops below its size.
 const PARTS: usize = 1 << 30;
 
-/// The memory for all connections, and the limit for each of them.
+/// The global budget, from which per-connection budgets are derived.
 #[derive(Clone, Debug)]
 pub(crate) struct ResponseBudgets {
     all: Arc<Semaphore>,
@@ -52,8 +51,8 @@ pub(crate) struct ResponseBudgets {
 }
 
 impl ResponseBudgets {
-    /// Creates a limit of `bytes` for all connections. A connection may have a part of it, or a
-    /// single larger response.
+    /// Creates a global budget of `bytes`. A connection may use a fraction of it, or hold a single
+    /// larger response.
     pub(crate) fn new(bytes: Limit) -> Self {
         Self { all: Arc::new(Semaphore::new(PARTS)), all_max: bytes }
     }
@@ -65,14 +64,14 @@ impl ResponseBudgets {
 }
 
 impl ResponseBudget {
-    /// Creates a limit of `bytes` without parts for connections. It is internal to the project.
+    /// Creates a budget of `bytes` without a per-connection limit. Internal.
     #[doc(hidden)]
     pub fn shared(bytes: impl Into<Limit>) -> Self {
         let own = Arc::new(Semaphore::new(Semaphore::MAX_PERMITS));
         Self { own, ..ResponseBudgets::new(bytes.into()).connection() }
     }
 
-    /// Reserves memory for a response of this size, if there is enough now.
+    /// Reserves memory for a response of this size, if it is available immediately.
     pub fn try_take(&self, bytes: usize) -> Option<Reservation> {
         let [own, all] = self.costs(bytes);
         let own = Arc::clone(&self.own).try_acquire_many_owned(own).ok()?;
@@ -80,8 +79,7 @@ impl ResponseBudget {
         Some(Reservation::new(bytes, own, all))
     }
 
-    /// Waits until there is enough memory, and reserves it. Waiting tasks get their memory in the
-    /// order of their requests.
+    /// Waits until enough memory is available, and reserves it. Waiters are served in FIFO order.
     pub async fn take(&self, bytes: usize) -> Reservation {
         const OPEN: &str = "the semaphore is never closed";
         let [own, all] = self.costs(bytes);
@@ -90,8 +88,8 @@ impl ResponseBudget {
         Reservation::new(bytes, own, all)
     }
 
-    /// What a response reserves of the limit for its connection, and of the limit for all connections.
-    /// A response that is larger than a limit reserves all of it.
+    /// A response's cost against the per-connection and the global budget. A response that exceeds
+    /// a budget reserves all of it.
     fn costs(&self, bytes: usize) -> [u32; 2] {
         if !Reservation::is_needed(bytes) {
             return [0; 2];
@@ -107,19 +105,19 @@ impl Reservation {
         Self(Arc::new(Permits { bytes, _own: own, _all: all }))
     }
 
-    /// Whether this memory is enough for a response of this size.
+    /// Whether this reservation covers a response of this size.
     pub fn fits(&self, bytes: usize) -> bool {
         bytes <= self.0.bytes
     }
 
-    /// Whether a response of this size needs to reserve memory. It is internal to the project.
+    /// Whether a response of this size needs to reserve memory. Internal.
     #[doc(hidden)]
     pub fn is_needed(bytes: usize) -> bool {
         bytes > SMALL_MAX
     }
 
-    /// Returns the same bytes, which keep the memory reserved until their last part is dropped. It is
-    /// internal to the project.
+    /// Ties the reservation to `bytes`, so that it is released when their last slice is dropped.
+    /// Internal.
     #[doc(hidden)]
     pub fn hold(self, bytes: Bytes) -> Bytes {
         Bytes::from_owner(ReservedBytes { bytes, _reservation: self })
@@ -165,7 +163,7 @@ mod tests {
         assert!(one.take(60_000).now_or_never().is_some());
 
         let whole = one.try_take(200_000).unwrap();
-        assert!(one.try_take(SMALL_MAX + 1).is_none(), "it takes all that the connection has");
+        assert!(one.try_take(SMALL_MAX + 1).is_none(), "the connection's budget is exhausted");
         let connections: Vec<_> = (0..9).map(|_| response_budgets.connection()).collect();
         let reservations =
             connections.iter().filter_map(|response_budget| response_budget.try_take(100_000));

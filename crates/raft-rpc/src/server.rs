@@ -1,5 +1,5 @@
-//! The server. It accepts connections, and starts a task for each. A [`Handler`] decides how the
-//! calls of a connection are served.
+//! The server, which spawns one task per connection. A [`Handler`] decides how a connection's calls
+//! are served.
 
 mod completion_queue;
 mod connection;
@@ -52,28 +52,28 @@ use crate::response_budget::ResponseBudgets;
 use crate::stream::StreamHandler;
 use crate::{KeepAlive, Limit};
 
-/// Handles calls without waiting. It accepts a call, passes it on, and receives the result later.
+/// A non-blocking call handler. It accepts a call, hands it off, and receives the result later.
 pub trait Handler: Send + Unpin + 'static {
     /// Identifies a method of the service.
     type Method: Copy + Send + Unpin + 'static;
     /// The result of a call.
     type Ended: Send + 'static;
-    /// A value that the server keeps while a call is in progress, and drops before it sends the
-    /// answer.
+    /// A guard that the server holds while a call is in flight, and drops before sending the
+    /// response.
     type Held: Send + Unpin;
 
-    /// Returns the method of this path, as in `/package.Service/Method`, or `None` if this handler
+    /// Returns the method for a path such as `/package.Service/Method`, or `None` if this handler
     /// does not serve it.
     fn method(&self, path: &str) -> Option<Self::Method>;
 
-    /// Whether `routes` serves a unary call with these headers, even if this handler knows its method.
-    /// This method is internal to the project.
+    /// Whether a unary call with these headers goes to `routes` even if this handler implements its
+    /// method. Internal.
     #[doc(hidden)]
     fn leaves_to_routes(&self, _headers: &http::HeaderMap) -> bool {
         false
     }
 
-    /// Chooses the handler of a call, if its headers say who the client is. This method is internal to the project.
+    /// Selects a per-call handler if the headers identify the client. Internal.
     #[doc(hidden)]
     fn admit(&self, _path: &str, _headers: &http::HeaderMap) -> Admission<Self>
     where
@@ -82,44 +82,42 @@ pub trait Handler: Send + Unpin + 'static {
         Admission::Usual
     }
 
-    /// Decides whether the client may call this method. The error is the answer to the call.
+    /// Checks whether the client may call this method. An error is returned to the client.
     fn permit(&self, _path: &str) -> Result<(), Status> {
         Ok(())
     }
 
-    /// Returns the check for the messages of a permitted call. No other code gets a message that the
-    /// check refuses: a unary call ends with the error, and a stream returns the error in place of the
-    /// message, and continues. A checked call that `routes` serves must be unary. This method is internal
-    /// to the project.
+    /// Returns the check for a permitted call's messages. A rejected message never reaches other
+    /// code: a unary call fails with the error, and a stream yields the error instead of the
+    /// message and continues. A checked call that `routes` serves must be unary. Internal.
     #[doc(hidden)]
     fn message_check(&self, _path: &str) -> Option<MessageCheck> {
         None
     }
 
-    /// Returns a future that is ready when the client no longer has the rights with which it connected.
-    /// The server then closes the connection within half a second, with all its calls. This method is
-    /// internal to the project.
+    /// Returns a future that resolves when the client loses the permissions that it connected with.
+    /// The server then closes the connection and all its calls within half a second. Internal.
     #[doc(hidden)]
     fn revocation(&self) -> Option<BoxFuture<'static, ()>> {
         None
     }
 
-    /// Returns a future that is ready when the process needs the memory of this connection. The server then
-    /// closes the connection at once. It polls the future before all work for the connection. This method is
-    /// internal to the project.
+    /// Returns a future that resolves when the process needs to reclaim this connection's memory.
+    /// The server then closes the connection immediately. The future is polled before any other
+    /// work on the connection. Internal.
     #[doc(hidden)]
     fn eviction(&self) -> Option<BoxFuture<'static, ()>> {
         None
     }
 
-    /// Returns a future that is ready when the process needs the memory of a large answer that begins now. The
-    /// server then cancels its call. This method is internal to the project.
+    /// Returns a future that resolves when the process needs to reclaim the memory of the large
+    /// response about to be sent. The server then cancels the call. Internal.
     #[doc(hidden)]
     fn answer_eviction(&self) -> Option<BoxFuture<'static, ()>> {
         None
     }
 
-    /// Returns the thread for the connection, if it is not that of the server. This method is internal to the project.
+    /// Returns the connection's thread, or `None` to use the server's. Internal.
     #[doc(hidden)]
     fn thread(&self) -> Option<ConnectionThread> {
         None
@@ -132,21 +130,21 @@ pub trait Handler: Send + Unpin + 'static {
     /// does not serve it.
     fn talker(&self, path: &str) -> Option<StreamHandler>;
 
-    /// Returns the handler for a unary call that a future serves, or `None` if the call is served in
-    /// another way. This method is internal to the project.
+    /// Returns the async handler for a unary call, or `None` if the call is served in another way.
+    /// Internal.
     #[doc(hidden)]
     fn unary_handler(&self, _path: &str, _headers: &http::HeaderMap) -> Option<UnaryHandler> {
         None
     }
 
-    /// Returns the handler for the requests of this connection that are not gRPC calls. Without it, the server
-    /// refuses them, and serves only HTTP/2. This method is internal to the project.
+    /// Returns the handler for this connection's non-gRPC requests. Without one, the server rejects
+    /// them, and serves only HTTP/2. Internal.
     #[doc(hidden)]
     fn http_handler(&self) -> Option<HttpHandler> {
         None
     }
 
-    /// Begins a call. The owner of `responder` must report the result.
+    /// Starts a call. The owner of `responder` must report the result.
     fn take_up(
         &self,
         method: Self::Method,
@@ -154,7 +152,7 @@ pub trait Handler: Send + Unpin + 'static {
         responder: Responder<Self::Ended>,
     ) -> Result<Self::Held, Status>;
 
-    /// Appends the answer with [`crate::put`], or returns an error status. `None` means that the
+    /// Appends the response with [`crate::put`], or returns an error status. `None` means that the
     /// result is unknown, because the [`Responder`] was dropped.
     fn answer(
         &self,
@@ -163,29 +161,28 @@ pub trait Handler: Send + Unpin + 'static {
         out: &mut BytesMut,
     ) -> Result<(), Status>;
 
-    /// Whether the call changes nothing. If a client has more unread responses than the limit
-    /// allows, its reads wait and are executed again. For any other call, the client gets the
-    /// answer for an unknown result.
+    /// Whether the call is read-only. If a client's unread responses exceed its budget, its reads
+    /// wait and are re-executed. Any other call is reported as having an unknown result.
     fn is_read(&self, _method: Self::Method) -> bool {
         false
     }
 }
 
-/// The handler of a call. It is internal to the project.
+/// The handler of a call. Internal.
 #[doc(hidden)]
 pub enum Admission<D> {
     /// The handler of the connection.
     Usual,
     /// This handler.
     With(D),
-    /// The handler that this future returns. Its error is the answer to the call.
+    /// The handler that this future resolves to. An error is returned to the client.
     Later(BoxFuture<'static, Result<D, Status>>),
-    /// No handler. This is the answer to the call.
+    /// The call is rejected with this status.
     Refused(Status),
 }
 
 impl<D> Admission<D> {
-    /// Waits for the handler of the call. `None` stands for the handler of the connection.
+    /// Waits for the call's handler. `None` means the connection's handler.
     pub async fn handler(self) -> Result<Option<D>, Status> {
         match self {
             Self::Usual => Ok(None),
@@ -203,7 +200,7 @@ pub struct Options {
     pub stream_window: u32,
     /// The flow-control window of the connection, in bytes.
     pub connection_window: u32,
-    /// The maximum number of simultaneous calls. If there are more, the client must wait.
+    /// The maximum number of concurrent calls. Beyond that, the client must wait.
     pub streams_max: u32,
     /// The number of streams that the server may reset because of client errors, before it closes
     /// the connection.
@@ -214,16 +211,18 @@ pub struct Options {
     pub frame_bytes_max: u32,
     /// The maximum size of a message.
     pub message_bytes_max: usize,
-    /// The memory for incomplete messages of all connections. If a chunk would exceed it, its call
-    /// is refused. Unsent responses may use the same amount in addition, and an eighth of it on one
-    /// connection.
+    /// The memory budget for partially received messages across all connections. If a chunk would
+    /// exceed it, its call is rejected. Unsent responses have a separate budget of the same size,
+    /// of which one connection may use an eighth.
     pub unfinished_bytes_max: usize,
-    /// When the server sends pings, and how long it waits for their answers.
+    /// The keepalive interval and timeout.
     pub keepalive: KeepAlive,
 }
 
-/// Serves connections. Each has a handler of its own, and `routes` serves all other calls. After
-/// `stop`, the server accepts no new connections, and returns when the open calls are answered.
+/// Serves connections, each with its own handler. `routes` serves all other calls.
+///
+/// `stop` triggers a graceful shutdown: the server stops accepting connections, and returns once
+/// the in-flight calls have completed.
 pub async fn serve<I, T, D>(
     incoming: I,
     (handlers, routes): (impl Fn(&T) -> D, Routes),
@@ -237,9 +236,10 @@ pub async fn serve<I, T, D>(
     serve_with_renewals(incoming, (handlers, routes), options, (stop, pending())).await;
 }
 
-/// Like [`serve`]. At each item of `renewals`, the server asks the clients of all open connections to
-/// open new ones, because the certificates or the rights of the clients have changed. Open calls are
-/// answered first.
+/// Like [`serve`], but drains all open connections whenever `renewals` yields.
+///
+/// This makes clients reconnect after certificates or permissions have changed. In-flight calls
+/// complete first.
 pub async fn serve_with_renewals<I, T, D>(
     incoming: I,
     (handlers, routes): (impl Fn(&T) -> D, Routes),
@@ -253,8 +253,10 @@ pub async fn serve_with_renewals<I, T, D>(
     serve_with_changing_options(incoming, handlers, routes, move || options, stop, renewals).await;
 }
 
-/// Like [`serve_with_renewals`]. The memory for all connections follows the present result of `options`, and each
-/// connection keeps the other options with which it began. This function is internal to the project.
+/// Like [`serve_with_renewals`], with dynamic options. Internal.
+///
+/// The global memory budget tracks the current result of `options`. Each connection keeps the other
+/// options that it started with.
 #[doc(hidden)]
 pub async fn serve_with_changing_options<I, T, D>(
     incoming: I,
@@ -324,7 +326,7 @@ pub async fn serve_with_changing_options<I, T, D>(
                         };
                         queues.insert(task.id(), queue);
                     }
-                    // The error concerns a single connection, which was not established.
+                    // The error affects only one connection, which was never established.
                     Some(Err(_)) => (),
                     None => stopping = true,
                 }

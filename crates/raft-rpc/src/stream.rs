@@ -1,4 +1,4 @@
-//! Bidirectional streams of messages.
+//! Bidirectional streaming.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -18,8 +18,8 @@ use crate::client::{self, Channel};
 use crate::frame::{self, Decompress, StreamDecoder};
 use crate::message_check::MessageCheck;
 
-/// A bidirectional stream of messages, at either end. Messages that are added before a flush are
-/// sent together. If this value is dropped, the call ends for both ends.
+/// Either end of a bidirectional message stream. Messages are buffered until the next flush.
+/// Dropping the stream terminates the call for both ends.
 #[derive(Debug)]
 pub struct BidiStream {
     inward: Inward,
@@ -30,18 +30,17 @@ pub struct BidiStream {
     /// Messages that were added and have not been sent yet.
     buffer: BytesMut,
     sending: Bytes,
-    /// Only at the client: the connection, which stays open as long as this value exists, and which
-    /// converts its errors.
+    /// Client only: keeps the connection open, and converts its errors.
     channel: Option<Channel>,
     /// Whether the other end expects tonic's code for a message that is too large.
     expects_tonic_code: bool,
-    /// Only at the server: the check for each received message.
+    /// Server only: the check for each received message.
     check: Option<MessageCheck>,
-    /// Only at the server: the memory for the responses of the connection.
+    /// Server only: the connection's response budget.
     response_budget: Option<ResponseBudget>,
 }
 
-/// Facts about the client that affect a call.
+/// Client properties that affect a call.
 #[derive(Debug)]
 pub struct Caller {
     /// `None` if the client must not compress its messages.
@@ -52,25 +51,25 @@ pub struct Caller {
     pub check: Option<MessageCheck>,
 }
 
-/// The state of the received part of the call.
+/// The state of the receive half.
 #[derive(Debug)]
 enum Inward {
     /// The response headers have not arrived.
     Head(ResponseFuture),
     Body(RecvStream),
-    /// All messages have arrived, and the status is missing.
+    /// All messages have arrived, and the status is pending.
     Trailers(RecvStream),
     Over,
 }
 
-/// The function that handles a bidirectional stream until its end.
+/// A function that handles a bidirectional stream to completion.
 pub struct StreamHandler(Box<dyn FnOnce(BidiStream) -> BoxFuture<'static, ()> + Send>);
 
 /// The minimum size of the memory blocks in which messages are encoded.
 const BUFFER_BYTES: usize = 8 << 10;
 
 impl StreamHandler {
-    /// Creates a handler from a function. The stream ends when the function's future is complete.
+    /// Creates a handler from a function. The stream closes when the function's future completes.
     pub fn new<F>(work: impl FnOnce(BidiStream) -> F + Send + 'static) -> Self
     where
         F: Future<Output = ()> + Send + 'static,
@@ -78,7 +77,7 @@ impl StreamHandler {
         Self(Box::new(|stream| Box::pin(work(stream))))
     }
 
-    /// At the server: runs the function. Internal.
+    /// Server only: runs the function. Internal.
     #[doc(hidden)]
     pub fn begin(self, stream: BidiStream) -> BoxFuture<'static, ()> {
         (self.0)(stream)
@@ -95,7 +94,7 @@ impl BidiStream {
         Self::new(Inward::Head(answer), outward, bytes_max, Some(channel))
     }
 
-    /// At the server: the stream of a call. Internal.
+    /// Server only: creates the stream for a call. Internal.
     #[doc(hidden)]
     pub fn serving(
         body: RecvStream,
@@ -212,13 +211,13 @@ impl BidiStream {
         self.fail(status)
     }
 
-    /// At the server: the memory for the responses of the connection. It is internal to the project.
+    /// Server only: the connection's response budget. Internal.
     #[doc(hidden)]
     pub fn response_budget(&self) -> Option<&ResponseBudget> {
         self.response_budget.as_ref()
     }
 
-    /// Ready when the other end has cancelled the call. It is internal to the project.
+    /// Ready when the other end has cancelled the call. Internal.
     #[doc(hidden)]
     pub fn poll_reset(&mut self, context: &mut Context<'_>) -> Poll<()> {
         self.outward.poll_reset(context).map(drop)
@@ -245,13 +244,12 @@ impl BidiStream {
         &mut self.buffer
     }
 
-    /// The number of bytes in the buffer that have not been sent yet, because the other end has not
-    /// made space for them.
+    /// The number of buffered bytes that are waiting for flow-control capacity.
     pub fn unsent(&self) -> usize {
         self.buffer.len() + self.sending.len()
     }
 
-    /// Sends the buffered messages as fast as the other end accepts them.
+    /// Sends the buffered messages, subject to flow control.
     pub fn poll_flush(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Disconnected>> {
         loop {
             if self.sending.is_empty() {
@@ -270,18 +268,18 @@ impl BidiStream {
         }
     }
 
-    /// Sends the buffered messages as fast as the other end accepts them.
+    /// Sends the buffered messages, subject to flow control.
     pub async fn flush(&mut self) -> Result<(), Disconnected> {
         poll_fn(|context| self.poll_flush(context)).await
     }
 
-    /// At the client: ends the sent part of the stream. Call this function after a flush.
+    /// Client only: half-closes the stream. Call this after a flush.
     pub fn close(&mut self) {
-        // An error is ignored: the other end has closed the stream.
+        // Ignore errors: the other end has closed the stream.
         drop(self.outward.send_data(Bytes::new(), true));
     }
 
-    /// At the server: sends the buffered messages and then the final status.
+    /// Server only: sends the buffered messages and then the final status.
     pub async fn finish(mut self, ended: Result<(), Status>) {
         if self.flush().await.is_ok() {
             drop(self.outward.send_trailers(frame::end(ended)));

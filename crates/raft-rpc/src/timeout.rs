@@ -1,17 +1,18 @@
-//! Reads the timeout of a call.
+//! Deadline propagation: parses a call's timeout.
 
 use std::time::{Duration, Instant};
 
 use http::HeaderMap;
 
-/// The time at which the server received the headers of a call. The timeout of the call counts from
-/// then on. Requests to tonic's services have this value as an extension, because their messages
-/// may arrive much later.
+/// When the server received a call's headers, which starts its timeout.
+///
+/// This is passed to tonic services as a request extension, because the messages may arrive much
+/// later.
 #[derive(Clone, Copy, Debug)]
 pub struct Received(pub Instant);
 
-/// Returns the timeout in the header `grpc-timeout`, which consists of at most eight digits and a
-/// unit. Returns `None` if there is no valid timeout.
+/// Parses the `grpc-timeout` header: at most eight digits and a unit. Returns `None` if it is
+/// missing or invalid.
 pub fn timeout_of(headers: &HeaderMap) -> Option<Duration> {
     let value = crate::header(headers, "grpc-timeout")?.to_str().ok()?;
     let (digits, unit) = value.split_at_checked(value.len().checked_sub(1)?)?;
@@ -52,7 +53,7 @@ mod tests {
         assert_eq!(read("99999999m"), Some(Duration::from_millis(99_999_999)));
         assert_eq!(read("5u"), Some(Duration::from_micros(5)));
         assert_eq!(read("0n"), Some(Duration::ZERO));
-        assert_eq!(read("99999999H").map(|it| it.as_secs()), Some(99_999_999 * 3600));
+        assert_eq!(read("99999999H").map(|timeout| timeout.as_secs()), Some(99_999_999 * 3600));
         for nonsense in ["", "S", "5", "5s", "-5S", "+5S", " 5S", "123456789S", "5 S", "5SS"] {
             assert_eq!(read(nonsense), None, "{nonsense:?}");
         }

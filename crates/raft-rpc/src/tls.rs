@@ -1,7 +1,7 @@
-//! TLS connections, in which usually both ends have a certificate.
+//! TLS connections, usually with mutual authentication (mTLS).
 //!
-//! A certificate contains DNS names that identify a process, and no addresses. So a proxy, a new
-//! address or a changed DNS entry needs no new certificate.
+//! A certificate's DNS names identify a process, not its address. A proxy, a new address or a
+//! changed DNS record therefore does not require a new certificate.
 
 mod error;
 #[doc(hidden)]
@@ -38,17 +38,17 @@ use self::pem::Blocks;
 pub use self::stream::TlsStream;
 use crate::read_ahead::ReadAhead;
 
-/// The protocol that both ends announce in the handshake.
+/// ALPN protocol IDs.
 const HTTP2: &[u8] = b"h2";
 const HTTP1: &[u8] = b"http/1.1";
 
-/// The limit of rustls for a message in a handshake.
+/// The size limit for a handshake message in rustls.
 const CHAIN_BYTES_MAX: usize = 0xffff;
 
-/// The bytes that each certificate needs in this message, besides its own.
+/// The per-certificate overhead in that message.
 const CERTIFICATE_OVERHEAD: usize = 5;
 
-/// The certificates with which a process identifies itself and checks the other end.
+/// The certificates that a process uses to identify itself and verify its peers.
 #[derive(Clone)]
 pub struct Credentials {
     /// See [`Credentials::flaw`].
@@ -70,31 +70,30 @@ impl fmt::Debug for Credentials {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CredentialsError {
-    /// The certificate of this process is missing or invalid.
-    #[error("the certificate is not valid: {0}")]
+    /// The local certificate is missing or invalid.
+    #[error("invalid certificate: {0}")]
     Certificate(String),
     /// The private key is missing or invalid.
-    #[error("the private key is not valid: {0}")]
+    #[error("invalid private key: {0}")]
     Key(String),
     /// The private key belongs to another certificate.
-    #[error("the private key does not belong to the certificate")]
+    #[error("the private key does not match the certificate")]
     Mismatch,
-    /// The certificates of the authorities are missing or invalid.
-    #[error("the certificates of the authorities are not valid: {0}")]
+    /// The CA certificates are missing or invalid.
+    #[error("invalid CA certificates: {0}")]
     Authorities(String),
 }
 
 impl Credentials {
-    /// Reads certificates in PEM format: the certificate of this process, perhaps with the
-    /// certificates that lead to its authority, its private key, and the certificates of all
-    /// authorities that this process trusts. One file may serve for several of them. A block that
-    /// would have no effect is an error.
+    /// Loads PEM credentials: the local certificate with any intermediates, its private key, and
+    /// all trusted CA certificates. One file may be used for several of these. An unused block is
+    /// an error.
     pub fn from_pem(chain: &[u8], key: &[u8], roots: &[u8]) -> Result<Self, CredentialsError> {
         Self::with_protocols(chain, key, Some(roots), &Protocols::newest())
     }
 
-    /// Like [`Credentials::from_pem`]. Without `roots`, a server does not ask its clients for
-    /// certificates, and a client refuses every server. Internal.
+    /// Like [`Credentials::from_pem`]. Without `roots`, a server does not request client
+    /// certificates, and a client rejects every server. Internal.
     #[doc(hidden)]
     pub fn with_protocols(
         chain: &[u8],
@@ -124,7 +123,7 @@ impl Credentials {
             Some(Err(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer)))
                 if roots.iter().all(|root| root == own) =>
             {
-                let why = "the file has no certificate of an authority, so this process would trust no node";
+                let why = "the file contains no CA certificate, so no node would be trusted";
                 return Err(CredentialsError::Authorities(why.to_owned()));
             }
             Some(Err(error)) => Some(messages::of_handshake(&error).cause().into()),
@@ -143,19 +142,19 @@ impl Credentials {
         Ok(Self { flaw, client, server: Some(Arc::new(server)), names: names.into(), expires_at })
     }
 
-    /// For a client that has no certificate, and trusts these authorities. Internal.
+    /// Creates credentials for a client that trusts these CAs and has no certificate. Internal.
     #[doc(hidden)]
     pub fn anonymous(roots: &[u8], protocols: &Protocols) -> Result<Self, CredentialsError> {
         let roots = with_certificates(roots).map_err(CredentialsError::Authorities)?;
         if dns_names(&roots.certificates[0]).is_ok_and(|names| !names.is_empty()) {
-            // DNS names suggest a client's certificate whose key was forgotten, not an authority.
+            // DNS names suggest a client certificate with a missing key, not a CA.
             roots.key().map_err(CredentialsError::Key)?;
         }
         let client = client_config(&trust(&roots.certificates)?, None, protocols)?;
         Ok(Self { flaw: None, client, server: None, names: Arc::default(), expires_at: None })
     }
 
-    /// Lets a server also accept clients that announce only HTTP/1.1. Internal.
+    /// Makes a server also accept clients that offer only HTTP/1.1. Internal.
     #[doc(hidden)]
     #[must_use]
     pub fn with_http1(mut self) -> Self {
@@ -165,7 +164,7 @@ impl Credentials {
         self
     }
 
-    /// Lets a client accept the certificate of any server. Internal.
+    /// Makes a client accept any server certificate. Internal.
     #[doc(hidden)]
     #[must_use]
     pub fn trusting_any_server(mut self) -> Self {
@@ -215,26 +214,26 @@ impl Credentials {
         handshake().map_err(|error| TlsError::from(error).cause())
     }
 
-    /// The Unix time at which the certificate of this process expires. Internal.
+    /// The Unix time at which the local certificate expires. Internal.
     #[doc(hidden)]
     pub fn expires_at(&self) -> Option<i64> {
         self.expires_at
     }
 
-    /// Why a process with the same authorities would have refused the certificate of this process when
-    /// it was read, if there is a reason.
+    /// Why a peer with the same CAs would have rejected the local certificate at load time, if at
+    /// all.
     pub fn flaw(&self) -> Option<&str> {
         self.flaw.as_deref()
     }
 
-    /// The DNS names in the certificate of this process.
+    /// The DNS names in the local certificate.
     pub fn names(&self) -> &[String] {
         &self.names
     }
 
-    /// Opens a TLS connection on this stream. The certificate of the server must contain `name`.
-    /// Returns when the server has accepted the certificate of this process and has sent its first
-    /// data, which an HTTP/2 server does without being asked.
+    /// Opens a TLS connection over this stream. The server certificate must contain `name`. Returns
+    /// once the server has accepted the client certificate and sent its first data, which an HTTP/2
+    /// server does unprompted.
     pub async fn connect<T>(&self, stream: T, name: &str) -> Result<TlsStream<T>, TlsError>
     where
         T: AsyncRead + AsyncWrite + Unpin,
@@ -244,14 +243,14 @@ impl Credentials {
         let stream = ReadAhead::new(stream);
         let connecting = TlsConnector::from(Arc::clone(&self.client)).connect(name, stream);
         let mut stream = connecting.await?;
-        // For the client, the handshake ends before the server has checked the client's certificate.
+        // The client's handshake completes before the server has verified the client certificate.
         if stream.fill_buf().await?.is_empty() {
             return Err(TlsError::Lost(io::ErrorKind::UnexpectedEof.into()));
         }
         Ok(TlsStream(stream.into()))
     }
 
-    /// Accepts a TLS connection on this stream. The client needs a certificate.
+    /// Accepts a TLS connection over this stream. The client must present a certificate.
     pub async fn accept<T>(&self, stream: T) -> Result<TlsStream<T>, TlsError>
     where
         T: AsyncRead + AsyncWrite + Unpin,
@@ -288,7 +287,7 @@ fn client_config(
         None => builder.with_no_client_auth(),
     };
     client.alpn_protocols = vec![HTTP2.to_vec()];
-    // A resumed connection would skip the check of the certificates.
+    // Session resumption would skip certificate verification.
     client.resumption = Resumption::disabled();
     Ok(Arc::new(client))
 }
@@ -302,10 +301,11 @@ fn with_certificates(pem: &[u8]) -> Result<Blocks, String> {
     Ok(blocks)
 }
 
-/// The algorithms. X25519 and P-256 are the fastest ones, and AES-128 is faster than AES-256.
+/// The crypto provider. X25519 and P-256 are the fastest key exchanges, and AES-128 is faster than
+/// AES-256.
 #[expect(
     deprecated,
-    reason = "the other library compiles for minutes, for a key exchange that is rarely needed here"
+    reason = "the other library takes minutes to compile, for a key exchange rarely needed here"
 )]
 fn provider() -> CryptoProvider {
     use ring::cipher_suite::{
@@ -322,16 +322,16 @@ fn provider() -> CryptoProvider {
     }
 }
 
-/// The content of the files of a process.
+/// The parsed credential files.
 struct Parts {
-    /// Begins with the certificate of the key.
+    /// Starts with the leaf certificate, which matches the key.
     chain: Vec<CertificateDer<'static>>,
     key: PrivateKeyDer<'static>,
     roots: Vec<CertificateDer<'static>>,
 }
 
 impl Parts {
-    /// Reads the files, and checks that they fit together and that each block has a use.
+    /// Parses the files, and checks that they are consistent and that every block is used.
     fn read(chain: &[u8], key: &[u8], roots: Option<&[u8]>) -> Result<Self, CredentialsError> {
         use CredentialsError::{Authorities, Certificate, Key, Mismatch};
         let chain = with_certificates(chain).map_err(Certificate)?;
@@ -349,7 +349,7 @@ impl Parts {
             Some(0) => (),
             Some(at) => {
                 return Err(Certificate(format!(
-                    "the order is wrong: certificate {} belongs to the private key, and must be the first",
+                    "wrong order: certificate {} matches the private key and must come first",
                     at + 1
                 )));
             }
@@ -362,23 +362,21 @@ impl Parts {
         }
         // Check the size here. In a handshake, the other end would close the connection before this
         // process could read the reason.
-        let sizes = chain.certificates.iter().map(|it| it.len() + CERTIFICATE_OVERHEAD);
+        let sizes = chain.certificates.iter().map(|cert| cert.len() + CERTIFICATE_OVERHEAD);
         if sizes.sum::<usize>() > CHAIN_BYTES_MAX {
             let why = "a handshake cannot carry more than 64 KiB of certificates: keep only the needed ones";
             return Err(Certificate(why.to_owned()));
         }
 
         let check_keys = |file: &Blocks| match file.keys.iter().find(|other| **other != key) {
-            Some(_) => Err("the file also contains a private key that has no use here".to_owned()),
+            Some(_) => Err("the file also contains an unused private key".to_owned()),
             None => Ok(()),
         };
         check_keys(&chain).map_err(Certificate)?;
         check_keys(&roots).map_err(Authorities)?;
-        let is_used = |it| chain.certificates.contains(it) || roots.certificates.contains(it);
+        let is_used = |cert| chain.certificates.contains(cert) || roots.certificates.contains(cert);
         if !key_file.certificates.iter().all(is_used) {
-            return Err(
-                Key("the file also contains a certificate that has no use here".to_owned()),
-            );
+            return Err(Key("the file also contains an unused certificate".to_owned()));
         }
         Ok(Self { chain: chain.certificates, key, roots: roots.certificates })
     }
@@ -403,8 +401,8 @@ fn expiry_of(certificate: &CertificateDer<'_>) -> Option<i64> {
     }
 }
 
-/// The whole days until this Unix time, if they are fewer than 30, so that an expiring certificate
-/// deserves a warning. The number is negative once the time has passed. Internal.
+/// The number of whole days until this Unix time, if it is below the expiry warning threshold
+/// of 30. Negative once the time has passed. Internal.
 #[doc(hidden)]
 pub fn few_days_until(time: i64) -> Option<i64> {
     let now = i64::try_from(UnixTime::now().as_secs()).ok()?;

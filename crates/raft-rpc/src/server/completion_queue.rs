@@ -1,4 +1,4 @@
-//! Returns the results of calls to the connection that received them.
+//! A completion queue, which returns call results to the connection that received the calls.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -7,17 +7,17 @@ use std::time::Instant;
 
 use futures_util::task::AtomicWaker;
 
-/// The results of a connection's calls that have not been answered yet. If several results arrive
-/// at the same time, the connection wakes only once.
+/// A connection's results that are waiting to be sent. Results that arrive together wake the
+/// connection only once.
 #[derive(Debug)]
 pub(crate) struct CompletionQueue<E> {
     results: Mutex<Vec<(usize, Option<E>)>>,
     waker: AtomicWaker,
-    /// Whether the connection has ended.
+    /// Whether the connection has closed.
     closed: AtomicBool,
-    /// Whether the connection must end after its calls.
+    /// Whether the connection must close once its calls complete.
     leaving: AtomicBool,
-    /// The slots of calls that the client has cancelled and that are not answered yet.
+    /// The slots of pending calls that the client has cancelled.
     cancelled: Mutex<BTreeSet<usize>>,
     /// Whether `cancelled` contains any slots.
     any_cancelled: AtomicBool,
@@ -61,7 +61,7 @@ impl<E> CompletionQueue<E> {
         self.any_cancelled.store(true, Ordering::Release);
     }
 
-    /// Frees a slot after its call has ended. The next call in this slot is not cancelled.
+    /// Frees a completed call's slot, so that the next call in it does not appear cancelled.
     pub(super) fn free(&self, slot: usize) {
         if self.any_cancelled.load(Ordering::Acquire) {
             let mut cancelled = self.cancelled();
@@ -75,7 +75,7 @@ impl<E> CompletionQueue<E> {
     }
 
     fn cancelled(&self) -> MutexGuard<'_, BTreeSet<usize>> {
-        self.cancelled.lock().expect("nothing panics while it holds this")
+        self.cancelled.lock().expect("the lock is never poisoned")
     }
 
     /// Registers the task to wake when a result arrives.
@@ -88,7 +88,7 @@ impl<E> CompletionQueue<E> {
         into.append(&mut self.lock());
     }
 
-    /// Requests that the connection ends after its calls.
+    /// Requests a graceful shutdown of the connection.
     pub(super) fn leave(&self) {
         self.leaving.store(true, Ordering::Release);
         self.waker.wake();
@@ -98,10 +98,10 @@ impl<E> CompletionQueue<E> {
         self.leaving.load(Ordering::Acquire)
     }
 
-    /// Marks the connection as ended.
+    /// Marks the connection as closed.
     pub(super) fn close(&self) {
         self.closed.store(true, Ordering::Release);
-        // The collected results are dropped now, and not only when the last responder is dropped.
+        // Drop the queued results now, rather than with the last responder.
         drop(std::mem::take(&mut *self.lock()));
     }
 
@@ -119,7 +119,7 @@ impl<E> CompletionQueue<E> {
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<(usize, Option<E>)>> {
-        self.results.lock().expect("nothing panics while it holds this")
+        self.results.lock().expect("the lock is never poisoned")
     }
 }
 
@@ -131,8 +131,8 @@ impl<E> Responder<E> {
         }
     }
 
-    /// Whether nothing waits for the result, because the connection has ended, the client has
-    /// cancelled the call, or the call's deadline has passed.
+    /// Whether the result is no longer needed, because the connection has closed, the client has
+    /// cancelled the call, or its deadline has passed.
     pub fn is_closed(&self) -> bool {
         let Some(queue) = &self.queue else { return true };
         queue.closed.load(Ordering::Acquire)
@@ -153,7 +153,8 @@ impl<E> Drop for Responder<E> {
 mod tests {
     use super::*;
 
-    /// Each responder reports once, with or without a result, and not after the end of the connection.
+    /// Each responder reports once, with or without a result, and never after the connection has
+    /// closed.
     #[test]
     fn responder_reports_once() {
         let queue = Arc::new(CompletionQueue::default());
@@ -172,8 +173,8 @@ mod tests {
         assert_eq!(results, []);
     }
 
-    /// A cancelled call or a call after its deadline needs no result. This does not apply to the
-    /// next call in the same slot.
+    /// A cancelled or expired call does not need a result. The next call in the same slot is
+    /// unaffected.
     #[test]
     fn a_call_can_end_before_its_connection() {
         let queue: Arc<CompletionQueue<()>> = Arc::new(CompletionQueue::default());

@@ -1,7 +1,7 @@
-//! A single connection. One task does all of its work, in turns.
+//! A connection's event loop. One task does all the work, in turns.
 //!
-//! A turn sends the answers that are ready, accepts new calls, and continues the calls that wait.
-//! Each turn has limits, so that a busy connection cannot occupy its thread.
+//! A turn sends ready responses, accepts new calls, and polls pending ones. The work per turn is
+//! bounded, so that a busy connection cannot monopolize its thread.
 
 mod dispatch;
 
@@ -43,7 +43,7 @@ use crate::keepalive::Pinger;
 use crate::read_ahead::ReadAhead;
 use crate::response_budget::{Reservation, ResponseBudget};
 
-/// A connection, from its handshake to its end.
+/// A connection that has completed its handshake.
 pub(super) struct Connection<T, D: Handler> {
     http: h2::server::Connection<MeteredSocket<BatchingSocket<ReadAhead<T>>>, Bytes>,
     http_waker: PartWaker,
@@ -53,7 +53,7 @@ pub(super) struct Connection<T, D: Handler> {
     response_budget: ResponseBudget,
     handler: D,
     routes: Routes,
-    /// Serves the requests that are not gRPC calls.
+    /// Serves non-gRPC requests.
     http_service: Option<HttpService>,
     message_bytes_max: usize,
     queue: Arc<CompletionQueue<D::Ended>>,
@@ -64,19 +64,19 @@ pub(super) struct Connection<T, D: Handler> {
     slow_waker: PartWaker,
     /// The calls of [`super::UnaryHandler`]s.
     answering: FutureSet<Option<ReadyAnswer>>,
-    /// Their answers that have not been sent yet.
+    /// Their responses that have not been sent yet.
     answered: VecDeque<ReadyAnswer>,
     pinger: Option<Pinger>,
-    /// When the server announced the end of the connection to the client.
+    /// When the server sent GOAWAY.
     leaving_since: Option<Instant>,
-    /// The buffer in which answers are encoded.
+    /// The buffer in which responses are encoded.
     out: BytesMut,
-    /// The results whose calls have not been answered yet.
+    /// Results that are waiting to be sent.
     results: Vec<(usize, Option<D::Ended>)>,
 }
 
 struct Call<D: Handler> {
-    /// `None` if the call has already been refused. Its slot stays in use until its responder has
+    /// `None` if the call has already been rejected. Its slot stays in use until its responder has
     /// reported.
     respond: Option<SendResponse<Bytes>>,
     method: D::Method,
@@ -85,9 +85,10 @@ struct Call<D: Handler> {
     /// Dropped together with the call.
     held: Option<D::Held>,
     deadline: Option<Instant>,
-    /// The message of a read. If there is no memory for the response, the read is executed again.
+    /// A read's request, kept so that the read can be re-executed if the response budget is
+    /// exhausted.
     message: Option<Bytes>,
-    /// The memory for the response of a read that is executed again.
+    /// The memory reserved for a re-executed read's response.
     reservation: Option<Reservation>,
 }
 
@@ -95,7 +96,7 @@ struct Call<D: Handler> {
 /// call.
 type SlowWork<D> = Pin<Box<dyn Future<Output = Option<Step<D>>> + Send>>;
 
-/// The point that a call has reached.
+/// The stage that a call has reached.
 enum Step<D: Handler> {
     Admitted(D, Box<Request<RecvStream>>, SendResponse<Bytes>, Option<Instant>),
     Arrived(ArrivedCall<D>),
@@ -116,23 +117,21 @@ struct ArrivedCall<D: Handler> {
 /// The maximum number of calls that are accepted in one turn.
 const ACCEPTED_MAX: usize = 128;
 
-/// The usual maximum of the calls that are answered in one turn. The client can then work on the first
-/// answers while the server encodes the others. With a single batch, each would wait for the other.
+/// The soft limit on responses per turn. The client can process the first responses while the
+/// server encodes the rest. With a single batch, each side would wait for the other.
 const ANSWERED_MAX: usize = 48;
 
-/// An answer up to this size is sent at once. A larger answer is sent as fast as the client accepts
-/// it.
+/// A response up to this size is sent immediately. A larger one waits for flow control.
 const SENT_AT_ONCE_BYTES_MAX: usize = 16 << 10;
 
-/// The size of the memory blocks in which answers are encoded.
+/// The size of the memory blocks in which responses are encoded.
 const OUT_BYTES: usize = 8 << 10;
 
 /// The maximum size of a call's headers.
 pub(super) const HEADERS_MAX: u32 = 16 << 10;
 
-/// How long a connection accepts new calls after the server has announced its end. HTTP/2 alone would
-/// accept them until the client confirms the announcement, so a client could keep rights that it has
-/// lost.
+/// How long a connection accepts new calls after GOAWAY. HTTP/2 alone would accept them until the
+/// client acknowledges the shutdown, so a client could keep using revoked permissions.
 const LEAVING_MAX: Duration = Duration::from_millis(500);
 
 const GRPC: HeaderValue = HeaderValue::from_static("application/grpc");
@@ -142,7 +141,7 @@ where
     T: AsyncRead + AsyncWrite + Send + Unpin + 'static,
     D: Handler,
 {
-    /// Serves the connection until it ends.
+    /// Serves the connection until it closes.
     pub(super) async fn serve(
         socket: T,
         handler: D,
@@ -176,7 +175,7 @@ where
         let socket = FrameFilter::new(batching.clone(), cancelled.clone());
         let handshake =
             h2_builder(&options).handshake(MeteredSocket::new(socket, read_limit.clone()));
-        // An error is ignored: the client does not use HTTP/2, or has disconnected.
+        // Ignore errors: the client does not use HTTP/2, or has disconnected.
         let Ok(mut http) = handshake.await else {
             queue.close();
             return;
@@ -217,7 +216,7 @@ where
         poll_fn(|context| batching.turn(context, &mut turn)).await;
     }
 
-    /// Ready when the connection has ended.
+    /// Ready when the connection has closed.
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<()> {
         self.queue.register(context.waker());
         self.http_waker.mute(context.waker());
@@ -236,7 +235,7 @@ where
             }
         }
 
-        // This call also reads the available data, up to a limit, and writes the answers.
+        // This call also reads the available data, up to a limit, and writes the responses.
         self.read_limit.begin();
         let mut accepted = 0;
         while accepted < ACCEPTED_MAX {
@@ -247,7 +246,8 @@ where
             }
             accepted += 1;
         }
-        // The new calls begin at once, so that their writes reach the disk while further answers are sent.
+        // Start new calls immediately, so that their writes reach the disk while more responses are
+        // being sent.
         self.poll_answering(context);
         let has_more_calls = accepted == ACCEPTED_MAX || self.read_limit.is_used_up();
         if has_more_calls || !self.answered.is_empty() || !self.results.is_empty() {
@@ -272,7 +272,7 @@ where
         }
     }
 
-    /// Whether a unary call waits for its answer.
+    /// Whether a unary call is in flight.
     fn has_calls(&self) -> bool {
         !self.calls.is_empty() || !self.answering.is_empty()
     }
@@ -287,13 +287,13 @@ where
         }
     }
 
-    /// Answers some of the calls whose results have been reported.
+    /// Sends responses for some of the completed calls.
     fn answer_results(&mut self) {
         let mut results = std::mem::take(&mut self.results);
         let earlier = results.len();
         self.queue.take(&mut results);
-        // If new results have arrived, answer at least all earlier ones. Results must not pile up
-        // here, because no limit counts their memory.
+        // If new results have arrived, send at least all earlier ones. Results must not pile up
+        // here, because no budget accounts for their memory.
         let due = if earlier < results.len() { earlier.max(ANSWERED_MAX) } else { ANSWERED_MAX };
         for (slot, ended) in results.drain(..due.min(results.len())) {
             let call = self.calls.remove(slot);
@@ -338,7 +338,7 @@ where
                     self.slow.push(Box::pin(read_again(read, budget, length)));
                     return;
                 }
-                // A write cannot run again, so the client gets the answer for an unknown result.
+                // A write cannot be re-executed, so report an unknown result.
                 (None, None) => match self.encode_answer(method, None) {
                     Ok(message) => message,
                     Err(status) => {
@@ -353,7 +353,7 @@ where
         }
     }
 
-    /// Returns the encoded answer of a call.
+    /// Encodes a call's response.
     fn encode_answer(
         &mut self,
         method: D::Method,
@@ -440,8 +440,8 @@ fn h2_builder(options: &Options) -> h2::server::Builder {
     builder
 }
 
-/// Serves a connection until it ends, or until shortly after the revocation of its client. The client
-/// can still get the answers of its quick calls, and cannot delay the end.
+/// Serves a connection until it closes, or until shortly after its client's access is revoked. Fast
+/// calls can still complete, but the client cannot delay the shutdown.
 pub(super) async fn until_revoked<E>(
     connection: impl Future<Output = ()>,
     revocation: Option<BoxFuture<'static, ()>>,
@@ -460,7 +460,7 @@ pub(super) async fn until_revoked<E>(
     }
 }
 
-/// Does some work until it ends, or until the process needs its memory.
+/// Runs `work` until it completes, or until the process needs to reclaim its memory.
 pub(super) async fn until_evicted(
     work: impl Future<Output = ()>,
     eviction: Option<BoxFuture<'static, ()>>,
@@ -472,8 +472,8 @@ pub(super) async fn until_evicted(
     }
 }
 
-/// Executes a read again when there is enough memory for a response of this size, if the client
-/// still waits then.
+/// Re-executes a read once the budget allows a response of this size, if the client is still
+/// waiting.
 async fn read_again<D: Handler>(
     mut read: ArrivedCall<D>,
     response_budget: ResponseBudget,
@@ -492,19 +492,19 @@ async fn read_again<D: Handler>(
     }
 }
 
-/// A large answer that has not been sent.
+/// A large response that has not been sent.
 pub(super) struct LargeAnswer {
     pub(super) stream: h2::SendStream<Bytes>,
     pub(super) message: Bytes,
 }
 
-/// Sends the headers and a small message. Returns a larger message, which must be sent as fast as
-/// the client accepts it.
+/// Sends the headers and a small message. A larger message is returned, to be sent subject to flow
+/// control.
 pub(super) fn respond_with(
     mut respond: SendResponse<Bytes>,
     message: Bytes,
 ) -> Option<LargeAnswer> {
-    // Errors are ignored: the client has cancelled the call.
+    // Ignore errors: the client has cancelled the call.
     let mut stream = respond.send_response(head(), false).ok()?;
     if message.len() > SENT_AT_ONCE_BYTES_MAX {
         return Some(LargeAnswer { stream, message });
@@ -514,7 +514,7 @@ pub(super) fn respond_with(
     None
 }
 
-/// Returns the headers of a successful answer.
+/// Returns the headers of a successful response.
 fn head() -> Response<()> {
     let mut head = Response::new(());
     head.headers_mut().insert(CONTENT_TYPE, GRPC);

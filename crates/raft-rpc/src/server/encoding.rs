@@ -1,4 +1,4 @@
-//! The compression of the messages that clients send.
+//! Request decompression.
 
 use std::io::Read as _;
 
@@ -14,7 +14,7 @@ use crate::frame::{Decompress, too_large};
 pub(super) enum Encoding {
     Identity,
     Gzip,
-    /// Another compression. tonic either supports it or refuses the call.
+    /// Any other algorithm. tonic either supports it or rejects the call.
     Other,
 }
 
@@ -27,7 +27,7 @@ impl Encoding {
         }
     }
 
-    /// The function for the compressed messages of the call, if this server has one.
+    /// The decompressor for this encoding, if the server has one.
     pub(super) fn decompress(self) -> Option<Decompress> {
         (self == Self::Gzip).then_some(unzip)
     }
@@ -40,8 +40,8 @@ fn unzip(compressed: &[u8], max: usize) -> Result<Bytes, Status> {
     let read = GzDecoder::new(compressed).take(limit).read_to_end(&mut message);
     match read {
         Ok(length) if length <= max => Ok(message.into()),
-        Ok(_) => Err(too_large("more when it is decompressed", max)),
-        Err(error) => Err(Status::internal(format!("the message is no gzip: {error}"))),
+        Ok(_) => Err(too_large("exceeded after decompression", max)),
+        Err(error) => Err(Status::internal(format!("invalid gzip data: {error}"))),
     }
 }
 
@@ -56,8 +56,8 @@ mod tests {
     use crate::budget::Share;
     use crate::frame::{Assembly, PREFIX, StreamDecoder};
 
-    /// Compressed messages are accepted if the call announces them. The size limit applies to the
-    /// decompressed message.
+    /// Compressed messages are accepted if the call declares its encoding. The size limit applies
+    /// to the decompressed message.
     #[test]
     fn messages_are_decompressed() {
         let mut zipped = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());

@@ -1,4 +1,4 @@
-//! Passes calls to tonic's services, and refuses requests that are not gRPC calls.
+//! Forwards calls to tonic services, and rejects non-gRPC requests.
 
 use std::future::{pending, poll_fn};
 use std::time::Instant;
@@ -19,8 +19,8 @@ use crate::Received;
 use crate::body::{Incoming, pump};
 use crate::response_budget::{Reservation, ResponseBudget};
 
-/// Returns the response to a request that is not a gRPC call, as defined by gRPC's protocol.
-/// Without this check, a web page could write to the store.
+/// Returns the rejection that the gRPC protocol specifies for a non-gRPC request. Without this
+/// check, a web page could write to the store (CSRF).
 pub(super) fn refusal_if_not_grpc(request: &Request<RecvStream>) -> Option<Response<()>> {
     let mut response = Response::new(());
     if request.method() != Method::POST {
@@ -109,15 +109,15 @@ fn correct_code(headers: &mut HeaderMap) {
     }
 }
 
-/// The beginning of tonic's message for this error.
+/// The prefix of tonic's message for this error.
 const TOO_LARGE: &[u8] = b"Error,%20decoded%20message%20length%20too%20large:";
 
-/// Answers with only an error status.
+/// Sends a trailers-only error response.
 pub(super) fn refuse(mut respond: SendResponse<Bytes>, status: Status) {
     drop(respond.send_response(status.into_http(), true));
 }
 
-/// The error for a compression that this server cannot read, as defined by gRPC's protocol.
+/// The error that the gRPC protocol specifies for unsupported compression.
 pub(super) fn unknown_encoding() -> Status {
     let mut status = Status::unimplemented("the only supported compression is gzip");
     let accepted = MetadataValue::from_static("gzip,identity");

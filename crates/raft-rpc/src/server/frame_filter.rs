@@ -1,4 +1,4 @@
-//! Reads the HTTP/2 frames of a connection before h2 does.
+//! Inspects a connection's HTTP/2 frames before h2 reads them.
 //!
 //! h2 reports two facts too late: whether it accepts the `:authority` of a call (see
 //! [`crate::authority`]), and which calls the client has cancelled. All other data passes
@@ -19,7 +19,7 @@ use crate::authority::repair;
 #[derive(Debug)]
 pub(super) struct FrameFilter<T> {
     socket: T,
-    /// Number of bytes that pass unchanged before the next frame begins.
+    /// Number of bytes to pass through before the next frame starts.
     bytes_to_pass: usize,
     /// An incomplete frame, or a call with incomplete headers.
     held: BytesMut,
@@ -39,14 +39,14 @@ const PREFACE: usize = 24;
 /// The length of a frame's header.
 const FRAME_HEAD: usize = 9;
 
-/// The maximum size of the headers that are checked. Longer headers pass unchanged, and h2 refuses
+/// The maximum size of the headers that are checked. Longer headers pass unchanged, and h2 rejects
 /// them.
 const HEAD_MAX: usize = 16 << 10;
 
 /// The length of the priority in a HEADERS frame.
 const PRIORITY_BYTES: usize = 5;
 
-/// The highest bit of the field with a stream's id is reserved.
+/// The high bit of the stream ID field is reserved.
 const STREAM_ID_MASK: u32 = u32::MAX >> 1;
 
 const HEADERS: u8 = 1;
@@ -99,8 +99,8 @@ impl<T> FrameFilter<T> {
         &mut self.socket
     }
 
-    /// Returns how many of these bytes, which were just read, can pass unchanged. The remaining
-    /// bytes begin with a frame header.
+    /// Returns how many of the newly read bytes can pass through unchanged. The rest start with a
+    /// frame header.
     fn pass(&mut self, bytes: &[u8]) -> usize {
         let mut at = 0;
         loop {
@@ -122,7 +122,7 @@ impl<T> FrameFilter<T> {
         }
     }
 
-    /// Processes the held data as far as it is complete.
+    /// Processes as much of the held data as is complete.
     fn release(&mut self) {
         while let Some(frame) = FrameHead::read(&self.held) {
             self.frame_count += 1;
@@ -158,7 +158,7 @@ impl FrameHead {
     /// Appends one frame with the complete headers of a call. `self` was the first frame of these
     /// headers.
     fn put(self, block: &[u8], out: &mut BytesMut) {
-        let length = u32::try_from(block.len()).expect("a head is short").to_be_bytes();
+        let length = u32::try_from(block.len()).expect("a header block is bounded").to_be_bytes();
         out.extend_from_slice(&length[1..]);
         out.extend_from_slice(&[HEADERS, self.flags & END_STREAM | END_HEADERS]);
         out.extend_from_slice(&self.stream);
@@ -166,7 +166,7 @@ impl FrameHead {
     }
 }
 
-/// Reads the headers of a call that begin here.
+/// Reads the header block at the start of `bytes`.
 fn read_head(bytes: &[u8]) -> Head<'_> {
     let mut length = 0;
     let mut block = Vec::new();
@@ -251,7 +251,7 @@ impl<T: AsyncRead + Unpin> AsyncRead for FrameFilter<T> {
                 ready!(Pin::new(&mut this.socket).poll_read(context, &mut piece))?;
                 this.held.extend_from_slice(piece.filled());
                 if piece.filled().is_empty() {
-                    // The client has disconnected within a frame. h2 gets the incomplete frame and
+                    // The client disconnected mid-frame. Pass the partial frame to h2, which
                     // detects that.
                     std::mem::swap(&mut this.ready, &mut this.held);
                 } else {
@@ -296,7 +296,7 @@ mod tests {
         (tokio::join!(writing, reading).1, cancelled.take())
     }
 
-    /// However the data is divided, only an `:authority` that h2 would refuse is changed, and every
+    /// However the data is divided, only an `:authority` that h2 would reject is changed, and every
     /// reset is recorded.
     #[tokio::test]
     async fn frames_go_through() {
@@ -330,7 +330,7 @@ mod tests {
         for piece in (1..80).chain([4096, 1 << 20]) {
             for buffer in [1, 7, 8192, 1 << 20] {
                 let (found, cancelled) = read(&sent, piece, buffer).await;
-                assert!(found == expected, "pieces of {piece}, read by {buffer}");
+                assert!(found == expected, "chunk size {piece}, buffer size {buffer}");
                 assert_eq!(cancelled, [5]);
             }
         }

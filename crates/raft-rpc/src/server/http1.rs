@@ -1,4 +1,4 @@
-//! Recognises and serves connections with HTTP/1.
+//! Detects HTTP/1 connections by protocol sniffing, and serves them.
 
 use std::convert::Infallible;
 use std::future::poll_fn;
@@ -27,18 +27,16 @@ use crate::read_ahead::ReadAhead;
 /// The beginning of HTTP/2's connection preface.
 const PREFACE: &[u8] = b"PRI ";
 
-/// After this time, the server assumes that a silent client uses HTTP/2 and waits for the server's
-/// settings. HTTP/1.1 clients with connection pools, or under load, connect long before they send.
-/// So this time is only a little shorter than the time after which a node closes a silent
-/// connection.
+/// After this timeout, the server assumes that a silent client speaks HTTP/2 and is waiting for the
+/// server's settings. Pooled or overloaded HTTP/1.1 clients connect long before they send anything,
+/// so this is only slightly shorter than the timeout after which a node closes a silent connection.
 const SILENCE_MAX: Duration = Duration::from_secs(8);
 
-/// How long a connection may wait for the headers of its next request. It is longer than the usual intervals
-/// of clients that poll.
+/// The idle timeout for the next request's headers. It is longer than typical polling intervals.
 const IDLE_MAX: Duration = Duration::from_secs(90);
 
-/// Finds out whether the client uses HTTP/1, if the TLS handshake has not chosen the `version`. The returned
-/// socket still has all data.
+/// Detects whether the client uses HTTP/1, unless ALPN has already negotiated the `version`. The
+/// returned socket replays the bytes that were read.
 pub(super) async fn detect<T: AsyncRead + Unpin>(
     mut socket: T,
     version: Option<Version>,
@@ -55,12 +53,14 @@ pub(super) async fn detect<T: AsyncRead + Unpin>(
             more => length += more,
         }
     }
-    // A request begins with its method. Any other data, such as a TLS handshake, gets HTTP/2's refusal.
+    // A request starts with its method. Anything else, such as a TLS handshake, is left for HTTP/2
+    // to reject.
     let is_http1 = first[0].is_ascii_uppercase() && !PREFACE.starts_with(&first[..length]);
     Ok((ReadAhead::after(BytesMut::from(&first[..length]), socket), is_http1))
 }
 
-/// Serves a connection until it ends. If `queue` tells it to leave, it ends after its present request.
+/// Serves a connection until it closes. If `queue` requests a graceful shutdown, it closes after
+/// the current request.
 pub(super) async fn serve<T, E>(socket: T, service: HttpService, queue: &CompletionQueue<E>)
 where
     T: AsyncRead + AsyncWrite + Unpin,
@@ -70,7 +70,8 @@ where
     });
     let mut builder = Builder::new();
     builder.timer(TokioTimer::new()).header_read_timeout(IDLE_MAX);
-    // Without vectored writes, hyper would copy a response and free its reservation before it is sent.
+    // Without vectored writes, hyper would copy a response and free its reservation before it is
+    // sent.
     builder.max_buf_size(HEADERS_MAX as usize).writev(true);
     let socket = TimedSocket::new(BatchingSocket::new(socket), read_time_max);
     let mut connection = pin!(builder.serve_connection(TokioIo::new(socket), service));
@@ -83,20 +84,20 @@ where
         }
         connection.as_mut().poll(context)
     });
-    // An error is ignored, because the client notices it too.
+    // Ignore errors, because the client notices it too.
     drop(serving.await);
 }
 
-/// A socket that fails if its connection makes no progress. hyper writes or flushes whenever its task runs, so
-/// these calls check the deadlines.
+/// A socket that fails if its connection makes no progress. hyper writes or flushes whenever its
+/// task runs, so these calls check the deadlines.
 struct TimedSocket<T> {
     socket: T,
-    /// The time that a client has to read so many bytes. For 0 bytes, it is the minimum time.
+    /// How long a client may take to read a given number of bytes. 0 bytes yields the minimum.
     time_for: fn(usize) -> Duration,
-    /// The bytes for which the socket had no room, and when the client must have read them.
+    /// The number of blocked bytes, and the client's deadline for reading them.
     backlog: Option<(usize, Instant)>,
-    /// When hyper must read again. It stops reading if the next request arrives before the end of a response,
-    /// and then cannot notice that the client has left.
+    /// The deadline for hyper's next read. It stops reading if the next request arrives before a
+    /// response is complete, and then cannot detect that the client has disconnected.
     read_due: Option<Instant>,
     timer: Pin<Box<Sleep>>,
 }
@@ -107,14 +108,14 @@ impl<T> TimedSocket<T> {
         Self { socket, time_for, backlog: None, read_due: None, timer }
     }
 
-    /// Waits until the socket has room for `bytes`.
+    /// Waits until the socket can accept `bytes`.
     fn block<R>(&mut self, context: &mut Context<'_>, bytes: usize) -> Poll<io::Result<R>> {
         self.backlog.get_or_insert((bytes, Instant::now() + (self.time_for)(bytes)));
         self.check(context)?;
         Poll::Pending
     }
 
-    /// Fails after the first deadline, and otherwise lets that deadline wake the task.
+    /// Fails if the earliest deadline has passed, and otherwise schedules a wake-up for it.
     fn check(&mut self, context: &mut Context<'_>) -> io::Result<()> {
         let deadlines = [self.backlog.map(|(_, deadline)| deadline), self.read_due];
         let Some(deadline) = deadlines.into_iter().flatten().min() else { return Ok(()) };
@@ -212,7 +213,7 @@ mod tests {
         }
     }
 
-    /// The client sends these requests and reads nothing. `/large` has an answer, and other paths have none.
+    /// The client sends these requests and reads nothing. Only `/large` ever responds.
     async fn ends_by_timeout(requests: &str) -> bool {
         let (mut client, server) = duplex(1024);
         client.write_all(requests.as_bytes()).await.unwrap();

@@ -1,4 +1,4 @@
-//! Serves the requests that are not gRPC calls, with the same limits for their memory.
+//! Serves non-gRPC requests under the same memory budgets.
 
 use std::fmt;
 use std::future::poll_fn;
@@ -24,7 +24,7 @@ use crate::ResponseBudget;
 use crate::body::{Incoming, send};
 use crate::budget::{Budget, Share};
 
-/// The code for the requests of a connection that are not gRPC calls. It is internal to the project.
+/// Handles a connection's non-gRPC requests. Internal.
 #[doc(hidden)]
 #[derive(Clone)]
 pub struct HttpHandler {
@@ -32,21 +32,21 @@ pub struct HttpHandler {
     respond: Arc<dyn Fn(HttpRequest) -> BoxFuture<'static, Response<Body>> + Send + Sync>,
 }
 
-/// A request whose headers have arrived. It is internal to the project.
+/// A request whose headers have arrived. Internal.
 #[doc(hidden)]
 #[derive(Debug)]
 pub struct HttpRequest {
     /// The method, the URI and the headers.
     pub head: Parts,
-    /// The body, which may still be on its way.
+    /// The body, which may still be arriving.
     pub body: HttpBody,
     /// The services that tonic serves.
     pub routes: Routes,
-    /// The memory for the responses of the connection.
+    /// The connection's response budget.
     pub budget: ResponseBudget,
 }
 
-/// The body of an [`HttpRequest`]. It is internal to the project.
+/// The body of an [`HttpRequest`]. Internal.
 #[doc(hidden)]
 #[derive(Debug)]
 pub struct HttpBody {
@@ -60,7 +60,7 @@ struct CountedBody {
     share: Share,
 }
 
-/// What the requests of a connection share.
+/// State shared by a connection's requests.
 #[derive(Clone, Debug)]
 pub(super) struct HttpService {
     pub(super) handler: HttpHandler,
@@ -70,8 +70,9 @@ pub(super) struct HttpService {
 }
 
 impl HttpHandler {
-    /// Creates a handler. `version` is the result of the TLS handshake, if that has chosen one. The future of
-    /// `respond` is dropped if the client leaves. Its response must reserve the memory for its data.
+    /// Creates a handler. `version` is the protocol negotiated by ALPN, if any. The future from
+    /// `respond` is dropped if the client disconnects. Its response must reserve memory for its
+    /// data.
     pub fn new<F>(
         version: Option<Version>,
         respond: impl Fn(HttpRequest) -> F + Send + Sync + 'static,
@@ -84,8 +85,9 @@ impl HttpHandler {
 }
 
 impl HttpBody {
-    /// Returns the whole body, if it has at most `bytes_max` bytes and arrives before `deadline`. A refused
-    /// body is discarded until then, because most clients read no response while they send.
+    /// Returns the whole body, if it has at most `bytes_max` bytes and arrives before `deadline`. A
+    /// rejected body is drained until then, because most clients do not read the response while
+    /// they are sending.
     pub async fn read(self, bytes_max: usize, deadline: Instant) -> Result<Bytes, Status> {
         let Self { mut body, share } = self;
         let mut whole = Ok(CountedBody { data: Vec::new(), share });
@@ -93,7 +95,7 @@ impl HttpBody {
             while let Some(frame) = poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await
             {
                 let frame = frame.map_err(|_broken| {
-                    Status::invalid_argument("the body of the request is broken or incomplete")
+                    Status::invalid_argument("the request body is malformed or incomplete")
                 })?;
                 if let Some(data) = frame.data_ref()
                     && let Ok(counted) = &mut whole
@@ -104,7 +106,7 @@ impl HttpBody {
             }
             Ok(())
         };
-        let late = || Status::deadline_exceeded("the body of the request did not arrive in time");
+        let late = || Status::deadline_exceeded("timed out reading the request body");
         let ended =
             timeout_at(deadline.into(), reading).await.unwrap_or_else(|_elapsed| Err(late()));
         let whole = whole?;
@@ -116,7 +118,7 @@ impl CountedBody {
     fn add(&mut self, data: &[u8], bytes_max: usize) -> Result<(), Status> {
         let length = self.data.len() + data.len();
         if length > bytes_max {
-            let why = format!("the body of the request has more than {bytes_max} bytes");
+            let why = format!("the request body exceeds {bytes_max} bytes");
             return Err(Status::resource_exhausted(why));
         }
         self.share.hold(length)?;
@@ -165,7 +167,7 @@ impl HttpService {
     }
 }
 
-/// Returns `None` if the client has left or reads too slowly.
+/// Returns `None` if the client has disconnected or is reading too slowly.
 async fn send_body(mut body: Body, stream: &mut SendStream<Bytes>) -> Option<()> {
     loop {
         let frame = tokio::select! {

@@ -1,7 +1,8 @@
-//! Sends the answer to a ping together with the answer to a call.
+//! Delayed ping acks, which piggyback on responses.
 //!
-//! gRPC's clients send a ping after nearly every answer, to estimate the bandwidth. If a connection has one call at a
-//! time, separate answers to these pings would double the server's writes and the client's wake-ups.
+//! gRPC clients send a ping after nearly every response, to estimate the bandwidth. On a connection
+//! with one call at a time, separate acks would double the server's writes and the client's
+//! wake-ups.
 
 use std::pin::Pin;
 use std::task::Context;
@@ -11,14 +12,14 @@ use tokio::time::{Instant, Sleep, sleep};
 
 use crate::batching::BatchingSocket;
 
-/// The longest delay. Clients wait for seconds before they regard a server as silent.
+/// The maximum delay. Clients wait for seconds before a ping times out.
 const DELAY_MAX: Duration = Duration::from_millis(100);
 
-/// The header of the frame that answers a ping, and the length of the whole frame (RFC 9113 §6.7).
+/// The header and the total length of a ping ack frame (RFC 9113 §6.7).
 const HEAD: [u8; 9] = [0, 0, 8, 6, 1, 0, 0, 0, 0];
 const LENGTH: usize = HEAD.len() + 8;
 
-/// Delays the answer to a ping while a call is in progress.
+/// Delays a ping ack while a call is in flight.
 #[derive(Debug)]
 pub(super) struct PingAnswerDelay {
     timer: Pin<Box<Sleep>>,

@@ -1,7 +1,7 @@
-//! Limits the work for one connection at a time.
+//! Cooperative scheduling: a per-turn read budget for each connection.
 //!
-//! All connections of a process may share one thread. h2 reads a socket until it is empty, so a
-//! connection that always has unread data would occupy the thread permanently.
+//! All connections may share one thread. h2 reads a socket until it is empty, so a connection that
+//! always has unread data would starve the others.
 
 use std::io;
 use std::pin::{Pin, pin};
@@ -13,7 +13,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::frame_filter::FrameFilter;
 
-/// A socket with a limit for the bytes that one turn reads.
+/// A socket that limits the bytes read per turn.
 #[derive(Debug)]
 pub(super) struct MeteredSocket<T> {
     socket: FrameFilter<T>,
@@ -27,8 +27,8 @@ pub(super) struct ReadLimit(Arc<AtomicUsize>);
 /// The approximate number of bytes per turn.
 const READ_MAX: usize = 128 << 10;
 
-/// Each frame counts as this many additional bytes. So even a turn that reads only the smallest
-/// frames that cause work ends after a few milliseconds.
+/// Each frame is charged this many extra bytes, so that even a turn full of the smallest frames
+/// that cause work takes only a few milliseconds.
 const FRAME_COST: usize = 40;
 
 impl<T> MeteredSocket<T> {
@@ -38,22 +38,22 @@ impl<T> MeteredSocket<T> {
 }
 
 impl ReadLimit {
-    /// Begins a new turn.
+    /// Starts a new turn.
     pub(super) fn begin(&self) {
         self.0.store(READ_MAX, Ordering::Relaxed);
     }
 
-    /// Whether the limit is reached. Then there may be more data to read, and the task must wake
-    /// itself.
+    /// Whether the budget is exhausted. If so, there may be more data to read, and the task must
+    /// wake itself.
     pub(super) fn is_used_up(&self) -> bool {
         self.0.load(Ordering::Relaxed) == 0
     }
 }
 
-/// Lets this task continue after the other tasks, and after the runtime has checked the sockets.
+/// Reschedules this task to run after the other tasks, and after the runtime has polled for I/O.
 pub(super) fn yield_task(context: &mut Context<'_>) {
     let pending = pin!(tokio::task::yield_now()).poll(context);
-    debug_assert!(pending.is_pending(), "it yields once");
+    debug_assert!(pending.is_pending(), "the first poll yields");
 }
 
 impl<T: AsyncRead + Unpin> AsyncRead for MeteredSocket<T> {
@@ -91,6 +91,6 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for MeteredSocket<T> {
         Pin::new(self.socket.socket()).poll_shutdown(context)
     }
 
-    // `is_write_vectored` keeps its default, false: with vectored writes, h2 sends larger frames one
-    // by one.
+    // `is_write_vectored` keeps its default, false: with vectored writes, h2 sends larger frames
+    // one by one.
 }

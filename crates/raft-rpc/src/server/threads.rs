@@ -1,9 +1,9 @@
-//! Threads for connections. All items are internal to the project.
+//! Connection threads with batched cross-thread wake-ups. Internal.
 //!
-//! Each thread has a runtime of its own, and a connection stays on one thread. Waking a task of
-//! another runtime costs a system call, and the task would start while only the first of many
-//! requests or answers is ready. So a thread collects such wake-ups while its ready tasks run, and
-//! then passes them on together.
+//! Each thread has its own runtime, and a connection is pinned to one thread. Waking a task on
+//! another runtime costs a system call, and the task would start with only the first of many
+//! requests or responses ready. A thread therefore collects these wake-ups while it runs its ready
+//! tasks, and then delivers them as a batch.
 
 use std::cell::OnceCell;
 use std::future::poll_fn;
@@ -18,19 +18,19 @@ use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
 
-/// The threads for the connections of a port. They end with all their tasks when this value is dropped.
+/// A port's connection threads. Dropping this value shuts them down, along with their tasks.
 #[derive(Debug, Default)]
 pub struct ConnectionThreads {
     threads: Vec<(ConnectionThread, oneshot::Sender<()>)>,
-    /// Passes on the wake-ups from all other threads of the process.
+    /// Forwards wake-ups from all other threads in the process.
     task: JoinSet<()>,
 }
 
-/// A thread for connections. The number of clones of this value counts as the thread's load.
+/// A handle to a connection thread. Its reference count measures the thread's load.
 #[derive(Clone, Debug)]
 pub struct ConnectionThread(Arc<Handle>);
 
-/// The wake-ups of a thread for connections.
+/// A connection thread's pending wake-ups.
 #[derive(Debug, Default)]
 struct Wakeups {
     /// For the tasks of this thread, from other threads.
@@ -53,12 +53,13 @@ struct RedirectingWaker<F> {
 }
 
 thread_local! {
-    /// Set on the threads for connections.
+    /// Set only on connection threads.
     static WAKEUPS: OnceCell<Arc<Wakeups>> = const { OnceCell::new() };
 }
 
 impl ConnectionThreads {
-    /// Starts threads, each with a task from `own_task`. A thread drops the value from `guard` after all its tasks.
+    /// Starts threads, each with a task from `own_task`. A thread drops the value from `guard`
+    /// after all its tasks.
     pub fn start<F, G>(
         count: usize,
         own_task: impl Fn() -> F,
@@ -109,25 +110,25 @@ impl ConnectionThread {
     }
 }
 
-/// The work of a thread besides its connections.
+/// Runs a thread's background tasks.
 async fn run(
     from_others: Arc<WakeBatch>,
     own_task: impl Future<Output = ()> + Send + 'static,
     stopped: oneshot::Receiver<()>,
 ) {
-    let wakeups = WAKEUPS.with(|it| Arc::clone(it.get_or_init(Arc::default)));
+    let wakeups = WAKEUPS.with(|cell| Arc::clone(cell.get_or_init(Arc::default)));
     let own = Arc::clone(&wakeups);
     let mut tasks = JoinSet::new();
     tasks.spawn(own_task);
     tasks.spawn(async move { own.outgoing.run().await });
     tasks.spawn(redirected(async move { wakeups.incoming.run().await }, move |task| {
-        with_own(|own| own.map_or(&*from_others, |it| &it.outgoing).push(task));
+        with_own(|own| own.map_or(&*from_others, |own| &own.outgoing).push(task));
     }));
     stopped.await.unwrap_or_default();
 }
 
-/// Runs the future of a task, and batches its wake-ups from other threads. This is for a task that
-/// runs on a thread for connections, or that such threads wake often.
+/// Runs a task's future, and batches its wake-ups from other threads. Use this for tasks that run
+/// on a connection thread, or are often woken by one.
 pub async fn with_batched_wakeups<F: Future>(future: F) -> F::Output {
     let home = WAKEUPS.with(|own| own.get().cloned());
     let redirect = move |task: &Waker| {
@@ -141,7 +142,7 @@ pub async fn with_batched_wakeups<F: Future>(future: F) -> F::Output {
     redirected(future, redirect).await
 }
 
-/// Calls the function with the wake-ups of the current thread, if it is a thread for connections.
+/// Calls the function with the current thread's wake-ups, if it is a connection thread.
 fn with_own<R>(function: impl Fn(Option<&Arc<Wakeups>>) -> R) -> R {
     WAKEUPS.try_with(|own| function(own.get())).unwrap_or_else(|_thread_ends| function(None))
 }
@@ -199,7 +200,7 @@ impl WakeBatch {
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<Waker>> {
-        self.wakers.lock().expect("nothing panics while it holds this")
+        self.wakers.lock().expect("the lock is never poisoned")
     }
 }
 

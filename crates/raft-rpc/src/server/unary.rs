@@ -66,9 +66,8 @@ impl Unary {
     }
 }
 
-/// Whether the client is a client of this crate. Its released versions expect tonic's code for a
-/// message that is too large, which differs from the code in gRPC's documentation. This function is
-/// internal to the project.
+/// Whether the client uses this crate. Its released versions expect tonic's code for an oversized
+/// message, not the one that gRPC specifies. Internal.
 pub fn is_ours(headers: &HeaderMap) -> bool {
     crate::header(headers, "user-agent").is_some_and(|agent| agent == "raft-rpc")
 }

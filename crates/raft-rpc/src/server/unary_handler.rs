@@ -1,5 +1,5 @@
-//! Serves a unary call with a future in the task of its connection. Unlike a [`super::Handler`]'s own
-//! methods, such a call can wait and try again, and it still needs none of tonic's layers.
+//! Serves a unary call with a future on the connection's task. Unlike a [`super::Handler`] method,
+//! it can wait and retry, yet still bypasses tonic's layers.
 
 use std::fmt;
 use std::future::poll_fn;
@@ -20,7 +20,7 @@ use crate::{ResponseBudget, frame};
 /// A call in progress. The result is `None` if the caller has cancelled the call.
 pub(super) type Answering = BoxFuture<'static, Option<ReadyAnswer>>;
 
-/// The code for one unary call. It is internal to the project.
+/// Handles one unary call. Internal.
 #[doc(hidden)]
 pub struct UnaryHandler {
     pub(super) message_bytes_max: usize,
@@ -35,37 +35,38 @@ pub(super) struct UnaryCall {
     pub(super) deadline: Option<Instant>,
 }
 
-/// A call whose answer is ready to be sent.
+/// A call whose response is ready to be sent.
 pub(super) struct ReadyAnswer {
     respond: SendResponse<Bytes>,
     answer: Result<Bytes, Status>,
     deadline: Option<Instant>,
 }
 
-/// The time that a client has to read an answer: a minute, and a second for each MiB. Until then,
-/// the answer holds memory that other clients may need.
+/// How long a client may take to read a response: a minute, plus a second per MiB. Until then, the
+/// response holds memory that other clients may need.
 pub(super) fn read_time_max(bytes: usize) -> Duration {
     Duration::from_mins(1) + Duration::from_secs(bytes as u64 >> 20)
 }
 
 impl UnaryHandler {
-    /// Creates the handler of a call whose message may have `message_bytes_max` bytes. `answer` gets the
-    /// message and the memory for the connection's responses. Its future returns the bytes of
-    /// [`crate::put`], and must end by the caller's deadline. It is dropped if the caller cancels the call.
+    /// Creates a handler for a request of up to `message_bytes_max` bytes. `handler` receives the
+    /// message and the connection's response budget. Its future returns bytes framed by
+    /// [`crate::put`], and must complete by the caller's deadline. It is dropped if the call is
+    /// cancelled.
     pub fn new<F>(
         message_bytes_max: usize,
-        answer: impl FnOnce(Bytes, ResponseBudget) -> F + Send + 'static,
+        handler: impl FnOnce(Bytes, ResponseBudget) -> F + Send + 'static,
     ) -> Self
     where
         F: Future<Output = Result<Bytes, Status>> + Send + 'static,
     {
-        let begin = Box::new(|call: UnaryCall| Box::pin(call.serve(answer)) as Answering);
+        let begin = Box::new(|call: UnaryCall| Box::pin(call.serve(handler)) as Answering);
         Self { message_bytes_max, begin }
     }
 }
 
 impl UnaryCall {
-    async fn serve<F>(self, answer: impl FnOnce(Bytes, ResponseBudget) -> F) -> Option<ReadyAnswer>
+    async fn serve<F>(self, handler: impl FnOnce(Bytes, ResponseBudget) -> F) -> Option<ReadyAnswer>
     where
         F: Future<Output = Result<Bytes, Status>>,
     {
@@ -76,7 +77,7 @@ impl UnaryCall {
             if deadline.is_some_and(|deadline| deadline <= Instant::now()) {
                 return Err(out_of_time());
             }
-            answer(message, budget).await
+            handler(message, budget).await
         };
         let answer = tokio::select! {
             biased;
@@ -88,7 +89,7 @@ impl UnaryCall {
 }
 
 impl ReadyAnswer {
-    /// Sends the answer. For a large answer, returns the future that sends it as fast as the client accepts it.
+    /// Sends the response. For a large one, returns a future that sends it subject to flow control.
     pub(super) fn send(self) -> Option<impl Future<Output = ()>> {
         match self.answer {
             Ok(message) => Some(send_rest(respond_with(self.respond, message)?, self.deadline)),
@@ -111,7 +112,7 @@ async fn send_rest(LargeAnswer { mut stream, message }: LargeAnswer, deadline: O
     tokio::select! {
         biased;
         sent = send(message, &mut stream) => if sent.is_ok() {
-            // An error is ignored: the client has cancelled the call.
+            // Ignore errors: the client has cancelled the call.
             drop(stream.send_trailers(frame::end(Ok(()))));
         },
         () = expired(Some(deadline.map_or(latest, |deadline| deadline.min(latest)))) => {

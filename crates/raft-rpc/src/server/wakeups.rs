@@ -1,7 +1,6 @@
-//! Keeps the task of a connection from waking itself in vain.
+//! Suppresses spurious self-wake-ups of a connection's task.
 //!
-//! Each such wake-up costs a turn without any work. A connection with one call at a time would have two of them for
-//! each call.
+//! Each one costs an empty turn. A connection with one call at a time would incur two per call.
 
 use std::future::pending;
 use std::sync::Arc;
@@ -13,7 +12,8 @@ use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use futures_util::task::AtomicWaker;
 
-/// The waker for one part of a task. It ignores wake-ups while the task is about to poll this part anyway.
+/// The waker for one part of a task. It ignores wake-ups while the task is about to poll this part
+/// anyway.
 #[derive(Debug)]
 pub(super) struct PartWaker {
     shared: Arc<WakerState>,
@@ -32,7 +32,7 @@ impl PartWaker {
         Self { waker: Waker::from(Arc::clone(&shared)), shared }
     }
 
-    /// Begins a turn of this task, which must poll the part later in the turn.
+    /// Starts a turn. The task must poll this part later in the same turn.
     pub(super) fn mute(&self, task: &Waker) {
         self.shared.task.register(task);
         self.shared.is_muted.store(true, Ordering::Release);
@@ -72,7 +72,7 @@ impl<T: Send + 'static> FutureSet<T> {
         set
     }
 
-    /// Adds a future. It begins at the next poll.
+    /// Adds a future, which starts on the next poll.
     pub(super) fn push(&self, future: BoxFuture<'static, T>) {
         self.0.push(future);
     }
@@ -81,9 +81,9 @@ impl<T: Send + 'static> FutureSet<T> {
         self.0.len() == 1 // Only the dummy future.
     }
 
-    /// Returns the result of a future that has ended.
+    /// Returns the output of a completed future.
     pub(super) fn poll_next(&mut self, context: &mut Context<'_>) -> Poll<T> {
-        self.0.poll_next_unpin(context).map(|next| next.expect("one future never ends"))
+        self.0.poll_next_unpin(context).map(|next| next.expect("the dummy future never completes"))
     }
 }
 

@@ -1,11 +1,11 @@
-//! The error of a TLS connection, and its conversions from and to I/O errors.
+//! TLS errors, and conversions to and from I/O errors.
 
 use std::error::Error;
 use std::io;
 
 use super::messages;
 
-/// Why there is no TLS connection.
+/// Why a TLS connection failed.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum TlsError {
@@ -15,13 +15,13 @@ pub enum TlsError {
     /// The other end does not use TLS.
     #[error("the other end does not use TLS")]
     Plain,
-    /// The other end refused the certificate of this process.
-    #[error("the other end refuses the certificate of this process: {0}")]
+    /// The peer rejected the local certificate.
+    #[error("the other end rejected the local certificate: {0}")]
     Refused(String),
-    /// The certificate of the other end is not valid here.
-    #[error("this process refuses the certificate of the other end: {0}")]
+    /// The peer's certificate failed verification.
+    #[error("the remote certificate was rejected: {0}")]
     Untrusted(String),
-    /// The handshake failed for another reason than a certificate, such as the version of TLS.
+    /// The handshake failed for a reason unrelated to certificates, such as the TLS version.
     #[error("{0}")]
     Handshake(String),
 }
@@ -43,7 +43,7 @@ impl From<TlsError> for io::Error {
 }
 
 impl TlsError {
-    /// The reason, without the end that refused a certificate.
+    /// The reason alone, without stating which side rejected the certificate.
     pub(super) fn cause(self) -> String {
         match self {
             Self::Refused(why) | Self::Untrusted(why) => why,
@@ -51,7 +51,7 @@ impl TlsError {
         }
     }
 
-    /// Finds the reason in the causes of an error.
+    /// Finds a TLS error in an error's source chain.
     pub fn find<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a Self> {
         let mut next = Some(error);
         while let Some(error) = next {

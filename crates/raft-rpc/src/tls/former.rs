@@ -1,7 +1,7 @@
-//! Authorities that a process trusts for a while after they have left its files.
+//! CA rotation: a CA that was removed from the files stays trusted for a grace period.
 //!
-//! New files reach the machines at different times, and a machine may skip a version. So a process
-//! with the newest files can meet certificates from an authority that these files no longer name.
+//! New files reach machines at different times, and a machine may skip a version. A process with
+//! the latest files can therefore encounter certificates from a CA that they no longer list.
 
 use std::time::{Duration, Instant};
 
@@ -13,14 +13,15 @@ const END: &str = "-----END CERTIFICATE-----";
 pub struct FormerAuthorities(Vec<(String, Instant)>);
 
 impl FormerAuthorities {
-    /// Keeps the certificates of a file that another file has replaced, for `overlap` from now.
+    /// Keeps trusting the certificates in a replaced file for `overlap` from now.
     pub fn keep(&mut self, replaced: &[u8], now: Instant, overlap: Duration) {
         let replaced = blocks(replaced);
         self.0.retain(|(kept, deadline)| now < *deadline && !replaced.contains(kept));
         self.0.extend(replaced.into_iter().map(|block| (block, now + overlap)));
     }
 
-    /// The content of the present file, and then the certificates that only this list has at this time.
+    /// Returns the current file, followed by the removed certificates that are still trusted at
+    /// `now`.
     pub fn added_to(&self, present: &[u8], now: Instant) -> Vec<u8> {
         let named = blocks(present);
         let removed =
@@ -47,7 +48,7 @@ mod tests {
         let at = |seconds| start + Duration::from_secs(seconds);
         let mut former = FormerAuthorities::default();
         former.keep(&[file("a"), b"a private key".to_vec()].concat(), at(0), overlap);
-        assert_eq!(former.added_to(&file("a"), at(0)), file("a"), "the file still names it");
+        assert_eq!(former.added_to(&file("a"), at(0)), file("a"), "the file still lists it");
         former.keep(&file("b"), at(5), overlap);
         let trusted = |now| former.added_to(&file("c"), at(now));
         assert!(!String::from_utf8(trusted(9)).unwrap().contains("key"));

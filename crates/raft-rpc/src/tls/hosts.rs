@@ -1,4 +1,4 @@
-//! Certificates that name hosts, and the settings of TLS that other programs need. Internal.
+//! Host name verification, and TLS settings for interoperability. Internal.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ pub struct Protocols {
     pub(super) versions: Vec<&'static SupportedProtocolVersion>,
 }
 
-/// Accepts every certificate whose key the server has.
+/// Accepts any certificate, as long as the server holds its private key.
 #[derive(Debug)]
 pub(super) struct AnyServer(pub(super) WebPkiSupportedAlgorithms);
 
@@ -68,7 +68,7 @@ impl Protocols {
     }
 
     /// Allows these versions and, unless `names` is empty, only these cipher suites. As in etcd, a
-    /// list without any suite of TLS 1.3 restricts only TLS 1.2.
+    /// list without TLS 1.3 suites restricts only TLS 1.2.
     pub fn new(has_1_2: bool, has_1_3: bool, names: &[String]) -> Result<Self, String> {
         let listed = names.iter().map(|name| {
             let found = suites().into_iter().find(|&suite| has_name(suite, name));
@@ -80,7 +80,7 @@ impl Protocols {
         let has_version =
             |suite: &SupportedCipherSuite| if is_newest(suite) { has_1_3 } else { has_1_2 };
         if !listed.is_empty() && !listed.iter().any(has_version) {
-            return Err("none of the cipher suites belongs to an allowed version of TLS".to_owned());
+            return Err("none of the cipher suites match an allowed TLS version".to_owned());
         }
         let is_listed = |suite: &SupportedCipherSuite| {
             listed.is_empty()
@@ -103,13 +103,13 @@ fn suites() -> Vec<SupportedCipherSuite> {
     super::provider().cipher_suites.into_iter().chain(older.copied()).collect()
 }
 
-/// Whether this is the name of the suite at IANA, or its older name in Go.
+/// Whether this is the suite's IANA name, or its legacy name in Go.
 fn has_name(suite: SupportedCipherSuite, name: &str) -> bool {
     let own = suite.suite().as_str().unwrap_or_default().replacen("TLS13_", "TLS_", 1);
     own == name || (name.ends_with("_POLY1305") && own.strip_suffix("_SHA256") == Some(name))
 }
 
-/// The host of `host:port`, as a certificate names it.
+/// The host in `host:port`, as it appears in a certificate.
 pub fn host_of(address: &str) -> &str {
     address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']'])
 }

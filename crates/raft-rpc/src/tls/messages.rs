@@ -1,4 +1,4 @@
-//! Explains the errors of the TLS library in plain words.
+//! Human-readable messages for TLS library errors.
 
 use rustls::pki_types::ServerName;
 use rustls::{
@@ -9,95 +9,99 @@ use super::TlsError;
 
 pub(super) const KEY_TYPES: &str = "P-256, P-384, Ed25519, or RSA with 2048 to 4096 bits";
 
-const EXPIRED: &str = "it or an intermediate certificate has expired, or the clocks differ";
-const DAMAGED: &str = "it is damaged, or does not follow the standard X.509";
-const GROUPS: &str = "the key exchange X25519 or P-256";
+const EXPIRED: &str = "it or an intermediate certificate has expired, or the clocks are skewed";
+const DAMAGED: &str = "it is corrupt or not valid X.509";
+const GROUPS: &str = "X25519 or P-256 key exchange";
 
-/// Why a handshake has failed, and which end has refused it.
+/// Why a handshake failed, and which side rejected it.
 pub(super) fn of_handshake(error: &Error) -> TlsError {
     let lacks = |what: &str| format!("the other end does not offer {what}");
     let why = match error {
         Error::InvalidMessage(InvalidMessage::InvalidContentType) => return TlsError::Plain,
         Error::AlertReceived(alert) => return of_alert(*alert),
         Error::InvalidCertificate(why) => return TlsError::Untrusted(of_certificate(why)),
-        Error::NoCertificatesPresented => return TlsError::Untrusted("there is none".to_owned()),
+        Error::NoCertificatesPresented => {
+            return TlsError::Untrusted("none was presented".to_owned());
+        }
         Error::NoApplicationProtocol => lacks("HTTP/2 (h2)"),
         Error::PeerIncompatible(what) => match what {
             PeerIncompatible::NoKxGroupsInCommon => lacks(GROUPS),
             PeerIncompatible::NoCipherSuitesInCommon => lacks("an allowed cipher suite"),
             PeerIncompatible::Tls12NotOffered
             | PeerIncompatible::SignatureAlgorithmsExtensionRequired => {
-                lacks("an allowed version of TLS")
+                lacks("an allowed TLS version")
             }
             PeerIncompatible::NoSignatureSchemesInCommon
             | PeerIncompatible::NoCertificateRequestSignatureSchemesInCommon => {
-                lacks("a signature algorithm that fits the keys")
+                lacks("a signature algorithm that matches the keys")
             }
             // The other reasons are missing extensions, which TLS 1.3 requires.
             _ => lacks("TLS 1.3"),
         },
         Error::InvalidMessage(
             InvalidMessage::HandshakePayloadTooLarge | InvalidMessage::CertificatePayloadTooLarge,
-        ) => "the certificates of the other end are larger than 64 KiB".to_owned(),
-        _ => "the other end sent a message that is not valid in TLS".to_owned(),
+        ) => "the remote certificate chain is larger than 64 KiB".to_owned(),
+        _ => "the other end sent an invalid TLS message".to_owned(),
     };
-    TlsError::Handshake(format!("this process refuses the TLS handshake: {why}"))
+    TlsError::Handshake(format!("this process rejected the TLS handshake: {why}"))
 }
 
-/// An alert is only a number, so it says less than the log of the other end.
+/// An alert is only a code, so it is less informative than the peer's logs.
 fn of_alert(alert: AlertDescription) -> TlsError {
     let handshake =
-        |why: &str| TlsError::Handshake(format!("the other end refuses the TLS handshake: {why}"));
+        |why: &str| TlsError::Handshake(format!("the other end rejected the TLS handshake: {why}"));
     let why = match alert {
         AlertDescription::UnknownCA => {
-            "its authority is unknown there, or an intermediate certificate is missing"
+            "its CA is not trusted there, or an intermediate certificate is missing"
         }
         AlertDescription::CertificateExpired => {
-            "it has expired or is not valid yet, or the clocks differ"
+            "it has expired or is not valid yet, or the clocks are skewed"
         }
-        AlertDescription::CertificateRequired => "there is none",
-        AlertDescription::CertificateRevoked => "it is revoked",
+        AlertDescription::CertificateRequired => "none was presented",
+        AlertDescription::CertificateRevoked => "it has been revoked",
         AlertDescription::UnsupportedCertificate => "its extendedKeyUsage does not allow this use",
         AlertDescription::DecryptError => {
-            "its signature does not fit its authority, or the algorithm is not supported"
+            "its signature does not match its CA, or the algorithm is not supported"
         }
         AlertDescription::BadCertificate
         | AlertDescription::CertificateUnknown
-        | AlertDescription::AccessDenied => "only the other end knows the reason",
-        AlertDescription::ProtocolVersion => return handshake("it needs another version of TLS"),
+        | AlertDescription::AccessDenied => "no reason was given",
+        AlertDescription::ProtocolVersion => {
+            return handshake("it requires a different TLS version");
+        }
         AlertDescription::NoApplicationProtocol => return handshake("it does not support HTTP/2"),
         AlertDescription::HandshakeFailure | AlertDescription::InsufficientSecurity => {
             return handshake(&format!(
-                "it may need another version of TLS or cipher suite, or lack {GROUPS}"
+                "it may require a different TLS version or cipher suite, or not support {GROUPS}"
             ));
         }
         other => {
-            return handshake(&format!("only it knows the reason (alert {})", u8::from(other)));
+            return handshake(&format!("no reason was given (alert {})", u8::from(other)));
         }
     };
     TlsError::Refused(why.to_owned())
 }
 
-/// Why a certificate is refused. "It" is the certificate.
+/// Why a certificate was rejected. "It" refers to the certificate.
 fn of_certificate(why: &CertificateError) -> String {
     match why {
         CertificateError::UnknownIssuer => {
-            "it comes from an unknown authority, or an intermediate certificate is missing".into()
+            "it is signed by an unknown CA, or an intermediate certificate is missing".into()
         }
         CertificateError::BadSignature => {
-            "its signature does not fit its authority: another authority has the same name, or its \
-             RSA key has fewer than 2048 bits"
+            "its signature does not match its CA: another CA has the same name, or the CA's RSA \
+             key has fewer than 2048 bits"
                 .into()
         }
         CertificateError::Expired | CertificateError::ExpiredContext { .. } => EXPIRED.into(),
         CertificateError::NotValidYet | CertificateError::NotValidYetContext { .. } => {
-            "it is not valid yet, or the clocks differ".into()
+            "it is not valid yet, or the clocks are skewed".into()
         }
         CertificateError::NotValidForNameContext {
             expected: ip @ ServerName::IpAddress(_),
             ..
         } => {
-            format!("its subjectAltName lacks the IP address {}", ip.to_str())
+            format!("its subjectAltName does not include the IP address {}", ip.to_str())
         }
         CertificateError::NotValidForNameContext { expected, presented } => {
             // The library writes a name as `DnsName("example.com")`.
@@ -107,12 +111,14 @@ fn of_certificate(why: &CertificateError) -> String {
         CertificateError::InvalidPurposeContext { required, .. } => {
             let is_server = *required == ExtendedKeyPurpose::ServerAuth;
             let usage = if is_server { "serverAuth" } else { "clientAuth" };
-            format!("its extendedKeyUsage, or that of an intermediate certificate, lacks {usage}")
+            format!(
+                "its extendedKeyUsage, or that of an intermediate certificate, is missing {usage}"
+            )
         }
         CertificateError::UnsupportedSignatureAlgorithmContext { .. }
         | CertificateError::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => format!(
-            "a signature has an unsupported algorithm: the keys of authorities must be {KEY_TYPES}, \
-             and sign with SHA-256 or SHA-384"
+            "unsupported signature algorithm: CA keys must be {KEY_TYPES}, and sign with SHA-256 \
+             or SHA-384"
         ),
         CertificateError::Other(other) => {
             other.0.downcast_ref().map_or(DAMAGED, of_path_error).into()
@@ -121,30 +127,30 @@ fn of_certificate(why: &CertificateError) -> String {
     }
 }
 
-/// The errors for which rustls has no variant of its own.
+/// Describes errors that have no dedicated rustls variant.
 pub(super) fn of_path_error(error: &webpki::Error) -> &'static str {
     match error {
-        webpki::Error::CaUsedAsEndEntity => "it is the certificate of an authority (CA:true)",
-        webpki::Error::EndEntityUsedAsCa => "its issuer is not an authority (CA:true is missing)",
+        webpki::Error::CaUsedAsEndEntity => "it is a CA certificate (CA:true)",
+        webpki::Error::EndEntityUsedAsCa => "its issuer is not a CA (CA:true is missing)",
         webpki::Error::PathLenConstraintViolated | webpki::Error::MaximumPathDepthExceeded => {
             "its chain has more intermediate certificates than allowed (pathlen)"
         }
         webpki::Error::NameConstraintViolation => {
-            "its authority may not issue one of its names (nameConstraints)"
+            "its CA may not issue one of its names (nameConstraints)"
         }
         webpki::Error::UnsupportedCertVersion => {
-            "it has X.509 version 1, and so no DNS name in subjectAltName"
+            "it uses X.509 version 1, so it has no DNS name in subjectAltName"
         }
         webpki::Error::UnsupportedCriticalExtension => "it has an unsupported critical extension",
         _ => DAMAGED,
     }
 }
 
-/// Says that a certificate with these DNS names lacks a name. Internal.
+/// Describes a mismatch between a certificate's DNS names and the expected name. Internal.
 #[doc(hidden)]
 pub fn of_names(names: &[impl std::borrow::Borrow<str>], wanted: &str) -> String {
     if names.is_empty() {
-        return format!("it has no DNS name in subjectAltName, and needs a name for {wanted}");
+        return format!("it has no DNS name in subjectAltName, but needs one for {wanted}");
     }
-    format!("it is for {}, and not for {wanted}", names.join(", "))
+    format!("it is valid for {}, not for {wanted}", names.join(", "))
 }

@@ -1,8 +1,7 @@
-//! Reads files in PEM format. Internal: only `raft-server` needs this module.
+//! A strict PEM parser. Internal: only `raft-server` needs this module.
 //!
-//! The usual readers skip every block that they do not recognise. A node would then trust fewer
-//! authorities than its file names, and nobody would know. This reader returns every block, or
-//! refuses the file.
+//! Common parsers skip blocks that they do not recognise. A node would then silently trust fewer
+//! CAs than its file lists. This parser either returns every block or rejects the file.
 
 use std::sync::Arc;
 
@@ -15,21 +14,20 @@ use super::messages::{KEY_TYPES, of_path_error};
 /// The content of a file.
 #[derive(Debug, Default)]
 pub struct Blocks {
-    /// The certificates, in the order of the file.
+    /// The certificates, in file order.
     pub certificates: Vec<CertificateDer<'static>>,
     /// The private keys.
     pub keys: Vec<PrivateKeyDer<'static>>,
 }
 
 impl Blocks {
-    /// Reads all blocks. Other text may stand between them, as OpenSSL writes it.
+    /// Parses all blocks. Text between them, such as OpenSSL writes, is allowed.
     pub fn read(content: &[u8]) -> Result<Self, String> {
         if content.iter().any(|&byte| byte < b'\t') {
-            return Err(
-                "the file is binary (DER, PKCS #12 or UTF-16), and not in PEM format".into()
-            );
+            return Err("the file is binary (DER, PKCS #12 or UTF-16), not PEM".into());
         }
-        // `cat` leaves byte order marks inside a file, and joins lines if a file has no last line end.
+        // `cat` leaves byte order marks inside a file, and joins lines if a file has no trailing
+        // newline.
         let text = String::from_utf8_lossy(content).replace('\u{feff}', "");
         let text = text.replace("----------BEGIN ", "-----\r-----BEGIN ");
         let mut lines = (1..)
@@ -40,7 +38,7 @@ impl Blocks {
             match line.strip_prefix("-----BEGIN ").and_then(|rest| rest.strip_suffix("-----")) {
                 Some(label) => blocks
                     .add(label, lines.by_ref().map(|(_, line)| line))
-                    .map_err(|why| format!("the block {label} in line {number} {why}"))?,
+                    .map_err(|why| format!("the {label} block on line {number} {why}"))?,
                 None if is_part_of_block(line) => {
                     return Err(format!(
                         "line {number} is part of a block without a valid BEGIN line"
@@ -71,7 +69,7 @@ impl Blocks {
             return Err("is encrypted: store the key without a passphrase".to_owned());
         }
         let block = format!("-----BEGIN {label}-----\n{body}\n{end}\n");
-        let damaged = |_error| "is damaged".to_owned();
+        let damaged = |_error| "is corrupt".to_owned();
         match label {
             "CERTIFICATE" => {
                 let certificate =
@@ -106,7 +104,7 @@ impl Blocks {
     }
 }
 
-/// Whether a line between the blocks looks like the frame or the data of a block.
+/// Whether a line outside any block looks like a block's boundary or data.
 fn is_part_of_block(line: &str) -> bool {
     let is_base64 = |byte: u8| byte.is_ascii_alphanumeric() || b"+/".contains(&byte);
     let is_fingerprint = line.bytes().all(|byte| byte.is_ascii_hexdigit());
@@ -116,8 +114,8 @@ fn is_part_of_block(line: &str) -> bool {
     is_data || is_frame
 }
 
-/// Prepares a private key for signatures.
+/// Loads a private key for signing.
 pub fn signing_key(key: &PrivateKeyDer<'_>) -> Result<Arc<dyn SigningKey>, String> {
     let loaded = super::provider().key_provider.load_private_key(key.clone_key());
-    loaded.map_err(|_unknown| format!("the key is damaged, or it is not {KEY_TYPES}"))
+    loaded.map_err(|_unknown| format!("the key is corrupt, or is not {KEY_TYPES}"))
 }

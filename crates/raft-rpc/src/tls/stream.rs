@@ -1,4 +1,4 @@
-//! An established TLS connection, and what it knows about the other end.
+//! An established TLS connection, and the peer's identity.
 
 use std::io;
 use std::pin::Pin;
@@ -9,7 +9,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use super::{dns_names, expiry_of};
 use crate::read_ahead::ReadAhead;
 
-/// A TLS connection. It does not offer vectored writes, because h2 collects small frames only
+/// A TLS connection. It does not support vectored writes, because h2 only coalesces small frames
 /// without them.
 #[derive(Debug)]
 pub struct TlsStream<T>(pub(super) tokio_rustls::TlsStream<ReadAhead<T>>);
@@ -20,38 +20,37 @@ impl<T> TlsStream<T> {
         state
     }
 
-    /// The DNS names in the certificate of the other end.
+    /// The DNS names in the peer's certificate.
     pub fn remote_names(&self) -> Vec<String> {
         let certificates = self.tls_state().peer_certificates().unwrap_or_default();
         certificates.first().and_then(|leaf| dns_names(leaf).ok()).unwrap_or_default()
     }
 
-    /// The certificate of the other end in DER format, if it has sent one. Internal.
+    /// The peer's DER-encoded certificate, if it sent one. Internal.
     #[doc(hidden)]
     pub fn remote_certificate(&self) -> Option<&[u8]> {
         self.tls_state().peer_certificates()?.first().map(AsRef::as_ref)
     }
 
-    /// The protocol that both ends have chosen, such as `h2`. `None` if the client has announced none.
-    /// Internal.
+    /// The protocol negotiated by ALPN, such as `h2`. `None` if the client offered none. Internal.
     #[doc(hidden)]
     pub fn alpn(&self) -> Option<&[u8]> {
         self.tls_state().alpn_protocol()
     }
 
-    /// The Unix time at which the certificate of the other end expires. Internal.
+    /// The Unix time at which the peer's certificate expires. Internal.
     #[doc(hidden)]
     pub fn remote_expires_at(&self) -> Option<i64> {
         expiry_of(self.tls_state().peer_certificates()?.first()?)
     }
 
-    /// The stream below TLS.
+    /// The underlying stream.
     pub fn get_ref(&self) -> &T {
         let (socket, _state) = self.0.get_ref();
         &socket.stream
     }
 
-    /// The stream below TLS.
+    /// The underlying stream.
     pub fn get_mut(&mut self) -> &mut T {
         match &mut self.0 {
             tokio_rustls::TlsStream::Client(stream) => &mut stream.get_mut().0.stream,

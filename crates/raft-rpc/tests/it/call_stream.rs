@@ -1,4 +1,4 @@
-//! Tests of calls that share a stream.
+//! Tests for pipelined calls.
 
 use std::time::Duration;
 
@@ -29,14 +29,15 @@ fn code(answer: Result<Text, Loss>) -> Option<Code> {
 async fn each_concurrent_call_gets_its_own_answer() {
     let rig = Rig::start();
     let calls = calls(&rig).await;
-    let sent: Vec<Text> = (0..2000_u16).map(|it| text(it.to_be_bytes().repeat(500))).collect();
-    let answers = join_all(sent.iter().map(|it| call(&calls, it.clone()))).await;
+    let sent: Vec<Text> =
+        (0..2000_u16).map(|number| text(number.to_be_bytes().repeat(500))).collect();
+    let answers = join_all(sent.iter().map(|request| call(&calls, request.clone()))).await;
     assert_eq!(answers.into_iter().map(Result::unwrap).collect::<Vec<_>>(), sent);
     drop(calls);
     rig.until_streams_end().await;
 }
 
-/// The server would end the stream if it received the cancelled request.
+/// The server would close the stream if it received the cancelled request.
 #[tokio::test]
 async fn cancelled_call_is_not_sent_and_its_stream_ends_with_the_last_caller() {
     let rig = Rig::start();
@@ -49,7 +50,7 @@ async fn cancelled_call_is_not_sent_and_its_stream_ends_with_the_last_caller() {
     assert_eq!(call(&calls, text("next")).await.unwrap(), text("next"));
 }
 
-/// No call may conclude from the answer to another call that it had no effect.
+/// No call may conclude from the response to another call that it had no effect.
 #[tokio::test]
 async fn too_large_answer_leaves_the_other_calls_in_doubt() {
     let rig = Rig::start();
@@ -67,7 +68,7 @@ async fn call_gets_the_error_of_a_stream_that_cannot_begin() {
     assert_eq!(code(call(&calls, text("hello")).await), Some(Code::Unimplemented));
 }
 
-/// The server reads nothing. A later call may have an earlier limit.
+/// The server reads nothing. A later call may have an earlier deadline.
 #[tokio::test]
 async fn each_call_is_late_at_its_own_limit() {
     let (socket, _server) = socket_pair();
@@ -80,7 +81,7 @@ async fn each_call_is_late_at_its_own_limit() {
     };
     tokio::select! {
         biased;
-        _ = late_after(3_600_000) => panic!("the call has not waited for its limit"),
+        _ = late_after(3_600_000) => panic!("the call returned before its deadline"),
         _ = async { (late_after(20).await, late_after(5).await) } => (),
     }
 }
@@ -90,11 +91,11 @@ async fn late_call_still_gets_its_answer() {
     let rig = Rig::start();
     let calls = calls(&rig).await;
     let past = Instant::now() - Duration::from_secs(1);
-    let call = calls.call_until(text("hello"), past).await.expect_err("the limit has passed");
+    let call = calls.call_until(text("hello"), past).await.expect_err("the deadline has passed");
     assert_eq!(Text::decode(call.await.unwrap()).unwrap(), text("hello"));
 }
 
-/// The task of the stream, and so its timer, belong to a runtime that no longer runs.
+/// The stream's task and its timer belong to a runtime that is no longer running.
 #[test]
 fn limit_holds_in_another_runtime() {
     let runtime = || Builder::new_current_thread().enable_all().build().unwrap();

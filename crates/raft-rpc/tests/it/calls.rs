@@ -14,8 +14,7 @@ use crate::support::{self, ECHO, HOLD, MISSING, Rig, Text, socket_pair, text};
 
 const MESSAGE_MAX: usize = 4 << 20;
 
-/// Messages of every size are returned, from those that fit into one frame to those that exceed the
-/// flow-control windows.
+/// Messages of every size are echoed, from a single frame to more than the flow-control windows.
 #[tokio::test]
 async fn messages_of_every_size_are_echoed() {
     let rig = Rig::start();
@@ -49,7 +48,7 @@ async fn slow_call_delays_no_other_call() {
     assert_eq!(held.join_next().await.unwrap().unwrap().unwrap(), text("held"));
 }
 
-/// Refused calls, calls without a result, and messages that are too large each have the right
+/// Rejected calls, calls without a result, and messages that are too large each have the right
 /// status.
 #[tokio::test]
 async fn failed_calls_have_the_right_status() {
@@ -61,8 +60,12 @@ async fn failed_calls_have_the_right_status() {
     };
     assert_eq!(code(text("refuse"), 99).await, Code::PermissionDenied);
     assert_eq!(code(text("forget"), 99).await, Code::Aborted);
-    assert_eq!(code(text(vec![0; 100]), 99).await, Code::OutOfRange, "refused before it is sent");
-    assert_eq!(code(text(vec![0; 5 << 20]), 9 << 20).await, Code::OutOfRange, "refused there");
+    assert_eq!(code(text(vec![0; 100]), 99).await, Code::OutOfRange, "rejected by the client");
+    assert_eq!(
+        code(text(vec![0; 5 << 20]), 9 << 20).await,
+        Code::OutOfRange,
+        "rejected by the server"
+    );
     let missing: Result<Text, Status> = channel.unary(MISSING, &text(""), 99).await;
     assert_eq!(missing.unwrap_err().code(), Code::Unimplemented);
     let echoed: Text = channel.unary(ECHO, &text("still there"), 99).await.unwrap();
@@ -103,7 +106,8 @@ async fn tonic_client_is_served() {
     assert_eq!(refused.unwrap_err().code(), Code::PermissionDenied);
 }
 
-/// A server that stops accepts no connections, answers the open calls, and then ends.
+/// On graceful shutdown, the server stops accepting connections, completes in-flight calls, and
+/// then exits.
 #[tokio::test]
 async fn stopping_server_answers_open_calls() {
     let rig = Rig::start();
@@ -115,7 +119,7 @@ async fn stopping_server_answers_open_calls() {
     rig.stop();
     tokio::time::sleep(Duration::from_millis(50)).await;
     let late: Result<Text, Status> = channel.unary(ECHO, &text("late"), 99).await;
-    assert!(late.is_err(), "a call after the end");
+    assert!(late.is_err(), "a call succeeded after shutdown");
     rig.release();
     assert_eq!(held.join_next().await.unwrap().unwrap().unwrap(), text("x"));
     rig.until_ended().await;
@@ -151,7 +155,7 @@ async fn a_broken_connection_says_what_was_sent() {
     assert!(matches!(broken(&late), Some(Broken::NotSent(_))), "{late:?}");
 }
 
-/// The client closes the connection to a server that does not answer pings.
+/// The client closes the connection if the server does not acknowledge pings.
 #[tokio::test]
 async fn client_closes_connection_without_pongs() {
     let (ours, theirs) = socket_pair();

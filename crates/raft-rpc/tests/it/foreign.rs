@@ -31,7 +31,7 @@ fn field(name: &[u8], value: &[u8]) -> Vec<u8> {
     [&[0x40, length(name)], name, &[length(value)], value].concat()
 }
 
-/// The headers of a call of `Echo`. The first bytes mean POST and http.
+/// The headers of an `Echo` call. The first bytes mean POST and http.
 fn echo_headers(authority: &str) -> Vec<u8> {
     [
         &[0x83, 0x86][..],
@@ -42,7 +42,7 @@ fn echo_headers(authority: &str) -> Vec<u8> {
     .concat()
 }
 
-/// Reads a frame, and returns its kind and its payload.
+/// Reads a frame, and returns its type and payload.
 async fn next_frame(socket: &mut DuplexStream) -> (u8, Vec<u8>) {
     let mut head = [0; 9];
     socket.read_exact(&mut head).await.unwrap();
@@ -78,7 +78,7 @@ async fn every_authority_is_served() {
             let (kind, payload) = next_frame(&mut socket).await;
             assert!(
                 ![RESET, GO_AWAY].contains(&kind),
-                "{target:?}: reset or sent away: {payload:?}"
+                "{target:?}: RST_STREAM or GOAWAY: {payload:?}"
             );
             if kind == DATA && payload == message {
                 echoed += 1;
@@ -87,8 +87,7 @@ async fn every_authority_is_served() {
     }
 }
 
-/// The rights of a client belong to its connection. A client that ignores the request to open a new
-/// connection must not keep them.
+/// Permissions are tied to the connection. A client that ignores GOAWAY must not keep them.
 #[tokio::test]
 async fn a_client_that_ignores_the_end_of_its_connection_is_refused() {
     let rig = Rig::start_with(KeepAlive { interval: TIME_LIMIT, patience: TIME_LIMIT });
@@ -137,7 +136,7 @@ fn head_of(path: &PathAndQuery, headers: &[(&str, &str)]) -> Request<()> {
     head
 }
 
-/// A request that is not a gRPC call is refused with an HTTP status, and has no effect.
+/// A request that is not a gRPC call is rejected with an HTTP status, and has no effect.
 #[tokio::test]
 async fn request_that_is_not_grpc_is_refused() {
     let rig = Rig::start();
@@ -191,8 +190,8 @@ async fn a_caller_can_give_up() {
     let timed = head(Method::POST, &[kind, ("grpc-timeout", "50m")]);
     let (answer, mut stream) = requests.send_request(timed, false).unwrap();
     stream.send_data(message.clone().freeze(), true).unwrap();
-    // The server accepts calls in their order. When the next call is answered, this call is held or
-    // has arrived too late.
+    // The server accepts calls in order. Once the next call completes, this one is either held or
+    // arrived too late.
     let (next, mut stream) = requests.send_request(head_of(&ECHO, &[kind]), false).unwrap();
     stream.send_data(message.clone().freeze(), true).unwrap();
     assert_eq!(next.await.unwrap().status().as_u16(), 200);
@@ -200,7 +199,7 @@ async fn a_caller_can_give_up() {
     rig.release();
     drop(answer);
 
-    // The handler does not begin a call that arrives after its deadline.
+    // The handler does not start a call that arrives after its deadline.
     let late = head(Method::POST, &[kind, ("grpc-timeout", "0n")]);
     let (answer, mut stream) = requests.send_request(late, false).unwrap();
     stream.send_data(message.freeze(), true).unwrap();
@@ -208,7 +207,7 @@ async fn a_caller_can_give_up() {
     rig.until_held(0).await;
 }
 
-/// The answer to a ping waits for the answer to a call, but not as long as the call may take.
+/// A ping ack is delayed for a pending response, but only for a bounded time.
 #[tokio::test]
 async fn ping_is_answered_late_beside_a_call_that_waits() {
     let hour = Duration::from_hours(1);

@@ -1,4 +1,4 @@
-//! Tests that one client cannot use up the resources of the others.
+//! Tests that one client cannot starve the others.
 
 use std::future::poll_fn;
 use std::time::Duration;
@@ -18,7 +18,7 @@ type Answer = h2::client::ResponseFuture;
 fn head() -> Request<()> {
     let uri = format!("http://here:1{TALK}");
     let request = Request::post(uri).version(Version::HTTP_2);
-    request.header("content-type", "application/grpc").body(()).expect("it is well-formed")
+    request.header("content-type", "application/grpc").body(()).expect("the request is well-formed")
 }
 
 /// Incomplete messages use no more memory than the limit for all connections, and free it when
@@ -42,7 +42,7 @@ async fn unfinished_messages_stay_within_the_budget() {
         let body = answer.await.unwrap().into_body();
         calls.push((body, stream));
     }
-    // The calls that were not refused have no response yet.
+    // The calls that were not rejected have no response yet.
     let ends = calls.into_iter().map(async |(mut body, stream)| {
         while body.data().await.is_some() {}
         drop(stream);
@@ -60,7 +60,7 @@ async fn unfinished_messages_stay_within_the_budget() {
     assert_eq!(echoed, message);
 }
 
-/// A connection that always has unread data does not occupy the thread permanently.
+/// A connection that always has unread data does not monopolize the thread.
 #[tokio::test]
 async fn a_flood_does_not_keep_others_waiting() {
     const FLOOD: usize = 16 << 20;
@@ -77,7 +77,7 @@ async fn a_flood_does_not_keep_others_waiting() {
     let mut left = &frames[..];
     while let Some(Ok(written)) = socket.write(left).now_or_never() {
         left = &left[written..];
-        assert!(!left.is_empty(), "it does not all fit");
+        assert!(!left.is_empty(), "the flood exceeds the socket buffer");
     }
     let echoed: Text = channel.unary(ECHO, &text("beside"), 99).await.unwrap();
     assert_eq!(echoed, text("beside"));
@@ -124,9 +124,8 @@ async fn read(answer: Answer) -> (String, usize) {
     (status.to_str().unwrap().to_owned(), length)
 }
 
-/// Responses that a client does not read use no more memory than the limit of its connection. Its
-/// reads wait and are answered when it continues to read. For other calls, it learns that the
-/// result is unknown. Other clients are not affected.
+/// Unread responses stay within the connection's budget. The client's reads wait until it resumes
+/// reading, and its other calls report an unknown result. Other clients are unaffected.
 #[tokio::test]
 async fn unread_responses_stay_within_the_budget() {
     const CALLS: usize = 10;

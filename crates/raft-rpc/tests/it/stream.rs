@@ -20,7 +20,7 @@ async fn rest(mut stream: BidiStream) -> (Vec<Text>, Result<(), Status>) {
     let mut messages = Vec::new();
     while let Some(message) = stream.message().await {
         match message {
-            Ok(message) => messages.push(Text::decode(message).expect("a text")),
+            Ok(message) => messages.push(Text::decode(message).expect("a valid message")),
             Err(status) => return (messages, Err(status)),
         }
     }
@@ -28,11 +28,11 @@ async fn rest(mut stream: BidiStream) -> (Vec<Text>, Result<(), Status>) {
 }
 
 async fn begin(channel: &Channel) -> BidiStream {
-    channel.open_stream(TALK, 4 << 20).await.expect("the server is there")
+    channel.open_stream(TALK, 4 << 20).await.expect("the server is running")
 }
 
-/// Messages of every size are returned in their order. Together they exceed the buffers of both
-/// ends, so the sender must also read.
+/// Messages of every size are echoed in order. Together they exceed the buffers at both ends, so
+/// the sender must also read.
 #[tokio::test]
 async fn messages_come_back_in_their_order() {
     let rig = Rig::start();
@@ -74,7 +74,7 @@ async fn status_follows_all_messages() {
     let rig = Rig::start();
     let channel = rig.connect().await;
     let mut stream = begin(&channel).await;
-    let sent: Vec<Text> = (0..1000_u16).map(|it| text(it.to_be_bytes().to_vec())).collect();
+    let sent: Vec<Text> = (0..1000_u16).map(|number| text(number.to_be_bytes().to_vec())).collect();
     for message in &sent {
         stream.put(message);
     }
@@ -96,7 +96,7 @@ async fn status_follows_all_messages() {
     rig.until_streams_end().await;
 }
 
-/// Invalid calls are refused: with messages that are too large or incomplete, or for an unknown
+/// Invalid calls are rejected: with messages that are too large or incomplete, or for an unknown
 /// method. The connection stays open.
 #[tokio::test]
 async fn invalid_stream_is_refused() {
@@ -104,14 +104,22 @@ async fn invalid_stream_is_refused() {
     let channel = rig.connect().await;
     let mut stream = begin(&channel).await;
     stream.put(&text(vec![0; 5 << 20]));
-    // The server may refuse the message before all of it is sent.
+    // The server may reject the message before all of it is sent.
     stream.flush().await.unwrap_or(());
-    assert_eq!(rest(stream).await.1.unwrap_err().code(), Code::OutOfRange, "refused there");
+    assert_eq!(
+        rest(stream).await.1.unwrap_err().code(),
+        Code::OutOfRange,
+        "rejected by the server"
+    );
 
     let mut stream = channel.open_stream(TALK, 99).await.unwrap();
     stream.put(&text(vec![0; 100]));
     stream.flush().await.unwrap();
-    assert_eq!(rest(stream).await.1.unwrap_err().code(), Code::OutOfRange, "refused here");
+    assert_eq!(
+        rest(stream).await.1.unwrap_err().code(),
+        Code::OutOfRange,
+        "rejected by the client"
+    );
 
     let missing = channel.open_stream(MISSING, 99).await.unwrap();
     assert_eq!(rest(missing).await.1.unwrap_err().code(), Code::Unimplemented);
@@ -147,7 +155,7 @@ async fn a_client_that_does_not_read_waits_alone() {
     rig.until_streams_end().await;
 }
 
-/// When a connection breaks, its calls end with an error that says so.
+/// When a connection is lost, its calls fail with the corresponding error.
 #[tokio::test]
 async fn a_broken_connection_ends_a_call() {
     let rig = Rig::start();
@@ -157,7 +165,8 @@ async fn a_broken_connection_ends_a_call() {
     stream.message().await.unwrap().unwrap();
     rig.kill().await;
     let status = rest(stream).await.1.unwrap_err();
-    let broken = std::error::Error::source(&status).and_then(|it| it.downcast_ref::<Broken>());
+    let broken =
+        std::error::Error::source(&status).and_then(|source| source.downcast_ref::<Broken>());
     assert!(matches!(broken, Some(Broken::Lost(_))), "{status:?}");
 }
 

@@ -1,4 +1,4 @@
-//! A server that returns each message, connected through sockets in memory.
+//! An echo server on in-memory sockets.
 
 use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -38,10 +38,10 @@ pub(crate) fn text(bytes: impl Into<Bytes>) -> Text {
     Text { bytes: bytes.into() }
 }
 
-/// A call that waits for its result, and the bytes to return.
+/// A pending call, and the bytes to return.
 type Held = (Responder<Bytes>, Bytes);
 
-/// A handler that answers at once or on request.
+/// A handler that responds immediately or on demand.
 #[derive(Clone, Default)]
 struct Echo {
     held: Arc<Mutex<Vec<Held>>>,
@@ -80,23 +80,20 @@ impl Handler for Echo {
         message: Bytes,
         responder: Responder<Bytes>,
     ) -> Result<(), Status> {
-        let Text { bytes } = Text::decode(message).expect("a text");
+        let Text { bytes } = Text::decode(message).expect("a valid message");
         match (method, &bytes[..]) {
             (Method::Echo, b"refuse") => return Err(Status::permission_denied("no")),
             (Method::Echo, b"forget") => drop(responder),
             (Method::Echo, _) => responder.tell(bytes),
             (Method::Hold, _) => {
-                self.held
-                    .lock()
-                    .expect("nothing panics while it holds this")
-                    .push((responder, bytes));
+                self.held.lock().expect("the lock is never poisoned").push((responder, bytes));
             }
         }
         Ok(())
     }
 
     fn answer(&self, _: Method, ended: Option<Bytes>, out: &mut BytesMut) -> Result<(), Status> {
-        let bytes = ended.ok_or_else(|| Status::aborted("nobody told"))?;
+        let bytes = ended.ok_or_else(|| Status::aborted("the responder was dropped"))?;
         raft_rpc::put(&Text { bytes }, out);
         Ok(())
     }
@@ -106,7 +103,7 @@ impl Handler for Echo {
     }
 }
 
-/// Counts the values of this type that exist.
+/// A guard that counts its live instances.
 struct UnderWay(Arc<AtomicUsize>);
 
 impl UnderWay {
@@ -122,10 +119,10 @@ impl Drop for UnderWay {
     }
 }
 
-/// Returns every message, until the stream ends or a message requests a refusal.
+/// Echoes every message, until the stream closes or a message asks to be rejected.
 async fn echo(mut stream: BidiStream, _under_way: UnderWay) {
     while let Some(message) = stream.message().await {
-        let ended = match message.map(|message| Text::decode(message).expect("a text")) {
+        let ended = match message.map(|message| Text::decode(message).expect("a valid message")) {
             Ok(text) if text.bytes == "refuse" => Err(Status::permission_denied("no, ö\n")),
             Ok(text) => {
                 stream.put(&text);
@@ -168,7 +165,7 @@ pub(crate) async fn open(socket: DuplexStream) -> Channel {
     };
     Channel::open(socket, Authority::from_static("here:1"), options)
         .await
-        .expect("it speaks HTTP/2")
+        .expect("the server speaks HTTP/2")
 }
 
 impl Rig {
@@ -206,31 +203,31 @@ impl Rig {
     /// Opens a socket to the server, with a buffer of this size.
     pub(crate) async fn socket(&self, bytes: usize) -> DuplexStream {
         let (ours, theirs) = tokio::io::duplex(bytes);
-        self.sockets.send(theirs).await.expect("the server is there");
+        self.sockets.send(theirs).await.expect("the server is running");
         ours
     }
 
     pub(crate) async fn connect(&self) -> Channel {
         let (ours, theirs) = socket_pair();
-        self.sockets.send(theirs).await.expect("the server is there");
+        self.sockets.send(theirs).await.expect("the server is running");
         open(ours).await
     }
 
     pub(crate) async fn connect_with_tonic(&self) -> tonic::transport::Channel {
         let (ours, theirs) = socket_pair();
-        self.sockets.send(theirs).await.expect("the server is there");
+        self.sockets.send(theirs).await.expect("the server is running");
         let mut socket = Some(hyper_util::rt::TokioIo::new(ours));
         let connector = tower::service_fn(move |_| {
             let socket = socket.take().ok_or(io::ErrorKind::NotConnected);
             std::future::ready(socket.map_err(io::Error::from))
         });
         let endpoint = tonic::transport::Endpoint::from_static("http://here:1");
-        endpoint.connect_with_connector(connector).await.expect("it speaks HTTP/2")
+        endpoint.connect_with_connector(connector).await.expect("the server speaks HTTP/2")
     }
 
     pub(crate) fn release(&self) {
         for (responder, bytes) in
-            self.handler.held.lock().expect("nothing panics while it holds this").drain(..)
+            self.handler.held.lock().expect("the lock is never poisoned").drain(..)
         {
             responder.tell(bytes);
         }
@@ -244,14 +241,17 @@ impl Rig {
         self.stop.send_replace(true);
     }
 
-    /// Stops the server and all connections at once.
+    /// Stops the server and all connections immediately.
     pub(crate) async fn kill(&self) {
         self.server.lock().await.shutdown().await;
     }
 
     pub(crate) async fn until_ended(&self) {
         let mut server = self.server.lock().await;
-        within(server.join_next()).await.expect("it was there").expect("it ends well");
+        within(server.join_next())
+            .await
+            .expect("the task exists")
+            .expect("the server exits cleanly");
     }
 
     pub(crate) async fn until_held(&self, count: usize) {

@@ -1,4 +1,4 @@
-//! Admits a new request, and passes it to the code that serves it.
+//! Request admission and dispatch.
 
 use std::future::{poll_fn, ready};
 use std::task::{Context, Poll};
@@ -34,7 +34,7 @@ where
         mut respond: SendResponse<Bytes>,
     ) {
         if self.leaving_since.is_some_and(|since| since.elapsed() >= LEAVING_MAX) {
-            // This code tells the client that it can repeat the call on a new connection.
+            // This code tells the client that it can safely retry on a new connection.
             respond.send_reset(h2::Reason::REFUSED_STREAM);
             return;
         }
@@ -44,7 +44,7 @@ where
                 self.slow.push(Box::pin(serving.map(|()| None)));
                 return;
             }
-            // An error is ignored: the client has cancelled the request.
+            // Ignore errors: the client has cancelled the request.
             drop(respond.send_response(answer, true));
             return;
         }
@@ -72,9 +72,9 @@ where
         }
     }
 
-    /// Begins a call with its own handler, or with that of the connection. A call is served in one
-    /// of four ways: as a stream, by a unary handler, by tonic's services, or by a method of the
-    /// handler. In each way, the messages must pass the handler's check.
+    /// Starts a call with its own handler, or else the connection's. A call is served in one of
+    /// four ways: as a stream, by a unary handler, by a tonic service, or by a handler method. In
+    /// every case, its messages must pass the handler's check.
     pub(super) fn begin(
         &mut self,
         context: &mut Context<'_>,
