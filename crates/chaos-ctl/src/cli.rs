@@ -1,4 +1,4 @@
-//! The commands of `chaos-ctl`.
+//! The `chaos-ctl` command-line interface.
 
 mod active_faults;
 mod archive;
@@ -95,14 +95,14 @@ enum Command {
     Man(pages::ManPages),
 }
 
-/// Runs the program, and returns its exit code.
+/// Runs `chaos-ctl` and returns its exit code.
 pub fn main() -> ExitCode {
     if let Some(code) = chaos_intercept::run_if_launcher().or_else(template_client::run_if_client) {
         return code;
     }
     let cli: Cli = command_line::parse(&HEADINGS);
     let ended = run(cli.command).and_then(|code| match output::unwritten() {
-        // If the command has failed too, its exit code counts.
+        // If the command failed too, its exit code takes precedence.
         Some(failure) if code != ProgramExit::Done => Err(Failure { code, ..failure }),
         Some(failure) => Err(failure),
         None => Ok(code),
@@ -117,7 +117,7 @@ pub fn main() -> ExitCode {
 }
 
 fn run(command: Command) -> Result<ProgramExit, Failure> {
-    // A single thread is enough, and leaves the cores to the servers. Proxies on links and the
+    // A single thread is enough, and leaves the cores to the servers. Link proxies and the
     // dashboard need a second thread.
     let needs_second_thread = match &command {
         Command::Run(_) | Command::Search(_) | Command::Replay(_) | Command::CheckSystem(_) => true,
@@ -135,33 +135,33 @@ fn run(command: Command) -> Result<ProgramExit, Failure> {
             Command::Down(down) => down.run().await,
             Command::Status(status) => status.run().await,
             Command::Logs(logs) => logs.run().await,
-            Command::Kill(it) => it.send().await,
-            Command::Stop(it) => it.send().await,
-            Command::Start(it) => it.send().await,
-            Command::Restart(it) => it.send().await,
-            Command::Pause(it) => it.send().await,
-            Command::Resume(it) => it.send().await,
-            Command::Partition(it) => it.send().await,
-            Command::Link(it) => it.send().await,
-            Command::Heal(it) => it.send().await,
-            Command::PowerLoss(it) => it.send().await,
-            Command::Disk(it) => it.send().await,
+            Command::Kill(args) => args.send().await,
+            Command::Stop(args) => args.send().await,
+            Command::Start(args) => args.send().await,
+            Command::Restart(args) => args.send().await,
+            Command::Pause(args) => args.send().await,
+            Command::Resume(args) => args.send().await,
+            Command::Partition(args) => args.send().await,
+            Command::Link(args) => args.send().await,
+            Command::Heal(args) => args.send().await,
+            Command::PowerLoss(args) => args.send().await,
+            Command::Disk(args) => args.send().await,
             Command::Run(run) => run.run().await,
-            Command::Search(it) => it.run().await,
-            Command::CheckSystem(it) => it.run().await,
+            Command::Search(args) => args.run().await,
+            Command::CheckSystem(args) => args.run().await,
             Command::Plan(plan) => plan.run(),
             Command::Replay(replay) => replay.run().await,
             Command::Verify(verify) => verify.run(),
             Command::Report(report) => report.run(),
-            Command::Compare(it) => it.run(),
+            Command::Compare(args) => args.run(),
             Command::List => Ok(run::list()),
-            Command::ListFaults(it) => it.run(),
-            Command::Clean(it) => it.run(),
-            Command::Init(it) => it.run(),
-            Command::Schema(it) => Ok(it.run()),
+            Command::ListFaults(args) => args.run(),
+            Command::Clean(args) => args.run(),
+            Command::Init(args) => args.run(),
+            Command::Schema(args) => Ok(args.run()),
             Command::Doctor(doctor) => doctor.run().await,
-            Command::Completions(it) => Ok(print(&it.run(Cli::command()))),
-            Command::Man(it) => Ok(print(&it.run(Cli::command())?)),
+            Command::Completions(args) => Ok(print(&args.run(Cli::command()))),
+            Command::Man(args) => Ok(print(&args.run(Cli::command())?)),
         }
     })
 }

@@ -1,7 +1,7 @@
-//! A web page that shows a run live, and accepts commands.
+//! The dashboard: a web page that shows a run live, and accepts commands.
 //!
-//! The run sends its events to a [`Feed`], and never waits for a reader. Commands from the page go
-//! to the supervisor through the same socket as commands from other terminals.
+//! The run publishes its events to a [`Feed`], and never blocks on a subscriber. Dashboard commands
+//! reach the supervisor through the same control socket as commands from other terminals.
 
 mod cluster_picture;
 mod fault_cost;
@@ -35,14 +35,14 @@ use self::single_write::PageWrites;
 use crate::exit::Failure;
 use crate::output::{self, Output};
 
-/// The maximum number of connections. More connections have to wait.
+/// The maximum number of concurrent connections. Additional connections wait.
 const CONNECTIONS_MAX: usize = 32;
-/// The maximum number of pages that receive events.
+/// The maximum number of event subscribers.
 const READERS_MAX: usize = 8;
-/// How long the pages may take to receive the last events.
+/// How long subscribers have to receive the final events.
 const LAST_EVENTS_MAX: Duration = Duration::from_millis(500);
 
-/// The address on which the page listens. A port alone is on loopback.
+/// The dashboard's listen address. A bare port means loopback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct PageAddress(SocketAddr);
 
@@ -63,23 +63,23 @@ impl FromStr for PageAddress {
         }
         text.parse()
             .map(Self)
-            .or(Err("write a port such as 8080, or an address such as 0.0.0.0:8080"))
+            .or(Err("expected a port such as 8080, or an address such as 0.0.0.0:8080"))
     }
 }
 
-/// The web server of the page. Dropping it closes all connections.
+/// The dashboard's HTTP server. Dropping it closes all connections.
 #[derive(Debug)]
 pub(crate) struct Dashboard {
     url: String,
     feed: Feed,
     over: oneshot::Sender<()>,
     serving: JoinSet<()>,
-    /// The task that watches the load of the page. It ends with the server.
+    /// The task that monitors the dashboard's workload. It stops with the server.
     _following: JoinSet<()>,
 }
 
 impl Dashboard {
-    /// Listens on this address and serves the page.
+    /// Serves the dashboard on this address.
     pub(crate) async fn open(place: PageAddress, kind: RunKind) -> Result<Self, Failure> {
         let listen = async {
             let listener = TcpListener::bind(place.0).await?;
@@ -93,7 +93,8 @@ impl Dashboard {
         let token = format!("{:032x}", rand::random::<u128>());
         if !address.ip().is_loopback() {
             output::warn(&format!(
-                "other machines can reach the page at {address}, without encryption. Whoever knows its token can break the cluster"
+                "other machines can reach the dashboard at {address}, without encryption. Anyone \
+                 with its token can break the cluster"
             ));
         }
         let shown = if address.ip().is_unspecified() {
@@ -127,42 +128,41 @@ impl Dashboard {
         &self.feed
     }
 
-    /// Prints the address of the page. The address contains a secret token, so it is never written
-    /// to a file.
+    /// Prints the dashboard URL. It contains a secret token, so it is never written to a file.
     pub(crate) fn announce(&self, stdout_is_for_people: bool) {
         let line = format!("dashboard  {}", self.url);
         if stdout_is_for_people {
             Output::stdout().line(&line);
         } else if let Err(error) = writeln!(io::stderr().lock(), "{line}") {
-            tracing::debug!(%error, "nobody reads the error output");
+            tracing::debug!(%error, "could not write to standard error");
         }
     }
 
-    /// Ends the server after the run. The pages get a short time to receive the last events.
+    /// Shuts the server down gracefully, giving subscribers a moment to receive the final events.
     pub(crate) async fn end(mut self) {
         self.feed.close();
         drop(self.over);
         match timeout(LAST_EVENTS_MAX, self.serving.join_next()).await {
-            Ok(Some(Err(error))) => tracing::warn!(%error, "the dashboard had ended before"),
+            Ok(Some(Err(error))) => tracing::warn!(%error, "the dashboard task had already failed"),
             Ok(_) => (),
-            Err(_elapsed) => tracing::debug!("a page did not read the last words"),
+            Err(_elapsed) => tracing::debug!("timed out sending the final dashboard events"),
         }
     }
 }
 
-/// Accepts connections until the run is over, and then waits until the open connections are closed.
+/// Accepts connections until the run ends, and then drains the open ones.
 async fn serve(listener: TcpListener, page: Arc<PageService>, mut is_over: oneshot::Receiver<()>) {
     let mut clients = JoinSet::new();
     loop {
-        let room = clients.len() < CONNECTIONS_MAX;
+        let has_capacity = clients.len() < CONNECTIONS_MAX;
         tokio::select! {
             _ = &mut is_over => break,
-            accepted = listener.accept(), if room => match accepted {
+            accepted = listener.accept(), if has_capacity => match accepted {
                 Ok((stream, _)) => {
                     clients.spawn(page_service::serve(stream, Arc::clone(&page)));
                 }
                 Err(error) => {
-                    tracing::warn!(%error, "could not take a connection");
+                    tracing::warn!(%error, "could not accept a connection");
                     tokio::time::sleep(Duration::from_millis(100)).await;
                 }
             },
@@ -187,7 +187,8 @@ mod tests {
 
     #[test]
     fn a_port_alone_is_on_loopback() {
-        let parsed = |text: &str| text.parse::<PageAddress>().map(|it| it.0.to_string()).ok();
+        let parsed =
+            |text: &str| text.parse::<PageAddress>().map(|address| address.0.to_string()).ok();
         for port in ["8080", "localhost:8080"] {
             assert_eq!(parsed(port).unwrap(), "127.0.0.1:8080");
         }

@@ -1,8 +1,7 @@
-//! The events of a run. Each event is shown as a line of text in the terminal, and written as a
-//! line of JSON for programs.
+//! The events of a run. Each is printed as a human-readable line, and logged as a line of JSON.
 //!
-//! Times are on the monotonic clock, which all processes of a machine share. So the events can be
-//! compared with the times in a client's history.
+//! Timestamps use the monotonic clock, which all processes on a machine share, so they can be
+//! compared with those in a client's history.
 
 pub(crate) mod cost;
 mod journal;

@@ -1,8 +1,7 @@
-//! Scenarios, and the faults that follow from a scenario and a seed.
+//! Scenarios, and the deterministic fault schedules that they produce from a seed.
 //!
-//! The same scenario and the same seed give the same plan on every machine. Only the cluster
-//! decides which node is the leader at the moment of a fault. So each fault carries a random number
-//! that selects its target at that moment.
+//! The same scenario and seed give the same plan on every machine. The leader is only known at run
+//! time, however, so each fault carries a random number that selects its target at injection.
 
 mod builtin;
 mod check;

@@ -49,7 +49,7 @@ use crate::verdict::{fault_text, logs};
 pub(crate) struct Run {
     pub(crate) scenario: Scenario,
     pub(crate) seed: u64,
-    /// The directory of the run.
+    /// The run directory.
     pub(crate) dir: PathBuf,
     /// An existing cluster, and whether its data is removed first. `None` for a temporary cluster.
     pub(crate) config: Option<(ClusterSpec, bool)>,
@@ -59,30 +59,30 @@ pub(crate) struct Run {
     pub(crate) machine: MachineLimits,
     /// Whether all connections use TLS.
     pub(crate) tls: bool,
-    /// The path of the server program. `None` if the user gave no path.
+    /// The server binary, if the user specified one.
     pub(crate) bin: Option<PathBuf>,
-    /// Variables that are added to the environment of each server.
+    /// Extra environment variables for each server.
     pub(crate) env: Vec<(String, String)>,
-    /// Whether the same load then runs without faults, for a comparison. This needs a temporary cluster.
+    /// Whether to run a fault-free baseline afterwards. Requires a temporary cluster.
     pub(crate) against_calm: bool,
     pub(crate) output: Format,
     pub(crate) detail: ResultDetail,
-    /// The command that repeats this run.
+    /// The command that reproduces this run.
     pub(crate) repro: String,
     /// The dashboard, if it is open. Its user may inject faults, too.
     pub(crate) feed: Option<Feed>,
 }
 
-/// A run whose processes have ended, and whose results are not written yet.
+/// A run whose processes have exited, but whose results are not written yet.
 struct EndedRun {
     results: Results,
     /// The absolute path of its directory.
     dir: PathBuf,
-    /// Kept because it owns the output and the lock of the cluster.
+    /// Kept because it owns the output and the cluster lock.
     supervisor: Supervisor,
     /// The time from the end of the warm-up to the last recovery. `None` if the run ended early.
     lasted: Option<Duration>,
-    /// The lock of the directory, if the cluster has another directory.
+    /// The lock on the run directory, if that differs from the cluster's directory.
     _lock: Option<Lock>,
 }
 
@@ -98,10 +98,10 @@ impl EndedRun {
     }
 }
 
-/// The first words of the cluster file. They identify a directory that this command created.
+/// The header of the cluster file, which marks a directory as created by this command.
 const MARK: &str = "# Written by `chaos-ctl run`";
 
-/// The hint if the directory contains files of the user.
+/// The hint if the directory contains the user's own files.
 const OTHER_DIR: &str = "choose a new or empty directory with --dir";
 
 /// How long the clients may take to read all keys back.
@@ -134,13 +134,13 @@ impl Run {
         }
     }
 
-    /// Runs the scenario. No process is left, in whatever way the run ends. If the run cannot begin,
-    /// no new file is left either.
+    /// Runs the scenario. Leaves no processes behind, however the run ends, and no new files if it
+    /// cannot start.
     pub(crate) async fn run(self) -> Result<ProgramExit, Failure> {
         if self.against_calm {
             check_dir(&self.dir.join(chaos_report::CALM_DIR), MARK, OTHER_DIR)?;
         }
-        // A signal at any time of the run with faults must prevent the calm run.
+        // A signal at any point during the main run must cancel the baseline.
         let signals = if self.against_calm {
             Some(Signals::listen().context("could not listen for signals")?)
         } else {
@@ -153,8 +153,8 @@ impl Run {
         Ok(self.publish(ended))
     }
 
-    /// Runs the cluster, the load and the faults. The cluster gets the proxies, disks and clocks that
-    /// the faults of `prepared_for` need.
+    /// Runs the cluster, the workload and the faults. The cluster is set up with the proxies, disks
+    /// and clocks that the faults in `prepared_for` need.
     async fn execute(&self, prepared_for: &Scenario) -> Result<EndedRun, StartError> {
         let started = Box::pin(self.start(prepared_for)).await?;
         Ok(Box::pin(self.run_started(started)).await?)
@@ -165,11 +165,11 @@ impl Run {
         let supervisor = &mut faults.supervisor;
         self.announce(supervisor, took);
         let states = supervisor.record_states(&dir);
-        states.context("could not write the states of the nodes")?;
+        states.context("could not write the node states")?;
         let clients = match self.client_setup(bench, &dir).start(supervisor, &dir).await {
             Ok(clients) => clients,
             Err(failure) => {
-                supervisor.stop("the load could not be run").await?;
+                supervisor.stop("the workload could not be started").await?;
                 return Err(failure);
             }
         };
@@ -190,13 +190,13 @@ impl Run {
         ClientSetup {
             program,
             plan: self.scenario.load.clone(),
-            answers_within: self.scenario.expect.answers_within.map(|it| it.0),
+            answers_within: self.scenario.expect.answers_within.map(|limit| limit.0),
             seed: self.seed,
             dir: dir.join("load"),
         }
     }
 
-    /// Ends the run after its faults or after an error. The evidence is evaluated in both cases.
+    /// Finishes the run after its last fault or an error. The evidence is evaluated in both cases.
     async fn end(
         &self,
         mut engine: Engine,
@@ -217,23 +217,21 @@ impl Run {
         let hashes = engine.faults.supervisor.compare(COMPARE_MAX).await;
         let observer = Arc::clone(&engine.faults.supervisor.poller().observer);
         let contents = observer.contents(&engine.faults.supervisor.members()).await;
-        // If the disk is full, some evidence cannot be written. The run still has a verdict. It
-        // contains the findings and the reason why they are incomplete.
-        let not_written = engine
-            .faults
-            .supervisor
-            .flush_states()
-            .context("could not write the states of the nodes");
+        // If the disk is full, some evidence cannot be written. The run still has a verdict, which
+        // reports the findings and why they are incomplete.
+        let not_written =
+            engine.faults.supervisor.flush_states().context("could not write the node states");
         let ended_us = monotonic_us();
         let full_disk = check_space(dir).err();
 
-        let leftovers = engine.faults.supervisor.stop("the scenario is over").await?;
+        let leftovers = engine.faults.supervisor.stop("the scenario has finished").await?;
         let cluster = engine.faults.supervisor.verdict(recovery, leftovers);
         engine.faults.stop_proxies().await;
         let others_percent = cpu.zip(CpuTime::now()).map(|(then, now)| now.others_since(&then));
         let not_written = not_written.map_err(Failure::from).and(self.write_executed(&engine, dir));
         let logs = read_logs(&engine.faults.supervisor);
-        let not_written = not_written.err().map(|it| Failure { code: ProgramExit::Internal, ..it });
+        let not_written =
+            not_written.err().map(|failure| Failure { code: ProgramExit::Internal, ..failure });
         let halts = [acted.err(), recovery_error, client_error, not_written]
             .into_iter()
             .flatten()
@@ -336,7 +334,7 @@ fn conclude(findings: Findings, engine: Engine, dir: &Path) -> EndedRun {
     EndedRun { results, dir: dir.to_owned(), supervisor, lasted, _lock: None }
 }
 
-/// Lets the cluster recover, unless the run has ended in a way that leaves it no chance.
+/// Waits for the cluster to recover, unless the way the run ended rules that out.
 async fn recover(
     faults: &mut FaultInjector,
     halt: Option<&Failure>,
@@ -345,7 +343,7 @@ async fn recover(
     let recovery = match halt.map(|halt| halt.code) {
         Some(ProgramExit::Interrupted) => Ok(Recovery::Unknown),
         _ if file.own_timeout().is_none() => faults.recover().await,
-        // With a wrong client or with damaged files, a cluster cannot recover, and is not to blame.
+        // With a faulty client or corrupt files, the cluster cannot recover, and is not to blame.
         Some(ProgramExit::Usage | ProgramExit::Internal) => Ok(Recovery::Unknown),
         // The run has already waited for the whole timeout.
         Some(ProgramExit::NotRecovered) => faults.recover_within(Duration::ZERO).await,
@@ -357,8 +355,8 @@ async fn recover(
     }
 }
 
-/// Lets the clients read all keys back, and takes their reports. If this takes too long, the
-/// clients are killed. Reports that are already complete are still used.
+/// Has the clients read all keys back, and collects their reports. On timeout, the clients are
+/// killed, but completed reports are still used.
 async fn end_clients(
     faults: &mut FaultInjector,
     clients: &mut Clients,
@@ -399,7 +397,7 @@ async fn end_clients(
     (results, Some(failure))
 }
 
-/// The faults that follow from a seed, as lines of text.
+/// Renders the fault schedule for a seed.
 pub(crate) fn plan_lines(scenario: &Scenario, seed: u64, most: usize) -> Vec<String> {
     let mut plan = Plan::new(scenario.clone(), seed);
     let line = |when: String, draw: &crate::plan::Draw| {
@@ -432,7 +430,8 @@ pub(crate) fn plan_lines(scenario: &Scenario, seed: u64, most: usize) -> Vec<Str
     lines
 }
 
-/// Reads the Raft logs of the members. All nodes must have exited. The error says why the system has none to read.
+/// Reads the members' Raft logs. All nodes must have exited. The error explains why the system has
+/// no readable logs.
 fn read_logs(supervisor: &Supervisor) -> Result<(logs::Logs, logs::LogEntries), &'static str> {
     if let Some(why) = supervisor.cluster().system().adapter().cannot_check(CheckId::LogsAgree) {
         return Err(why);

@@ -1,4 +1,4 @@
-//! Judges a run from its evidence and its files: checks, their results, and the verdict.
+//! Evaluates a run's evidence and files: the checks, their results, and the verdict.
 //!
 //! `findings.rs` holds the evidence. `checks.rs` turns the evidence into checks, and `conclude.rs`
 //! takes the most serious result as the verdict. A check with an unknown result keeps the run from

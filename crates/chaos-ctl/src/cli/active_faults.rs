@@ -1,5 +1,4 @@
-//! Reads the state of a cluster from the files of its supervisor: the running processes and the active
-//! faults.
+//! Reads a cluster's running processes and active faults from its supervisor's files.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -11,13 +10,13 @@ use crate::NodeId;
 use crate::process::procfs::Stat;
 use crate::process::run_dir::RunDir;
 
-/// The state of a cluster. Empty if its supervisor does not run.
+/// The state of a cluster. Empty if its supervisor is not running.
 #[derive(Debug, Default)]
 pub(super) struct ActiveFaults {
     pub(super) supervisor: Option<i32>,
-    /// The pid of each running node, and whether the node is suspended.
+    /// The PID of each running node, and whether the node is paused.
     processes: BTreeMap<u64, (i32, bool)>,
-    /// Descriptions of the active faults of links and disks.
+    /// Descriptions of the active link and disk faults.
     pub(super) in_force: Vec<String>,
     /// When the last leader was lost, on the monotonic clock. `None` if there is a newer leader, or
     /// if its loss was not noticed.
@@ -39,12 +38,12 @@ impl ActiveFaults {
         Self { supervisor: Some(supervisor.pid), processes, in_force, leader_lost_us }
     }
 
-    /// The pid of a node, if the supervisor has started it.
+    /// The PID of a node, if the supervisor started it.
     pub(super) fn pid(&self, id: NodeId) -> Option<u64> {
         self.processes.get(&id.0).and_then(|(pid, _)| u64::try_from(*pid).ok())
     }
 
-    /// The state of a node that does not answer. `None` if the cluster has no supervisor.
+    /// The state of an unresponsive node. `None` if the cluster has no supervisor.
     pub(super) fn state_word(&self, id: NodeId) -> Option<String> {
         self.supervisor?;
         let word = match self.processes.get(&id.0) {
@@ -56,8 +55,8 @@ impl ActiveFaults {
     }
 }
 
-/// The faults of the last run that have begun and not ended, and when its last leader was lost. Lines
-/// that cannot be read are ignored.
+/// Returns the active faults of the last run, and when its last leader was lost. Malformed lines
+/// are ignored.
 fn last_run(events: &Path) -> (Vec<String>, Option<u64>) {
     let mut faults: BTreeMap<u32, String> = BTreeMap::new();
     let mut leader = None;
@@ -81,7 +80,7 @@ fn last_run(events: &Path) -> (Vec<String>, Option<u64>) {
         {
             lost_us = lost_us.or(Some(line.mono_ns / 1000));
         }
-        // A leader that was paused briefly still leads.
+        // A leader keeps its leadership across a short pause.
         Event::Resume { node, .. } if leader == Some(node) => lost_us = None,
         Event::Fault { number, fault, what, .. } => {
             faults.insert(number, format!("{fault} {number}: {what}"));

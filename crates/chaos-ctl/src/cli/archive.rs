@@ -1,5 +1,5 @@
-//! Keeps the directory of a failed run, because it is evidence. Without this, the next run of the
-//! same scenario would overwrite it.
+//! Archives the directory of a failed run, so that the next run of the same scenario does not
+//! overwrite it.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -13,8 +13,7 @@ use crate::process::run_dir::RunDir;
 /// Renames this directory if it belongs to a failed run, and returns the new path.
 pub(super) fn archive(dir: &Path) -> Result<Option<PathBuf>, Failure> {
     let Some(earlier) = Results::of_run(dir) else { return Ok(None) };
-    // If another process uses the directory, it stays where it is. The new run will then be
-    // refused.
+    // A directory that another process is using stays in place. The new run is then rejected.
     let Ok(lock) = RunDir::at(dir).lock() else { return Ok(None) };
     if earlier.verdict != VerdictWord::Fail {
         return Ok(None);
@@ -25,7 +24,7 @@ pub(super) fn archive(dir: &Path) -> Result<Option<PathBuf>, Failure> {
     let numbered = (2..).map(|number| format!("{name}-failed-{ended}-{number}"));
     let mut names = std::iter::once(format!("{name}-failed-{ended}")).chain(numbered);
     let other = names.find_map(|name| Some(dir.with_file_name(name)).filter(free));
-    let other = other.expect("numbers do not end");
+    let other = other.expect("the range is unbounded");
     fs::rename(dir, &other).with_context(|| {
         format!("could not move the failed run {} to {}", dir.display(), other.display())
     })?;
@@ -60,7 +59,7 @@ mod tests {
         assert_eq!(archive(&dir).unwrap(), Some(second));
         wrote("FAIL");
         let held = RunDir::at(&dir).lock().unwrap();
-        assert_eq!(archive(&dir).unwrap(), None, "somebody runs there");
+        assert_eq!(archive(&dir).unwrap(), None, "the directory is in use");
         drop(held);
     }
 }

@@ -38,11 +38,11 @@ pub(super) struct CleanArgs {
 /// Whether a directory may be removed.
 #[derive(Debug, PartialEq, Eq)]
 enum DirState {
-    /// No process uses the directory.
+    /// The directory is not in use.
     Dead,
-    /// A process uses the directory. The text describes it.
+    /// The directory is in use by the described process.
     Live(String),
-    /// There is no sign that a program of this project created the directory.
+    /// Nothing indicates that one of this project's binaries created the directory.
     Foreign,
 }
 
@@ -70,12 +70,12 @@ impl CleanArgs {
         }
         let mut found = self.find_runs()?;
         if let Some(unknown) =
-            self.names.iter().find(|name| found.iter().all(|it| it.name != **name))
+            self.names.iter().find(|name| found.iter().all(|run| run.name != **name))
         {
-            let what = format!("there is no {unknown} in {}", self.dir.display());
+            let what = format!("{unknown} not found in {}", self.dir.display());
             return Err(Failure::usage(what).hint("`chaos-ctl clean` lists the names"));
         }
-        found.retain(|it| self.names.is_empty() || self.names.contains(&it.name));
+        found.retain(|run| self.names.is_empty() || self.names.contains(&run.name));
         let mut output = Output::stdout();
         if found.is_empty() {
             output.line(&format!("nothing in {}", self.dir.display()));
@@ -84,28 +84,28 @@ impl CleanArgs {
 
         let mut total = 0;
         let width = TextWidth::of_stdout();
-        for it in &found {
-            let what = match &it.dir_state {
-                DirState::Dead => kind(&it.path).to_owned(),
+        for run in &found {
+            let what = match &run.dir_state {
+                DirState::Dead => kind(&run.path).to_owned(),
                 DirState::Live(who) => format!("kept: {who}"),
                 DirState::Foreign => "kept: not created by this project".to_owned(),
             };
-            let size = binary_size(it.bytes);
-            let files = counted(it.files, "file");
-            let line = format!("{size:>9} {files:>12}  {:<24} {what}", it.name);
+            let size = binary_size(run.bytes);
+            let files = counted(run.files, "file");
+            let line = format!("{size:>9} {files:>12}  {:<24} {what}", run.name);
             output.line(&width.fold(&line, 26));
-            total += if it.dir_state == DirState::Dead { it.bytes } else { 0 };
+            total += if run.dir_state == DirState::Dead { run.bytes } else { 0 };
         }
 
         let dead: Vec<&FoundRun> =
-            found.iter().filter(|it| it.dir_state == DirState::Dead).collect();
+            found.iter().filter(|run| run.dir_state == DirState::Dead).collect();
         if !self.yes {
             let size = binary_size(total);
             output.line(&format!("\nremovable {}, {size}; --yes removes them", dead.len()));
             return Ok(ProgramExit::Done);
         }
-        for it in &dead {
-            remove(&it.path)?;
+        for run in &dead {
+            remove(&run.path)?;
         }
         output.line(&format!("\nremoved {}, {}", dead.len(), binary_size(total)));
         Ok(ProgramExit::Done)
@@ -119,7 +119,8 @@ impl CleanArgs {
             })?,
         };
         // A symbolic link is not followed, so its target is not removed.
-        let dirs = entries.flatten().filter(|it| it.file_type().is_ok_and(|kind| kind.is_dir()));
+        let dirs =
+            entries.flatten().filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));
         let found = dirs.map(|entry| {
             let path = entry.path();
             let name = entry.file_name().to_string_lossy().into_owned();
@@ -132,7 +133,7 @@ impl CleanArgs {
     }
 }
 
-/// Files that show that a program of this project created a directory.
+/// Marker files that identify a directory created by one of this project's binaries.
 const MARKS: [&str; 4] = ["lock", "events.jsonl", "results.json", "state.json"];
 
 fn dir_state(dir: &Path) -> DirState {
@@ -140,23 +141,26 @@ fn dir_state(dir: &Path) -> DirState {
     if let Some(state) = run_dir.state() {
         let alive = |identity: &ProcessIdentity| identity.is_alive();
         if alive(&state.supervisor) {
-            return DirState::Live(format!("process {} runs it", state.supervisor.pid));
+            return DirState::Live(format!("in use by process {}", state.supervisor.pid));
         }
         if let Some(node) = state.nodes.iter().find(|node| alive(&node.process)) {
-            return DirState::Live(format!("n{} runs, process {}", node.id, node.process.pid));
+            return DirState::Live(format!(
+                "n{} is running as process {}",
+                node.id, node.process.pid
+            ));
         }
     }
     let locks = lock_files(dir);
-    // A server locks its data directory, in which the file `LOCK` only names its process.
+    // A server locks the data directory itself. The `LOCK` file only identifies the process.
     if locks.iter().any(|file| is_locked(file) || file.parent().is_some_and(is_locked)) {
-        return DirState::Live("a process has locked it".to_owned());
+        return DirState::Live("locked by another process".to_owned());
     }
     let node = |file: &PathBuf| file.file_name().is_some_and(|name| name == "LOCK");
     let marked = MARKS.iter().any(|mark| dir.join(mark).exists()) || locks.iter().any(node);
     if marked || dir.ends_with(FALLBACK_HOME) { DirState::Dead } else { DirState::Foreign }
 }
 
-/// The lock file of the supervisor, and the lock files of nodes that were started without a supervisor.
+/// The lock files of the supervisor and of any unsupervised nodes.
 fn lock_files(dir: &Path) -> Vec<PathBuf> {
     let nodes = fs::read_dir(dir).into_iter().flatten().flatten();
     let nodes = nodes.map(|entry| entry.path().join("LOCK"));

@@ -1,4 +1,5 @@
-//! Selects the cluster of a command: from a file, on other ports, or a temporary cluster.
+//! Selects the cluster that a command acts on: one from a file, a copy with a port offset, or a
+//! temporary one.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,31 +15,30 @@ use crate::output;
 use crate::process::run_dir::RunDir;
 use crate::process::scratch_cluster::ScratchCluster;
 
-/// Which cluster.
+/// Options that select a cluster.
 #[derive(Clone, Debug, Default, Args)]
 pub(super) struct ClusterArgs {
     /// The cluster file
     ///
-    /// [default: `RAFT_CONFIG`, ./cluster.yaml or ./configs/cluster.yaml; if that cluster does not run,
-    /// the cluster that `up` created here]
+    /// [default: `RAFT_CONFIG`, ./cluster.yaml or ./configs/cluster.yaml; if that cluster is not
+    /// running, the one that `up` created here]
     #[arg(short = 'f', long, value_name = "FILE")]
     pub(super) config: Option<PathBuf>,
     #[command(flatten)]
     pub(super) offset: Offset,
 }
 
-/// A second cluster of the same file.
+/// Selects a second cluster from the same file.
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub(super) struct Offset {
-    /// Use a second cluster from the same file: its ports are higher by this number, and it has its
-    /// own data
+    /// Use a second cluster from the same file, with separate data and all ports shifted by N
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..),
           hide_short_help = true)]
     pub(super) port_offset: Option<u16>,
 }
 
 impl ClusterArgs {
-    /// The cluster of a command that needs an existing cluster.
+    /// Loads an existing cluster.
     pub(super) fn load(&self) -> Result<ClusterSpec, Failure> {
         if let Some(offset) = self.offset.port_offset {
             let config = self.of_file()?;
@@ -57,15 +57,15 @@ impl ClusterArgs {
             Discovered::Several(made) => {
                 let files: Vec<String> =
                     made.iter().map(|config| config.path.display().to_string()).collect();
-                let what = format!("{} clusters run in this directory", files.len());
+                let what = format!("{} clusters are running in this directory", files.len());
                 let hint = format!("choose one with --config: {}", files.join(", "));
                 Err(Failure::usage(what).hint(hint))
             }
         }
     }
 
-    /// The cluster of a command that starts it. Refuses paths of data and log directories that are
-    /// written for a shell, such as `~/raft`.
+    /// Loads a cluster in order to start it. Rejects data and log paths that rely on shell
+    /// expansion, such as `~/raft`.
     pub(super) fn load_to_start(&self) -> Result<ClusterSpec, Failure> {
         let config = self.of_file()?;
         config.check_data_dirs()?;
@@ -76,7 +76,7 @@ impl ClusterArgs {
         }
     }
 
-    /// Whether the user has named no cluster file, and none is in the usual places.
+    /// Whether no cluster file was specified or found in the default locations.
     pub(super) fn has_no_file(&self) -> Result<bool, Failure> {
         let located = ClusterSpec::locate(self.config.as_deref())?;
         Ok(located.is_none() && self.offset.port_offset.is_none())
@@ -96,29 +96,29 @@ impl ClusterArgs {
 }
 
 fn no_file() -> Failure {
-    Failure::usage("found no cluster.yaml here or in configs/").hint(
-        "name the file with -f FILE or in RAFT_CONFIG; `chaos-ctl init` prints one, and `chaos-ctl \
-         up` needs none",
+    Failure::usage("cluster.yaml not found here or in configs/").hint(
+        "specify the file with -f FILE or RAFT_CONFIG; `chaos-ctl init` prints one, and \
+         `chaos-ctl up` works without one",
     )
 }
 
-/// Parses the name of a new cluster. It becomes part of paths.
+/// Parses the name of a new cluster, which is used in paths.
 pub(super) fn cluster_name(text: &str) -> Result<String, String> {
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_.-".contains(&byte);
     if (1..=64).contains(&text.len()) && text.bytes().all(plain) && !text.starts_with(['.', '-']) {
         return Ok(text.to_owned());
     }
-    let rule = "use 1 to 64 letters, digits, `_`, `.` or `-`, and do not begin with `.` or `-`";
+    let rule = "use 1 to 64 letters, digits, `_`, `.` or `-`, and do not start with `.` or `-`";
     Err(rule.to_owned())
 }
 
-/// The name of a created cluster, unless the user chooses one.
+/// The default name of a generated cluster.
 const USUAL_NAME: &str = "local";
 
-/// The name of the cluster of `up --slow`.
+/// The cluster name for `up --slow`.
 pub(super) const SLOW_NAME: &str = "slow-motion";
 
-/// The cluster that `up` has created here under this name, whether it runs or not.
+/// The cluster that `up` created here under this name, running or not.
 fn created(name: &str) -> Result<Option<ClusterSpec>, Failure> {
     let file = Path::new(".raft").join(name).join("cluster.yaml");
     if !discovery::is_made(&file) {
@@ -127,9 +127,10 @@ fn created(name: &str) -> Result<Option<ClusterSpec>, Failure> {
     Ok(Some(ClusterSpec::load(&file)?))
 }
 
-/// Creates a cluster for a user who has no cluster file, in `.raft/NAME`. If it exists already, it is
-/// used again. A new cluster has three nodes by default. It gets the usual ports if they are free and
-/// the user has chosen nothing, and otherwise other free ports. `more` is added to its file.
+/// Creates a cluster in `.raft/NAME` for a user without a cluster file, or reuses the existing one.
+///
+/// A new cluster has three nodes by default. It uses the default ports if they are free and neither
+/// `nodes` nor `name` is given, and other free ports otherwise. `more` is appended to its file.
 pub(super) fn create_cluster(
     nodes: Option<u16>,
     name: Option<&str>,
@@ -182,7 +183,7 @@ fn moved(config: &ClusterSpec, offset: u16) -> Result<ClusterSpec, Failure> {
     let dir = offset_dir(config, offset);
     fs::create_dir_all(&dir).map_err(|error| failed(&dir, &error))?;
     let file = dir.join("cluster.yaml");
-    // A supervisor may use this directory. Its lock protects its cluster file.
+    // A supervisor may be using this directory. Its lock protects its cluster file.
     drop(RunDir::at(&dir).lock()?);
     let yaml = serde_yaml::to_string(&yaml).map_err(anyhow::Error::from)?;
     let from = config.path.display();
@@ -209,8 +210,7 @@ fn move_ports(yaml: &mut Value, config: &ClusterSpec, offset: u16) -> Result<(),
     section(root, "storage").insert("dir".into(), "n{id}".into());
     let runner = section(root, "runner");
     runner.insert("logs".into(), Mapping::from_iter([("dir".into(), "logs".into())]).into());
-    // The new file is in another directory. So a relative path to the server would no longer be
-    // valid.
+    // The new file is in another directory, which would break a relative server path.
     if let Some(bin) = config.runner.bin.as_ref().filter(|bin| bin.components().count() > 1) {
         runner.insert("bin".into(), bin.display().to_string().into());
     }
@@ -222,8 +222,7 @@ fn move_ports(yaml: &mut Value, config: &ClusterSpec, offset: u16) -> Result<(),
                 continue;
             };
             let port = port.parse::<u16>().ok().and_then(|port| port.checked_add(offset));
-            let port =
-                port.ok_or_else(|| format!("the port of {key} cannot be higher by {offset}"))?;
+            let port = port.ok_or_else(|| format!("cannot shift the {key} port by {offset}"))?;
             *address = format!("{host}:{port}").into();
         }
     }
@@ -236,7 +235,7 @@ fn section<'a>(root: &'a mut Mapping, name: &str) -> &'a mut Mapping {
     if !entry.is_mapping() {
         *entry = Mapping::new().into();
     }
-    entry.as_mapping_mut().expect("it was just made one")
+    entry.as_mapping_mut().expect("the entry was just set to a mapping")
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! `chaos-ctl compare` compares two finished runs, in the terminal and on a page.
+//! `chaos-ctl compare` compares two finished runs, in the terminal and as HTML.
 
 use std::path::{Path, PathBuf};
 
@@ -12,9 +12,9 @@ use crate::verdict::figure_table::figure_lines;
 
 /// Compare two runs: outages, throughput, latency and leader changes
 ///
-/// For example, compare two versions of the server, or two systems. The command prints a
-/// table, and writes a page with both timelines. It calls a figure better or worse only if
-/// equal runs would rarely differ as much.
+/// For example, compare two server versions, or two systems. The command prints a table, and writes
+/// an HTML page with both timelines. It reports a result as better or worse only if the difference
+/// is statistically significant.
 #[derive(Debug, Args)]
 pub(super) struct CompareArgs {
     /// The directory of the first run
@@ -26,7 +26,7 @@ pub(super) struct CompareArgs {
     /// The page to write [default: compare.html, or no page with --json]
     #[arg(long = "out", alias = "output", short_alias = 'o', value_name = "FILE")]
     output: Option<PathBuf>,
-    /// Print the figures as one JSON object
+    /// Print the results as one JSON object
     #[arg(long)]
     json: bool,
 }
@@ -57,7 +57,7 @@ impl CompareArgs {
     }
 }
 
-/// The names of the runs, their figures as a table, and the notes.
+/// The run names, the results table and the notes.
 fn lines(comparison: &Comparison, width: TextWidth) -> Vec<String> {
     let names = comparison.names();
     let column = names.iter().map(|name| name.chars().count()).max().unwrap_or(0);

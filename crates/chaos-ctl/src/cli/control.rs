@@ -11,7 +11,7 @@ use crate::output::{Output, TextWidth, with_own_name};
 use crate::plan::{Percent, Target};
 use crate::process::run_dir::RunDir;
 
-/// Sends a command to the supervisor of the cluster, and prints the answer.
+/// Sends a command to the cluster's supervisor, and prints the response.
 async fn send(which: ClusterArgs, command: ControlCommand) -> Result<ProgramExit, Failure> {
     let config = which.load()?;
     let answer = ask(&RunDir::of(&config), &config.name, &command).await?;
@@ -23,7 +23,7 @@ async fn send(which: ClusterArgs, command: ControlCommand) -> Result<ProgramExit
     Ok(ProgramExit::Done)
 }
 
-/// The nodes of a command.
+/// The nodes that a command targets.
 #[derive(Debug, Args)]
 struct TargetArgs {
     /// The nodes: leader, follower, any, minority, majority, all, or names such as n1 n2 or 1,3
@@ -47,7 +47,7 @@ pub(super) struct KillArgs {
     /// The signal to send
     #[arg(long, value_enum, default_value = "KILL", ignore_case = true)]
     signal: KillSignal,
-    /// Start the nodes again after this time
+    /// Restart the nodes after this time
     #[arg(long, value_name = "TIME")]
     restart_after: Option<HumanDuration>,
 }
@@ -88,7 +88,7 @@ impl StartArgs {
     }
 }
 
-/// Stop nodes together with SIGTERM, and start them again at once
+/// Stop nodes together with SIGTERM, and restart them immediately
 #[derive(Debug, Args)]
 pub(super) struct RestartArgs {
     #[command(flatten)]
@@ -137,16 +137,16 @@ impl ResumeArgs {
 /// Cut the links between groups of nodes; needs `up --lab`
 #[derive(Debug, Args)]
 pub(super) struct PartitionArgs {
-    /// The groups, such as 1,2/3,4,5. A single node (leader, follower, n1) is cut off from all
+    /// The groups, such as 1,2/3,4,5. A single node (leader, follower, n1) is isolated from all
     /// others. `ring`: every node reaches a different majority. `halves`: two random groups
     cut: String,
-    /// Cut off a single node in one direction only
+    /// Isolate a single node in one direction only
     #[arg(long, value_enum)]
     one_way: Option<Direction>,
-    /// Reset and refuse connections, instead of holding back their data
+    /// Reset and refuse connections instead of stalling them
     #[arg(long)]
     refuse: bool,
-    /// End the fault after this time
+    /// Heal the fault after this time
     #[arg(long = "for", value_name = "TIME")]
     lasts: Option<HumanDuration>,
     #[command(flatten)]
@@ -173,19 +173,19 @@ pub(super) struct LinkArgs {
     /// Add a random delay up to this time
     #[arg(long, value_name = "TIME")]
     jitter: Option<HumanDuration>,
-    /// The share of lost data, such as 10%; TCP sends it again
+    /// The loss rate, such as 10%; TCP retransmits lost data
     #[arg(long, value_name = "PERCENT")]
     loss: Option<Percent>,
-    /// The maximum rate in bytes per second, such as 1MB
+    /// The bandwidth limit in bytes per second, such as 1MB
     #[arg(long, value_name = "SIZE")]
     rate: Option<ByteSize>,
-    /// Hold back all data, and keep connections open
+    /// Stall all traffic, but keep connections open
     #[arg(long)]
     hang: bool,
     /// The probability that a connection is reset within a second
     #[arg(long, value_name = "PERCENT", num_args = 0..=1, default_missing_value = "100%")]
     reset: Option<Percent>,
-    /// End the fault after this time
+    /// Heal the fault after this time
     #[arg(long = "for", value_name = "TIME")]
     lasts: Option<HumanDuration>,
     #[command(flatten)]
@@ -200,10 +200,10 @@ impl LinkArgs {
     }
 }
 
-/// End all faults, and start stopped nodes
+/// Heal all faults, and start stopped nodes
 #[derive(Debug, Args)]
 pub(super) struct HealArgs {
-    /// The faults to end
+    /// The faults to heal
     #[arg(value_enum, default_value = "all")]
     what: Scope,
     #[command(flatten)]
@@ -221,7 +221,7 @@ impl HealArgs {
 pub(super) struct PowerLossArgs {
     #[command(flatten)]
     whom: TargetArgs,
-    /// Start the nodes again after this time
+    /// Restart the nodes after this time
     #[arg(long, value_name = "TIME")]
     restart_after: Option<HumanDuration>,
 }
@@ -234,7 +234,7 @@ impl PowerLossArgs {
     }
 }
 
-/// Make the disks of nodes slow, full or faulty; needs `up --lab`
+/// Make disks slow, full or faulty; needs `up --lab`
 #[derive(Debug, Args)]
 #[command(override_usage = "chaos-ctl disk [OPTIONS] <--slow-fsync|--full|--io-error> <TARGET>...")]
 pub(super) struct DiskArgs {
@@ -242,8 +242,8 @@ pub(super) struct DiskArgs {
     whom: TargetArgs,
     #[command(flatten)]
     trouble: DiskEffectArgs,
-    /// End the fault after this time. With --io-error, the node exits, and is started again after
-    /// this time
+    /// Heal the fault after this time. With --io-error, the node exits, and is restarted after this
+    /// time
     #[arg(long = "for", value_name = "TIME")]
     lasts: Option<HumanDuration>,
 }
@@ -251,13 +251,13 @@ pub(super) struct DiskArgs {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]
 struct DiskEffectArgs {
-    /// Delay each sync by this time, such as 50ms or 20-80ms
+    /// Delay each fsync by this time, such as 50ms or 20-80ms
     #[arg(long, value_name = "RANGE")]
     slow_fsync: Option<DurationRange>,
-    /// Let all writes fail, as on a full disk
+    /// Fail all writes, as on a full disk
     #[arg(long)]
     full: bool,
-    /// Let the next sync fail
+    /// Fail the next fsync
     #[arg(long)]
     io_error: bool,
 }

@@ -49,7 +49,7 @@ struct Finding {
 enum CheckStatus {
     /// No problem was found.
     Good,
-    /// Clusters can run, but some functions are not available or some results are misleading.
+    /// Clusters can run, but some features are unavailable or some results are misleading.
     Less,
     /// Clusters cannot run.
     Bad,
@@ -128,9 +128,10 @@ fn ports(config: Option<&ClusterSpec>) -> (CheckStatus, String) {
         return (Good, format!("in use by cluster {}, which is running", config.name));
     }
     match check_ports(&config.nodes, "change cluster.base_port") {
-        Ok(()) => {
-            (Good, format!("all {} of cluster {} are free", 3 * config.nodes.len(), config.name))
-        }
+        Ok(()) => (
+            Good,
+            format!("all {} ports of cluster {} are free", 3 * config.nodes.len(), config.name),
+        ),
         Err(failure) => (Bad, failure.error),
     }
 }
@@ -153,7 +154,7 @@ fn open_files() -> (CheckStatus, String) {
 
 fn cores() -> (CheckStatus, String) {
     match std::thread::available_parallelism().map(usize::from) {
-        Ok(1) => (Less, "1: servers and clients share it, so measured times are long".to_owned()),
+        Ok(1) => (Less, "1: servers and clients share it, which inflates latencies".to_owned()),
         Ok(count) => (Good, count.to_string()),
         Err(error) => (Less, format!("unknown: {error}")),
     }
@@ -170,35 +171,35 @@ async fn disk(dir: &Path) -> (CheckStatus, String) {
         Ok(_) if ["tmpfs", "ramfs"].contains(&kind.as_str()) => (
             Less,
             format!(
-                "{place} is {kind}, in memory: a power loss deletes all data there, and measured \
-                 times do not include the disk"
+                "{place} is {kind}, in memory: its data does not survive a power loss, and \
+                 measurements exclude disk latency"
             ),
         ),
         Ok(time) => (
             Good,
-            format!("{place} is {kind}; a sync takes {}", HumanMicros(micros(time)).precise()),
+            format!("{place} is {kind}; an fsync takes {}", HumanMicros(micros(time)).precise()),
         ),
     }
 }
 
-/// Does in a directory what the supervisor and the nodes do there. Returns the time of a sync.
+/// Tries the file operations that the supervisor and the nodes need. Returns the fsync latency.
 async fn try_directory(dir: &Path) -> anyhow::Result<Duration> {
-    let dir = TempDir::with_prefix_in(".chaos-ctl-doctor-", dir).context("cannot be written to")?;
+    let dir = TempDir::with_prefix_in(".chaos-ctl-doctor-", dir).context("is not writable")?;
     let path = dir.path().join("file");
-    let mut file = File::create_new(&path).context("cannot be written to")?;
-    let time = sync_time(&mut file).context("cannot write and sync a file")?;
+    let mut file = File::create_new(&path).context("is not writable")?;
+    let time = sync_time(&mut file).context("cannot write and fsync a file")?;
     file.try_lock().context("cannot lock a file")?;
     drop(file);
     write_whole(&path, b"new").context("cannot replace a file")?;
-    File::open(&dir).and_then(|dir| dir.sync_all()).context("cannot sync a directory")?;
+    File::open(&dir).and_then(|dir| dir.sync_all()).context("cannot fsync a directory")?;
 
     let socket = RunDir::at(dir.path()).socket();
-    let _listener = PrivateListener::bind(&socket).context("cannot have a control socket")?;
-    connect(&socket).await.context("cannot have a control socket")?;
+    let _listener = PrivateListener::bind(&socket).context("cannot hold a control socket")?;
+    connect(&socket).await.context("cannot hold a control socket")?;
     Ok(time)
 }
 
-/// The median time of several small writes, each with a sync.
+/// The median latency of several small writes, each followed by an fsync.
 fn sync_time(file: &mut File) -> io::Result<Duration> {
     const WRITES: usize = 21;
     let mut times = Vec::with_capacity(WRITES);
@@ -218,12 +219,12 @@ fn file_system(dir: &Path) -> Option<String> {
     let mounts = procfs::read("/proc/self/mounts")?;
     let mounts = mounts.lines().filter_map(|line| {
         let mut fields = line.split(' ').skip(1);
-        // The kernel writes a blank in a path as `\040`.
+        // The kernel escapes a space in a path as `\040`.
         let place = PathBuf::from(fields.next()?.replace("\\040", " "));
         let kind = fields.next()?;
         dir.starts_with(&place).then_some((place, kind))
     });
-    // If two file systems are mounted at the same place, the later mount hides the earlier mount.
+    // A later mount hides an earlier one at the same mount point.
     mounts.max_by_key(|(place, _)| place.components().count()).map(|(_, kind)| kind.to_owned())
 }
 
@@ -260,12 +261,12 @@ mod tests {
                 Bad,
                 "n1's client address 127.0.0.1:7101 is used by process 4219 (raft-server)",
             ),
-            finding("cores", Less, "1: servers and clients share it, so measured times are long"),
+            finding("cores", Less, "1: servers and clients share it, which inflates latencies"),
             finding(
                 "disk",
                 Less,
-                "/tmp is tmpfs, in memory: a power loss deletes all data there, and measured times \
-                 do not include the disk",
+                "/tmp is tmpfs, in memory: its data does not survive a power loss, and \
+                 measurements exclude disk latency",
             ),
             finding("open files", Good, "1024 per process, up to 65536"),
         ];

@@ -1,4 +1,4 @@
-//! `chaos-ctl down` ends a cluster that another process runs, and checks that no process is left.
+//! `chaos-ctl down` stops a cluster run by another process, and checks for leftover processes.
 
 use std::time::{Duration, Instant};
 
@@ -35,7 +35,7 @@ impl DownArgs {
             output.line(
                 unsupervised
                     .as_deref()
-                    .unwrap_or(&format!("nothing runs for cluster {}", config.name)),
+                    .unwrap_or(&format!("cluster {} is not running", config.name)),
             );
             return Ok(if unsupervised.is_some() {
                 ProgramExit::Degraded
@@ -44,7 +44,7 @@ impl DownArgs {
             });
         };
         let begun = Instant::now();
-        // The supervisor ends its nodes itself, and does it cleanly.
+        // Let the supervisor shut its nodes down gracefully.
         let mut last = state.clone();
         if let Some(supervisor) = run_dir.supervisor() {
             send(supervisor.pid, Signal::SIGTERM)?;
@@ -76,8 +76,8 @@ impl DownArgs {
     }
 }
 
-/// Describes running nodes of this cluster that chaos-ctl did not start. The command reports them,
-/// but does not end them.
+/// Describes running nodes of this cluster that chaos-ctl did not start. They are reported, but not
+/// stopped.
 async fn unsupervised(config: &ClusterSpec) -> Result<Option<String>, Failure> {
     let view = StatusPoller::new(config, &System::default())?.poll().await;
     let of_this = view.details().filter(|(id, status)| {
@@ -86,14 +86,14 @@ async fn unsupervised(config: &ClusterSpec) -> Result<Option<String>, Failure> {
     let pids: Vec<String> = of_this.map(|(id, status)| format!("{id} {}", status.pid)).collect();
     let (nodes, verb) = match pids.len() {
         0 => return Ok(None),
-        1 => ("1 node".to_owned(), "runs"),
-        count => (format!("{count} nodes"), "run"),
+        1 => ("1 node".to_owned(), "is running"),
+        count => (format!("{count} nodes"), "are running"),
     };
     let name = &config.name;
     let pids = pids.join(", ");
     Ok(Some(format!(
-        "{nodes} of cluster {name} {verb} (process ids: {pids}), not started by chaos-ctl: \
-         stop them yourself"
+        "{nodes} of cluster {name} {verb} (PIDs: {pids}), not started by chaos-ctl: stop them \
+         manually"
     )))
 }
 

@@ -12,7 +12,7 @@ use crate::output::{Output, own_name};
 
 /// Print a cluster file, or write files to test your own system
 ///
-/// The cluster file has all defaults. `chaos-ctl init > cluster.yaml` saves it.
+/// The cluster file lists all defaults. Save it with `chaos-ctl init > cluster.yaml`.
 #[derive(Debug, Args)]
 pub(super) struct InitArgs {
     /// The number of nodes
@@ -32,7 +32,7 @@ pub(super) struct InitArgs {
     system: Option<String>,
 }
 
-/// Also accepts the name of the file, which `--system` of other commands takes.
+/// Also accepts the file name, as `--system` does in other commands.
 fn system_name(text: &str) -> Result<String, String> {
     let name = text.strip_suffix(".yaml").unwrap_or(text);
     crate::system::check_name(name).map(|()| name.to_owned())
@@ -40,10 +40,10 @@ fn system_name(text: &str) -> Result<String, String> {
 
 /// Print the JSON Schema of a file, for editors
 ///
-/// `chaos-ctl schema > cluster.schema.json` saves it.
+/// Save it with `chaos-ctl schema > cluster.schema.json`.
 #[derive(Debug, Args)]
 pub(super) struct SchemaArgs {
-    /// The kind of file
+    /// The file type
     #[arg(value_enum, default_value = "cluster")]
     of: FileKind,
 }
@@ -61,7 +61,7 @@ const SYSTEM_SCHEMA: &str = include_str!("../../../../docs/system.schema.json");
 
 const CLUSTER_TEMPLATE: &str = include_str!("../../templates/cluster.yaml");
 
-/// The files for a new system: the end of each name, and the content.
+/// The files for a new system, as name suffix and contents.
 const SYSTEM_TEMPLATES: [(&str, &str); 3] = [
     (".yaml", include_str!("../../templates/system.yaml")),
     ("_client.py", include_str!("../../templates/system_client.py")),
@@ -96,8 +96,8 @@ impl InitArgs {
     }
 }
 
-/// Writes all files for a new system to the working directory, or none. Returns the text for the
-/// user.
+/// Writes the files for a new system to the working directory, all or nothing. Returns the message
+/// to print.
 fn write_system(name: &str) -> Result<String, Failure> {
     let mut created = Vec::new();
     for (end, template) in SYSTEM_TEMPLATES {
@@ -108,7 +108,7 @@ fn write_system(name: &str) -> Result<String, Failure> {
         });
         if let Err(error) = written {
             for path in created {
-                // The first error says more than a failed removal.
+                // The original error is more useful than a cleanup error.
                 drop(fs::remove_file(path));
             }
             return Err(unwritable(&path, &error));

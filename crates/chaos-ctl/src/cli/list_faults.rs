@@ -1,4 +1,4 @@
-//! `chaos-ctl list-faults` lists the kinds of faults, and whether this machine supports them.
+//! `chaos-ctl list-faults` lists the fault types, and whether this machine supports them.
 
 use chaos_files::fault::FaultKind as Kind;
 use clap::Args;
@@ -11,7 +11,7 @@ use crate::faults::capabilities::faketime;
 use crate::output::{Output, TextWidth};
 use crate::plan::Requirement;
 
-/// List all kinds of faults, and whether this machine supports them
+/// List all fault types, and whether this machine supports them
 #[derive(Debug, Args)]
 pub(super) struct ListFaultsArgs {
     #[command(flatten)]
@@ -36,18 +36,17 @@ const fn known(
     FaultEntry { kind, what, needs, command }
 }
 
-/// Each fault has its name in scenarios, a description, its requirement, and the command that
-/// injects it manually.
+/// Each fault's name in scenarios, description, requirement and manual command.
 const FAULTS: [FaultEntry; 16] = [
-    known(Kind::Kill, "the node is killed and started later", Requirement::None, "kill"),
+    known(Kind::Kill, "the node is killed and restarted later", Requirement::None, "kill"),
     known(Kind::PowerLoss, "a kill that also drops unsynced data", Requirement::Disk, "power-loss"),
-    known(Kind::Restart, "the node is stopped and started at once", Requirement::None, "restart"),
+    known(Kind::Restart, "the node is restarted gracefully", Requirement::None, "restart"),
     known(Kind::Pause, "the node is paused for some time", Requirement::None, "pause"),
     known(Kind::Partition, "some nodes cannot reach other nodes", Requirement::Net, "partition"),
     known(Kind::Link, "links are slow, lossy or broken", Requirement::Net, "link"),
-    known(Kind::Swizzle, "links are cut and repaired one by one", Requirement::Net, ""),
-    known(Kind::SlowDisk, "every sync takes longer", Requirement::Disk, "disk --slow-fsync"),
-    known(Kind::DiskError, "the next sync fails", Requirement::Disk, "disk --io-error"),
+    known(Kind::Swizzle, "links are cut and healed one by one", Requirement::Net, ""),
+    known(Kind::SlowDisk, "every fsync takes longer", Requirement::Disk, "disk --slow-fsync"),
+    known(Kind::DiskError, "the next fsync fails", Requirement::Disk, "disk --io-error"),
     known(Kind::DiskFull, "writes fail because the disk is full", Requirement::Disk, "disk --full"),
     known(Kind::BitFlip, "a bit flips in a stopped node's files", Requirement::None, ""),
     known(Kind::Clock, "the wall clock jumps or drifts", Requirement::Clock, ""),
@@ -62,7 +61,7 @@ struct FaultRow {
     fault: Kind,
     what: &'static str,
     possible: bool,
-    /// The mechanism of the fault, or the reason why the machine does not support it.
+    /// How the fault is injected, or why this machine does not support it.
     how: String,
     /// The command that injects the fault into a running cluster.
     order: &'static str,
@@ -82,7 +81,8 @@ impl ListFaultsArgs {
     }
 }
 
-/// The table of the faults. A narrow terminal shows only why faults are not supported.
+/// Renders the fault table. A narrow terminal omits the mechanisms, but still shows why a fault is
+/// unsupported.
 fn shown(rows: &[FaultRow], width: TextWidth) -> String {
     let header = ["fault", "here", "effect", "command", "mechanism"];
     let cells = rows.iter().map(|row| {
@@ -99,7 +99,7 @@ fn shown(rows: &[FaultRow], width: TextWidth) -> String {
     lines.join("\n")
 }
 
-/// The column of the mechanisms.
+/// The index of the mechanism column.
 const MECHANISM: usize = 4;
 
 fn row(fault: FaultEntry) -> FaultRow {
@@ -123,7 +123,7 @@ mod tests {
     use crate::output::expect_view;
     use crate::plan::{Fault, Step};
 
-    /// The shortest form of this fault in a scenario.
+    /// A minimal scenario step for this fault.
     fn example(kind: Kind) -> Fault {
         let with = match kind.name() {
             "kill" | "power_loss" | "restart" | "bit_flip" | "transfer" => "{}",
@@ -168,7 +168,10 @@ mod tests {
         let schema: serde_json::Value = serde_json::from_str(schema).unwrap();
         for kind in named {
             let steps = "/$defs/Step/properties/";
-            assert!(schema.pointer(&format!("{steps}{kind}")).is_some(), "the schema lacks {kind}");
+            assert!(
+                schema.pointer(&format!("{steps}{kind}")).is_some(),
+                "{kind} is missing from the schema"
+            );
         }
     }
 }

@@ -1,4 +1,4 @@
-//! `chaos-ctl logs` shows the logs of the nodes.
+//! `chaos-ctl logs` shows the node logs.
 
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
@@ -12,7 +12,7 @@ use crate::exit::{Failure, ProgramExit};
 use crate::output::Output;
 use crate::process::run_dir::RunDir;
 
-/// Show the logs of the nodes
+/// Show the node logs
 #[derive(Debug, Args)]
 pub(super) struct LogsArgs {
     /// The cluster file. The default is the same as for other commands
@@ -22,7 +22,7 @@ pub(super) struct LogsArgs {
     offset: Offset,
     /// One node, such as n1, or `runner` for the supervisor [default: all nodes]
     node: Option<String>,
-    /// The number of lines for each node
+    /// The number of lines per node
     #[arg(short = 'n', long, default_value_t = 100)]
     lines: usize,
     /// Keep running, and show new lines
@@ -30,7 +30,7 @@ pub(super) struct LogsArgs {
     follow: bool,
 }
 
-/// A log file, and the length of the part that has been shown.
+/// A log file, and the offset up to which it has been printed.
 #[derive(Debug)]
 struct Source {
     name: String,
@@ -65,8 +65,8 @@ impl LogsArgs {
         let is_node = |name: &str| name.trim_start_matches('n').parse::<u64>().is_ok();
         if let Some(word) = wanted.filter(|word| *word != "runner" && !is_node(word)) {
             return Err(Failure::usage(format!("`{word}` is not a node")).hint(
-                "write a node such as n1. In `logs`, -f means --follow, and --config FILE names the \
-                 cluster file",
+                "specify a node such as n1. In `logs`, -f means --follow; use --config FILE for \
+                 the cluster file",
             ));
         }
         let config = ClusterArgs { config: self.config.clone(), offset: self.offset }.load()?;
@@ -98,7 +98,7 @@ impl Source {
         const BYTES_MAX: u64 = 4 << 20;
         let mut file = File::open(&self.path)?;
         let end = file.metadata()?.len();
-        // If the file is shorter than before, it is a new file, because long logs are renamed.
+        // A file that has shrunk was rotated.
         let start = if end < self.shown { 0 } else { self.shown };
         let start = start.max(end.saturating_sub(BYTES_MAX));
         file.seek(SeekFrom::Start(start))?;

@@ -1,4 +1,4 @@
-//! The text of `chaos-ctl up` when the cluster is ready. It begins with the leader.
+//! The banner that `chaos-ctl up` prints once the cluster is ready. The leader comes first.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -21,14 +21,14 @@ pub(super) struct ReadyText<'a> {
     pub(super) config: &'a ClusterSpec,
     /// The leader and its term.
     pub(super) leader: Option<(u64, u64)>,
-    /// How long the start took.
+    /// The startup time.
     pub(super) took: Duration,
-    /// More about the cluster, such as its program.
+    /// Additional details, such as the server binary.
     pub(super) more: String,
     pub(super) pids: BTreeMap<NodeId, i32>,
-    /// This program as the user has started it.
+    /// The name that this binary was invoked with.
     pub(super) own: String,
-    /// A command of `raft-client` that suits the cluster, and its arguments.
+    /// A `raft-client` command to suggest for this cluster, and its arguments.
     pub(super) trial: [&'static str; 2],
 }
 
@@ -62,9 +62,9 @@ impl ReadyText<'_> {
         table_within(header, rows, width, &OPTIONAL)
     }
 
-    /// Commands for this cluster. They are not folded, so that they can be copied.
+    /// Suggested commands for this cluster. They are not wrapped, so that they can be copied.
     fn next_commands(&self) -> String {
-        // Without a slash, the shell would search for the program in `PATH`.
+        // Without a slash, the shell would look the binary up in `PATH`.
         let short = Some(near(Path::new(&self.own))).filter(|short| short.contains('/'));
         let own = short.as_ref().unwrap_or(&self.own);
         let client = Path::new(own).with_file_name("raft-client");
@@ -84,7 +84,8 @@ impl ReadyText<'_> {
     }
 }
 
-/// Whether commands in this directory find the cluster without an option, also in another terminal.
+/// Whether commands in this directory find the cluster without an option, even from another
+/// terminal.
 fn is_found(config: &ClusterSpec) -> bool {
     std::env::var_os("RAFT_CONFIG").is_none_or(|value| value.is_empty())
         && matches!(discovery::find(None), Ok(Discovered::One(found)) if found.path == config.path)

@@ -1,4 +1,4 @@
-//! `chaos-ctl report` writes the HTML report of a finished run, or a picture of its timeline.
+//! `chaos-ctl report` writes the HTML report of a finished run, or an image of its timeline.
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -12,13 +12,13 @@ use crate::output::Output;
 /// Write the report of a run as one HTML file
 #[derive(Debug, Args)]
 pub(super) struct ReportArgs {
-    /// The directory of a run
+    /// The run directory
     #[arg(value_name = "RUN_DIR")]
     run: PathBuf,
-    /// Write only the timeline, as a picture for other documents
+    /// Write only the timeline, as an image for other documents
     ///
-    /// The picture is written in light colours to FILE, and in dark colours to a second file, whose
-    /// name ends in -dark. A device or FIFO gets only the first.
+    /// The light version is written to FILE, and the dark version to a second file with the suffix
+    /// -dark. If FILE is a device or FIFO, only the light version is written.
     #[arg(long, value_name = "FILE")]
     svg: Option<PathBuf>,
 }
@@ -37,15 +37,15 @@ impl ReportArgs {
     }
 }
 
-/// The failure if this path is the directory or the report of a bench.
+/// Returns an error if this path is a benchmark directory or report.
 pub(super) fn refuse_bench(path: &Path) -> Option<Failure> {
     (path.ends_with("bench.json") || path.join("bench.json").is_file()).then(|| {
-        let what = format!("{} is a run of `raft-client bench`, not of a scenario", path.display());
+        let what = format!("{} is a `raft-client bench` run, not a scenario run", path.display());
         Failure::usage(what).hint("`raft-client bench compare RUN RUN` compares two such runs")
     })
 }
 
-/// The failure if a run cannot be read, or if its report cannot be written.
+/// Converts an error from reading a run or writing its report.
 pub(super) fn unreadable(error: ReportError) -> Failure {
     if let ReportError::NoResults { path, .. } = &error
         && let Some(failure) = path.parent().and_then(refuse_bench)
@@ -59,14 +59,15 @@ pub(super) fn unreadable(error: ReportError) -> Failure {
             if source.kind() == ErrorKind::NotFound
                 && path.with_file_name("events.jsonl").exists() =>
         {
-            Some("the run has no results yet: it is still going on, or it was killed")
+            Some("the run has no results yet: it is still in progress, or it was killed")
         }
         ReportError::NoResults { .. } => {
             Some("RUN_DIR is a directory that `chaos-ctl run` created")
         }
-        ReportError::Damaged { .. } => {
-            Some("the report needs this file, which a run writes at its end. Repeat the run")
-        }
+        ReportError::Damaged { .. } => Some(
+            "the report needs this file, which is written when a run completes. Rerun the \
+                 scenario",
+        ),
         ReportError::Schema { .. } => Some("use the version of `chaos-ctl` that wrote the file"),
     };
     Failure::usage(format!("{:#}", anyhow::Error::from(error))).maybe_hint(hint)

@@ -25,14 +25,14 @@ use crate::verdict::check_text::ResultDetail;
 /// Run a scenario: start a cluster, inject faults under load, and check the result
 ///
 /// Exit codes: 0 if all checks passed; 5: a safety guarantee was violated; 6: the cluster was
-/// slower than expected; 9: a node exited by itself; 10: the run is inconclusive. Times are checked
-/// for release builds only.
+/// slower than expected; 9: a node exited unexpectedly; 10: the run is inconclusive. Timing is
+/// checked for release builds only.
 #[derive(Debug, Args)]
 pub(super) struct RunArgs {
-    /// Compare with the same load without faults
+    /// Compare with a fault-free baseline run
     ///
-    /// The calm run follows the run with faults, and lasts as long. Each run has a new cluster. The
-    /// verdict covers both runs.
+    /// The baseline runs afterwards, with the same workload and duration. Each run uses a new
+    /// cluster. The verdict covers both runs.
     #[arg(long)]
     against_calm: bool,
     #[command(flatten)]
@@ -40,7 +40,7 @@ pub(super) struct RunArgs {
     #[arg(long, value_name = "SYSTEM", default_value = "raft", conflicts_with = "config",
           help = system_help(), help_heading = "Cluster")]
     system: String,
-    /// Change a setting of the system file; can be repeated
+    /// Override a system file setting; can be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value,
           hide_short_help = true, help_heading = "Cluster")]
     set: Vec<(String, String)>,
@@ -57,7 +57,7 @@ pub(super) struct RunArgs {
     /// With --config: empty the data directories first
     #[arg(long, requires = "config", hide_short_help = true, help_heading = "Cluster")]
     fresh: bool,
-    /// The server program
+    /// The server binary
     #[arg(long, value_name = "PATH", hide_short_help = true, help_heading = "Cluster")]
     bin: Option<PathBuf>,
     /// Use TLS for all connections
@@ -67,10 +67,10 @@ pub(super) struct RunArgs {
     #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value,
           hide_short_help = true, help_heading = "Cluster")]
     env: Vec<(String, String)>,
-    /// Serve a live page of the run
+    /// Serve a live dashboard
     ///
-    /// You can also inject faults from the page. ADDR is a port, or an address such as 0.0.0.0:8080 for a
-    /// container [default: a free port on loopback].
+    /// You can also inject faults from the dashboard. ADDR is a port, or an address such as
+    /// 0.0.0.0:8080 for a container [default: a free port on loopback].
     #[arg(long, value_name = "ADDR", num_args = 0..=1, require_equals = true,
           default_missing_value = "127.0.0.1:0", help_heading = "Output")]
     dashboard: Option<PageAddress>,
@@ -91,10 +91,10 @@ pub(super) fn system_help() -> String {
 /// What a run prints.
 #[derive(Debug, Args)]
 struct RunOutputArgs {
-    /// Print the events while the run goes on, and name all checks
+    /// Print events as they occur, and list all checks
     #[arg(short, long, conflicts_with = "json", help_heading = "Output")]
     verbose: bool,
-    /// Print all figures, and the evidence of all checks
+    /// Print all results, and the evidence for all checks
     #[arg(long, help_heading = "Output")]
     details: bool,
     /// Print only the results, as one JSON object
@@ -111,7 +111,7 @@ impl RunOutputArgs {
         }
     }
 
-    /// With a calm run, the passed checks are left out to make room for the comparison.
+    /// With a baseline, passed checks are omitted to leave space for the comparison.
     fn detail(&self, against_calm: bool) -> ResultDetail {
         match (self.details, against_calm && !self.verbose) {
             (true, _) => ResultDetail::Full,
@@ -134,16 +134,16 @@ pub(super) struct PlanArgs {
     yaml: bool,
 }
 
-/// Repeat a run, from its seed or with exactly the same faults
+/// Replay a run, from its seed or with exactly the same faults
 #[derive(Debug, Args)]
 pub(super) struct ReplayArgs {
-    /// The directory of the run
+    /// The run directory
     #[arg(value_name = "RUN_DIR")]
     run: PathBuf,
     /// Inject the recorded faults, into the same nodes at the same times, instead of using the seed
     #[arg(long)]
     executed: bool,
-    /// The server program
+    /// The server binary
     #[arg(long, value_name = "PATH")]
     bin: Option<PathBuf>,
     #[command(flatten)]
@@ -153,7 +153,7 @@ pub(super) struct ReplayArgs {
     dir: Option<PathBuf>,
 }
 
-/// Which scenario, and what is changed about it.
+/// A scenario and its overrides.
 #[derive(Clone, Debug, Args)]
 struct ScenarioArgs {
     /// A built-in scenario (see `chaos-ctl list`), or a scenario file
@@ -162,14 +162,14 @@ struct ScenarioArgs {
     /// List the built-in scenarios
     #[arg(long, hide_short_help = true)]
     list: bool,
-    /// The seed of all random choices
+    /// The random seed
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
     /// The number of faults
     #[arg(long, value_name = "N", conflicts_with = "duration",
           value_parser = clap::value_parser!(u32).range(1..=100_000))]
     rounds: Option<u32>,
-    /// The time in which faults are injected
+    /// How long to inject faults
     #[arg(long, value_name = "TIME", hide_short_help = true)]
     duration: Option<HumanDuration>,
     /// The number of nodes
@@ -179,13 +179,13 @@ struct ScenarioArgs {
     /// The number of concurrent requests
     #[arg(short, long, value_name = "N", value_parser = clap::value_parser!(u16).range(2..=1000))]
     concurrency: Option<u16>,
-    /// The consistency of reads. Stale reads go to all nodes, and the checks should detect them
+    /// The read consistency. Stale reads go to all nodes, and the checks should detect them
     #[arg(long, value_name = "HOW", value_parser = ["linearizable", "stale"], hide_short_help = true)]
     consistency: Option<String>,
 }
 
 impl ScenarioArgs {
-    /// The scenario with the nodes and the load of a system.
+    /// The scenario, adapted to a system's node count and workload.
     fn scenario_for(mut self, system: &SystemFile) -> Result<(Scenario, u64), Failure> {
         let has_few_nodes = self.nodes.is_none() && system.nodes.is_some_and(|nodes| nodes < 3);
         let is_valid = self.scenario().is_ok();
@@ -227,7 +227,7 @@ impl ScenarioArgs {
     }
 }
 
-/// Finds a scenario by its name or by the path of its file.
+/// Finds a scenario by name or path.
 fn find(name: &str) -> Result<Scenario, Failure> {
     if let Some(scenario) = builtin(name) {
         return Ok(scenario);
@@ -243,9 +243,9 @@ fn find(name: &str) -> Result<Scenario, Failure> {
     });
     let close: Vec<&str> = close.collect();
     let hint = if close.is_empty() {
-        "`chaos-ctl list` lists the scenarios; the name of a file contains a / or .yaml".to_owned()
+        "`chaos-ctl list` lists the scenarios; a file name must contain / or .yaml".to_owned()
     } else {
-        format!("is it {}?", close.join(" or "))
+        format!("did you mean {}?", close.join(" or "))
     };
     Err(Failure::usage(format!("unknown scenario `{name}`")).hint(hint))
 }
@@ -264,8 +264,8 @@ fn list_text(width: TextWidth) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
-/// The command that repeats a run. `scenario` is the name or the file of its scenario, and `options`
-/// are the options that the run itself does not know.
+/// The command that reproduces a run. `scenario` is a name or a file, and `options` are those that
+/// cannot be derived from `run`.
 fn repro(run: &scenario::Run, scenario: &str, options: &[(&str, Option<String>)]) -> String {
     let mut words = vec![own_name(), "run".to_owned(), scenario.to_owned()];
     let own = [("--bin", run.bin.as_ref().map(|path| path.display().to_string()))];
@@ -280,15 +280,15 @@ fn repro(run: &scenario::Run, scenario: &str, options: &[(&str, Option<String>)]
 }
 
 impl RunArgs {
-    /// The options that change the scenario or name the cluster file, with their values.
+    /// The options that override the scenario or specify the cluster file, with their values.
     fn options(&self, seed: u64) -> Vec<(&'static str, Option<String>)> {
         let which = &self.which;
         let options = [
             ("--seed", Some(seed.to_string())),
-            ("--rounds", which.rounds.map(|it| it.to_string())),
-            ("--duration", which.duration.map(|it| it.to_string())),
-            ("--nodes", which.nodes.map(|it| it.to_string())),
-            ("--concurrency", which.concurrency.map(|it| it.to_string())),
+            ("--rounds", which.rounds.map(|rounds| rounds.to_string())),
+            ("--duration", which.duration.map(|duration| duration.to_string())),
+            ("--nodes", which.nodes.map(|nodes| nodes.to_string())),
+            ("--concurrency", which.concurrency.map(|count| count.to_string())),
             ("--consistency", which.consistency.clone()),
             ("--config", self.config.as_ref().map(|path| path.display().to_string())),
         ];
@@ -296,7 +296,7 @@ impl RunArgs {
         options.into_iter().chain(system.map(|(option, value)| (option, Some(value)))).collect()
     }
 
-    /// Reads the system file, and checks that the other options suit it.
+    /// Reads the system file, and checks that the other options are compatible with it.
     fn system(&self) -> Result<SystemFile, Failure> {
         let system = SystemFile::load(&self.system, &self.set)?;
         if self.tls
@@ -308,7 +308,7 @@ impl RunArgs {
             self.env.iter().find(|(name, _)| system.settings.contains_key(name))
             && system.path.is_some()
         {
-            let what = format!("--env cannot change {name}, which is a setting of the system file");
+            let what = format!("--env cannot override {name}, which is a system file setting");
             return Err(Failure::usage(what).hint("use --set"));
         }
         if self.which.consistency.is_some() {
@@ -323,9 +323,9 @@ impl RunArgs {
         }
         let system = self.system()?;
         if self.against_calm && self.config.is_some() {
-            let what =
-                "--against-calm needs a new cluster for each run, and --config names one cluster";
-            let hint = "run your cluster with faults and without, and use `chaos-ctl compare`";
+            let what = "--against-calm needs a new cluster for each run, so it cannot be used with \
+                 --config";
+            let hint = "run your cluster with and without faults, and use `chaos-ctl compare`";
             return Err(Failure::usage(what).hint(hint));
         }
         let config = self.config()?;
@@ -337,12 +337,12 @@ impl RunArgs {
         if scenario.faults().any(|fault| fault.kind() == FaultKind::Membership)
             && config.as_ref().is_some_and(|(_, fresh)| !fresh)
         {
-            let what = "a scenario with membership changes must begin with the members in the \
+            let what = "a scenario with membership changes must start with the members in the \
                         cluster file";
             return Err(Failure::usage(what).hint("use --fresh to remove the existing data"));
         }
         if self.against_calm && scenario.is_calm() {
-            let what = format!("--against-calm needs faults, and {} has none", scenario.name);
+            let what = format!("--against-calm needs faults, but {} has none", scenario.name);
             return Err(Failure::usage(what));
         }
 
@@ -388,8 +388,7 @@ impl RunArgs {
     }
 }
 
-/// The default directory of a run. If an earlier run in it has failed, that run is kept under
-/// another name.
+/// The default run directory. An earlier run in it is archived if it failed.
 pub(super) fn usual_dir(
     scenario: &str,
     system: &SystemFile,
@@ -431,7 +430,7 @@ impl PlanArgs {
     }
 }
 
-/// The scenario, and the faults that follow from the seed.
+/// Renders the scenario and the fault schedule for this seed.
 fn plan_text(scenario: &Scenario, seed: u64, most: usize, width: TextWidth) -> String {
     let shows = format!("{}  {}", scenario.name, scenario.shows);
     let shows = width.fold(&shows, scenario.name.len() + 2);

@@ -1,4 +1,4 @@
-//! `chaos-ctl status` asks the nodes for their status and shows it.
+//! `chaos-ctl status` queries the nodes and shows their status.
 
 use std::collections::BTreeSet;
 use std::io::{self, IsTerminal as _};
@@ -28,14 +28,14 @@ use crate::system::status::recorded_role;
 
 /// Show the state of all nodes
 ///
-/// The exit code is 8 if there is a problem, and 3 if no node runs.
+/// The exit code is 8 if there is a problem, and 3 if no node is running.
 #[derive(Debug, Args)]
 pub(super) struct StatusArgs {
     #[command(flatten)]
     which: ClusterArgs,
     #[command(flatten)]
     json: JsonFlag,
-    /// Repeat every second, until Ctrl-C
+    /// Refresh every second, until Ctrl-C
     #[arg(short = 'W', long)]
     watch: bool,
 }
@@ -46,12 +46,12 @@ pub(super) struct StatusReport {
     pub(super) runner: Option<i32>,
     pub(super) leader: Option<u64>,
     pub(super) healthy: bool,
-    /// Problems of nodes that answer.
+    /// Problems on the nodes that responded.
     pub(super) problems: Vec<String>,
     /// Active faults, both manual and random.
     pub(super) in_force: Vec<String>,
     pub(super) nodes: Vec<NodeRow>,
-    /// For how long there has been no leader, if it is known.
+    /// How long the cluster has been without a leader, if known.
     #[serde(skip)]
     pub(super) leaderless_us: Option<u64>,
 }
@@ -63,7 +63,7 @@ pub(super) struct NodeRow {
     pub(super) configured: bool,
     pub(super) pid: Option<u64>,
     pub(super) role: String,
-    /// A node that does not answer counts as a voter.
+    /// An unresponsive node counts as a voter.
     #[serde(skip)]
     pub(super) is_voter: bool,
     pub(super) term: Option<u64>,
@@ -102,10 +102,10 @@ impl StatusArgs {
     }
 }
 
-/// The interval between two reports of `--watch`.
+/// The refresh interval of `--watch`.
 const BETWEEN_REPORTS: Duration = Duration::from_secs(1);
 
-/// Surveys the nodes of the cluster file, and the other members.
+/// Polls the nodes in the cluster file, and any other members.
 async fn poll(config: &ClusterSpec) -> Result<(StatusReport, ProgramExit), Failure> {
     let mut addrs: Vec<_> = config.nodes.iter().map(|node| node.client.clone()).collect();
     let mut ids: Vec<_> = config.nodes.iter().map(|node| node.id).collect();
@@ -123,7 +123,7 @@ async fn poll(config: &ClusterSpec) -> Result<(StatusReport, ProgramExit), Failu
     let known = ActiveFaults::of(&RunDir::of(config));
     let report = report(config, &ids, &nodes, &earlier, known, leaderless);
     let code = match survey::reports(&nodes).len() {
-        // The cluster has a supervisor, but its nodes are down, suspended or still starting.
+        // The cluster has a supervisor, but its nodes are down, paused or still starting.
         0 if report.runner.is_some() => ProgramExit::Degraded,
         0 => ProgramExit::NotReady,
         _ if report.healthy => ProgramExit::Done,
@@ -132,11 +132,10 @@ async fn poll(config: &ClusterSpec) -> Result<(StatusReport, ProgramExit), Failu
     Ok((report, code))
 }
 
-/// The problem if an active fault explains why there is no leader.
-const LEADERLESS_BY_FAULT: &str = "all nodes answer, but there is no leader";
+/// The problem to report if an active fault explains the missing leader.
+const LEADERLESS_BY_FAULT: &str = "all nodes respond, but there is no leader";
 
-/// Creates the report. `ids` has the id of each node, and `leaderless` is the reason why there is no
-/// leader.
+/// Builds the report. `ids` holds each node's ID, and `leaderless` explains a missing leader.
 fn report(
     config: &ClusterSpec,
     ids: &[NodeId],
@@ -227,10 +226,10 @@ mod tests {
         assert_eq!(judged([DiskSpace::Enough; 2]), (true, Vec::new()));
         let (healthy, problems) = judged([DiskSpace::Short, DiskSpace::Out]);
         let lines = [
-            "n1 takes no writes from clients: its disk is full; free some space there, at \
-             /data/n1, and it goes on",
-            "n2 stores nothing: its disk is full; free some space there, at /data/n2, and it goes \
-             on",
+            "n1 is rejecting client writes: its disk is full; free some space in /data/n1, and it \
+             will resume",
+            "n2 cannot store anything: its disk is full; free some space in /data/n2, and it will \
+             resume",
         ];
         assert!(!healthy);
         assert_eq!(problems, lines);

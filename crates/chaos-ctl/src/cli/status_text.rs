@@ -1,4 +1,4 @@
-//! The text of `chaos-ctl status`. It begins with the leader, or with the reason why there is none.
+//! The output of `chaos-ctl status`. It starts with the leader, or with why there is none.
 
 use raft_api::leaderless::VoterCount;
 use raft_console::table::table_within;
@@ -9,10 +9,10 @@ use crate::output::TextWidth;
 
 const HEADER: [&str; 7] = ["node", "pid", "role", "term", "commit", "applied", "client"];
 
-/// The text for a terminal of this width.
+/// Renders the report for a terminal of this width.
 pub(super) fn of(report: &StatusReport, width: TextWidth) -> String {
     let runner = match report.runner {
-        Some(pid) => format!("run by process {pid}"),
+        Some(pid) => format!("supervised by process {pid}"),
         None => "no supervisor".to_owned(),
     };
     let mut lines = vec![leader(report), format!("cluster {}, {runner}\n", report.cluster)];
@@ -47,7 +47,8 @@ pub(super) fn leads(leader: u64, term: Option<u64>) -> String {
 }
 
 fn cells(row: &NodeRow) -> [String; 7] {
-    let shown = |number: Option<u64>| number.map_or_else(|| "-".to_owned(), |it| it.to_string());
+    let shown =
+        |number: Option<u64>| number.map_or_else(|| "-".to_owned(), |value| value.to_string());
     [
         format!("n{}", row.node),
         shown(row.pid),

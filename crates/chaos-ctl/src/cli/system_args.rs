@@ -1,4 +1,4 @@
-//! `chaos-ctl check-system` and `search`, and the settings of a system file on the command line.
+//! `chaos-ctl check-system` and `search`, and command-line overrides for system files.
 
 use std::path::{Path, PathBuf};
 
@@ -18,17 +18,17 @@ use crate::system::{SystemFile, quoted};
 
 /// Find errors in a system file and its client
 ///
-/// Starts the cluster, tries each operation, restarts a node, and cuts its links. This does not judge
-/// the system: `chaos-ctl search` does. Exit codes: 0 if everything works; 2 otherwise.
+/// Starts the cluster, tries each operation, restarts a node, and cuts its links. To test the
+/// system's correctness, use `chaos-ctl search`. Exit codes: 0 if everything works; 2 otherwise.
 #[derive(Debug, Args)]
 pub(super) struct CheckSystemArgs {
     /// The system file (see `chaos-ctl init --system`)
     #[arg(value_name = "FILE")]
     system: String,
-    /// Change a setting of the file; can be repeated
+    /// Override a setting in the file; can be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value)]
     set: Vec<(String, String)>,
-    /// The server program
+    /// The server binary
     #[arg(long, value_name = "PATH")]
     bin: Option<PathBuf>,
     /// The directory for logs and data [default: .raft/run-check-NAME]
@@ -50,34 +50,34 @@ impl CheckSystemArgs {
     }
 }
 
-/// Run the scenarios that suit a system until one finds a violation
+/// Run all applicable scenarios until one finds a violation
 ///
-/// The most promising scenarios come first, and each run has a new seed. Exit codes: 0 if no run found
-/// a violation; 5: a safety guarantee was violated; 6: the cluster did not recover; 9: a node exited by
-/// itself; 10: a promise of the system had no conclusive run.
+/// The most promising scenarios come first, and each run uses a new seed. Exit codes: 0 if no run
+/// found a violation; 5: a safety guarantee was violated; 6: the cluster did not recover; 9: a node
+/// exited unexpectedly; 10: no run tested one of the system's guarantees conclusively.
 #[derive(Debug, Args)]
 pub(super) struct SearchArgs {
     #[arg(long, value_name = "SYSTEM", default_value = "raft", help = system_help())]
     system: String,
-    /// Begin no further run after this time
+    /// Start no new run after this time
     #[arg(long = "for", value_name = "TIME", default_value = "10m")]
     lasts: HumanDuration,
-    /// Change a setting of the system file; can be repeated
+    /// Override a system file setting; can be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = name_and_value)]
     set: Vec<(String, String)>,
-    /// Leave out these scenarios or kinds of faults, separated by commas
+    /// Skip these scenarios or fault types, separated by commas
     #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = scenario_or_fault)]
     skip: Vec<String>,
-    /// Go on after a violation, and list the distinct findings at the end
+    /// Continue after a violation, and list the distinct findings at the end
     #[arg(long)]
     keep_going: bool,
     /// Print only the result, as one JSON object
     #[arg(long)]
     json: bool,
-    /// The seed of the first run, and of the order
+    /// The seed for the first run and the run order
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
-    /// The server program
+    /// The server binary
     #[arg(long, value_name = "PATH")]
     bin: Option<PathBuf>,
     /// The directory for the files of the latest run [default: .raft/run-search-SYSTEM]
@@ -113,7 +113,10 @@ fn scenario_or_fault(name: &str) -> Result<String, String> {
     if faults.contains(&name) || BUILTINS.iter().any(|(scenario, _)| *scenario == name) {
         return Ok(name.to_owned());
     }
-    Err(format!("use a scenario of `chaos-ctl list`, or one of the faults {}", faults.join(", ")))
+    Err(format!(
+        "expected a scenario from `chaos-ctl list`, or one of the faults {}",
+        faults.join(", ")
+    ))
 }
 
 /// The options of `chaos-ctl run` for a system with these settings.
@@ -126,7 +129,7 @@ pub(super) fn options(system: &str, set: &[(String, String)]) -> Vec<(&'static s
     options
 }
 
-/// These options and `--bin` for a command line, each after a space.
+/// Formats these options and `--bin` for a command line, each with a leading space.
 fn options_text(system: &str, set: &[(String, String)], bin: Option<&Path>) -> String {
     let bin = bin.map(|path| ("--bin", path.display().to_string()));
     let options = options(system, set).into_iter().chain(bin);
@@ -138,6 +141,6 @@ fn options_text(system: &str, set: &[(String, String)], bin: Option<&Path>) -> S
 
 pub(super) fn name_and_value(text: &str) -> Result<(String, String), String> {
     let pair = text.split_once('=').filter(|(name, _)| !name.is_empty());
-    let (name, value) = pair.ok_or_else(|| "use the form NAME=VALUE".to_owned())?;
+    let (name, value) = pair.ok_or_else(|| "expected NAME=VALUE".to_owned())?;
     Ok((name.to_owned(), value.to_owned()))
 }

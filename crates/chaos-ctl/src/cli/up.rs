@@ -25,12 +25,12 @@ use crate::supervisor::certificates::secure;
 use crate::supervisor::cluster::ClusterSetup;
 use crate::supervisor::{COMPARE_MAX, EndReason, FaultTimer, ReadyNodes, Recovery, Supervisor};
 
-/// The headings of the options.
+/// The headings in `--help`.
 const RANDOM: &str = "Random faults";
-const SETUP: &str = "Setup of the nodes";
+const SETUP: &str = "Node setup";
 
-/// The times of the cluster in slow motion. A node gives up a connection after 2 s without an answer, so
-/// two delays must be shorter.
+/// The timing of the slow-motion cluster. A node drops a connection after 2 s without a response,
+/// so the round-trip delay must be shorter than that.
 const SLOW_TIMES: &str = "raft: {heartbeat: 2s, election_timeout: 8-16s, fast_failover: false}\n";
 const SLOW_DELAY: Duration = Duration::from_millis(800);
 const SLOW_START_MAX: Duration = Duration::from_mins(2);
@@ -40,13 +40,13 @@ const SLOW_START_MAX: Duration = Duration::from_mins(2);
 /// Without a cluster file, the command creates a cluster of three nodes in .raft/local. With
 /// --kill-interval, it kills random nodes.
 #[derive(Debug, Args)]
-#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
+#[expect(clippy::struct_excessive_bools, reason = "each is a command-line flag")]
 pub(super) struct UpArgs {
     #[command(flatten)]
     which: ClusterArgs,
     /// Create a cluster of N nodes, without a cluster file
     ///
-    /// The cluster is in .raft/NAME, and gets free ports.
+    /// The cluster is stored in .raft/NAME, and uses free ports.
     #[arg(long, value_name = "N", conflicts_with_all = ["config", "port_offset"],
           value_parser = clap::value_parser!(u16).range(1..=9))]
     nodes: Option<u16>,
@@ -56,25 +56,27 @@ pub(super) struct UpArgs {
     name: Option<String>,
     /// Stop the cluster after this time
     ///
-    /// The command first ends all faults, waits until the cluster is healthy, and compares the nodes.
+    /// The command first heals all faults, waits until the cluster is healthy, and compares the
+    /// nodes.
     #[arg(long, value_name = "TIME")]
     duration: Option<HumanDuration>,
-    /// Serve a live page of the cluster
+    /// Serve a live dashboard
     ///
-    /// The page can also inject faults. It does not work with --detach. ADDR is a port, or an address such as
-    /// 0.0.0.0:8080 for a container [default: a free port on loopback].
+    /// The dashboard can also inject faults. It does not work with --detach. ADDR is a port, or an
+    /// address such as 0.0.0.0:8080 for a container [default: a free port on loopback].
     #[arg(long, value_name = "ADDR", num_args = 0..=1, require_equals = true,
           default_missing_value = "127.0.0.1:0", conflicts_with = "detach")]
     dashboard: Option<PageAddress>,
-    /// Serve a page that shows Raft in slow motion
+    /// Show Raft in slow motion in a browser
     ///
-    /// The command creates a cluster in .raft/slow-motion, whose messages take 0.8 s and whose election
-    /// timeouts are 8 to 16 s. The page draws its messages, logs and timers, and writes single keys.
+    /// The command creates a cluster in .raft/slow-motion, with a message delay of 0.8 s and
+    /// election timeouts of 8 to 16 s. The dashboard shows its messages, logs and timers, and lets
+    /// you write individual keys.
     #[arg(long, conflicts_with_all = ["config", "port_offset", "name", "tls", "detach"])]
     slow: bool,
     #[command(flatten)]
     place: BackgroundArgs,
-    /// Print the events as JSON, one object on each line
+    /// Print the events as JSON, one object per line
     #[arg(long, hide_short_help = true)]
     json: bool,
     /// The older spelling of --json
@@ -89,14 +91,14 @@ pub(super) struct UpArgs {
     log_format: Format,
     /// Kill a node at this interval, such as 15-30s
     ///
-    /// The interval counts the time in which the cluster is healthy.
+    /// Only time during which the cluster is healthy counts towards the interval.
     #[arg(long, value_name = "RANGE", help_heading = RANDOM)]
     kill_interval: Option<DurationRange>,
-    /// The nodes that faults hit
+    /// The nodes to target
     #[arg(long, alias = "target", value_name = "ROLE", value_enum, default_value = "any",
           help_heading = RANDOM)]
     kill_target: Role,
-    /// The kinds of faults, separated by commas
+    /// The fault types, separated by commas
     #[arg(long, value_enum, value_delimiter = ',', requires = "kill_interval",
           default_value = "kill", hide_short_help = true, help_heading = RANDOM)]
     faults: Vec<RandomFault>,
@@ -113,7 +115,7 @@ pub(super) struct UpArgs {
     #[arg(long, value_name = "TIME", requires = "kill_interval", hide_short_help = true,
           help_heading = RANDOM)]
     first: Option<HumanDuration>,
-    /// The seed of all random choices; the same seed repeats them
+    /// The random seed; the same seed reproduces the same choices
     #[arg(long, value_name = "N", requires = "kill_interval", hide_short_help = true,
           help_heading = RANDOM)]
     seed: Option<u64>,
@@ -128,32 +130,32 @@ pub(super) struct UpArgs {
     /// Create the missing certificates, and use TLS for all connections
     #[arg(long, hide_short_help = true, help_heading = SETUP)]
     tls: bool,
-    /// The raft-server program
+    /// The raft-server binary
     #[arg(long, value_name = "PATH", hide_short_help = true, help_heading = SETUP)]
     bin: Option<PathBuf>,
 }
 
-/// The nodes that a fault may hit.
+/// The nodes that a fault may target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Role {
     /// Any node.
     Any,
-    /// The leader at that time.
+    /// The current leader.
     Leader,
     /// Any node except the leader.
     Follower,
 }
 
-/// The kind of a fault.
+/// A fault type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum RandomFault {
-    /// SIGKILL; the node is started again after the downtime.
+    /// SIGKILL; the node is restarted after the downtime.
     Kill,
     /// SIGSTOP; the node is resumed after the downtime.
     Pause,
 }
 
-/// In front or behind.
+/// Options for running in the background.
 #[derive(Debug, Args)]
 struct BackgroundArgs {
     /// Run in the background, until `chaos-ctl down`
@@ -162,7 +164,7 @@ struct BackgroundArgs {
     /// With --detach: return when the cluster is ready
     #[arg(long, requires = "detach")]
     wait: bool,
-    /// Set by --detach for the process in the background
+    /// Set by --detach for the background process
     #[arg(long, hide = true)]
     background: bool,
 }
@@ -205,7 +207,7 @@ impl UpArgs {
         let capabilities = self.capabilities(&config).await?;
 
         let other_ports = if self.creates_cluster()? {
-            "create another cluster with --name: it gets free ports"
+            "create another cluster with --name, which picks free ports"
         } else {
             "change cluster.base_port in the cluster file, or use other ports with --port-offset 1000"
         };
@@ -239,11 +241,12 @@ impl UpArgs {
             supervisor.journal().say(&TextWidth::of_stdout().fold(&warning, 9));
         }
         if self.slow {
-            supervisor.journal().say("the first election begins within 16 s");
+            supervisor.journal().say("the first election starts within 16 s");
         }
         let seed = random.as_ref().map(|random| random.seed);
-        // A cluster without planned faults is started to be used, so a majority is enough. Faults need
-        // a healthy cluster. In the foreground, the user sees at once that a node has exited.
+        // Without planned faults, the cluster only has to be usable, so a quorum is enough. Fault
+        // injection needs a healthy cluster. In the foreground, the user immediately sees that a
+        // node has exited.
         let enough = match (random.is_none() && self.duration.is_none(), self.place.background) {
             (false, _) => ReadyNodes::All,
             (true, false) => ReadyNodes::AllRunning,
@@ -271,8 +274,7 @@ impl UpArgs {
             return Ok(Capabilities::default());
         }
         let run_dir = RunDir::of(config);
-        // If another process runs this cluster, this fails before the simulated disks of that
-        // cluster are replaced.
+        // If another process is running this cluster, fail before replacing its simulated disks.
         drop(run_dir.lock()?);
         let seed = rand::random();
         Capabilities::for_commands(config, seed, run_dir.dir()).await
@@ -285,7 +287,7 @@ impl UpArgs {
         };
         if down_max(config.nodes.len()) == 0 {
             let what =
-                format!("a cluster of {} nodes has no minority that may fail", config.nodes.len());
+                format!("a {}-node cluster cannot tolerate a node failure", config.nodes.len());
             return Err(Failure::usage(what).hint("--kill-interval needs three nodes or more"));
         }
         let seed = self.seed.unwrap_or_else(|| rand::random_range(1..1_000_000));
@@ -309,26 +311,26 @@ impl UpArgs {
         Ok(Some(random))
     }
 
-    /// Whether the random faults are sure to kill a leader, if one waits long enough.
+    /// Whether the random faults are certain to kill a leader eventually.
     fn will_kill_leader(&self) -> bool {
         let is_endless = self.max_faults.is_none() && self.duration.is_none();
         is_endless && self.kill_target != Role::Follower && self.faults.contains(&RandomFault::Kill)
     }
 
-    /// Describes the existing data of the nodes. It must be called before the nodes start.
+    /// Describes the nodes' existing data. Must be called before the nodes start.
     fn data(&self, config: &ClusterSpec) -> &'static str {
         let has_some = |dir: &Path| dir.read_dir().is_ok_and(|mut files| files.next().is_some());
         if self.fresh {
             "empty data directories"
         } else if config.nodes.iter().any(|node| has_some(&node.data_dir)) {
-            "data of earlier runs"
+            "data from earlier runs"
         } else {
             "no data yet"
         }
     }
 
-    /// The text that the terminal shows when the cluster is ready. `data` describes the data of the
-    /// nodes, and `took` is the time of the start.
+    /// The banner shown once the cluster is ready. `data` describes the nodes' data, and `took` is
+    /// the startup time.
     fn banner(
         &self,
         supervisor: &Supervisor,
@@ -353,14 +355,14 @@ impl UpArgs {
             trial: self.trial(),
         };
         let random = random.map(|random| self.announce(random, config.nodes.len()));
-        let end = (!self.place.background).then(|| "Ctrl-C stops all.".to_owned());
+        let end = (!self.place.background).then(|| "Press Ctrl-C to stop the cluster.".to_owned());
         let more = random.into_iter().chain(end).map(|line| width.fold(&line, 8) + "\n");
         format!("{}\n{}", ready.text(width), more.collect::<String>())
     }
 
-    /// The command of `raft-client` that the banner suggests, and its arguments. Another server
-    /// program may have its own state machine, which refuses a bench. In slow motion, a bench times
-    /// out.
+    /// The `raft-client` command that the banner suggests, and its arguments. A custom server
+    /// binary may have a state machine that rejects the benchmark. In slow motion, the benchmark
+    /// times out.
     fn trial(&self) -> [&'static str; 2] {
         let is_other = self.bin.as_ref().is_some_and(|program| !program.ends_with("raft-server"));
         if is_other || self.slow { ["status", ""] } else { ["bench", " -c 10 -z 30s --verify"] }
@@ -390,15 +392,15 @@ impl UpArgs {
         let at_once = down_max(nodes);
         let most = random.most.map(|most| format!(", {most} times")).unwrap_or_default();
         format!(
-            "chaos   {signal} {victim} every {interval}, down {downtime}, at most {at_once} at once{most}. \
-             {first}; seed {}",
+            "chaos   {signal} {victim} every {interval}, down {downtime}, at most {at_once} at a \
+             time{most}. {first}; seed {}",
             random.seed
         )
     }
 }
 
-/// Ends a run. If the run has reached its end, the cluster must recover first. In all cases, the
-/// nodes are compared.
+/// Shuts the run down. If it ran to completion, the cluster must recover first. The nodes are
+/// always compared.
 async fn finish(faults: &mut FaultInjector, ending: EndReason) -> Result<ProgramExit, Failure> {
     let lasted = faults.supervisor.journal().elapsed();
     // A user who stops the run does not want to wait.
@@ -409,7 +411,7 @@ async fn finish(faults: &mut FaultInjector, ending: EndReason) -> Result<Program
         EndReason::GaveUp => ("a node exits repeatedly", Recovery::Unknown, brief),
     };
     if recovery == Recovery::Late {
-        faults.supervisor.journal().say("the cluster did not become healthy again");
+        faults.supervisor.journal().say("the cluster did not recover");
     }
     faults.end_all_faults().await?;
     let supervisor = &mut faults.supervisor;

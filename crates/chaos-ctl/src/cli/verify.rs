@@ -1,4 +1,4 @@
-//! `chaos-ctl verify` repeats the checks of a finished run from its files.
+//! `chaos-ctl verify` rechecks a finished run from its files.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
@@ -20,19 +20,19 @@ use crate::verdict::recheck::recheck;
 use crate::verdict::store::{self, StoreVerdict, is_store_history};
 use crate::verdict::text::{store_violations, violation_lines};
 
-/// Check the files of a run again, offline
+/// Recheck a finished run from its files
 ///
-/// The command checks the history and its proof file, the results of the clients, the states and
-/// exits of the nodes, and their logs. Checks that need running nodes are repeated from the results
-/// and marked `then`. Exit code 0 if all checks pass, 5 if a safety guarantee was violated, 10 if
-/// the run is inconclusive or its files are damaged without showing a violation, otherwise as for
+/// The command checks the history and its proof file, the client results, and the nodes' states,
+/// exits and logs. Checks that need running nodes are copied from the recorded results and marked
+/// `was ok` if they passed. Exit code 0 if all checks pass, 5 if a safety guarantee was violated,
+/// 10 if the run is inconclusive or its files are corrupt but show no violation, otherwise as for
 /// `run`.
 #[derive(Debug, Args)]
 pub(super) struct VerifyArgs {
-    /// The directory of a run, or a single history.jsonl or store.jsonl
+    /// A run directory, or a single history.jsonl or store.jsonl
     #[arg(value_name = "RUN_DIR")]
     run: PathBuf,
-    /// Print the evidence of all checks
+    /// Print the evidence for all checks
     #[arg(long)]
     details: bool,
     /// Write the proof file here if a single history.jsonl is linearizable
@@ -43,12 +43,12 @@ pub(super) struct VerifyArgs {
 /// A line of the output.
 struct CheckedPart {
     mark: &'static str,
-    /// `None` for a check of the files, which only this command makes.
+    /// `None` for a file integrity check, which only this command performs.
     id: Option<CheckId>,
     title: &'static str,
     words: String,
     code: ProgramExit,
-    /// Whether the result is that of the run, because the check was not repeated.
+    /// Whether this is the recorded result, because the check was not rerun.
     is_recorded: bool,
 }
 
@@ -56,7 +56,7 @@ impl CheckedPart {
     fn new(code: ProgramExit, title: &'static str, words: impl Into<String>) -> Self {
         let mark = match code {
             ProgramExit::Done => "ok",
-            ProgramExit::Damaged => "damaged",
+            ProgramExit::Damaged => "corrupt",
             ProgramExit::Inconclusive => "unknown",
             _ => "FAILED",
         };
@@ -74,10 +74,10 @@ impl CheckedPart {
         Self { mark, ..part }
     }
 
-    /// The result of a check that cannot be repeated, as the run recorded it.
+    /// The recorded result of a check that cannot be rerun.
     fn recorded(check: &Check, run: ProgramExit) -> Self {
         let (mark, code) = match check.verdict {
-            CheckResult::Pass => ("then ok", ProgramExit::Done),
+            CheckResult::Pass => ("was ok", ProgramExit::Done),
             // The check failed, even if the verdict of the run says otherwise.
             CheckResult::Fail if run == ProgramExit::Done => ("FAILED", ProgramExit::Unsafe),
             CheckResult::Fail => ("FAILED", run),
@@ -111,10 +111,10 @@ impl VerifyArgs {
         let results = read(&self.run)?;
         output.line(&opening(&results, width));
         let RecheckedRun { mut parts, judged, store } = check(&results, &self.run);
-        // If the calm run did not pass, its recorded result stays.
+        // If the baseline did not pass, keep its recorded result.
         for part in parts
             .iter_mut()
-            .filter(|it| it.id == Some(CheckId::Calm) && it.code == ProgramExit::Done)
+            .filter(|part| part.id == Some(CheckId::Calm) && part.code == ProgramExit::Done)
         {
             *part = check_calm(&self.run.join(CALM_DIR), results.calm.as_deref());
         }
@@ -126,7 +126,7 @@ impl VerifyArgs {
         Ok(code)
     }
 
-    /// Refuses `--certificate` if there is no single history, or if it would replace the history.
+    /// Rejects `--certificate` unless the input is a single history that it would not overwrite.
     fn check_certificate_path(&self, is_history: bool) -> Result<(), Failure> {
         let Some(path) = &self.certificate else { return Ok(()) };
         if !is_history {
@@ -135,7 +135,7 @@ impl VerifyArgs {
         }
         let identity = |path: &Path| path.metadata().ok().map(|file| (file.dev(), file.ino()));
         if identity(path) == identity(&self.run) {
-            return Err(Failure::usage("--certificate names the history itself"));
+            return Err(Failure::usage("--certificate would overwrite the history"));
         }
         Ok(())
     }
@@ -145,8 +145,8 @@ fn gravest_code(parts: &[CheckedPart]) -> ProgramExit {
     parts.iter().map(|part| part.code).max().unwrap_or_default()
 }
 
-/// Checks the files of the calm run that a run was compared with.
-/// `recorded` is the copy of its results in the results of that run.
+/// Checks the files of the baseline run. `recorded` is the copy of its results that is embedded in
+/// the main run's results.
 fn check_calm(dir: &Path, recorded: Option<&Results>) -> CheckedPart {
     let (code, words) = match read(dir) {
         Ok(calm) => {
@@ -169,7 +169,7 @@ fn read(run: &Path) -> Result<Results, Failure> {
         }
         if run.join("states.jsonl").exists() {
             let why = format!(
-                "{} has no results: the run is not over yet, or it ended before it wrote them",
+                "{} has no results: the run is still in progress, or it exited before writing them",
                 run.display()
             );
             return Failure::new(ProgramExit::Inconclusive, why);
@@ -179,26 +179,26 @@ fn read(run: &Path) -> Result<Results, Failure> {
     })?;
     let parsed = Results::parse(&text)
         .inspect_err(|error| tracing::debug!(%error, "could not parse the results"));
-    // Results without checks must not pass, nor may results whose fields can have other meanings.
+    // Results without checks must not pass, and neither must results with a different schema.
     let damaged =
         |what: &str| Failure::new(ProgramExit::Damaged, format!("{} {what}", path.display()));
     let results = parsed.ok().filter(|results| !results.checks.is_empty());
-    let results = results.ok_or_else(|| damaged("is damaged"))?;
+    let results = results.ok_or_else(|| damaged("is corrupt"))?;
     if results.schema != SCHEMA {
         let found = &results.schema;
-        return Err(damaged(&format!("has schema {found:?}, but this program reads {SCHEMA:?}")));
+        return Err(damaged(&format!("has schema {found:?}, but this version reads {SCHEMA:?}")));
     }
     Ok(results)
 }
 
-/// The results of repeating the checks of a run.
+/// The results of rechecking a run.
 struct RecheckedRun {
     parts: Vec<CheckedPart>,
     judged: RecheckedHistory,
     store: Option<StoreResult>,
 }
 
-/// Repeats the checks of the run in this directory.
+/// Rechecks the run in this directory.
 fn check(results: &Results, run: &Path) -> RecheckedRun {
     let mut parts = Vec::new();
     if let Some(missing) = missing_lines(run, &results.lines) {
@@ -208,10 +208,11 @@ fn check(results: &Results, run: &Path) -> RecheckedRun {
         Some(recorded) => recheck_run_history(run, recorded),
         None => recheck_history(&run.join("history.jsonl"), None),
     };
-    // The run's result stays if the history cannot show the violation: the final reads that missed
-    // a write are not in the history.
-    let is_outside_history = |it: &Check| it.has_failed() && judged.history != ProgramExit::Unsafe;
-    let mut linearizable = results.checks.iter().filter(|it| it.id == CheckId::Linearizable);
+    // Keep the recorded result if the history cannot show the violation: the final reads that
+    // missed a write are not in the history.
+    let is_outside_history =
+        |check: &Check| check.has_failed() && judged.history != ProgramExit::Unsafe;
+    let mut linearizable = results.checks.iter().filter(|check| check.id == CheckId::Linearizable);
     let kept = linearizable.find(|check| is_excused(check, results) || is_outside_history(check));
     parts.extend(history(&judged).into_iter().map(|part| match kept {
         Some(then) if part.id == Some(then.id) => CheckedPart::recorded(then, results.exit),
@@ -230,8 +231,8 @@ fn check(results: &Results, run: &Path) -> RecheckedRun {
     RecheckedRun { parts, judged, store }
 }
 
-/// Whether a violation of linearizability does not count in this run: the system does not promise it,
-/// or its client was wrong.
+/// Whether a linearizability violation is excused in this run, because the system does not promise
+/// linearizability or its client was faulty.
 fn is_excused(check: &Check, results: &Results) -> bool {
     let is_open = check.verdict == CheckResult::Unknown && results.exit == ProgramExit::Usage;
     check.verdict == CheckResult::NotPromised || is_open
@@ -242,7 +243,7 @@ fn recheck_store(results: &Results, run: &Path) -> Option<StoreVerdict> {
     results.store.as_ref()?;
     let mut lengths = results.lines.clone();
     lengths.retain(|name, _| name == store::FILE_NAME);
-    // Without the line of a write, its value would look like a violation.
+    // If a write's line is missing, its value would look like a violation.
     Some(match missing_lines(run, &lengths) {
         Some(missing) => StoreVerdict::unknown(&missing),
         None => StoreVerdict::of_file(&run.join(store::FILE_NAME)),
@@ -254,12 +255,12 @@ fn recheck_store(results: &Results, run: &Path) -> Option<StoreVerdict> {
 fn gravest(results: &Results, parts: &[CheckedPart]) -> Option<(ProgramExit, String)> {
     let before = (results.exit, results.why.clone());
     let (then, now): (Vec<&CheckedPart>, Vec<&CheckedPart>) =
-        parts.iter().partition(|it| it.is_recorded);
-    let words = |it: &CheckedPart| {
-        let subject = if it.id == Some(CheckId::Calm) { "calm run" } else { it.title };
-        (it.code, format!("{subject}: {}", it.words))
+        parts.iter().partition(|part| part.is_recorded);
+    let words = |part: &CheckedPart| {
+        let subject = if part.id == Some(CheckId::Calm) { "baseline run" } else { part.title };
+        (part.code, format!("{subject}: {}", part.words))
     };
-    // Among equal findings, a new one comes first. The run has summed up those that it recorded.
+    // New findings win ties. The run has already summarised the recorded ones.
     let now = now.into_iter().map(words);
     let then = then.into_iter().map(words);
     ProgramExit::gravest(now.chain([before]).chain(then))
@@ -283,16 +284,16 @@ fn other_checks(results: &Results, repeated_checks: &[Check]) -> Vec<CheckedPart
     let parts = others.map(|then| {
         let now = repeated_checks.iter().find(|now| now.id == then.id);
         match now {
-            // If the run itself did not pass this check, the recorded result stays, even if the
-            // files show less now.
+            // If the check did not pass during the run, keep that result, even if the files no
+            // longer show the problem.
             Some(now) if then.verdict == CheckResult::Pass => CheckedPart::repeated(now),
             _ => CheckedPart::recorded(then, results.exit),
         }
     });
     let missing =
         repeated_checks.iter().filter(|now| results.checks.iter().all(|then| then.id != now.id));
-    let missing = missing.map(|it| {
-        CheckedPart::of_check(ProgramExit::Inconclusive, it.id, "the run did not check this")
+    let missing = missing.map(|check| {
+        CheckedPart::of_check(ProgramExit::Inconclusive, check.id, "the run did not check this")
     });
     parts.chain(missing).collect()
 }
@@ -318,17 +319,17 @@ fn shown(
     detail: ResultDetail,
     width: TextWidth,
 ) -> String {
-    let checks = parts.iter().map(|it| ShownCheck {
-        mark: it.mark,
-        title: it.title,
-        evidence: &it.words,
-        is_problem: it.code != ProgramExit::Done,
+    let checks = parts.iter().map(|part| ShownCheck {
+        mark: part.mark,
+        title: part.title,
+        evidence: &part.words,
+        is_problem: part.code != ProgramExit::Done,
     });
     let mut lines = vec![check_lines(&checks.collect::<Vec<_>>(), detail, width)];
-    if let Some(violation) = judged.and_then(|it| it.violation.as_ref()) {
+    if let Some(violation) = judged.and_then(|history| history.violation.as_ref()) {
         lines.push(format!("\nviolations\n{}", violation_lines(violation, width)));
     }
-    if let Some(Failure { error, hint, .. }) = judged.and_then(|it| it.doubt.as_ref()) {
+    if let Some(Failure { error, hint, .. }) = judged.and_then(|history| history.doubt.as_ref()) {
         lines.push(format!("\n{}", width.fold(error, 2)));
         lines.extend(hint.iter().map(|hint| width.fold(&format!("  hint: {hint}"), 4)));
     }
@@ -356,7 +357,9 @@ mod tests {
         let verify = |run: &Path, certificate: Option<&Path>| {
             let run = run.to_owned();
             let certificate = certificate.map(Path::to_owned);
-            VerifyArgs { run, details: false, certificate }.run().unwrap_or_else(|it| it.code)
+            VerifyArgs { run, details: false, certificate }
+                .run()
+                .unwrap_or_else(|failure| failure.code)
         };
         assert_eq!(verify(&history, None), ProgramExit::Done);
         assert_eq!(verify(&history, Some(&history)), ProgramExit::Usage);
@@ -376,7 +379,9 @@ mod tests {
             let checks = others.map(|id| (id, CheckResult::NotExercised)).into_iter();
             let checks = checks.chain([(CheckId::Linearizable, linearizable)]);
             let results = Results {
-                checks: checks.map(|(id, it)| Check::new(id, it, "", String::new())).collect(),
+                checks: checks
+                    .map(|(id, result)| Check::new(id, result, "", String::new()))
+                    .collect(),
                 judgement: Some(results::HistoryResult { operations: 2, ..Default::default() }),
                 exit,
                 ..Results::default()
@@ -394,8 +399,8 @@ mod tests {
         let results = Results {
             scenario: "kill-leader".to_owned(),
             seed: Some(7),
-            why: "all other checks passed; time without writes as expected: the median is 246 ms \
-                  instead of at most 100 ms"
+            why: "all other checks passed; write outages within limits: the median is 246 ms, \
+                 above the limit of 100 ms"
                 .to_owned(),
             exit: ProgramExit::TooSlow,
             ..Results::default()
@@ -413,7 +418,7 @@ mod tests {
         parts.push(CheckedPart::of_check(
             ProgramExit::TooSlow,
             CheckId::ShortOutages,
-            "the median is 246 ms instead of at most 100 ms (median 246 ms, longest 1.05 s)",
+            "the median is 246 ms, above the limit of 100 ms (median 246 ms, longest 1.05 s)",
         ));
         expect_view("verify.txt", |width| {
             format!(

@@ -1,4 +1,4 @@
-//! Describes the state of the cluster in words, and decides which buttons of the page are useful.
+//! Summarises the cluster state, and decides which dashboard buttons to offer.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,61 +9,61 @@ use serde::Serialize;
 use super::request::Action;
 use crate::events::{Event, HumanMicros, counted, leads};
 
-/// A node that misses one request may only be slow. For this many microseconds, a silent node still
-/// counts as up, and a silent leader still counts as the leader.
+/// A node that misses one poll may just be slow. During this grace period, an unresponsive node
+/// still counts as up, and an unresponsive leader as the leader.
 const SILENCE_MAX_US: u64 = 1_000_000;
 
-/// How the page presents a text.
+/// How the dashboard styles a headline.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Tone {
-    /// The cluster works.
+    /// The cluster is healthy.
     Good,
-    /// The cluster works, but a node is missing or a fault lasts.
+    /// The cluster is available, but a node is missing or a fault is active.
     Degraded,
-    /// The cluster does not accept writes.
+    /// The cluster is not accepting writes.
     Bad,
     #[default]
     Neutral,
 }
 
-/// A text with its tone.
+/// A line of text and its tone.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub(super) struct Headline {
     pub(super) tone: Tone,
     pub(super) text: String,
 }
 
-/// A node in the table of the page.
+/// A row in the node table.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct NodeControls {
     pub(super) node: u64,
     pub(super) text: String,
-    /// The actions that have an effect on the node now.
+    /// The actions that currently apply to the node.
     pub(super) acts: Vec<Action>,
 }
 
-/// What is known of the cluster.
+/// The dashboard's view of the cluster.
 #[derive(Debug, Default)]
 pub(super) struct ClusterPicture {
     nodes: BTreeMap<u64, NodeReport>,
-    /// The leader with its term, if there is one.
+    /// The leader and its term, if any.
     leader: Option<(u64, u64)>,
     /// When there was last a leader, or else when the first states arrived. 0 before that.
     led_us: u64,
     now_us: u64,
-    /// The descriptions of the faults that last, except kills and pauses.
+    /// Descriptions of the active faults, except kills and pauses.
     pub(super) faults: BTreeMap<u32, String>,
     /// Whether links can be cut.
     pub(super) has_proxies: bool,
-    /// The name of a foreign system, with its settings. Such a system may work without a majority.
+    /// The name and settings of a third-party system, which may work without a quorum.
     pub(super) foreign: Option<String>,
-    /// Whether the system does not tell which node leads.
+    /// Whether the system does not report its leader.
     pub(super) hides_leader: bool,
     is_stopping: bool,
 }
 
-/// The last report of a node.
+/// A node's latest report.
 #[derive(Clone, Copy, Debug)]
 struct NodeReport {
     state: NodeState,
@@ -74,12 +74,12 @@ struct NodeReport {
     /// Learners do not vote.
     votes: bool,
     is_cut_off: bool,
-    /// When the node last answered. `None` if it has not answered since it was down or paused.
-    answered_us: Option<u64>,
+    /// When the node last responded. `None` if it has not responded since it was down or paused.
+    responded_us: Option<u64>,
 }
 
 impl ClusterPicture {
-    /// Takes an event into account.
+    /// Processes an event.
     pub(super) fn note(&mut self, event: &Event) {
         match event {
             Event::Fault { number, title, .. } => {
@@ -93,39 +93,43 @@ impl ClusterPicture {
         }
     }
 
-    /// Takes the states of all nodes into account.
+    /// Records the latest state of all nodes.
     pub(super) fn see(&mut self, now_us: u64, states: &[StateLine]) {
-        let report = |it: &StateLine| {
-            let before = self.nodes.get(&it.node);
+        let report = |line: &StateLine| {
+            let before = self.nodes.get(&line.node);
             let was_voter = before.is_none_or(|before| before.votes);
-            let votes = if it.role == Role::Unknown { was_voter } else { it.role != Role::Learner };
-            let answered_us = match it.state {
+            let votes =
+                if line.role == Role::Unknown { was_voter } else { line.role != Role::Learner };
+            let responded_us = match line.state {
                 NodeState::Up => Some(now_us),
-                NodeState::Silent => before.and_then(|before| before.answered_us),
+                NodeState::Silent => before.and_then(|before| before.responded_us),
                 _ => None,
             };
-            let StateLine { node, state, role, term, is_cut_off, .. } = *it;
-            let role_us = before.filter(|it| it.role == role).map_or(now_us, |it| it.role_us);
-            (node, NodeReport { state, role, term, role_us, votes, is_cut_off, answered_us })
+            let StateLine { node, state, role, term, is_cut_off, .. } = *line;
+            let role_us =
+                before.filter(|last| last.role == role).map_or(now_us, |last| last.role_us);
+            (node, NodeReport { state, role, term, role_us, votes, is_cut_off, responded_us })
         };
         self.nodes = states.iter().map(report).collect();
         self.now_us = now_us;
         self.update_leader(now_us);
     }
 
-    /// A claim to lead counts if enough voters are up. Without such a claim, the previous leader
-    /// stays for a moment if it only fails to answer.
+    /// A leadership claim counts if a quorum is up. Without one, a previous leader that is merely
+    /// unresponsive is kept for the grace period.
     fn update_leader(&mut self, now_us: u64) {
-        let claims = self.nodes.iter().filter(|(_, it)| it.role == Role::Leader && self.counts(it));
-        // Without terms, the latest claim counts.
-        let claim =
-            claims.max_by_key(|(_, it)| (it.term, it.role_us)).map(|(id, it)| (*id, it.term));
+        let claims =
+            self.nodes.iter().filter(|(_, node)| node.role == Role::Leader && self.counts(node));
+        // Without terms, the latest claim wins.
+        let claim = claims
+            .max_by_key(|(_, node)| (node.term, node.role_us))
+            .map(|(id, node)| (*id, node.term));
         let voters = self.voters();
         let up = voters.up;
         let needed = if self.foreign.is_some() { 1 } else { voters.needed() };
         let silence_us = now_us.saturating_sub(self.led_us);
         let is_silent = |(id, _): &(u64, u64)| {
-            self.nodes.get(id).is_some_and(|it| it.state == NodeState::Silent)
+            self.nodes.get(id).is_some_and(|node| node.state == NodeState::Silent)
                 && needed <= up + 1
                 && silence_us < SILENCE_MAX_US
         };
@@ -137,14 +141,16 @@ impl ClusterPicture {
         self.leader = leader;
     }
 
-    /// Whether the links let a node take part. A foreign system may work without a majority.
+    /// Whether a node is connected well enough to participate. A third-party system may work
+    /// without a quorum.
     fn counts(&self, node: &NodeReport) -> bool {
         !node.is_cut_off || self.foreign.is_some()
     }
 
     fn voters(&self) -> VoterCount {
-        let voters = self.nodes.values().filter(|it| it.votes);
-        let up = voters.clone().filter(|it| it.state == NodeState::Up && self.counts(it)).count();
+        let voters = self.nodes.values().filter(|node| node.votes);
+        let up =
+            voters.clone().filter(|node| node.state == NodeState::Up && self.counts(node)).count();
         VoterCount { up, all: voters.count() }
     }
 
@@ -154,24 +160,24 @@ impl ClusterPicture {
 
     /// The nodes that are down, paused or cut off.
     pub(super) fn missing(&self) -> Vec<u64> {
-        let is_missing = |it: &NodeReport| {
-            it.is_cut_off || matches!(it.state, NodeState::Down | NodeState::Paused)
+        let is_missing = |node: &NodeReport| {
+            node.is_cut_off || matches!(node.state, NodeState::Down | NodeState::Paused)
         };
-        self.nodes.iter().filter(|(_, it)| is_missing(it)).map(|(id, _)| *id).collect()
+        self.nodes.iter().filter(|(_, node)| is_missing(node)).map(|(id, _)| *id).collect()
     }
 
-    /// The leader with its term.
+    /// The leader and its term.
     pub(super) fn leader_term(&self) -> Option<(u64, u64)> {
         self.leader
     }
 
-    /// The state of the cluster in a sentence.
+    /// A one-line summary of the cluster state.
     pub(super) fn headline(&self) -> Headline {
         if self.is_stopping {
             return Headline { tone: Tone::Neutral, text: "The cluster is stopping".to_owned() };
         }
-        let answers = self.nodes.values().filter_map(|it| it.answered_us);
-        let up = answers.filter(|at| self.now_us.saturating_sub(*at) < SILENCE_MAX_US).count();
+        let responses = self.nodes.values().filter_map(|node| node.responded_us);
+        let up = responses.filter(|at| self.now_us.saturating_sub(*at) < SILENCE_MAX_US).count();
         let all = self.nodes.len();
         let count = format!("{up} of {} up", counted(all, "node"));
         let tone = if up == all && self.faults.is_empty() { Tone::Good } else { Tone::Degraded };
@@ -190,7 +196,7 @@ impl ClusterPicture {
             return Headline { tone, text: with_faults(count) };
         }
         let lasts = HumanMicros(self.now_us.saturating_sub(self.led_us)).rounded();
-        let text = if self.foreign.is_some() || self.nodes.values().any(|it| it.is_cut_off) {
+        let text = if self.foreign.is_some() || self.nodes.values().any(|node| node.is_cut_off) {
             format!("no leader for {lasts}: {count}")
         } else {
             self.voters().why_leaderless(Some(&lasts))
@@ -198,20 +204,20 @@ impl ClusterPicture {
         Headline { tone: Tone::Bad, text: with_faults(text) }
     }
 
-    /// The rows of the table of nodes.
+    /// The rows of the node table.
     pub(super) fn rows(&self) -> Vec<NodeControls> {
         let row = |(node, report): (&u64, &NodeReport)| {
             let is_leader = self.leader() == Some(*node);
             let role = match report.role {
                 Role::Leader if !is_leader && self.leader.is_some() => "old leader",
-                Role::Leader if !is_leader && !report.is_cut_off => "leader without a majority",
+                Role::Leader if !is_leader && !report.is_cut_off => "leader without a quorum",
                 Role::PreCandidate => "candidate",
                 Role::Unknown => "up",
                 other => other.name(),
             };
             let text = match report.state {
                 NodeState::Up => role.to_owned(),
-                NodeState::Silent => "no answer".to_owned(),
+                NodeState::Silent => "no response".to_owned(),
                 other => other.to_string(),
             };
             let text = if report.is_cut_off { format!("cut off ({text})") } else { text };
@@ -227,7 +233,7 @@ impl ClusterPicture {
         if self.is_stopping { Vec::new() } else { self.nodes.iter().map(row).collect() }
     }
 
-    /// The useful actions on the whole cluster, each with its target.
+    /// The applicable cluster-wide actions, each with its target.
     pub(super) fn acts(&self) -> BTreeSet<&'static str> {
         let mut acts = BTreeSet::new();
         if self.is_stopping || self.nodes.is_empty() {
@@ -242,8 +248,10 @@ impl ClusterPicture {
         if self.has_proxies && self.nodes.len() > 2 {
             acts.insert("partition minority");
         }
-        let is_broken =
-            self.nodes.values().any(|it| matches!(it.state, NodeState::Down | NodeState::Paused));
+        let is_broken = self
+            .nodes
+            .values()
+            .any(|node| matches!(node.state, NodeState::Down | NodeState::Paused));
         if is_broken || !self.faults.is_empty() {
             acts.insert("heal all");
         }

@@ -1,4 +1,4 @@
-//! Says in one sentence what the latest fault was, what it cost, and which node leads now.
+//! Summarises the latest fault, its cost and the current leader in one line.
 
 use std::collections::BTreeSet;
 
@@ -9,18 +9,18 @@ use super::words;
 use crate::events::cost::CostTracker;
 use crate::events::{Event, HumanMicros};
 
-/// A new leader is an effect of the fault if it follows within this time. If the fault hit the
-/// leader, the time does not matter.
+/// A leader change within this time is attributed to the fault. There is no limit if the fault hit
+/// the leader.
 const ELECTION_MAX_US: u64 = 5_000_000;
 
-/// A leader with its term.
+/// A leader and its term.
 type LeaderTerm = (u64, u64);
 
-/// The sentence about the latest fault.
+/// The headline for the latest fault.
 #[derive(Debug, Default)]
 pub(super) struct FaultHeadline {
     pub(super) costs: CostTracker,
-    /// Whether the system does not tell which node leads.
+    /// Whether the system does not report its leader.
     pub(super) hides_leader: bool,
     /// The nodes that are down, paused or cut off.
     pub(super) missing: Vec<u64>,
@@ -33,22 +33,22 @@ pub(super) struct FaultHeadline {
 struct LatestFault {
     at_us: u64,
     causes: Vec<Cause>,
-    /// The nodes that earlier faults had taken away.
+    /// The nodes that were already unavailable because of earlier faults.
     missing: Vec<u64>,
     hit_leader: bool,
     old_leader: Option<LeaderTerm>,
     /// The new leader, and when it was seen.
     new_leader: Option<(u64, u64)>,
-    /// The sentence of the supervisor, for a random fault that has no event.
+    /// The supervisor's description of a random fault that has no event.
     note: Option<String>,
 }
 
 /// What happened.
 #[derive(Debug)]
 enum Cause {
-    /// The same happened to these nodes. Those of `paused` are still paused.
+    /// The same fault hit these nodes. Those in `paused` are still paused.
     Nodes { kind: NodeFault, nodes: Vec<u64>, paused: BTreeSet<u64> },
-    /// A fault with a number.
+    /// A numbered fault.
     Other { number: u32, what: String, is_over: bool },
 }
 
@@ -72,7 +72,7 @@ impl Cause {
         format!("{} {verb}", words::nodes(nodes))
     }
 
-    /// Takes the end of a fault into account.
+    /// Processes an event that may end this fault.
     fn end(&mut self, event: &Event) {
         match (self, event) {
             (Self::Nodes { paused, .. }, Event::Resume { node, .. }) => {
@@ -87,7 +87,7 @@ impl Cause {
         }
     }
 
-    /// Whether the fault is over. `None` if it only happened at one moment.
+    /// Whether the fault has ended. `None` for an instantaneous fault.
     fn is_over(&self) -> Option<bool> {
         match self {
             Self::Nodes { kind, paused, .. } => {
@@ -99,8 +99,8 @@ impl Cause {
 }
 
 impl FaultHeadline {
-    /// Takes an event into account. `costs` must have seen the event already. `leader` is the
-    /// leader before the event.
+    /// Processes an event, which `costs` must already have seen. `leader` is the leader before the
+    /// event.
     pub(super) fn note(&mut self, now_us: u64, event: &Event, leader: Option<LeaderTerm>) {
         let (kind, node) = match *event {
             Event::Kill { node, .. } => (NodeFault::Killed, node),
@@ -134,7 +134,8 @@ impl FaultHeadline {
                 }
             }
             Event::Note { text, is_cost: true } => {
-                if let Some(fault) = self.current(leader).filter(|it| it.causes.is_empty()) {
+                if let Some(fault) = self.current(leader).filter(|latest| latest.causes.is_empty())
+                {
                     fault.note = Some(text.clone());
                 }
             }
@@ -148,11 +149,15 @@ impl FaultHeadline {
                 }
             }
             Event::Stop { .. } => self.is_stopping = true,
-            _ => self.latest.iter_mut().flat_map(|it| &mut it.causes).for_each(|it| it.end(event)),
+            _ => self
+                .latest
+                .iter_mut()
+                .flat_map(|fault| &mut fault.causes)
+                .for_each(|cause| cause.end(event)),
         }
     }
 
-    /// The latest fault of `costs`. `None` once the cluster stops, because its end is no fault.
+    /// The latest fault in `costs`. `None` during shutdown, which does not count as a fault.
     fn current(&mut self, old_leader: Option<LeaderTerm>) -> Option<&mut LatestFault> {
         if self.is_stopping {
             return None;
@@ -170,7 +175,7 @@ impl FaultHeadline {
         Some(fault)
     }
 
-    /// The sentence. `leader` is the current leader.
+    /// Builds the headline. `leader` is the current leader.
     pub(super) fn headline(&self, leader: Option<LeaderTerm>) -> Option<Headline> {
         let fault = self.latest.as_ref()?;
         let effect = fault.effect(&self.costs);
@@ -196,8 +201,8 @@ impl LatestFault {
         let what = self.causes.iter().map(Cause::text).collect::<Vec<_>>().join(", then ");
         let what = match &self.missing[..] {
             [] => what,
-            [node] => format!("{what} while n{node} was missing"),
-            nodes => format!("{what} while {} were missing", words::nodes(nodes)),
+            [node] => format!("{what} while n{node} was unavailable"),
+            nodes => format!("{what} while {} were unavailable", words::nodes(nodes)),
         };
         let has_writes = matches!(effect, WriteEffect::None | WriteEffect::Stopped(_));
         let leads = match (self.new_leader, leader) {
@@ -212,14 +217,14 @@ impl LatestFault {
             (None, Some((node, _))) if effect.is_final() && !self.hit_leader => {
                 Some(format!("n{node} still leads"))
             }
-            // If writes succeed, there is a leader, even if the page does not know its name yet.
+            // If writes succeed, there is a leader, even if the dashboard has not seen it yet.
             (None, None) if !has_writes && !hides_leader => Some("no leader yet".to_owned()),
             (None, _) => None,
         };
         let cost = (effect != WriteEffect::Pending).then(|| effect.to_string());
         let mut lasting = self.causes.iter().filter_map(Cause::is_over).peekable();
         let is_over = lasting.peek().is_some() && lasting.all(|is_over| is_over);
-        let parts = [Some(what), cost, leads, is_over.then(|| "the fault is over".to_owned())];
+        let parts = [Some(what), cost, leads, is_over.then(|| "the fault has ended".to_owned())];
         parts.into_iter().flatten().collect::<Vec<_>>().join("; ")
     }
 }
@@ -237,7 +242,7 @@ mod tests {
         Event::Leader { node, term: 5, after_us: None, cause: None }
     }
 
-    /// A page with a bench that has written until 1 s.
+    /// A headline, and a benchmark that has reported writes up to 1 s.
     fn with_bench() -> (FaultHeadline, PauseSource) {
         let page = FaultHeadline::default();
         let bench = page.costs.add_source(SourceKind::Bench { pid: None });
@@ -245,7 +250,7 @@ mod tests {
         (page, bench)
     }
 
-    /// n2 leads before each event.
+    /// n2 is the leader before each event.
     fn note(page: &mut FaultHeadline, at_ms: u64, event: &Event) {
         page.costs.note(at_ms * 1000, event);
         page.note(at_ms * 1000, event, Some((2, 4)));
@@ -278,7 +283,8 @@ mod tests {
         let mut page = FaultHeadline::default();
         note(&mut page, 1000, &kill(2, Role::Leader));
         note(&mut page, 1035, &leads(1));
-        let unknown = "n2 killed; no load ran, so the cost is unknown; n1 leads after 35 ms";
+        let unknown =
+            "n2 killed; no workload was running, so the cost is unknown; n1 leads after 35 ms";
         assert_eq!(text(&page, Some((1, 5))), unknown);
     }
 
@@ -286,7 +292,7 @@ mod tests {
     fn random_fault_without_an_event_has_the_sentence_of_the_runner() {
         let (mut page, _bench) = with_bench();
         page.costs.begin(1_000_000);
-        let sentence = "random fault link; writes had no outage; n2 leads";
+        let sentence = "random fault link; there was no write outage; n2 leads";
         note(&mut page, 1400, &Event::Note { text: sentence.to_owned(), is_cost: true });
         assert_eq!(text(&page, Some((2, 4))), sentence);
     }
@@ -297,7 +303,10 @@ mod tests {
         let (mut page, bench) = with_bench();
         note(&mut page, 1010, &kill(1, Role::Follower));
         bench.record(&progress(1500, [1040, 1059], 1));
-        assert_eq!(text(&page, Some((2, 4))), "n1 killed; writes had no outage; n2 still leads");
+        assert_eq!(
+            text(&page, Some((2, 4))),
+            "n1 killed; there was no write outage; n2 still leads"
+        );
         note(&mut page, 2000, &kill(2, Role::Leader));
         bench.record(&progress(2900, [1997, 1999], 901));
         note(&mut page, 3000, &kill(3, Role::Follower));
@@ -346,7 +355,7 @@ mod tests {
         ];
         for (at_ms, event, is_over) in table {
             note(&mut page, at_ms, &event);
-            assert_eq!(text(&page, None).ends_with("; the fault is over"), is_over, "{event:?}");
+            assert_eq!(text(&page, None).ends_with("; the fault has ended"), is_over, "{event:?}");
         }
     }
 }

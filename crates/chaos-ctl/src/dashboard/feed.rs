@@ -1,5 +1,5 @@
-//! Sends the events of a run to the dashboard pages. The run never waits for a page. If a page is
-//! too slow, it misses events.
+//! Broadcasts a run's events to dashboard subscribers, with ring buffers for replay. The run never
+//! blocks: a slow subscriber misses events.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
@@ -24,22 +24,21 @@ use crate::exit::Failure;
 use crate::faults::FaultInjector;
 use crate::process::run_dir::RunDir;
 
-/// The number of lines that a page may lag behind.
+/// The number of lines that a subscriber may lag behind.
 const BEHIND_MAX: usize = 2048;
-/// The number of events that a new page still receives.
+/// The number of events replayed to a new subscriber.
 const RECENT_MAX: usize = 256;
-/// The number of states, and of load samples, that a new page still receives. They cover about two
-/// minutes.
+/// The number of states, and of load samples, replayed to a new subscriber: about two minutes.
 const PICTURE_MAX: usize = 1200;
-/// The number of messages and changes of the slow motion that a new page still receives. They cover about ten minutes.
+/// The number of slow-motion messages and changes replayed to a new subscriber: about ten minutes.
 const RECORDING_MAX: usize = 4000;
-/// Unchanged states are kept for new pages at most once in this time, in microseconds.
+/// The minimum interval at which unchanged states are retained for replay.
 const PICTURE_EVERY_US: u64 = 800_000;
 
 /// The kind of run that the dashboard shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RunKind {
-    /// A cluster of `chaos-ctl up`.
+    /// A cluster started by `chaos-ctl up`.
     Cluster,
     /// The same with `--slow`.
     SlowMotion,
@@ -47,7 +46,7 @@ pub(crate) enum RunKind {
     Scenario,
 }
 
-/// A line of JSON with its number.
+/// A line of JSON and its sequence number.
 #[derive(Clone, Debug)]
 pub(super) struct FeedLine {
     pub(super) number: u64,
@@ -62,7 +61,7 @@ pub(super) struct AttachedRun {
     pub(super) config: ClusterSpec,
 }
 
-/// Connects a run with its dashboard pages: events go to the pages, and commands go to the run.
+/// Connects a run to its dashboard: events go to the subscribers, and commands go to the run.
 #[derive(Clone, Debug)]
 pub(crate) struct Feed {
     kind: RunKind,
@@ -72,21 +71,21 @@ pub(crate) struct Feed {
 
 #[derive(Debug)]
 struct FeedState {
-    /// The connected pages. `None` once the run is over.
+    /// The subscribers. `None` once the run has ended.
     readers: Option<broadcast::Sender<FeedLine>>,
     lines: u64,
     recent: VecDeque<FeedLine>,
     picture: VecDeque<FeedLine>,
     samples: VecDeque<FeedLine>,
-    /// The messages of the slow motion, and the status lines that have changed its picture.
+    /// The slow-motion messages, and the status lines that changed the slow-motion view.
     recording: VecDeque<FeedLine>,
-    /// The picture of the slow motion in the last of these status lines.
+    /// The slow-motion view in the last of these status lines.
     recorded: Option<Value>,
     total: LoadTotal,
     board: StatusBoard,
-    /// The texts of the board as the pages show them.
+    /// The last status that was sent.
     status: Option<(String, FeedLine)>,
-    /// When states were last kept for new pages.
+    /// When states were last retained for replay.
     kept_us: u64,
     nodes: BTreeMap<u64, NodeState>,
 }
@@ -98,7 +97,7 @@ impl FeedState {
         if let Some(readers) = &self.readers
             && readers.send(line.clone()).is_err()
         {
-            tracing::trace!("nobody looks");
+            tracing::trace!("no dashboard subscribers");
         }
         line
     }
@@ -113,7 +112,7 @@ impl FeedState {
         keep(&mut self.samples, line, PICTURE_MAX);
     }
 
-    /// Sends the texts of the board if they have changed.
+    /// Sends the status if it has changed.
     fn send_status(&mut self) {
         let status = self.board.to_json();
         if self.status.as_ref().is_none_or(|(before, _)| *before != status) {
@@ -143,8 +142,8 @@ enum VerdictLine<'a> {
     Report { mono_ns: u64, html: &'a str },
 }
 
-fn line_of(it: &impl Serialize) -> String {
-    serde_json::to_string(it).expect("plain data becomes JSON")
+fn line_of(value: &impl Serialize) -> String {
+    serde_json::to_string(value).expect("plain data serialises to JSON")
 }
 
 impl Feed {
@@ -168,13 +167,13 @@ impl Feed {
         Self { kind, run: Arc::default(), shared: Arc::new(Mutex::new(shared)) }
     }
 
-    /// Connects a run. From now on it sends its events, and commands go to it.
+    /// Attaches a run, which then publishes its events here and receives the commands.
     pub(crate) fn attach(&self, faults: &mut FaultInjector) {
         let cluster = faults.supervisor.cluster();
         let run =
             AttachedRun { run_dir: cluster.run_dir().clone(), config: cluster.config().clone() };
         let first = self.run.set(run).is_ok();
-        debug_assert!(first, "one run tells one feed");
+        debug_assert!(first, "a feed is attached to only one run");
         let system = &faults.capabilities.system;
         let title = system_title(&system.file.name, &system.file.settings);
         let mut shared = self.shared.lock();
@@ -187,19 +186,20 @@ impl Feed {
         faults.supervisor.send_to(Arc::new(self.clone()));
     }
 
-    /// The run, as soon as it is attached.
+    /// Waits until a run is attached.
     pub(super) async fn attached(&self) -> &AttachedRun {
         self.run.wait().await
     }
 
-    /// Records whether the load of the page runs.
+    /// Records whether the dashboard's workload is running.
     pub(super) fn set_own_load(&self, runs: bool) {
         let mut shared = self.shared.lock();
         shared.board.own_load = Some(runs);
         shared.send_status();
     }
 
-    /// Reads or changes the slow motion, and tells the pages of a change. `None` if this run is no slow motion.
+    /// Reads or updates the slow-motion state, and notifies subscribers of any change. `None` if
+    /// this run is not in slow motion.
     pub(super) fn change_slow_motion<T>(
         &self,
         change: impl FnOnce(&mut SlowMotion) -> T,
@@ -216,7 +216,7 @@ impl Feed {
         self.shared.lock().send_event(&line_of(&VerdictLine::Verdict { mono_ns, verdict, why }));
     }
 
-    /// Sends the report of a scenario to the open pages, because the server ends with the run.
+    /// Pushes a scenario's report to the subscribers, because the server exits with the run.
     pub(crate) fn report(&self, path: &Path) {
         match std::fs::read_to_string(path) {
             Ok(html) => {
@@ -224,17 +224,17 @@ impl Feed {
                 let line = line_of(&VerdictLine::Report { mono_ns, html: &html });
                 self.shared.lock().send(line.into());
             }
-            Err(error) => tracing::debug!(%error, "there is no report for the page"),
+            Err(error) => tracing::debug!(%error, "no report to send to the dashboard"),
         }
     }
 
-    /// Ends the connections to the pages. Later events are not sent.
+    /// Disconnects all subscribers. Later events are not sent.
     pub(super) fn close(&self) {
         self.shared.lock().readers = None;
     }
 
-    /// The kept lines after this number, and a receiver for later lines. There is no receiver if
-    /// the run is over.
+    /// Returns the retained lines after this sequence number and, unless the run has ended, a
+    /// receiver for later lines.
     pub(super) fn read(
         &self,
         after: u64,
@@ -254,7 +254,7 @@ impl Feed {
         self.shared.lock().nodes.clone()
     }
 
-    /// Sends a command to the supervisor, and waits for the answer.
+    /// Sends a command to the supervisor, and waits for the response.
     pub(super) async fn ask(&self, command: &ControlCommand) -> Result<Vec<String>, Failure> {
         match self.run.get() {
             Some(run) => ask(&run.run_dir, &run.config.name, command).await.and_then(Answer::lines),
@@ -263,7 +263,7 @@ impl Feed {
     }
 }
 
-/// Sends the events and the states to the pages.
+/// Publishes events and states to the subscribers.
 impl EventSink for Feed {
     fn event(&self, event: &Event, line: &str) {
         let mut shared = self.shared.lock();
@@ -276,7 +276,7 @@ impl EventSink for Feed {
     }
 
     fn states(&self, states: &[StateLine], traces: &Traces) {
-        let nodes: BTreeMap<_, _> = states.iter().map(|it| (it.node, it.state)).collect();
+        let nodes: BTreeMap<_, _> = states.iter().map(|line| (line.node, line.state)).collect();
         let now_us = monotonic_us();
         let mut shared = self.shared.lock();
         let keeps = nodes != shared.nodes || shared.kept_us + PICTURE_EVERY_US < now_us;
@@ -327,7 +327,7 @@ impl EventSink for Feed {
     }
 }
 
-/// Adds a sentence to the line of an event.
+/// Adds a description to an event's JSON line.
 fn with_words(line: &str, words: Option<&str>) -> String {
     match (line.trim_end().strip_suffix('}'), words) {
         (Some(fields), Some(words)) => format!("{fields},\"words\":{}}}", line_of(&words)),
@@ -354,7 +354,10 @@ mod tests {
         assert_eq!(missed.len(), RECENT_MAX + 1, "the events and the status");
         let last = missed.last().unwrap();
         assert_eq!(*last.text, *(3 * BEHIND_MAX - 1).to_string());
-        assert!(feed.read(last.number).0.is_empty(), "who comes again misses nothing twice");
+        assert!(
+            feed.read(last.number).0.is_empty(),
+            "a reconnecting reader receives no duplicates"
+        );
         feed.close();
         assert!(feed.read(0).1.is_none());
     }

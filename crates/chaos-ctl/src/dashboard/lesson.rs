@@ -1,4 +1,5 @@
-//! The lessons of the slow motion. Each injects a fault, writes a key, waits for the effect, and ends the fault.
+//! The slow-motion lessons. Each injects a fault, writes a key, waits for the effect, and heals the
+//! fault.
 
 use std::time::Duration;
 
@@ -14,18 +15,18 @@ use crate::exit::Failure;
 const EFFECT_MAX: Duration = Duration::from_mins(3);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The time in which the reader can look at an effect.
+/// How long a lesson pauses so that the user can study an effect.
 const READING: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Lesson {
-    /// The entry of a leader that is cut off is replaced.
+    /// An isolated leader's uncommitted entry is overwritten.
     CutOffLeader,
-    /// A node with an older log gets no vote.
+    /// A candidate whose log is out of date receives no votes.
     RefusedVote,
 }
 
-/// Shows the stage of a lesson on the page, until the lesson ends or is aborted.
+/// Shows the lesson's current stage, until the lesson ends or is aborted.
 struct Caption<'a>(&'a Feed);
 
 impl Caption<'_> {
@@ -59,22 +60,27 @@ async fn cut_off_leader(
     writes: &PageWrites,
     caption: &Caption<'_>,
 ) -> Result<(), Failure> {
-    caption.show("1 of 3: The leader is cut off, and gets a write. Watch its messages, and the timers of the others.");
+    caption.show(
+        "1 of 3: The leader is cut off, and receives a write. Watch its messages and the \
+         followers' election timers.",
+    );
     feed.ask(&partition("leader", None)).await?;
     let (_, write) = writes.start(feed).await?;
     let is_superseded = |slow: &SlowMotion| slow.fate_of(write) == EntryFate::Superseded;
-    wait_for_effect(feed, "the others elected no leader", is_superseded).await?;
+    wait_for_effect(feed, "the other nodes did not elect a leader", is_superseded).await?;
 
-    caption.show("2 of 3: The majority goes on without the old leader. Compare the last entries of the logs.");
+    caption
+        .show("2 of 3: The majority has elected a new leader. Compare the last entry in each log.");
     sleep(READING).await;
 
-    caption.show("3 of 3: The links work again. Watch the log of the old leader.");
+    caption.show("3 of 3: The partition is healed. Watch the old leader's log.");
     feed.ask(&ControlCommand::Heal { what: Scope::Links }).await?;
     let is_settled = |slow: &SlowMotion| slow.fate_of(write) != EntryFate::Superseded;
     wait_until(feed, "the old leader did not catch up", is_settled).await?;
 
     caption.show(
-        "The lesson: a write without a majority can be replaced, so no leader acknowledges it.",
+        "The lesson: an uncommitted entry can be overwritten, so a leader acknowledges only \
+         committed writes.",
     );
     sleep(READING).await;
     Ok(())
@@ -86,17 +92,21 @@ async fn refuse_vote(
     caption: &Caption<'_>,
 ) -> Result<(), Failure> {
     caption.show(
-        "1 of 3: A follower can send but not receive, so it misses a write. Watch its timer.",
+        "1 of 3: A follower can send but not receive, so it misses a write. Watch its election \
+         timer.",
     );
     feed.change_slow_motion(|slow| slow.has_refusal = false);
     feed.ask(&partition("follower", Some(Direction::In))).await?;
     writes.start(feed).await?;
-    wait_for_effect(feed, "no node asked for a vote", |slow| slow.has_refusal).await?;
+    wait_for_effect(feed, "no node requested a vote", |slow| slow.has_refusal).await?;
 
-    caption.show("2 of 3: The follower asks for votes, but its log is older. Compare the last entries of the logs.");
+    caption.show(
+        "2 of 3: The follower requests votes, but its log is out of date. Compare the last entry \
+         in each log.",
+    );
     sleep(READING).await;
 
-    caption.show("3 of 3: The links work again. Watch the log of the follower.");
+    caption.show("3 of 3: The partition is healed. Watch the follower's log.");
     feed.ask(&ControlCommand::Heal { what: Scope::Links }).await?;
     wait_until(feed, "the follower did not catch up", SlowMotion::have_equal_logs).await?;
 
@@ -109,7 +119,7 @@ fn partition(cut: &str, one_way: Option<Direction>) -> ControlCommand {
     ControlCommand::Partition { cut: cut.to_owned(), one_way, refuse: false, lasts: None }
 }
 
-/// Waits for the effect of the lesson's fault. A command may end this fault first.
+/// Waits for the lesson's fault to take effect. A command may heal the fault first.
 async fn wait_for_effect(
     feed: &Feed,
     missing: &str,
@@ -117,7 +127,7 @@ async fn wait_for_effect(
 ) -> Result<(), Failure> {
     wait_until(feed, missing, |slow| holds(slow) || slow.cuts.is_empty()).await?;
     let is_healed = feed.change_slow_motion(|slow| slow.cuts.is_empty()) == Some(true);
-    if is_healed { Err(Failure::usage("a command has ended its fault")) } else { Ok(()) }
+    if is_healed { Err(Failure::usage("a command healed its fault")) } else { Ok(()) }
 }
 
 /// Waits until the condition holds. `missing` is the error after a timeout.

@@ -1,11 +1,11 @@
-//! Adds up the load of all load generators.
+//! Aggregates the samples of all load generators.
 
 use std::collections::BTreeMap;
 
 use chaos_files::progress::BenchProgress;
 use serde::Serialize;
 
-/// A sum does not wait longer than this for a bench that sends nothing, in microseconds.
+/// How long a sample waits for a benchmark that has stopped reporting.
 const WAIT_MAX_US: u64 = 300_000;
 
 /// The measurements of all clients in a short interval.
@@ -17,14 +17,13 @@ pub(super) struct LoadSample {
     pub(super) ok: u64,
     pub(super) failed: u64,
     pub(super) unknown: u64,
-    /// Percentiles of the latency. `None` if no operation succeeded. Of several clients, the highest
-    /// value counts.
+    /// Latency percentiles, each the maximum over all clients. `None` if no operation succeeded.
     pub(super) p50_us: Option<u64>,
     pub(super) p99_us: Option<u64>,
     pub(super) max_us: Option<u64>,
 }
 
-/// Adds up the load of all load generators.
+/// Aggregates the samples of all load generators.
 #[derive(Debug, Default)]
 pub(super) struct LoadTotal {
     /// The connected load generators, and whether the sum contains their latest interval.
@@ -35,7 +34,7 @@ pub(super) struct LoadTotal {
 }
 
 impl LoadTotal {
-    /// Adds the progress of a bench. Returns a sample as soon as it contains all load generators.
+    /// Adds a benchmark's progress. Returns a sample once all load generators have reported.
     pub(super) fn add(&mut self, bench: u64, progress: &BenchProgress) -> Option<LoadSample> {
         if self.benches.is_empty() {
             self.end_us = progress.mono_us.saturating_sub(progress.length_us);
@@ -60,7 +59,7 @@ impl LoadTotal {
         Some(LoadSample { length_us, ..std::mem::take(sum) })
     }
 
-    /// Removes a bench that has ended.
+    /// Removes a benchmark that has exited.
     pub(super) fn remove(&mut self, bench: u64) {
         self.benches.remove(&bench);
     }
@@ -97,6 +96,6 @@ mod tests {
         assert_eq!(total.add(1, &progress(1500, 30, None)).unwrap().ok, 31);
         total.remove(1);
         let after_pause = total.add(3, &progress(9000, 5, None)).unwrap();
-        assert_eq!(after_pause.length_us, 100_000, "the pause without a load is no interval");
+        assert_eq!(after_pause.length_us, 100_000, "idle time does not count towards the interval");
     }
 }

@@ -1,4 +1,4 @@
-//! The load that the page starts: a `raft-client bench` that ends with the supervisor.
+//! The dashboard's workload: a `raft-client bench` that exits with the supervisor.
 
 use std::ffi::OsString;
 use std::path::Path;
@@ -17,21 +17,21 @@ use crate::supervisor::cluster::find_program;
 
 /// The number of concurrent clients.
 const CLIENTS: usize = 10;
-/// How long the load runs.
+/// How long the workload runs.
 const LASTS: Duration = Duration::from_mins(1);
-/// How long a load may take to end after it was asked to.
+/// The grace period for stopping the workload.
 const END_MAX: Duration = Duration::from_secs(3);
-/// The name of the load's files in the run directory, without the extension.
+/// The stem of the workload's files in the run directory.
 const FILES: &str = "page-load";
 
-/// The load that the page starts and stops.
+/// The workload that the dashboard starts and stops.
 #[derive(Clone, Debug)]
 pub(super) struct OwnLoad {
     feed: Feed,
     running: Arc<Mutex<Option<RunningLoad>>>,
 }
 
-/// A running load. The kernel kills the bench when its spawner is dropped.
+/// A running workload. The kernel kills the benchmark when its spawner is dropped.
 #[derive(Debug)]
 struct RunningLoad {
     bench: Bench,
@@ -43,11 +43,11 @@ impl OwnLoad {
         Self { feed, running: Arc::default() }
     }
 
-    /// Starts a load, unless the last one still runs.
+    /// Starts a workload, unless one is already running.
     pub(super) async fn start(&self) -> Result<String, Failure> {
         let mut running = self.running.lock().await;
         if running.is_some() {
-            return Err(Failure::usage("a load is already running"));
+            return Err(Failure::usage("a workload is already running"));
         }
         let run = self.feed.attached().await;
         let load = Load {
@@ -66,14 +66,14 @@ impl OwnLoad {
         let bench = load.start(&spawner, Some(LASTS), &run.run_dir.dir().join(FILES)).await?;
         *running = Some(RunningLoad { bench, _spawner: spawner });
         self.feed.set_own_load(true);
-        Ok(format!("{CLIENTS} clients write for {} s", LASTS.as_secs()))
+        Ok(format!("{CLIENTS} clients are writing for {} s", LASTS.as_secs()))
     }
 
-    /// Ends the load. The bench gets some time to complete its writes.
+    /// Stops the workload, giving it time to complete its in-flight writes.
     pub(super) async fn stop(&self) -> Result<String, Failure> {
         let mut running = self.running.lock().await;
         let Some(RunningLoad { bench, .. }) = &mut *running else {
-            return Err(Failure::usage("the page has started no load"));
+            return Err(Failure::usage("the dashboard is not running a workload"));
         };
         bench.finish();
         if timeout(END_MAX, bench.ended()).await.is_err() {
@@ -81,15 +81,15 @@ impl OwnLoad {
         }
         *running = None;
         self.feed.set_own_load(false);
-        Ok("the load has ended".to_owned())
+        Ok("the workload has stopped".to_owned())
     }
 
-    /// Notices when the load ends by itself. Runs until it is dropped.
+    /// Detects when the workload exits on its own. Runs until dropped.
     pub(super) async fn watch(self) {
         loop {
             sleep(Duration::from_millis(200)).await;
             let mut running = self.running.lock().await;
-            if running.as_mut().is_some_and(|it| it.bench.has_ended()) {
+            if running.as_mut().is_some_and(|load| load.bench.has_ended()) {
                 *running = None;
                 self.feed.set_own_load(false);
             }

@@ -1,4 +1,4 @@
-//! Serves one connection of a browser.
+//! Serves one browser connection. Events are streamed as server-sent events.
 
 use std::convert::Infallible;
 use std::hint::black_box;
@@ -34,38 +34,38 @@ use crate::exit::Failure;
 
 /// How long a browser may take to send a request.
 const REQUEST_MAX: Duration = Duration::from_secs(10);
-/// A page that reads no data for this long is disconnected.
+/// A client that stops reading for this long is disconnected.
 const STALL_MAX: Duration = Duration::from_secs(5);
-/// The time limit of every request except the event stream. Commands may take minutes.
+/// The timeout for every request except the event stream. Commands may take minutes.
 const ANSWER_MAX: Duration = Duration::from_mins(6);
-/// The maximum length of a command from the page.
+/// The maximum size of a command body.
 const COMMAND_BYTES_MAX: usize = 1024;
-/// The maximum amount of data that is buffered for one page.
+/// The buffer limit per connection.
 const BUFFER_BYTES_MAX: usize = 64 << 10;
 
-/// Checks the access of requests, and answers them.
+/// Authenticates and handles requests.
 #[derive(Debug)]
 pub(super) struct PageService {
     pub(super) token: String,
     pub(super) feed: Feed,
-    /// The load of the page. `None` if the run has its own load.
+    /// The dashboard's workload. `None` if the run provides its own.
     pub(super) load: Option<OwnLoad>,
     pub(super) writes: PageWrites,
-    /// The lesson that plays, if there is one.
+    /// The running lesson, if any.
     pub(super) lesson: Mutex<JoinSet<()>>,
     pub(super) readers: Arc<Semaphore>,
 }
 
-/// Detects a page that does not read its data.
+/// Detects a client that has stopped reading.
 #[derive(Debug, Default)]
 struct StallTimeout {
     reads_events: AtomicBool,
-    /// When the page was last given data. 0 if it has asked for more since then.
+    /// When the stream last yielded data. 0 if it has been polled for more since then.
     handed_us: AtomicU64,
 }
 
 impl StallTimeout {
-    /// Returns when the page has read no data for too long.
+    /// Completes once the client has stalled for too long.
     async fn stops(&self) {
         let begun = Instant::now();
         loop {
@@ -95,10 +95,10 @@ pub(super) async fn serve(stream: TcpStream, page: Arc<PageService>) {
     tokio::select! {
         ended = server.serve_connection(TokioIo::new(stream), service) => {
             if let Err(error) = ended {
-                tracing::debug!(%error, "a page has gone");
+                tracing::debug!(%error, "a dashboard client disconnected");
             }
         }
-        () = stall.stops() => tracing::debug!("a page that does not read was dropped"),
+        () = stall.stops() => tracing::debug!("dropped a stalled dashboard client"),
     }
 }
 
@@ -124,26 +124,26 @@ impl PageService {
         response
     }
 
-    /// Accepts only requests with the secret token that was printed at the start, and no requests
-    /// from pages of other servers.
+    /// Requires the secret token that was printed at startup, and rejects cross-origin requests.
     fn admit(&self, headers: &HeaderMap, query: Option<&str>) -> Result<(), &'static str> {
         let mut hosts = headers.get_all(header::HOST).iter();
         let host = match (hosts.next().map(HeaderValue::to_str), hosts.next()) {
             (Some(Ok(host)), None) if is_local_or_address(host) => host,
             _ => {
                 return Err(
-                    "this page has no host name: open it by its IP address and port, or as localhost",
+                    "invalid host name: open the dashboard by its IP address and port, or as \
+                     localhost",
                 );
             }
         };
         let own = format!("http://{host}");
         if headers.get_all(header::ORIGIN).iter().any(|origin| *origin != *own) {
-            return Err("the request comes from another page");
+            return Err("cross-origin requests are not allowed");
         }
         let mut tokens = query.unwrap_or_default().split('&');
         let token = tokens.find_map(|pair| pair.strip_prefix("token=")).unwrap_or_default();
         if !is_same_token(token.as_bytes(), self.token.as_bytes()) {
-            return Err("the token is missing or wrong: use the address that chaos-ctl printed");
+            return Err("missing or invalid token: use the URL that chaos-ctl printed");
         }
         Ok(())
     }
@@ -167,7 +167,7 @@ impl PageService {
             (&Method::POST, "/write") => {
                 require_json(request.headers())?;
                 let begun = self.writes.start(&self.feed).await;
-                answer(begun.map(|(node, number)| format!("x={number} goes to {node}")))
+                answer(begun.map(|(node, number)| format!("sending x={number} to {node}")))
             }
             (&Method::POST, path @ ("/lesson/leader" | "/lesson/vote")) => {
                 require_json(request.headers())?;
@@ -179,23 +179,21 @@ impl PageService {
                 _,
                 "/" | "/events" | "/do" | "/write" | "/load/start" | "/load/stop"
                 | "/lesson/leader" | "/lesson/vote",
-            ) => Err((
-                StatusCode::METHOD_NOT_ALLOWED,
-                "this request needs another method".to_owned(),
-            )),
-            _ => Err((StatusCode::NOT_FOUND, "there is no such page".to_owned())),
+            ) => Err((StatusCode::METHOD_NOT_ALLOWED, "method not allowed".to_owned())),
+            _ => Err((StatusCode::NOT_FOUND, "page not found".to_owned())),
         }
     }
 
     fn events(&self, headers: &HeaderMap, stall: Arc<StallTimeout>) -> Result<Response, Refusal> {
-        let many = |_none| (StatusCode::SERVICE_UNAVAILABLE, "too many pages are open".to_owned());
+        let many =
+            |_none| (StatusCode::SERVICE_UNAVAILABLE, "too many dashboards are open".to_owned());
         let permit = Arc::clone(&self.readers).try_acquire_owned().map_err(many)?;
         let after = headers.get("last-event-id").and_then(|id| id.to_str().ok()?.parse().ok());
         let (missed, reader) = self.feed.read(after.unwrap_or(0));
         let live = stream::unfold(reader, |reader| async {
             let mut reader = reader?;
-            // If the page reads too slowly, it misses lines, and the stream ends here. The page
-            // then connects again and receives the latest events.
+            // A lagging client misses lines, and its stream ends here. It then reconnects and
+            // receives the latest events.
             let line = reader.recv().await.ok()?;
             Some((line, Some(reader)))
         });
@@ -227,7 +225,7 @@ impl PageService {
         let request: FaultRequest =
             serde_json::from_slice(&body).map_err(|error| bad(error.to_string()))?;
         let command = request.command(&self.feed.nodes()).map_err(bad)?;
-        // A command of the user ends the lesson that plays.
+        // A user command aborts the running lesson.
         self.lesson.lock().abort_all();
         answer(self.feed.ask(&command).await.map(|lines| lines.join("\n")))
     }
@@ -239,7 +237,7 @@ impl PageService {
             None => Err(Failure::usage(NEEDS_SLOW_MOTION)),
             Some(true) if playing.is_empty() => {
                 playing.spawn(lesson.play(self.feed.clone(), self.writes.clone()));
-                Ok("the lesson begins".to_owned())
+                Ok("the lesson has started".to_owned())
             }
             Some(_) => {
                 Err(Failure::usage("a lesson needs a leader, three nodes, and no other fault"))
@@ -248,28 +246,31 @@ impl PageService {
     }
 
     async fn switch_load(&self, starts: bool) -> Result<Response, Refusal> {
-        let none = || (StatusCode::CONFLICT, "this page cannot start a load".to_owned());
+        let none = || (StatusCode::CONFLICT, "this dashboard cannot start a workload".to_owned());
         let load = self.load.as_ref().ok_or_else(none)?;
         answer(if starts { load.start().await } else { load.stop().await })
     }
 }
 
-/// Whether the `Host` header has `localhost` or an IP address. A tunnel or a container may change the port. With any
-/// other name, the request may come from a foreign page whose name resolves to this address (DNS rebinding).
+/// Whether the `Host` header is `localhost` or an IP address. A tunnel or a container may change
+/// the port. Any other name could be a DNS rebinding attack.
 fn is_local_or_address(host: &str) -> bool {
     let Ok(authority) = host.parse::<Authority>() else { return false };
     let name = authority.host();
     name == "localhost" || name.trim_matches(['[', ']']).parse::<IpAddr>().is_ok()
 }
 
-/// Accepts only requests with the content type of JSON. A page of another server cannot send it
-/// without a CORS preflight request, which this server refuses.
+/// Requires a JSON content type. Another origin cannot send it without a CORS preflight request,
+/// which this server rejects.
 fn require_json(headers: &HeaderMap) -> Result<(), Refusal> {
     let json = |kind: &HeaderValue| kind.as_bytes().starts_with(b"application/json");
     if headers.get(header::CONTENT_TYPE).is_some_and(json) {
         Ok(())
     } else {
-        Err((StatusCode::UNSUPPORTED_MEDIA_TYPE, "send JSON".to_owned()))
+        Err((
+            StatusCode::UNSUPPORTED_MEDIA_TYPE,
+            "the content type must be application/json".to_owned(),
+        ))
     }
 }
 

@@ -1,4 +1,4 @@
-//! Translates the requests of the page's buttons into commands.
+//! Translates dashboard button presses into commands.
 
 use std::collections::BTreeMap;
 
@@ -57,8 +57,8 @@ impl FaultRequest {
     }
 }
 
-/// The command that heals a target. For a single node it depends on the state: a node that runs can
-/// only have faults of its links.
+/// The command that heals a target. For a single node, it depends on the state: a running node can
+/// only have link faults.
 fn heal(target: Target, nodes: &BTreeMap<u64, NodeState>) -> Result<ControlCommand, String> {
     let named = match &target {
         Target::All => return Ok(ControlCommand::Heal { what: Scope::All }),
@@ -69,20 +69,17 @@ fn heal(target: Target, nodes: &BTreeMap<u64, NodeState>) -> Result<ControlComma
         Some(NodeState::Down) => Ok(ControlCommand::Start { target }),
         Some(NodeState::Paused) => Ok(ControlCommand::Resume { target }),
         Some(_) => Ok(ControlCommand::Heal { what: Scope::Links }),
-        None => Err(format!("{target} has not answered yet")),
+        None => Err(format!("{target} has not responded yet")),
     }
 }
 
-/// A partition that cuts off the largest possible minority. Its nodes are random.
+/// A partition that isolates a random minority of maximum size.
 fn cut_off_a_minority(nodes: &BTreeMap<u64, NodeState>) -> Result<String, String> {
     let mut ids: Vec<u64> = nodes.keys().copied().collect();
     ids.sort_by_cached_key(|_id| rand::random::<u64>());
     let (few, most) = ids.split_at(ids.len().saturating_sub(1) / 2);
     if few.is_empty() {
-        return Err(format!(
-            "a cluster of {} nodes has no minority that can be cut off",
-            ids.len()
-        ));
+        return Err(format!("a {}-node cluster has no minority to cut off", ids.len()));
     }
     let listed = |ids: &[u64]| ids.iter().map(u64::to_string).collect::<Vec<_>>().join(",");
     Ok(format!("{}/{}", listed(few), listed(most)))

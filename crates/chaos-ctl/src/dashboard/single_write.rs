@@ -1,4 +1,4 @@
-//! The write of the page in slow motion: one request to one node, which nobody repeats or forwards.
+//! A slow-motion write: one request to one node, never retried or forwarded.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,16 +16,16 @@ use crate::NodeId;
 use crate::exit::Failure;
 use crate::system::raft::management_client;
 
-/// How long the client waits for its answer.
+/// The response timeout.
 const ANSWER_MAX: Duration = Duration::from_mins(2);
 
-/// The writes that wait for their answers.
+/// The in-flight writes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PageWrites(Arc<Mutex<JoinSet<()>>>);
 
 impl PageWrites {
-    /// Sends a write to the node that claims to lead, and returns this node and the number of the write. The feed
-    /// gets the answer later.
+    /// Sends a write to the node that claims leadership, and returns that node and the write's
+    /// number. The response is delivered to the feed later.
     pub(super) async fn start(&self, feed: &Feed) -> Result<(NodeId, u64), Failure> {
         let config = feed.attached().await.config.clone();
         let begun = feed.change_slow_motion(SlowMotion::begin_write);

@@ -1,5 +1,5 @@
-//! What the page shows in slow motion: the logs and timers of the nodes, what becomes of each write of the
-//! page, and a sentence about the latest change.
+//! The slow-motion view: each node's log and election timer, the progress of each dashboard write,
+//! and a description of the latest change.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -12,15 +12,15 @@ use serde_json::{Value, json};
 use crate::NodeId;
 use crate::events::{Event, Traces};
 
-/// The number of writes that the page lists.
+/// The number of writes that the dashboard lists.
 const WRITES_MAX: usize = 5;
 
 /// Two reports of the same timer can differ by this many microseconds. A larger difference means
-/// that the timer was restarted.
+/// that the timer was reset.
 const TIMER_JITTER_US: u64 = 150_000;
 
 const STARTING: &str =
-    "The nodes have started. They know no leader, and wait until a timer runs out.";
+    "All nodes start as followers. There is no leader yet, so they wait for an election timeout.";
 
 pub(super) const NEEDS_SLOW_MOTION: &str = "this needs `up --slow`";
 
@@ -28,15 +28,15 @@ pub(super) const NEEDS_SLOW_MOTION: &str = "this needs `up --slow`";
 #[derive(Debug, Default)]
 pub(super) struct SlowMotion {
     nodes: BTreeMap<u64, TracedNode>,
-    /// When the election timer of each node runs out, on the monotonic clock.
+    /// When each node's election timer expires, on the monotonic clock.
     timeouts: BTreeMap<u64, u64>,
     writes: VecDeque<PageWrite>,
-    /// The senders and recipients of the links that are cut.
+    /// The cut links, as sender and recipient.
     pub(super) cuts: Vec<(u64, u64)>,
     pub(super) news: String,
-    /// The stage of the lesson that plays.
+    /// The current stage of the running lesson.
     pub(super) lesson: Option<&'static str>,
-    /// Whether a node has refused its vote since the lesson began.
+    /// Whether a node has denied a vote since the lesson started.
     pub(super) has_refusal: bool,
 }
 
@@ -47,7 +47,7 @@ struct TracedNode {
     trace: GetTraceResponse,
 }
 
-/// How a write has ended for its client.
+/// The outcome of a write, as its client sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum WriteAnswer {
     Acknowledged { index: u64 },
@@ -59,12 +59,12 @@ pub(super) enum WriteAnswer {
 #[derive(Debug, Default)]
 struct PageWrite {
     number: u64,
-    /// The node that got the write, its term, and the end of its log before.
+    /// The node that received the write, and its term and last log index at that time.
     node: u64,
     term: u64,
     after: u64,
     index: Option<u64>,
-    /// The highest number of nodes that had the entry at once.
+    /// The highest number of nodes that held the entry at the same time.
     copies: usize,
     fate: EntryFate,
     was_cut_off: bool,
@@ -79,18 +79,20 @@ pub(super) enum EntryFate {
     Committed,
     /// Another entry is committed at its index.
     Superseded,
-    /// The node that got the write has this other entry, too.
+    /// The other entry has also overwritten it on the node that received the write.
     Replaced,
 }
 
 impl SlowMotion {
-    /// Takes an event into account. `words` is its sentence.
+    /// Processes an event and its description.
     pub(super) fn note(&mut self, event: &Event, words: Option<&str>) {
         let is_news = match event {
-            // The attempts of a node that is cut off, or has just come back, would hide what the others do.
+            // Election attempts by a node that is isolated, or has just rejoined, would drown out
+            // what the others are doing.
             Event::Step { step } => {
-                let is_cut_off = self.nodes.get(&step.node).is_some_and(|it| it.state.is_cut_off);
-                let has_leader = self.claimant().is_some_and(|it| !it.state.is_cut_off);
+                let is_cut_off =
+                    self.nodes.get(&step.node).is_some_and(|node| node.state.is_cut_off);
+                let has_leader = self.claimant().is_some_and(|node| !node.state.is_cut_off);
                 self.has_refusal |= step.refusal.is_some();
                 match step.kind {
                     StepKind::QuorumLost
@@ -108,7 +110,7 @@ impl SlowMotion {
         };
         if is_news && let Some(words) = words {
             self.news = format!("{words}.");
-            // The other sentences begin with the name of a node.
+            // The other sentences start with a node name.
             if matches!(event, Event::Over { outcome: FaultOutcome::Installed, .. })
                 && let Some(first) = self.news.get_mut(..1)
             {
@@ -117,19 +119,21 @@ impl SlowMotion {
         }
     }
 
-    /// Takes the states and the traces of the nodes into account.
+    /// Records the nodes' latest states and traces.
     pub(super) fn see(&mut self, now_us: u64, states: &[StateLine], traces: &Traces) {
         for state in states {
             let TracedNode { state: before, trace } = self.nodes.entry(state.node).or_default();
             let node = state.node;
             let leads = state.role == Role::Leader;
             if leads && state.is_cut_off && !before.is_cut_off {
-                self.news = format!("n{node} is cut off, but still believes that it leads.");
+                self.news =
+                    format!("n{node} is cut off, but still believes that it is the leader.");
             } else if before.role == Role::Leader
                 && matches!(state.state, NodeState::Down | NodeState::Paused)
             {
                 self.news = format!(
-                    "n{node} is {}, so no message restarts the timers of the others. (At full speed, they notice an exit at once.)",
+                    "n{node} is {}, so no heartbeats reset the followers' election timers. (At \
+                     full speed, they detect an exit immediately.)",
                     state.state
                 );
             }
@@ -153,35 +157,41 @@ impl SlowMotion {
         }
     }
 
-    /// Whether a cluster of three or more nodes has a leader, equal logs, and neither a fault nor a lesson.
+    /// Whether a cluster of three or more nodes has a leader, equal logs, and neither a fault nor a
+    /// lesson.
     pub(super) fn allows_lesson(&self) -> bool {
-        let are_up = self.nodes.values().all(|it| it.state.state == NodeState::Up);
+        let are_up = self.nodes.values().all(|node| node.state.state == NodeState::Up);
         let is_calm = are_up && self.cuts.is_empty() && self.lesson.is_none();
         is_calm && self.nodes.len() >= 3 && self.claimant().is_some() && self.have_equal_logs()
     }
 
     /// Whether all nodes have the same entries, and know that they are committed.
     pub(super) fn have_equal_logs(&self) -> bool {
-        let last = self.nodes.values().map(|it| it.state.last).max();
-        self.nodes.values().all(|it| it.state.commit > 0 && Some(it.state.commit) == last)
+        let last = self.nodes.values().map(|node| node.state.last).max();
+        self.nodes.values().all(|node| node.state.commit > 0 && Some(node.state.commit) == last)
     }
 
-    /// What has become of the write with this number.
+    /// The fate of the write with this number.
     pub(super) fn fate_of(&self, number: u64) -> EntryFate {
-        self.writes.iter().find(|it| it.number == number).map(|it| it.fate).unwrap_or_default()
+        self.writes
+            .iter()
+            .find(|write| write.number == number)
+            .map(|write| write.fate)
+            .unwrap_or_default()
     }
 
-    /// The node that claims to lead the latest term. A client does not know whether it is cut off.
+    /// The node that claims leadership in the highest term. A client cannot tell whether it is
+    /// isolated.
     fn claimant(&self) -> Option<&TracedNode> {
         self.nodes
             .values()
-            .filter(|it| it.state.role == Role::Leader)
-            .max_by_key(|it| it.state.term)
+            .filter(|node| node.state.role == Role::Leader)
+            .max_by_key(|node| node.state.term)
     }
 
-    /// Lists a new write, and returns its node and its number.
+    /// Registers a new write, and returns its node and number.
     pub(super) fn begin_write(&mut self) -> Result<(NodeId, u64), &'static str> {
-        let TracedNode { state, trace } = self.claimant().ok_or("no node leads")?;
+        let TracedNode { state, trace } = self.claimant().ok_or("there is no leader")?;
         let write = PageWrite {
             number: self.writes.back().map_or(1, |last| last.number + 1),
             node: state.node,
@@ -191,38 +201,38 @@ impl SlowMotion {
         };
         if self.writes.len() == WRITES_MAX {
             self.writes
-                .pop_front_if(|it| it.answer.is_some())
-                .ok_or("too many writes are waiting")?;
+                .pop_front_if(|oldest| oldest.answer.is_some())
+                .ok_or("too many writes are pending")?;
         }
         let begun = (NodeId(write.node), write.number);
         self.writes.push_back(write);
         Ok(begun)
     }
 
-    /// Records the answer to a write.
+    /// Records the outcome of a write.
     pub(super) fn end_write(&mut self, number: u64, answer: WriteAnswer) {
-        if let Some(write) = self.writes.iter_mut().find(|it| it.number == number) {
+        if let Some(write) = self.writes.iter_mut().find(|write| write.number == number) {
             write.answer = Some(answer);
         }
     }
 
-    /// Finds the entry of each write in the logs, and updates its sentence.
+    /// Finds each write's entry in the logs, and updates its description.
     fn follow_writes(&mut self) {
         // The term and the index of the last entry that belongs to an earlier write.
         let mut taken = (0, 0);
         for write in &mut self.writes {
             let TracedNode { state: own, trace } = &self.nodes[&write.node];
-            // A node appends its writes in their order.
-            let is_next = |it: &&TraceEntry| {
-                it.is_command
-                    && it.term == write.term
-                    && write.after < it.index
-                    && taken < (it.term, it.index)
+            // A node appends writes in order.
+            let is_next = |entry: &&TraceEntry| {
+                entry.is_command
+                    && entry.term == write.term
+                    && write.after < entry.index
+                    && taken < (entry.term, entry.index)
             };
             write.index = match write.answer {
                 Some(WriteAnswer::Acknowledged { index }) => Some(index),
                 Some(WriteAnswer::Refused(_)) => None,
-                _ => write.index.or(trace.entries.iter().find(is_next).map(|it| it.index)),
+                _ => write.index.or(trace.entries.iter().find(is_next).map(|entry| entry.index)),
             };
             if let Some(index) = write.index {
                 taken = (write.term, index);
@@ -241,11 +251,12 @@ impl SlowMotion {
 
     fn headline(&self) -> String {
         let all = self.nodes.len();
-        let able = self.nodes.values().filter(|it| !is_missing(&it.state)).count();
+        let able = self.nodes.values().filter(|node| !is_missing(&node.state)).count();
         let needed = all / 2 + 1;
         if able < needed.min(all) {
             format!(
-                "Only {able} of {all} nodes can take part, and a leader needs {needed}. End the faults to go on."
+                "Only {able} of {all} nodes can vote, but a leader needs {needed} votes. Heal the \
+                 faults to continue."
             )
         } else if self.news.is_empty() {
             STARTING.to_owned()
@@ -254,12 +265,12 @@ impl SlowMotion {
         }
     }
 
-    /// Everything that the page draws.
+    /// Everything that the slow-motion view draws.
     pub(super) fn json(&self) -> Value {
         let nodes = self.nodes.values().map(|TracedNode { state, trace }| {
             let entries = trace.entries.iter().map(|entry| {
                 let owns_entry =
-                    |it: &&PageWrite| (it.index, it.term) == (Some(entry.index), entry.term);
+                    |write: &&PageWrite| (write.index, write.term) == (Some(entry.index), entry.term);
                 let other = if entry.is_command { "write" } else { "" };
                 let name =
                     self.writes.iter().find(owns_entry).map_or(other.to_owned(), PageWrite::name);
@@ -275,13 +286,13 @@ impl SlowMotion {
                 "entries": entries.collect::<Vec<_>>(),
             })
         });
-        let writes = self.writes.iter().rev().map(|it| {
-            let is_acknowledged = matches!(it.answer, Some(WriteAnswer::Acknowledged { .. }));
-            let is_committed = it.fate == EntryFate::Committed;
-            let is_appended = it.index.is_some();
-            let is_on_majority = self.nodes.len() < 2 * it.copies;
+        let writes = self.writes.iter().rev().map(|write| {
+            let is_acknowledged = matches!(write.answer, Some(WriteAnswer::Acknowledged { .. }));
+            let is_committed = write.fate == EntryFate::Committed;
+            let is_appended = write.index.is_some();
+            let is_on_majority = self.nodes.len() < 2 * write.copies;
             let stages = [is_appended, is_on_majority, is_committed, is_acknowledged];
-            json!({"name": it.name(), "stages": stages, "is_lost": it.fate >= EntryFate::Superseded, "text": it.text})
+            json!({"name": write.name(), "stages": stages, "is_lost": write.fate >= EntryFate::Superseded, "text": write.text})
         });
         json!({
             "news": self.headline(),
@@ -318,7 +329,8 @@ impl PageWrite {
         let mut copies = 0;
         let mut is_overwritten = false;
         for (id, TracedNode { trace, .. }) in nodes {
-            let Some(entry) = trace.entries.iter().find(|it| Some(it.index) == self.index) else {
+            let Some(entry) = trace.entries.iter().find(|entry| Some(entry.index) == self.index)
+            else {
                 continue;
             };
             copies += usize::from(entry.term == self.term);
@@ -332,7 +344,8 @@ impl PageWrite {
                 is_overwritten = true;
             }
         }
-        // Before another entry is committed at its index, a later leader may still restore the entry.
+        // Before another entry is committed at its index, a later leader may still restore the
+        // entry.
         if is_overwritten && self.fate == EntryFate::Superseded {
             self.fate = EntryFate::Replaced;
         }
@@ -348,30 +361,34 @@ impl PageWrite {
         let cause =
             if self.was_cut_off { format!("n{node} was cut off, so ") } else { String::new() };
         let too_few =
-            format!("{cause}only {copies} of {all} nodes stored it, and a commit needs {needed}");
+            format!("{cause}only {copies} of {all} nodes stored it, but a commit needs {needed}");
         match (&self.answer, self.fate) {
-            (Some(WriteAnswer::Refused(why)), _) => format!("n{node} has refused {name}: {why}."),
+            (Some(WriteAnswer::Refused(why)), _) => format!("n{node} rejected {name}: {why}."),
             (Some(WriteAnswer::Acknowledged { .. }), _) => {
                 format!(
-                    "{name} is committed, because a majority stores it, and n{node} has acknowledged it."
+                    "{name} is committed, because it is replicated on a majority. n{node} has \
+                     acknowledged it."
                 )
             }
             (Some(WriteAnswer::Unknown), EntryFate::Committed) => {
                 format!(
-                    "{name} is committed after all, but its client had no answer from n{node} in time."
+                    "{name} is committed after all, but n{node} did not respond to the client in \
+                     time."
                 )
             }
             (None, EntryFate::Committed) => format!("{name} is committed."),
             (_, EntryFate::Replaced) => {
                 format!(
-                    "{name} was never acknowledged, and is now replaced: {too_few}. Its client must write again."
+                    "{name} was never acknowledged, and is now overwritten: {too_few}. The client \
+                     must retry."
                 )
             }
             (_, EntryFate::Superseded) => format!(
-                "{name} will never be acknowledged: {too_few}. The others have committed another entry in its place."
+                "{name} will never be acknowledged: {too_few}. The other nodes have committed a \
+                 different entry at its index."
             ),
             (Some(WriteAnswer::Unknown), _) if self.index.is_none() => {
-                format!("n{node} has not answered {name}.")
+                format!("n{node} has not responded to {name}.")
             }
             _ if self.index.is_none() => format!("{name} is on its way to n{node}."),
             _ if copies < needed && !leads => {
@@ -379,11 +396,16 @@ impl PageWrite {
             }
             _ if copies < needed => {
                 format!(
-                    "n{node} has appended {name} to its log, and waits until a majority stores it."
+                    "n{node} has appended {name} to its log, and is replicating it to the \
+                     followers."
                 )
             }
-            _ if !leads => format!("A majority stores {name}, but no leader has committed it yet."),
-            _ => format!("A majority stores {name}, and n{node} waits for the replies."),
+            _ if !leads => {
+                format!("{name} is replicated on a majority, but no leader has committed it yet.")
+            }
+            _ => format!(
+                "{name} is replicated on a majority, and n{node} is waiting for the responses."
+            ),
         }
     }
 }
@@ -392,7 +414,8 @@ impl PageWrite {
 mod tests {
     use super::*;
 
-    /// Shows three nodes, each with the terms of its entries and its commit index. n1 leads term 1.
+    /// Reports three nodes, each with its entries' terms and its commit index. n1 is the leader in
+    /// term 1.
     fn see(page: &mut SlowMotion, is_cut_off: bool, logs: [(&[u64], u64); 3]) -> String {
         let state =
             |node| StateLine { node, state: NodeState::Up, term: 1, ..StateLine::default() };
@@ -411,15 +434,15 @@ mod tests {
         let mut page = SlowMotion::default();
         let old = (&[1][..], 1);
         let new = (&[1, 2][..], 2);
-        assert_eq!(page.begin_write(), Err("no node leads"));
+        assert_eq!(page.begin_write(), Err("there is no leader"));
         see(&mut page, false, [old; 3]);
-        assert!(see(&mut page, true, [old; 3]).ends_with("still believes that it leads."));
+        assert!(see(&mut page, true, [old; 3]).ends_with("still believes that it is the leader."));
         assert_eq!(page.begin_write(), Ok((NodeId(1), 1)));
-        let why = "n1 was cut off, so only 1 of 3 nodes stored it, and a commit needs 2.";
+        let why = "n1 was cut off, so only 1 of 3 nodes stored it, but a commit needs 2.";
         for (is_cut_off, logs, start) in [
             (true, [(&[1, 1][..], 1), old, old], "x=1 is not acknowledged yet"),
             (true, [(&[1, 1][..], 1), new, new], "x=1 will never be acknowledged"),
-            (false, [new; 3], "x=1 was never acknowledged, and is now replaced"),
+            (false, [new; 3], "x=1 was never acknowledged, and is now overwritten"),
         ] {
             let news = see(&mut page, is_cut_off, logs);
             assert!(news.starts_with(&format!("{start}: {why}")), "{news}");
@@ -434,7 +457,7 @@ mod tests {
         let new = (&[1, 1][..], 1);
         see(&mut page, false, [old; 3]);
         page.begin_write().unwrap();
-        assert!(see(&mut page, false, [new; 3]).contains("waits for the replies"));
+        assert!(see(&mut page, false, [new; 3]).contains("is waiting for the responses"));
         assert!(see(&mut page, true, [new; 3]).contains("no leader has committed it yet"));
     }
 

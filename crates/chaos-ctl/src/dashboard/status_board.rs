@@ -1,5 +1,5 @@
-//! The part of the page that is written in words: the state of the cluster, the latest fault with its
-//! cost, the nodes, and the useful buttons.
+//! The textual part of the dashboard: the cluster state, the latest fault and its cost, the nodes,
+//! and the available buttons.
 
 use std::collections::BTreeSet;
 
@@ -14,17 +14,17 @@ use super::slow_motion::SlowMotion;
 use super::words;
 use crate::events::{Event, Traces};
 
-/// Collects what happens, and describes it.
+/// Tracks events and node states, and describes them.
 #[derive(Debug, Default)]
 pub(super) struct StatusBoard {
     pub(super) cluster: ClusterPicture,
     pub(super) fault: FaultHeadline,
-    /// Whether the page has started a load. `None` if it cannot start one.
+    /// Whether the dashboard's workload is running. `None` if it cannot start one.
     pub(super) own_load: Option<bool>,
     pub(super) slow: Option<SlowMotion>,
 }
 
-/// The texts of the page.
+/// The status as it is sent to the browser.
 #[derive(Debug, Serialize)]
 struct Status {
     cluster: Headline,
@@ -44,15 +44,13 @@ impl StatusBoard {
         Self { own_load: (kind == RunKind::Cluster).then_some(false), slow, ..Self::default() }
     }
 
-    /// Takes an event into account. Returns it as a sentence, if the page lists it.
+    /// Processes an event. Returns its description, if the dashboard lists it.
     pub(super) fn note(&mut self, now_us: u64, event: &Event) -> Option<String> {
         self.fault.note(now_us, event, self.cluster.leader_term());
         let words = match event {
             Event::Over { number, fault, outcome, evidence } => {
                 match (self.cluster.faults.get(number), *outcome) {
-                    (Some(what), FaultOutcome::Installed) => {
-                        Some(format!("this fault is over: {what}"))
-                    }
+                    (Some(what), FaultOutcome::Installed) => Some(format!("fault healed: {what}")),
                     (Some(what), _) => Some(format!("{what}: not confirmed: {evidence}")),
                     // Kills and pauses have events of their own.
                     (None, FaultOutcome::Installed) => None,
@@ -76,7 +74,7 @@ impl StatusBoard {
         }
     }
 
-    /// All texts as JSON.
+    /// The status as JSON.
     pub(super) fn to_json(&self) -> String {
         let status = Status {
             cluster: self.cluster.headline(),
@@ -87,7 +85,7 @@ impl StatusBoard {
             system: self.cluster.foreign.clone(),
             slow: self.slow.as_ref().map(SlowMotion::json),
         };
-        serde_json::to_string(&status).expect("plain data becomes JSON")
+        serde_json::to_string(&status).expect("plain data serialises to JSON")
     }
 }
 
@@ -111,7 +109,7 @@ mod tests {
         };
         assert_eq!(
             over(1, FaultOutcome::Installed).unwrap(),
-            "this fault is over: n3 cut off from all others"
+            "fault healed: n3 cut off from all others"
         );
         assert_eq!(over(2, FaultOutcome::Installed), None);
         assert_eq!(over(3, FaultOutcome::Skipped).unwrap(), "partition skipped: 8 bytes held back");

@@ -1,10 +1,10 @@
-//! Describes events in sentences for the page.
+//! Human-readable event descriptions for the dashboard.
 
 use chaos_files::states::Role;
 
 use crate::events::{Event, HumanMicros, counted, leads};
 
-/// The nodes in words: `n1`, `n1 and n2`, `n1, n2 and n3`.
+/// Formats a list of nodes: `n1`, `n1 and n2`, `n1, n2 and n3`.
 pub(super) fn nodes(ids: &[u64]) -> String {
     let names: Vec<String> = ids.iter().map(|id| format!("n{id}")).collect();
     match names.split_last() {
@@ -19,11 +19,11 @@ fn who(node: u64, role: Role) -> String {
     if role == Role::Unknown { format!("n{node}") } else { format!("n{node} ({role})") }
 }
 
-/// The event as a sentence. `None` if the page does not list it.
+/// Describes an event. `None` if the dashboard does not list it.
 pub(super) fn event(event: &Event) -> Option<String> {
     Some(match event {
         Event::Begin { cluster, nodes, .. } => {
-            format!("cluster {cluster} with {} starts", counted(*nodes, "node"))
+            format!("starting cluster {cluster} with {}", counted(*nodes, "node"))
         }
         // Node 0 means that the system does not report its leader.
         Event::Ready { took_us, node: 0, .. } => {
@@ -33,11 +33,11 @@ pub(super) fn event(event: &Event) -> Option<String> {
             format!("the cluster is ready after {}; {}", HumanMicros(*took_us), leads(*node, *term))
         }
         Event::Order { what } => format!("command: {what}"),
-        Event::Refused { what, why } => format!("the supervisor refused `{what}`: {why}"),
+        Event::Refused { what, why } => format!("the supervisor rejected `{what}`: {why}"),
         Event::Kill { node, role, signal, .. } => {
             format!("{} killed with {signal}", who(*node, *role))
         }
-        Event::Terminate { node, role, .. } => format!("{} told to stop", who(*node, *role)),
+        Event::Terminate { node, role, .. } => format!("{} is being stopped", who(*node, *role)),
         Event::Pause { node, role, .. } => format!("{} paused", who(*node, *role)),
         Event::Resume { node, paused_us } => {
             format!("n{node} resumed after {}", HumanMicros(*paused_us))
@@ -59,25 +59,25 @@ pub(super) fn event(event: &Event) -> Option<String> {
             let took = HumanMicros(*took_us);
             format!("n{node} has caught up: {entries} in {took}")
         }
-        // The kill is an event of its own.
+        // The kill is a separate event.
         Event::Ended { is_signal: true, .. } | Event::Other | Event::Over { .. } => return None,
         Event::Ended { node, cause, .. } => format!("n{node} exited because of the fault: {cause}"),
         Event::Crash { node, cause, .. } => format!("n{node} crashed: {cause}"),
         Event::Hung { node, after_us, .. } => {
             format!("n{node} did not stop within {}, and was killed", HumanMicros(*after_us))
         }
-        Event::Join { node, .. } => format!("n{node} started, and waits to be added"),
+        Event::Join { node, .. } => format!("n{node} started, and is waiting to be added"),
         Event::Change { before, after, .. } => {
-            format!("the members changed from {} to {}", nodes(before), nodes(after))
+            format!("membership changed from {} to {}", nodes(before), nodes(after))
         }
-        Event::Told { node, .. } => format!("n{node} knows that it was removed"),
+        Event::Told { node, .. } => format!("n{node} learned of its removal"),
         Event::Diverged { node, other, index, .. } => {
             format!("n{node} and n{other} have different states at index {index}")
         }
         Event::Note { text, .. } => text.clone(),
         Event::Stop { reason } => format!("the cluster is stopping: {reason}"),
-        Event::Stopped { leftovers: 0, .. } => "all processes have ended".to_owned(),
-        Event::Stopped { leftovers, .. } => format!("{leftovers} processes are still running"),
+        Event::Stopped { leftovers: 0, .. } => "all processes have exited".to_owned(),
+        Event::Stopped { leftovers, .. } => format!("processes still running: {leftovers}"),
     })
 }
 

@@ -1,5 +1,5 @@
-//! Tracks how long the latest faults stopped the writes. The responses to commands, the event log,
-//! a scenario's output and the dashboard all take their numbers from here.
+//! Tracks how long recent faults stalled writes. Command responses, the event log, scenario output
+//! and the dashboard all take their numbers from here.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fs::File;
@@ -14,12 +14,12 @@ use parking_lot::Mutex;
 
 /// Faults within this time count as one, in microseconds.
 const TOGETHER_US: u64 = 100_000;
-/// A source that has reported nothing for this time measures nothing.
+/// A source that has not reported for this long is ignored.
 const SILENCE_MAX_US: u64 = 1_000_000;
-/// The number of faults that are kept.
+/// The number of faults to retain.
 const FAULTS_MAX: usize = 32;
 
-/// Attributes the pauses of the writes to faults while the cluster runs. Clones share their state.
+/// Attributes write gaps to faults while the cluster is running. Clones share their state.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CostTracker(Arc<Mutex<Costs>>);
 
@@ -27,21 +27,22 @@ pub(crate) struct CostTracker(Arc<Mutex<Costs>>);
 struct Costs {
     sources: BTreeMap<u64, (SourceKind, LivePauses)>,
     last_source: u64,
-    /// The number of operations that each bench has reported as answered.
+    /// The number of completed operations that each benchmark has reported.
     answered: BTreeMap<u64, u64>,
-    /// The bench whose pauses count, if it writes.
+    /// The benchmark whose gaps take precedence, if it is writing.
     preferred_pid: Option<i32>,
-    /// Receives the progress of the preferred bench, for the report.
+    /// Receives the preferred benchmark's progress, for the report.
     progress_file: Option<File>,
     faults: VecDeque<TrackedFault>,
     leader: Option<u64>,
     is_stopping: bool,
 }
 
-/// Who measures pauses.
+/// What measures the write gaps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum SourceKind {
-    /// The supervisor, which polls the commit index. This is less precise, but works with any client.
+    /// The supervisor, which polls the commit index. This is less precise, but works with any
+    /// client.
     CommitIndex,
     Bench {
         pid: Option<i32>,
@@ -54,17 +55,17 @@ impl SourceKind {
     }
 }
 
-/// A fault with its effect. Faults that follow before the writes go on belong to it.
+/// A fault and its effect. Faults injected before writes resume are merged into it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct TrackedFault {
     pub(crate) span: FaultSpan,
     pub(crate) effect: WriteEffect,
-    /// When the last fault that belongs to this one began.
+    /// When the last merged fault started.
     last_us: u64,
     source: Option<u64>,
 }
 
-/// A source of pauses. Dropping it ends its measurement.
+/// A source of write gaps. Dropping it ends its measurement.
 #[derive(Debug)]
 pub(crate) struct PauseSource {
     tracker: CostTracker,
@@ -103,31 +104,31 @@ impl CostTracker {
         PauseSource { tracker: self.clone(), id }
     }
 
-    /// Lets the pauses of this bench count, however many others write. They are kept until the
+    /// Prefers this benchmark's gaps over those of any other writer. They are retained until the
     /// caller releases them with [`LivePauses::keep_from`].
     pub(crate) fn prefer_bench(&self, pid: Option<i32>) {
         self.0.lock().preferred_pid = pid;
         self.with_preferred(|pauses| pauses.keep_from(0));
     }
 
-    /// Writes the further progress of the preferred bench to this file.
+    /// Writes the preferred benchmark's progress to this file from now on.
     pub(crate) fn save_progress(&self, file: File) {
         self.0.lock().progress_file = Some(file);
     }
 
-    /// Calls `read` with the pauses of the preferred bench. `None` if that bench is not connected.
+    /// Calls `read` with the preferred benchmark's gaps. `None` if it is not connected.
     pub(crate) fn with_preferred<T>(&self, read: impl FnOnce(&mut LivePauses) -> T) -> Option<T> {
         let Costs { sources, preferred_pid, .. } = &mut *self.0.lock();
         let (_, pauses) = sources.values_mut().find(|(kind, _)| kind.has_pid(*preferred_pid))?;
         Some(read(pauses))
     }
 
-    /// The number of benches that have had at least this many answers.
+    /// The number of benchmarks that have received at least this many responses.
     pub(crate) fn benches_with(&self, answers: u64) -> usize {
         self.0.lock().answered.values().filter(|answered| answers <= **answered).count()
     }
 
-    /// Whether a bench would measure a fault at this time.
+    /// Whether a benchmark would measure a fault at this time.
     pub(crate) fn has_bench(&self, now_us: u64) -> bool {
         let costs = self.0.lock();
         let Some(id) = costs.best_source(now_us) else { return false };
@@ -135,7 +136,7 @@ impl CostTracker {
         *kind != SourceKind::CommitIndex
     }
 
-    /// Takes an event into account.
+    /// Processes an event.
     pub(crate) fn note(&self, now_us: u64, event: &Event) {
         let mut costs = self.0.lock();
         match *event {
@@ -164,20 +165,23 @@ impl CostTracker {
         self.0.lock().faults.back().copied()
     }
 
-    /// The worst effect of the faults that began in this time. It is final when all effects are.
+    /// The worst effect of the faults that started in this window. It is final once all effects
+    /// are.
     pub(crate) fn effect(&self, during: Window) -> WriteEffect {
         let costs = self.0.lock();
         let faults = costs.faults.iter();
-        let faults =
-            faults.filter(|it| during.from_us <= it.last_us && it.span.at_us <= during.to_us);
-        let worst = faults.map(|it| it.effect).max_by_key(|it| (!it.is_final(), it.outage_us()));
+        let faults = faults
+            .filter(|fault| during.from_us <= fault.last_us && fault.span.at_us <= during.to_us);
+        let worst = faults
+            .map(|fault| fault.effect)
+            .max_by_key(|effect| (!effect.is_final(), effect.outage_us()));
         worst.unwrap_or(WriteEffect::Unknown)
     }
 }
 
 impl Costs {
-    /// The source that measures a fault at this time: the preferred bench, else the bench with the most
-    /// writes, else the commit index.
+    /// The source that measures a fault at this time: the preferred benchmark, else the one with
+    /// the most writes, else the commit index.
     fn best_source(&self, now_us: u64) -> Option<u64> {
         let ranks = self.sources.iter().filter_map(|(id, (kind, pauses))| {
             let BenchProgress { mono_us, writes, waiting_us, .. } = *pauses.latest();
@@ -220,23 +224,26 @@ impl Costs {
         if !kind.has_pid(self.preferred_pid) {
             return;
         }
-        // The final report of the bench has the pauses.
+        // The gaps are in the benchmark's final report.
         let progress = BenchProgress { pauses_us: None, ..*progress };
-        let line = serde_json::to_string(&progress).expect("plain data becomes JSON") + "\n";
+        let line = serde_json::to_string(&progress).expect("plain data serialises to JSON") + "\n";
         if let Err(error) = file.write_all(line.as_bytes()) {
-            tracing::warn!(%error, "could not save the progress of the load");
+            tracing::warn!(%error, "could not save the workload's progress");
             self.progress_file = None;
         }
     }
 
-    /// Updates the faults that this source measures. Without progress, the source has ended.
+    /// Updates the faults that this source measures. `progress` is `None` once the source has
+    /// closed.
     fn update(&mut self, id: u64, progress: Option<&BenchProgress>) {
         let Some((_, pauses)) = self.sources.get_mut(&id) else { return };
         if let Some(progress) = progress {
             pauses.record(progress);
         }
-        let open =
-            self.faults.iter_mut().filter(|it| it.source == Some(id) && !it.effect.is_final());
+        let open = self
+            .faults
+            .iter_mut()
+            .filter(|fault| fault.source == Some(id) && !fault.effect.is_final());
         for fault in open {
             fault.effect = pauses.effect(fault.span, progress.is_none());
         }
@@ -251,7 +258,7 @@ pub(crate) mod tests {
         Event::Kill { node, role, pid: 7, signal: "SIGKILL".to_owned(), running: 2, nodes: 3 }
     }
 
-    /// The progress until `end_ms`. The longest pause has a start and an end.
+    /// The progress up to `end_ms`. `pause_ms` is the start and end of the longest gap.
     pub(crate) fn progress(end_ms: u64, pause_ms: [u64; 2], waiting_ms: u64) -> BenchProgress {
         BenchProgress {
             mono_us: end_ms * 1000,
@@ -278,7 +285,7 @@ pub(crate) mod tests {
                 source.record(&BenchProgress { writes, ..progress(1000, [948, 950], 0) });
             }
             assert_eq!(tracker.has_bench(1_000_000), second > 0);
-            assert!(!tracker.has_bench(2_000_000), "the benches are silent");
+            assert!(!tracker.has_bench(2_000_000), "the benchmarks have stopped reporting");
             tracker.note(1_000_000, &kill(2, Role::Leader));
             for (source, length_ms) in sources.iter().zip([50, 60, 70]) {
                 source.record(&progress(1400, [999, 999 + length_ms], 0));

@@ -1,4 +1,4 @@
-//! Distributes the events of a run.
+//! Fans a run's events out to their consumers.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -26,11 +26,11 @@ use crate::output::{self, Output, TextWidth};
 /// How events are shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Format {
-    /// Readable text.
+    /// Human-readable text.
     Text,
     /// The lines of events.jsonl.
     Json,
-    /// Readable text, without the events that every fault causes.
+    /// Human-readable text, without the routine events that every fault causes.
     #[value(skip)]
     Brief,
     /// No output.
@@ -39,7 +39,7 @@ pub(crate) enum Format {
 }
 
 impl Format {
-    /// Whether the output is text for people.
+    /// Whether the output is human-readable.
     pub(crate) fn is_text(self) -> bool {
         matches!(self, Self::Text | Self::Brief)
     }
@@ -53,11 +53,10 @@ impl Format {
     }
 }
 
-/// The latest steps and entries of the nodes that have answered.
+/// The latest steps and entries of the nodes that responded.
 pub(crate) type Traces = BTreeMap<NodeId, GetTraceResponse>;
 
-/// Receives what happens in a run while the run goes on. The run waits for the calls, so they must
-/// return at once.
+/// Observes a run in progress. The calls are synchronous, so they must not block.
 pub(crate) trait EventSink: fmt::Debug + Send + Sync {
     /// An event, with its line in events.jsonl.
     fn event(&self, event: &Event, line: &str);
@@ -65,28 +64,27 @@ pub(crate) trait EventSink: fmt::Debug + Send + Sync {
     /// The states of all nodes, and their traces.
     fn states(&self, states: &[StateLine], traces: &Traces);
 
-    /// Whether the sink wants to see every message between the nodes, from their start.
+    /// Whether the sink wants every peer message since the nodes started.
     fn wants_messages(&self) -> bool;
 
-    /// New messages between the nodes, if the sink wants them.
+    /// New peer messages, if the sink wants them.
     fn messages(&self, messages: &[MessageLine]);
 
-    /// The senders and recipients of all links that are cut now.
+    /// All currently cut links, as sender and recipient.
     fn cuts(&self, cuts: Vec<(u64, u64)>);
 
-    /// The progress of the bench with this number.
+    /// The progress of the benchmark with this ID.
     fn bench_progress(&self, bench: u64, progress: &BenchProgress);
 
-    /// The bench with this number has ended.
+    /// The benchmark with this ID has exited.
     fn bench_ended(&self, bench: u64);
 }
 
-/// Distributes the events of a run: to the event log, to the terminal, to the summary, and to a
-/// sink.
+/// Fans a run's events out to the event log, the terminal, the summary and a sink.
 #[derive(Debug)]
 pub(crate) struct Journal {
     file: File,
-    /// A second file, which gets only the events of this run.
+    /// A second file, which receives only this run's events.
     copy: Option<File>,
     format: Format,
     output: Output,
@@ -98,7 +96,7 @@ pub(crate) struct Journal {
     needs_output: bool,
     /// Whether the missing output has been reported.
     reported: bool,
-    /// The number that the terminal shows for the number of a fault.
+    /// Maps a fault's number to the one shown in the terminal.
     ordinal: fn(u32) -> u32,
 }
 
@@ -108,7 +106,7 @@ impl Journal {
         self.file.set_len(0)
     }
 
-    /// Creates or replaces a second file. It gets every later event.
+    /// Creates or replaces a second file, which receives every later event.
     pub(crate) fn copy_to(&mut self, path: &Path) -> io::Result<()> {
         self.copy = Some(File::create(path)?);
         Ok(())
@@ -132,12 +130,12 @@ impl Journal {
         })
     }
 
-    /// Lets the times that the terminal shows count from this long ago.
+    /// Resets the displayed clock so that it started this long ago.
     pub(crate) fn restart_clock(&mut self, ago: Duration) {
         self.zero = Instant::now().checked_sub(ago).unwrap_or(self.zero);
     }
 
-    /// Lets the terminal show other numbers for faults than the event log has.
+    /// Makes the terminal number faults differently from the event log.
     pub(crate) fn number_faults(&mut self, ordinal: fn(u32) -> u32) {
         self.ordinal = ordinal;
     }
@@ -152,15 +150,15 @@ impl Journal {
         &self.summary
     }
 
-    /// Lets a full disk end the run if the output is on it.
+    /// Makes the run stop if its output is lost to a full disk.
     pub(crate) fn need_output(&mut self) {
         self.needs_output = true;
     }
 
-    /// Why the run must end because of its output. `None` if it can go on.
+    /// Why the run must stop because of its output. `None` if it can continue.
     pub(crate) fn output_lost(&self) -> Option<&'static str> {
         if self.output.is_closed() {
-            Some("no program reads the output any more")
+            Some("standard output was closed")
         } else if self.needs_output && self.output.is_full() {
             Some("the output could not be written")
         } else {
@@ -168,12 +166,12 @@ impl Journal {
         }
     }
 
-    /// The error if output is missing, and not because its reader has closed it.
+    /// The error if output was lost for a reason other than a closed pipe.
     pub(crate) fn write_error(&self) -> Option<Failure> {
         if self.output.is_full() { output::unwritten() } else { None }
     }
 
-    /// Records once that output is missing, if the run goes on without it.
+    /// Reports lost output once, if the run continues without it.
     pub(crate) fn report_missing_output(&mut self) {
         if !self.reported
             && let Some(failure) = self.write_error()
@@ -185,7 +183,7 @@ impl Journal {
         }
     }
 
-    /// Prints text that is not an event. Formats for programs omit it.
+    /// Prints text that is not an event. Machine-readable formats omit it.
     pub(crate) fn say(&mut self, text: &str) {
         if self.format.is_text() {
             self.output.line(text);
@@ -212,7 +210,7 @@ impl Journal {
         let at_us = micros(at);
         self.costs.note(mono_ns / 1000, event);
         let record = EventLine { mono_ns, at_us, wall, src: "chaos".to_owned(), event };
-        let mut line = serde_json::to_string(&record).expect("plain data becomes JSON");
+        let mut line = serde_json::to_string(&record).expect("plain data serialises to JSON");
         if self.format == Format::Json {
             self.output.line(&line);
         } else if self.format.shows_as_text(event) {

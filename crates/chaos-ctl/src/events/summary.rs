@@ -14,35 +14,37 @@ use super::{HumanMicros, counted, monotonic_us};
 pub(crate) struct Summary {
     /// The number of kills, by the role of the node at that moment.
     pub(crate) kills: BTreeMap<Role, u64>,
-    /// The number of the other faults, by their kind.
+    /// The number of other faults, by type.
     pub(crate) faults: BTreeMap<FaultKind, u64>,
-    /// The number of new leaders, whatever ended the term before.
+    /// The number of leader changes, whatever their cause.
     pub(crate) failovers: u64,
     /// The times from the loss of a leader until the next leader was first seen, in microseconds.
     pub(crate) elections_us: Vec<u64>,
     /// The number of unexpected exits.
     pub(crate) crashes: u64,
-    /// The number of those exits that the launcher's filter of system calls may have caused.
+    /// How many of those exits the launcher's seccomp filter may have caused.
     pub(crate) interrupted: u64,
     /// The number of nodes that did not exit after SIGTERM.
     pub(crate) hung: u64,
     /// The number of times that two nodes had different states at the same index.
     pub(crate) diverged: u64,
-    /// The first divergence and the first unexpected exit: the time on the monotonic clock, and a sentence.
+    /// The first divergence and the first unexpected exit, each with its monotonic timestamp and a
+    /// description.
     pub(crate) first_divergence: Option<(u64, String)>,
     pub(crate) first_crash: Option<(u64, String)>,
-    /// The number of commands that the user gave.
+    /// The number of user commands.
     pub(crate) orders: u64,
 }
 
 pub(super) fn divergence(node: u64, other: u64, index: u64) -> String {
     if node == other {
-        return format!("n{node} has had two different states at index {index}");
+        return format!("n{node} reported two different states at index {index}");
     }
     format!("n{node} and n{other} have different states at index {index}")
 }
 
-/// The message of a panic in the last lines of a log, because a stack trace follows it. Otherwise the last line.
+/// Extracts the panic message from a log tail, where a stack trace follows it. Falls back to the
+/// last line.
 fn crash_message(tail: &[String]) -> Option<String> {
     const MESSAGE_STARTS: [&str; 3] = ["panic: ", "fatal error: ", "Exception in thread "];
     let mut lines = tail.iter().map(|line| line.trim_end());
@@ -58,7 +60,7 @@ fn crash_message(tail: &[String]) -> Option<String> {
 }
 
 impl Summary {
-    /// Takes an event into account.
+    /// Processes an event.
     pub(crate) fn note(&mut self, event: &Event) {
         match event {
             Event::Kill { role, .. } => *self.kills.entry(*role).or_default() += 1,
@@ -76,7 +78,7 @@ impl Summary {
                     .get_or_insert((monotonic_us(), format!("n{node} exited with {cause}{last}")));
                 self.crashes += 1;
                 let is_excused =
-                    tail.last().is_some_and(|it| it.ends_with(chaos_intercept::INTERRUPTED));
+                    tail.last().is_some_and(|line| line.ends_with(chaos_intercept::INTERRUPTED));
                 self.interrupted += u64::from(is_excused);
             }
             Event::Hung { .. } => self.hung += 1,
@@ -90,13 +92,12 @@ impl Summary {
         }
     }
 
-    /// Whether nodes have exited by themselves, and the filter may have caused each of these exits.
+    /// Whether nodes exited unexpectedly, and the seccomp filter may have caused every such exit.
     pub(crate) fn blames_filter(&self) -> bool {
         0 < self.crashes && self.crashes == self.interrupted && self.hung == 0
     }
 
-    /// The median and the maximum of the election times. If two values are in the middle, the
-    /// median is the lower value.
+    /// The median and maximum election time. For an even count, this is the lower median.
     fn election_times(&self) -> Option<(u64, u64)> {
         let mut sorted = self.elections_us.clone();
         sorted.sort_unstable();

@@ -1,4 +1,4 @@
-//! Describes events in the terminal.
+//! Formats events for the terminal.
 
 use std::time::Duration;
 
@@ -12,11 +12,11 @@ use crate::output::TextWidth;
 
 /// The column of the remark.
 const REMARK: usize = 58;
-/// The indent of folded text. The description begins two columns before.
+/// The indent of wrapped lines. The description starts two columns earlier.
 const INDENT: usize = 23;
 
-/// The text for the terminal: time, kind, description and remark. `None` for events that the
-/// terminal does not show in this form.
+/// Formats an event as time, label, description and remark. `None` for events that are not shown
+/// this way.
 pub(super) fn text_line(at: Duration, event: &Event, width: TextWidth) -> Option<String> {
     if repeats_its_nodes(event) {
         return None;
@@ -35,21 +35,21 @@ pub(super) fn text_line(at: Duration, event: &Event, width: TextWidth) -> Option
     Some(line)
 }
 
-/// Whether the event says something that the sentences about the faults of a scenario do not.
+/// Whether the event adds anything to a scenario's per-fault summaries.
 pub(super) fn is_news(event: &Event) -> bool {
     use Event::{Crash, Diverged, Hung, Note, Order, Refused};
     let is_problem = matches!(event, Crash { .. } | Diverged { .. } | Hung { .. });
     is_problem || matches!(event, Note { .. } | Order { .. } | Refused { .. })
 }
 
-/// Whether the event is the end of a fault that the events of its nodes describe completely.
+/// Whether the event ends a fault that the per-node events already describe in full.
 fn repeats_its_nodes(event: &Event) -> bool {
     let Event::Over { fault, outcome, .. } = event else { return false };
     *outcome == FaultOutcome::Installed
         && matches!(fault, FaultKind::Kill | FaultKind::Pause | FaultKind::Restart)
 }
 
-/// The kind of an event, the color of the kind, the description, and the remark.
+/// An event's label, colour, description and remark.
 fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> {
     use AnsiColor::{Cyan, Green, Magenta, Red, White};
     let none = String::new;
@@ -65,21 +65,21 @@ fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> 
             ("STOP", Magenta, format!("{}, pid {pid}, SIGSTOP", with_role(*node, *role)), none())
         }
         Event::Resume { node, paused_us } => {
-            ("CONT", Cyan, format!("n{node} continues after {}", HumanMicros(*paused_us)), none())
+            ("CONT", Cyan, format!("n{node} resumed after {}", HumanMicros(*paused_us)), none())
         }
         Event::Ended { node, pid, cause, .. } => {
-            ("ENDED", Magenta, format!("n{node}, pid {pid}, exited: {cause}"), none())
+            ("EXITED", Magenta, format!("n{node}, pid {pid}, exited: {cause}"), none())
         }
         Event::Join { node, pid } => {
-            ("JOIN", Cyan, format!("n{node}, pid {pid}, waits to be added"), none())
+            ("JOIN", Cyan, format!("n{node}, pid {pid}, waiting to be added"), none())
         }
         Event::Change { before, after, took_us } => {
-            let what = format!("members {}, before {}", id_list(after), id_list(before));
+            let what = format!("members {}, previously {}", id_list(after), id_list(before));
             ("CHANGE", Green, what, format!("took {}", HumanMicros(*took_us)))
         }
         Event::Told { node, after_us } => {
             let aside = format!("{} after the change", HumanMicros(*after_us));
-            ("TOLD", White, format!("n{node} knows that it was removed"), aside)
+            ("REMOVED", White, format!("n{node} learned of its removal"), aside)
         }
         Event::Leader { node, term, after_us: Some(after), cause: Some(cause) } => {
             let what =
@@ -102,10 +102,10 @@ fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> 
             ("HEALTHY", Green, what, next.unwrap_or_default())
         }
         Event::Crash { node, pid, cause, uptime_us, restart_us, .. } => {
-            let what = format!("n{node}, pid {pid}, exited by itself: {cause}");
+            let what = format!("n{node}, pid {pid}, exited unexpectedly: {cause}");
             let restart_text = match restart_us {
-                Some(wait) => format!("starts again in {}", HumanMicros(*wait)),
-                None => "not started again".to_owned(),
+                Some(wait) => format!("restarting in {}", HumanMicros(*wait)),
+                None => "not restarting".to_owned(),
             };
             ("CRASH", Red, what, format!("after {}, {restart_text}", HumanMicros(*uptime_us)))
         }
@@ -117,8 +117,8 @@ fn describe(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> 
     })
 }
 
-/// Describes faults, commands, refused commands, and nodes that ignore SIGTERM. The terminal shows
-/// the remaining events in another form, or not at all.
+/// Describes faults, commands, rejected commands, and nodes that ignore SIGTERM. The remaining
+/// events are shown differently, or not at all.
 fn describe_other(event: &Event) -> Option<(&'static str, AnsiColor, String, String)> {
     match event {
         Event::Fault { number, fault, what, .. } => {
@@ -134,9 +134,9 @@ fn describe_other(event: &Event) -> Option<(&'static str, AnsiColor, String, Str
             let what = format!("{} {number} {outcome}", fault.title());
             Some(("OVER", color, what, evidence.clone()))
         }
-        Event::Order { what } => Some(("ORDER", AnsiColor::White, what.clone(), String::new())),
+        Event::Order { what } => Some(("COMMAND", AnsiColor::White, what.clone(), String::new())),
         Event::Refused { what, why } => {
-            Some(("REFUSED", AnsiColor::Red, what.clone(), why.clone()))
+            Some(("REJECTED", AnsiColor::Red, what.clone(), why.clone()))
         }
         Event::Hung { node, pid, after_us } => {
             let what = format!("n{node}, pid {pid}, did not exit after SIGTERM");
@@ -146,7 +146,7 @@ fn describe_other(event: &Event) -> Option<(&'static str, AnsiColor, String, Str
     }
 }
 
-/// The leader with its term. The term is 0 if the system reports none.
+/// Describes the leader and its term. The term is 0 if the system reports none.
 pub(crate) fn leads(node: u64, term: u64) -> String {
     if term == 0 { format!("n{node} leads") } else { format!("n{node} leads (term {term})") }
 }
@@ -171,7 +171,7 @@ mod tests {
         Event::Over { number: 4, fault, outcome, evidence: evidence.to_owned() }
     }
 
-    /// Events of a run, in an order that no run has.
+    /// Sample events, in an artificial order.
     fn events() -> Vec<Event> {
         let pid = 4219;
         let signal = "SIGKILL".to_owned();
@@ -242,7 +242,7 @@ mod tests {
         assert_eq!(texts, ["n3, pid 7, SIGSTOP", "n2 leads", "n1 is back (104 ms)"]);
     }
 
-    /// The events of the killed node say the same. A kill without an effect is news.
+    /// The killed node's events already cover it. An ineffective kill is still shown.
     #[test]
     fn end_of_a_confirmed_kill_is_not_shown() {
         let shown = |event: &Event| text_line(Duration::ZERO, event, TextWidth::default());

@@ -200,7 +200,7 @@ impl FaultInjector {
         Ok(vec![
             format!("{}: {}", so_far.name(), so_far.description()),
             reach,
-            format!("its effect after {after}: {}", so_far.shown()),
+            format!("measured in the first {after}: {}", so_far.shown()),
         ])
     }
 

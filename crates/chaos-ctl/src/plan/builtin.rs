@@ -8,7 +8,7 @@ macro_rules! builtins {
     };
 }
 
-/// The name and the file of each scenario, in the order of the listing.
+/// The name and YAML source of each scenario, in listing order.
 pub(crate) const BUILTINS: [(&str, &str); 37] = builtins![
     "kill-leader",
     "kill-random",
@@ -52,7 +52,7 @@ pub(crate) const BUILTINS: [(&str, &str); 37] = builtins![
 /// The built-in scenario with this name.
 pub(crate) fn builtin(name: &str) -> Option<Scenario> {
     let (_, text) = BUILTINS.iter().find(|(known, _)| *known == name)?;
-    Some(Scenario::parse(text).expect("a test reads them all"))
+    Some(Scenario::parse(text).expect("a test parses every built-in scenario"))
 }
 
 #[cfg(test)]
@@ -75,7 +75,7 @@ mod tests {
             let scenario = Scenario::parse(text).unwrap_or_else(|error| panic!("{name}: {error}"));
             assert_eq!(scenario.name, name);
             assert!(scenario.shows.ends_with('.'), "{name}");
-            assert!(scenario.seed.is_none(), "{name}: every run is another one");
+            assert!(scenario.seed.is_none(), "{name}: every run must use a new seed");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Checks that a scenario makes sense, and names the place of an error in its file.
+//! Validates a scenario, and locates errors in its file.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use super::scenario::{LoadPlan, MaxDown, Scenario};
 use super::step::Condition;
 use super::target::TargetSelector;
 
-/// An error in a scenario, with its place in the file.
+/// A validation error and its location in the file.
 #[derive(Debug)]
 pub(super) struct ScenarioError {
     pub(super) at: Vec<yaml::Step>,
@@ -27,22 +27,21 @@ impl ScenarioError {
     }
 }
 
-/// The limits of `raft-client bench` for weights and for the size of values.
+/// The limits that `raft-client bench` puts on weights and value sizes.
 const SHARE_MAX: u32 = 1_000_000;
 const VALUE_BYTES_MIN: u64 = 16;
 
 /// The maximum number of nodes.
 const NODES_MAX: u16 = 9;
 
-/// A longer time before a fault is a mistake, and could overflow the clock.
+/// A longer delay before a fault is an error, and could overflow the clock.
 const WAIT_MAX: Duration = Duration::from_hours(24 * 365);
 
 impl Scenario {
     pub(super) fn check(&self) -> Result<(), ScenarioError> {
         let flaw = |key, what: &str| Err(ScenarioError::new([Key(key)], what));
         if self.version != 1 {
-            let what =
-                format!("version {} is not supported; this program reads version 1", self.version);
+            let what = format!("version {} is not supported; expected version 1", self.version);
             return flaw("version", &what);
         }
         let plain = |symbol: char| symbol.is_ascii_alphanumeric() || "-_".contains(symbol);
@@ -53,7 +52,7 @@ impl Scenario {
         if !(1..=NODES_MAX).contains(&self.nodes) {
             return flaw(
                 "nodes",
-                &format!("{} nodes: a scenario has 1 to {NODES_MAX} nodes", self.nodes),
+                &format!("{} nodes: a scenario must have 1 to {NODES_MAX} nodes", self.nodes),
             );
         }
         if self.snapshot.0 < 20 {
@@ -90,13 +89,13 @@ impl Scenario {
         }
         if self.guards.max_down == MaxDown::Minority && self.nodes < 3 && self.takes_nodes_down() {
             let what = format!(
-                "a cluster of {} has no minority that may fail: use three nodes or more, or \
+                "a cluster of {} cannot tolerate a node failure: use three nodes or more, or \
                  `guards: {{max_down: all}}`",
                 counted(self.nodes, "node")
             );
             return flaw("nodes", &what);
         }
-        if self.expect.answers_within.is_some_and(|it| it.0.is_zero() || WAIT_MAX < it.0) {
+        if self.expect.answers_within.is_some_and(|limit| limit.0.is_zero() || WAIT_MAX < limit.0) {
             let at = [Key("expect"), Key("answers_within")];
             return Err(ScenarioError::new(at, "the deadline must be above 0, and at most a year"));
         }
@@ -109,17 +108,17 @@ impl Scenario {
         let flaw = |key, what: String| Err(ScenarioError::new([Key("needs"), Key(key)], what));
         let is_planned = |kind: &&FaultKind| self.faults().any(|fault| fault.kind() == **kind);
         if let Some(kind) = self.needs.faults.iter().find(|kind| !is_planned(kind)) {
-            return flaw("faults", format!("the scenario has no fault of kind `{kind}`"));
+            return flaw("faults", format!("the scenario has no fault of type `{kind}`"));
         }
         if let Some(id) = self.needs.checks.iter().find(|id| !CheckId::OPTIONAL.contains(id)) {
             let known = CheckId::OPTIONAL.map(CheckId::name).join(", ");
-            return flaw("checks", format!("`{id}` is no check that a run can skip: use {known}"));
+            return flaw("checks", format!("`{id}` is not an optional check: use {known}"));
         }
         Ok(())
     }
 
-    /// Checks the sequences, and that the nodes of all faults exist. Otherwise a fault would wait for its
-    /// node, and be skipped.
+    /// Validates the sequences, and checks that all target nodes exist. Otherwise a fault would
+    /// wait for its node, and be skipped.
     fn check_steps(&self) -> Result<(), ScenarioError> {
         let has_fixed_nodes = self.faults().all(|fault| fault.membership_change().is_none());
         let random = self.random.iter().flat_map(|random| &random.faults).enumerate();
@@ -137,17 +136,19 @@ impl Scenario {
             }
             let last = step.then.last().unwrap_or(step);
             if matches!(last.until, Some(Condition::NextStep | Condition::LastStep)) {
-                return Err(ScenarioError::new(at, "`until` names a step, but no step follows"));
+                return Err(ScenarioError::new(
+                    at,
+                    "`until` refers to a later step, but no step follows",
+                ));
             }
-            let waits = step.sequence().filter_map(|it| it.wait.map(DurationRange::max));
+            let waits = step.sequence().filter_map(|step| step.wait.map(DurationRange::max));
             if waits.chain(step.at).any(|time| WAIT_MAX < time) {
                 return Err(ScenarioError::new(at, "the step would wait for more than a year"));
             }
             let targets = step.sequence().filter_map(|step| step.fault.target());
             let mut named = targets.flat_map(TargetSelector::named).filter(|_| has_fixed_nodes);
             if let Some(id) = named.find(|id| u64::from(self.nodes) < id.0) {
-                let what =
-                    format!("a fault has the target {id}, but there are only {} nodes", self.nodes);
+                let what = format!("a fault targets {id}, but there are only {} nodes", self.nodes);
                 return Err(ScenarioError::new(
                     [at, vec![Key(step.fault.kind().name()), Key("target")]].concat(),
                     what,
@@ -171,10 +172,10 @@ impl LoadPlan {
             return flaw("mix", &what);
         }
         if self.mix.get("put").is_none_or(|share| *share == 0) {
-            return flaw("mix", "a load must contain puts, or the run is inconclusive");
+            return flaw("mix", "the workload must contain puts, or the run is inconclusive");
         }
         if let Some((kind, _)) = self.mix.iter().find(|(_, share)| SHARE_MAX < **share) {
-            return flaw("mix", &format!("the share of {kind} must be at most {SHARE_MAX}"));
+            return flaw("mix", &format!("the weight of {kind} must be at most {SHARE_MAX}"));
         }
         if self.value.0 < VALUE_BYTES_MIN {
             let what = format!(
@@ -184,10 +185,10 @@ impl LoadPlan {
             return flaw("value", &what);
         }
         if self.keys.0 == 0 {
-            return flaw("keys", "a load needs at least 1 key");
+            return flaw("keys", "the workload needs at least 1 key");
         }
         if self.concurrency == 0 {
-            return flaw("concurrency", "a load needs at least 1 concurrent operation");
+            return flaw("concurrency", "the workload needs at least 1 concurrent operation");
         }
         if !["leader", "follower", "any"].contains(&self.read_from.as_str()) {
             let what =
@@ -220,22 +221,22 @@ mod tests {
             ("loss: 10%", "loss: 10", "not a percentage"),
             ("downtime: 1-5s", "downtme: 1-5s", "downtme"),
             ("leader: 60, follower: 40", "leader: 0", "weight above 0"),
-            ("nodes: 5", "nodes: 2", "no minority"),
+            ("nodes: 5", "nodes: 2", "cannot tolerate a node failure"),
             ("nodes: 5", "nodes: 0", "0 nodes"),
             ("name: storm", "name: ../storm", "invalid name"),
             ("nodes: 5", "nodes: 5\nload: {mix: {append: 1}}", "append"),
-            ("nodes: 5", "nodes: 5\nload: {mix: {put: 1000001}}", "the share of put"),
+            ("nodes: 5", "nodes: 5\nload: {mix: {put: 1000001}}", "the weight of put"),
             ("nodes: 5", "nodes: 5\nload: {value: 8B}", "are too short to be unique"),
             ("nodes: 5", "nodes: 5\nexpect: {answers_within: 0s}", "the deadline must be above 0"),
-            ("nodes: 5", "nodes: 5\nneeds: {faults: [clock]}", "no fault of kind `clock`"),
+            ("nodes: 5", "nodes: 5\nneeds: {faults: [clock]}", "no fault of type `clock`"),
             ("nodes: 5", "nodes: 5\nneeds: {checks: [votes]}", "one leader per term"),
             ("at: 10s, ", "at: 10s, then: [{wait: 999999999s, kill: {}}], ", "more than a year"),
             ("at: 10s, ", "at: 10s, then: [{until: next_step, kill: {}}], ", "no step follows"),
             ("at: 10s, ", "at: 10s, after: sync, ", "only allowed in `then`"),
-            ("at: 10s, ", "at: 10s, then: [{at: 1s, kill: {}}], ", "has no `at`"),
-            ("at: 10s, ", "at: 10s, then: [{kill: {target: 8}}], ", "has the target n8"),
-            ("target: 3,", "target: 6,", "a fault has the target n6, but there are only 5 nodes"),
-            ("leader: 60, follower: 40", "leader: 60, n7: 40", "a fault has the target n7"),
+            ("at: 10s, ", "at: 10s, then: [{at: 1s, kill: {}}], ", "cannot have `at`"),
+            ("at: 10s, ", "at: 10s, then: [{kill: {target: 8}}], ", "targets n8"),
+            ("target: 3,", "target: 6,", "a fault targets n6, but there are only 5 nodes"),
+            ("leader: 60, follower: 40", "leader: 60, n7: 40", "a fault targets n7"),
         ];
         for (from, to, message) in cases {
             assert!(STORM.contains(from), "{from}");

@@ -1,8 +1,8 @@
 //! Draws faults from a seed, for scenarios and for `chaos-ctl up --kill-interval`.
 //!
-//! The random numbers come from `ChaCha8`, seeded with `seed_from_u64(seed)`. Every fault takes the
-//! same count of numbers, whatever its kind. So the same seed gives the same faults on every machine,
-//! whatever happens in the run.
+//! The generator is `ChaCha8`, seeded with `seed_from_u64(seed)`. Every fault consumes the same
+//! number of values, whatever its type. A seed therefore gives the same faults on every machine,
+//! whatever happens during the run.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -21,7 +21,7 @@ use super::target::weighted;
 /// A fault that was drawn.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Draw {
-    /// The number of the fault, from 0.
+    /// The zero-based fault number.
     pub(crate) number: u32,
     /// The time to wait before the fault.
     pub(crate) delay: Duration,
@@ -29,21 +29,21 @@ pub(crate) struct Draw {
     pub(crate) fault: Fault,
     /// A condition that ends the fault early.
     pub(crate) until: Option<Condition>,
-    /// Selects the node among the possible nodes.
+    /// Selects the target among the eligible nodes.
     pub(crate) random_bits: u64,
-    /// The event from which the delay counts, for a further step of a sequence.
+    /// For a later step in a sequence, the event that starts the delay.
     pub(crate) after: Option<Trigger>,
-    /// The further steps of the sequence that begins with this fault.
+    /// The remaining steps of the sequence that starts with this fault.
     pub(crate) then: Vec<Self>,
 }
 
-/// The faults that follow from a seed. The random faults may be endless.
+/// The fault schedule for a seed. The random faults may be unbounded.
 #[derive(Debug)]
 pub(crate) struct Plan {
     scenario: Scenario,
     stream: ChaCha8Rng,
     drawn: u32,
-    /// The kinds of random faults that the scenario needs, and that have not been drawn yet.
+    /// The required random fault types that have not been drawn yet.
     undrawn: BTreeSet<FaultKind>,
 }
 
@@ -63,7 +63,7 @@ impl Plan {
             return None;
         }
         let delay = within(random.every, self.stream.next_u64());
-        // The last rounds are reserved for the needed kinds that have not been drawn yet.
+        // The last rounds are reserved for required types that have not been drawn yet.
         let left = self.scenario.rounds.map_or(u32::MAX, |rounds| rounds - self.drawn);
         let is_free = self.undrawn.len() < left as usize;
         let is_allowed = |step: &Step| is_free || self.undrawn.contains(&step.fault.kind());
@@ -81,13 +81,13 @@ impl Plan {
         self.scenario.rounds.is_some_and(|rounds| rounds <= self.drawn)
     }
 
-    /// The faults of the schedule, in the order of their times.
+    /// The scheduled faults, in chronological order.
     pub(crate) fn schedule(&mut self) -> Vec<Draw> {
         let mut steps = self.scenario.schedule.clone();
         steps.sort_by_key(|step| step.at);
         let mut draws = Vec::new();
         for step in steps {
-            // Skip the numbers that a random fault takes for its delay and its kind.
+            // Skip the values that a random fault consumes for its delay and type.
             self.stream.next_u64();
             self.stream.next_u64();
             let at = step.at.unwrap_or_default();
@@ -137,17 +137,17 @@ impl Plan {
 
 /// The random faults of `chaos-ctl up`.
 ///
-/// Every fault takes three random numbers: the delay, the duration, and a number that selects the
-/// node and the kind.
+/// Every fault consumes three random values: the delay, the duration, and one that selects the node
+/// and the type.
 #[derive(Debug)]
 pub(crate) struct RandomFaults {
-    /// The seed of all random numbers.
+    /// The random seed.
     pub(crate) seed: u64,
-    /// The time between the moment when the cluster is healthy and the next fault.
+    /// The delay from the cluster becoming healthy to the next fault.
     pub(crate) interval: DurationRange,
     /// The delay before the first fault. `None` if it is random, as for all other faults.
     pub(crate) first: Option<Duration>,
-    /// The possible faults. Each fault has a random kind.
+    /// The faults to choose from at random.
     pub(crate) faults: Vec<Fault>,
     /// The maximum number of faults. `None` for no limit.
     pub(crate) most: Option<u64>,
@@ -162,12 +162,12 @@ impl RandomFaults {
         Self { seed, interval, first: None, faults, most: None, stream, drawn: 0, done: 0 }
     }
 
-    /// Counts a fault that took place. A fault that was drawn may never take place.
+    /// Counts an injected fault. A drawn fault may never be injected.
     pub(crate) fn note_fault(&mut self) {
         self.done += 1;
     }
 
-    /// Whether the maximum number of faults has taken place.
+    /// Whether the maximum number of faults has been injected.
     pub(crate) fn is_over(&self) -> bool {
         self.most.is_some_and(|most| most <= self.done)
     }
@@ -186,7 +186,7 @@ impl RandomFaults {
         let delay = within(self.interval, self.stream.next_u64());
         let time = self.stream.next_u64();
         let random_bits = self.stream.next_u64();
-        // The lower half of the number selects the node, the upper half the kind.
+        // The low 32 bits select the node, and the high 32 bits the type.
         let count = u64::try_from(self.faults.len()).ok()?;
         let place = usize::try_from((random_bits >> 32).checked_rem(count)?).ok()?;
         let fault = self.faults.get(place)?.clone();
@@ -199,7 +199,7 @@ impl RandomFaults {
     }
 }
 
-/// Maps a random number to a duration within the range, to the microsecond. Both ends are possible.
+/// Maps a random number to a duration in the inclusive range, with microsecond resolution.
 fn within(range: DurationRange, random: u64) -> Duration {
     let width = range.width().as_micros();
     let offset = (u128::from(random) * (width + 1)) >> 64;
@@ -250,8 +250,7 @@ schedule:
         }
     }
 
-    /// Keeps the random numbers fixed: a recorded seed must mean the same run in every later
-    /// version.
+    /// Pins the random sequence: a recorded seed must give the same run in every later version.
     #[test]
     fn the_plan_of_a_seed_never_changes() {
         let draws = all(7);
@@ -283,7 +282,7 @@ schedule:
                     || draw.delay.as_secs() == 1
             );
             let lasts = draw.fault.lasts().unwrap();
-            assert_eq!(lasts.min(), lasts.max(), "nothing is left open");
+            assert_eq!(lasts.min(), lasts.max(), "the duration is fixed");
             if let Fault::Partition(partition) = &draw.fault {
                 assert_eq!(partition.shape.len(), 1);
             }
@@ -307,7 +306,7 @@ schedule:
         (0..count).filter_map(|_| faults.draw()).collect()
     }
 
-    /// Keeps the random numbers fixed, as above.
+    /// Pins the random sequence, as above.
     #[test]
     fn the_random_faults_of_a_seed_never_change() {
         let draws = first(up(7, "kill"), 2);

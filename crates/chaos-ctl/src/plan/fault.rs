@@ -1,4 +1,4 @@
-//! The kinds of faults, and their form in a scenario file.
+//! The fault types, and their syntax in scenario files.
 
 use std::fmt;
 use std::str::FromStr;
@@ -15,34 +15,34 @@ use super::target::{Target, TargetSelector};
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[cfg_attr(test, schemars(rename_all = "snake_case"))]
 pub(crate) enum Fault {
-    /// SIGKILL. The node is started again after the downtime.
+    /// SIGKILL. The node is restarted after the downtime.
     Kill(Kill),
     /// SIGKILL, and the loss of all unsynced data.
     PowerLoss(Kill),
-    /// SIGTERM. The node is started again at once.
+    /// SIGTERM. The node is restarted immediately.
     Restart(Restart),
     /// SIGSTOP, and SIGCONT at the end.
     Pause(Pause),
     /// A partition: some nodes cannot reach some other nodes.
     Partition(Partition),
-    /// Links are slow, lossy, narrow or break.
+    /// Links are slow, lossy, throttled or broken.
     Link(Links),
-    /// The links of a node are cut in turn, and healed in another order.
+    /// A node's links are cut one by one, and healed in a different order.
     Swizzle(Swizzle),
-    /// Every sync takes longer.
+    /// Every fsync takes longer.
     SlowDisk(SlowDisk),
-    /// Syncs fail. The node then exits or loses power, and is started again.
+    /// Calls to fsync fail. The node then exits or loses power, and is restarted.
     DiskError(FileFault),
     /// Writes fail because the disk is full.
     DiskFull(FileFault),
-    /// A flipped bit in the log of a stopped node.
+    /// A flipped bit in the WAL of a stopped node.
     BitFlip(Flip),
-    /// The wall clock jumps or runs at another rate.
+    /// The wall clock jumps or drifts.
     Clock(Clock),
-    /// The node can open no more files.
+    /// The node runs out of file descriptors.
     #[cfg_attr(test, schemars(rename = "fds"))]
     FileDescriptors(FileFault),
-    /// The log output of the node is not read.
+    /// The node's log output is not read.
     BlockLog(LogPipe),
     /// The leader transfers leadership to another node.
     Transfer(Transfer),
@@ -57,7 +57,7 @@ pub(crate) enum Fault {
 pub(crate) struct Kill {
     #[serde(default = "any")]
     pub(crate) target: TargetSelector,
-    /// The time from the kill to the new start.
+    /// The time from the kill to the restart.
     #[serde(default = "downtime")]
     pub(crate) downtime: DurationRange,
 }
@@ -92,7 +92,7 @@ pub(crate) enum Shape {
     Isolate,
     /// Two halves. The leader may be in either of them.
     Halves,
-    /// Every node reaches a majority, but each node another majority.
+    /// Every node reaches a different majority.
     Ring,
     /// Two halves, and a node that reaches both.
     Bridge,
@@ -102,12 +102,12 @@ pub(crate) enum Shape {
     OneWayOut,
 }
 
-/// The form of a cut link.
+/// How a cut link behaves.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Mode {
-    /// Data is held back, and connections stay open.
+    /// Traffic stalls, and connections stay open.
     #[default]
     Hang,
     /// Connections are reset and refused.
@@ -119,11 +119,11 @@ pub(crate) enum Mode {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: shape, target, mode, for")]
 pub(crate) struct Partition {
-    /// The shape, or several shapes of which each fault draws one.
+    /// The shape, or a list from which each fault draws one.
     #[serde(default = "isolate", deserialize_with = "one_or_many")]
     #[cfg_attr(test, schemars(with = "super::schema::OneOrMany"))]
     pub(crate) shape: Vec<Shape>,
-    /// The node, for shapes that concern a single node.
+    /// The node, for shapes that target a single node.
     #[serde(default = "leader")]
     pub(crate) target: TargetSelector,
     #[serde(default)]
@@ -133,7 +133,7 @@ pub(crate) struct Partition {
     pub(crate) lasts: DurationRange,
 }
 
-/// The links that a fault hits.
+/// The links that a fault affects.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
@@ -141,7 +141,7 @@ pub(crate) enum LinksOf {
     /// All links.
     #[default]
     All,
-    /// All links from and to the target.
+    /// All links to and from the target.
     Target,
     /// Both directions between two nodes.
     Pair,
@@ -154,28 +154,29 @@ pub(crate) enum LinksOf {
     deny_unknown_fields,
     expecting = "a mapping: links, target, delay, loss, rate, reset, stall, hold, for"
 )]
-#[expect(clippy::struct_field_names, reason = "that is what it is called in a scenario")]
+#[expect(clippy::struct_field_names, reason = "matches the key in scenario files")]
 pub(crate) struct Links {
     #[serde(default)]
     pub(crate) links: LinksOf,
     #[serde(default = "leader")]
     pub(crate) target: TargetSelector,
-    /// The range of the delay of each chunk of data.
+    /// The delay range for each chunk of data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) delay: Option<DurationRange>,
-    /// The fraction of chunks that are lost. TCP sends them again.
+    /// The fraction of chunks that are lost. TCP retransmits them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) loss: Option<Percent>,
-    /// The maximum rate, in bytes per second.
+    /// The bandwidth limit, in bytes per second.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) rate: Option<ByteSize>,
     /// The probability that a connection is reset within a second.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) reset: Option<Percent>,
-    /// From time to time, the link transfers nothing for this long.
+    /// The link occasionally stalls for this long.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) stall: Option<DurationRange>,
-    /// From time to time, one direction of a single connection waits for this long, while the others flow.
+    /// One direction of a single connection occasionally stalls for this long, while the others are
+    /// unaffected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) hold: Option<DurationRange>,
     /// How long the fault lasts.
@@ -188,7 +189,7 @@ pub(crate) struct Links {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: for")]
 pub(crate) struct Swizzle {
-    /// The time for cutting and healing together.
+    /// The total time for cutting and healing.
     #[serde(rename = "for")]
     pub(crate) lasts: DurationRange,
 }
@@ -200,7 +201,7 @@ pub(crate) struct Swizzle {
 pub(crate) struct SlowDisk {
     #[serde(default = "leader")]
     pub(crate) target: TargetSelector,
-    /// The range of the time that each sync takes longer.
+    /// The range of extra latency for each fsync.
     pub(crate) sync: DurationRange,
     /// How long the fault lasts.
     #[serde(rename = "for")]
@@ -235,10 +236,10 @@ pub(crate) struct Flip {
 pub(crate) struct Clock {
     #[serde(default = "leader")]
     pub(crate) target: TargetSelector,
-    /// The jump of the wall clock in seconds. Negative values set the clock back.
+    /// The wall clock jump in seconds. Negative values set the clock back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) jump_s: Option<i64>,
-    /// The rate of the clock in percent. 100 is the normal rate.
+    /// The clock rate in percent. 100 is normal.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) rate_percent: Option<u32>,
     /// How long the fault lasts.
@@ -268,7 +269,7 @@ pub(crate) struct Transfer {
     pub(crate) target: TargetSelector,
 }
 
-/// The kind of a membership change.
+/// The type of membership change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
@@ -298,7 +299,7 @@ pub(crate) enum Requirement {
     Net,
     /// Simulated disks.
     Disk,
-    /// The library libfaketime.
+    /// The libfaketime library.
     Clock,
     /// Log output through a pipe that the supervisor can block.
     Log,
@@ -332,7 +333,7 @@ fn isolate() -> Vec<Shape> {
 
 fn downtime() -> DurationRange {
     let ms = Duration::from_millis;
-    DurationRange::new(ms(500), ms(1000)).expect("written the right way round")
+    DurationRange::new(ms(500), ms(1000)).expect("the minimum is below the maximum")
 }
 
 fn one_or_many<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Shape>, D::Error> {
@@ -363,7 +364,7 @@ impl FromStr for Percent {
         let number = text.trim().strip_suffix('%').map(str::trim).map(str::parse::<f64>);
         match number {
             Some(Ok(percent)) if (0.0..=100.0).contains(&percent) => Ok(Self(percent)),
-            _ => Err(format!("`{text}` is not a percentage: use the form 10% or 0.5%")),
+            _ => Err(format!("`{text}` is not a percentage: expected a value such as 10% or 0.5%")),
         }
     }
 }
@@ -408,50 +409,51 @@ impl Fault {
         }
     }
 
-    /// The target, and the duration of the fault or the downtime of its node, as far as the fault has
-    /// them.
+    /// The fault's target and its duration or downtime, where applicable.
     fn parameters(&self) -> (Option<&TargetSelector>, Option<&DurationRange>) {
         match self {
-            Self::Kill(it) | Self::PowerLoss(it) => (Some(&it.target), Some(&it.downtime)),
-            Self::Restart(it) => (Some(&it.target), None),
-            Self::Pause(it) => (Some(&it.target), Some(&it.lasts)),
-            Self::Partition(it) => (Some(&it.target), Some(&it.lasts)),
-            Self::Link(it) => (Some(&it.target), Some(&it.lasts)),
-            Self::Swizzle(it) => (None, Some(&it.lasts)),
-            Self::SlowDisk(it) => (Some(&it.target), Some(&it.lasts)),
-            Self::DiskError(it) | Self::DiskFull(it) | Self::FileDescriptors(it) => {
-                (Some(&it.target), Some(&it.lasts))
+            Self::Kill(spec) | Self::PowerLoss(spec) => (Some(&spec.target), Some(&spec.downtime)),
+            Self::Restart(spec) => (Some(&spec.target), None),
+            Self::Pause(spec) => (Some(&spec.target), Some(&spec.lasts)),
+            Self::Partition(spec) => (Some(&spec.target), Some(&spec.lasts)),
+            Self::Link(spec) => (Some(&spec.target), Some(&spec.lasts)),
+            Self::Swizzle(spec) => (None, Some(&spec.lasts)),
+            Self::SlowDisk(spec) => (Some(&spec.target), Some(&spec.lasts)),
+            Self::DiskError(spec) | Self::DiskFull(spec) | Self::FileDescriptors(spec) => {
+                (Some(&spec.target), Some(&spec.lasts))
             }
-            Self::BitFlip(it) => (Some(&it.target), None),
-            Self::Clock(it) => (Some(&it.target), Some(&it.lasts)),
-            Self::BlockLog(it) => (Some(&it.target), Some(&it.lasts)),
-            Self::Transfer(it) => (Some(&it.target), None),
-            Self::Membership(it) => (Some(&it.target), None),
+            Self::BitFlip(spec) => (Some(&spec.target), None),
+            Self::Clock(spec) => (Some(&spec.target), Some(&spec.lasts)),
+            Self::BlockLog(spec) => (Some(&spec.target), Some(&spec.lasts)),
+            Self::Transfer(spec) => (Some(&spec.target), None),
+            Self::Membership(spec) => (Some(&spec.target), None),
         }
     }
 
-    /// The same as [`Fault::parameters`], to change them.
+    /// The mutable version of [`Fault::parameters`].
     fn parameters_mut(&mut self) -> (Option<&mut TargetSelector>, Option<&mut DurationRange>) {
         match self {
-            Self::Kill(it) | Self::PowerLoss(it) => (Some(&mut it.target), Some(&mut it.downtime)),
-            Self::Restart(it) => (Some(&mut it.target), None),
-            Self::Pause(it) => (Some(&mut it.target), Some(&mut it.lasts)),
-            Self::Partition(it) => (Some(&mut it.target), Some(&mut it.lasts)),
-            Self::Link(it) => (Some(&mut it.target), Some(&mut it.lasts)),
-            Self::Swizzle(it) => (None, Some(&mut it.lasts)),
-            Self::SlowDisk(it) => (Some(&mut it.target), Some(&mut it.lasts)),
-            Self::DiskError(it) | Self::DiskFull(it) | Self::FileDescriptors(it) => {
-                (Some(&mut it.target), Some(&mut it.lasts))
+            Self::Kill(spec) | Self::PowerLoss(spec) => {
+                (Some(&mut spec.target), Some(&mut spec.downtime))
             }
-            Self::BitFlip(it) => (Some(&mut it.target), None),
-            Self::Clock(it) => (Some(&mut it.target), Some(&mut it.lasts)),
-            Self::BlockLog(it) => (Some(&mut it.target), Some(&mut it.lasts)),
-            Self::Transfer(it) => (Some(&mut it.target), None),
-            Self::Membership(it) => (Some(&mut it.target), None),
+            Self::Restart(spec) => (Some(&mut spec.target), None),
+            Self::Pause(spec) => (Some(&mut spec.target), Some(&mut spec.lasts)),
+            Self::Partition(spec) => (Some(&mut spec.target), Some(&mut spec.lasts)),
+            Self::Link(spec) => (Some(&mut spec.target), Some(&mut spec.lasts)),
+            Self::Swizzle(spec) => (None, Some(&mut spec.lasts)),
+            Self::SlowDisk(spec) => (Some(&mut spec.target), Some(&mut spec.lasts)),
+            Self::DiskError(spec) | Self::DiskFull(spec) | Self::FileDescriptors(spec) => {
+                (Some(&mut spec.target), Some(&mut spec.lasts))
+            }
+            Self::BitFlip(spec) => (Some(&mut spec.target), None),
+            Self::Clock(spec) => (Some(&mut spec.target), Some(&mut spec.lasts)),
+            Self::BlockLog(spec) => (Some(&mut spec.target), Some(&mut spec.lasts)),
+            Self::Transfer(spec) => (Some(&mut spec.target), None),
+            Self::Membership(spec) => (Some(&mut spec.target), None),
         }
     }
 
-    /// The target. `None` if the fault concerns no single node.
+    /// The target. `None` if the fault does not target a specific node.
     pub(crate) fn target(&self) -> Option<&TargetSelector> {
         let (target, _) = self.parameters();
         target
@@ -498,7 +500,7 @@ impl Fault {
         }
     }
 
-    /// Whether the nodes that the fault hits may be missing while it is active.
+    /// Whether the targeted nodes may be unavailable while the fault is active.
     pub(crate) fn takes_down(&self) -> bool {
         match self {
             Self::Kill(_)
@@ -520,11 +522,11 @@ impl Fault {
         }
     }
 
-    /// How the fault changes the members of the cluster, if it does.
+    /// The membership change that the fault causes, if any.
     pub(crate) fn membership_change(&self) -> Option<MembershipChange> {
         match self {
             Self::Membership(membership) => Some(membership.change),
-            // A new member replaces the node with the damaged log.
+            // A new member replaces the node with the corrupt WAL.
             Self::BitFlip(_) => Some(MembershipChange::Replace),
             Self::Kill(_)
             | Self::PowerLoss(_)
@@ -543,7 +545,7 @@ impl Fault {
         }
     }
 
-    /// Checks the parameters of the fault.
+    /// Validates the fault's parameters.
     pub(crate) fn check(&self) -> Result<(), String> {
         if let Some(selector) = self.target() {
             selector.check()?;
@@ -565,7 +567,7 @@ impl Fault {
             Self::Link(links)
                 if links.hold.is_some_and(|hold| hold.max() < Duration::from_millis(1)) =>
             {
-                Err("a hold below 1ms holds nothing back".to_owned())
+                Err("a hold below 1ms has no effect".to_owned())
             }
             Self::Clock(clock) if clock.jump_s.is_none() && clock.rate_percent.is_none() => {
                 Err("a clock fault needs jump_s or rate_percent".to_owned())

@@ -14,7 +14,7 @@ use super::check::ScenarioError;
 use super::fault::{Fault, Requirement};
 use super::step::{Step, Trigger};
 
-/// The faults of a run, its load, and the expected results.
+/// The faults, workload and expected results of a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(
@@ -22,12 +22,12 @@ use super::step::{Step, Trigger};
     expecting = "a mapping with version, name, shows, and random or schedule"
 )]
 pub(crate) struct Scenario {
-    /// The version of the format: 1.
+    /// The file format version: 1.
     #[cfg_attr(test, schemars(range(min = 1, max = 1)))]
     pub(crate) version: u32,
     /// Letters, digits, `-` and `_`.
     pub(crate) name: String,
-    /// A sentence about the property that the scenario tests.
+    /// One sentence that states the property under test.
     pub(crate) shows: String,
     /// The number of nodes.
     #[serde(default = "three")]
@@ -37,21 +37,21 @@ pub(crate) struct Scenario {
     /// snapshots and from the log.
     #[serde(default = "default_snapshot")]
     pub(crate) snapshot: Count,
-    /// The seed of all random numbers. Without it, each run has a new seed.
+    /// The random seed. By default, each run uses a new one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) seed: Option<u64>,
     /// The number of random faults.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) rounds: Option<u32>,
-    /// The time during which random faults begin.
+    /// How long to keep injecting random faults.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) duration: Option<HumanDuration>,
-    /// The time that the load runs before the first fault.
+    /// How long the workload runs before the first fault.
     #[serde(default = "warmup")]
     pub(crate) warmup: HumanDuration,
     #[serde(default, skip_serializing_if = "Needs::is_empty")]
     pub(crate) needs: Needs,
-    /// Whether a power loss also undoes unsynced changes of directories, whatever the system file says.
+    /// Whether a power loss also reverts unsynced directory changes, regardless of the system file.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) strict_names: bool,
     /// The same, but a new file keeps its name once the file itself is synced, as on ext4.
@@ -62,7 +62,7 @@ pub(crate) struct Scenario {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, schemars(with = "Random"))]
     pub(crate) random: Option<Random>,
-    /// Faults at given times.
+    /// Faults at fixed times.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(test, schemars(transform = super::schema::with_time))]
     pub(crate) schedule: Vec<Step>,
@@ -72,12 +72,12 @@ pub(crate) struct Scenario {
     pub(crate) expect: Expect,
 }
 
-/// What must happen in a run, so that it tests the sentence in `shows`. Otherwise the run is inconclusive.
+/// What must happen for a run to test the property in `shows`. Otherwise the run is inconclusive.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: faults, checks")]
 pub(crate) struct Needs {
-    /// The kinds of faults that must take effect. By default, these are all kinds that the run draws.
+    /// The fault types that must take effect. Defaults to all types that the run draws.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(test, schemars(with = "Vec<String>"))]
     pub(crate) faults: Vec<FaultKind>,
@@ -93,12 +93,12 @@ impl Needs {
     }
 }
 
-/// The limits for faults.
+/// Limits on fault injection.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: max_down, healthy_first")]
 pub(crate) struct Guards {
-    /// How many nodes may be down, suspended or cut off at once.
+    /// How many nodes may be down, paused or cut off at the same time.
     #[serde(default)]
     pub(crate) max_down: MaxDown,
     /// Whether a fault waits until the cluster has recovered from the previous fault. Otherwise
@@ -113,15 +113,15 @@ impl Default for Guards {
     }
 }
 
-/// How many nodes may be missing at once.
+/// How many nodes may be unavailable at the same time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum MaxDown {
-    /// The others must still form a majority.
+    /// The others must still form a quorum.
     #[default]
     Minority,
-    /// All nodes may be missing.
+    /// All nodes may be unavailable.
     All,
 }
 
@@ -130,7 +130,7 @@ pub(crate) enum MaxDown {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: every, faults")]
 pub(crate) struct Random {
-    /// The delay before each fault. It begins when the cluster is healthy again or, if faults may
+    /// The delay before each fault. It starts when the cluster is healthy again or, if faults may
     /// overlap, with the previous fault.
     pub(crate) every: DurationRange,
     /// The steps from which the run draws. Each step has exactly one fault.
@@ -138,7 +138,7 @@ pub(crate) struct Random {
     pub(crate) faults: Vec<Step>,
 }
 
-/// The load of the clients.
+/// The client workload.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping such as {concurrency: 10, keys: 64}")]
@@ -156,7 +156,7 @@ pub(crate) struct LoadPlan {
     /// The number of keys that the operations share.
     #[serde(default = "keys")]
     pub(crate) keys: Count,
-    /// The weight of each kind of operation.
+    /// The weight of each operation type.
     #[serde(default = "mix")]
     #[cfg_attr(test, schemars(with = "super::schema::Mix"))]
     pub(crate) mix: BTreeMap<String, u32>,
@@ -164,13 +164,13 @@ pub(crate) struct LoadPlan {
     #[serde(default = "leader")]
     #[cfg_attr(test, schemars(extend("enum" = ["leader", "follower", "any"])))]
     pub(crate) read_from: String,
-    /// The consistency of reads: `linearizable`, or `stale`. With stale reads, the linearizability
-    /// check may fail.
+    /// The read consistency: `linearizable` or `stale`. With stale reads, the linearizability check
+    /// may fail.
     #[serde(default = "linearizable")]
     #[cfg_attr(test, schemars(extend("enum" = ["linearizable", "stale"])))]
     pub(crate) consistency: String,
-    /// Whether the writes stop for about a second in every four, while the reads go on. This applies only to a client
-    /// script.
+    /// Whether writes pause for about one second in every four, while reads continue. Applies only
+    /// to client scripts.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) rests: bool,
 }
@@ -190,7 +190,7 @@ impl Default for LoadPlan {
     }
 }
 
-/// Expected times. They are checked in addition to the guarantees that always apply.
+/// Timing expectations. They are checked in addition to the guarantees that always apply.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(
@@ -198,7 +198,7 @@ impl Default for LoadPlan {
     expecting = "a mapping: median_gap, longest_gap, recovered_within, answers_within"
 )]
 pub(crate) struct Expect {
-    /// The maximum of the median time without an acknowledged write, over all faults.
+    /// The limit on the median time without an acknowledged write, over all faults.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) median_gap: Option<HumanDuration>,
     /// The maximum time without an acknowledged write.
@@ -207,8 +207,8 @@ pub(crate) struct Expect {
     /// The maximum time until the cluster is healthy again after a fault.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) recovered_within: Option<HumanDuration>,
-    /// The deadline of further clients, which read and write at every node through etcd's API. The run
-    /// fails if one of their requests fails.
+    /// The deadline for additional clients, which read and write on every node through the etcd
+    /// API. The run fails if any of their requests fails.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) answers_within: Option<HumanDuration>,
 }
@@ -272,49 +272,49 @@ impl Scenario {
 
     /// The scenario as YAML text, which [`Scenario::parse`] reads.
     pub(crate) fn to_yaml(&self) -> String {
-        serde_yaml::to_string(self).expect("plain data becomes YAML")
+        serde_yaml::to_string(self).expect("plain data serialises to YAML")
     }
 
-    /// Checks a scenario again after options of the command line have changed it.
+    /// Revalidates a scenario after command-line overrides.
     pub(crate) fn check_changed(&self) -> Result<(), String> {
         self.check().map_err(|flaw| flaw.what)
     }
 
-    /// All steps that can take place, without the further steps of their sequences.
+    /// All steps that can occur, excluding the later steps of sequences.
     pub(crate) fn steps(&self) -> impl Iterator<Item = &Step> {
         let random = self.random.iter().flat_map(|random| &random.faults);
         random.filter(|step| step.weight > 0).chain(&self.schedule)
     }
 
-    /// All faults that can take place.
+    /// All faults that can occur.
     pub(crate) fn faults(&self) -> impl Iterator<Item = &Fault> {
         self.steps().flat_map(Step::sequence).map(|step| &step.fault)
     }
 
-    /// Whether the scenario plans no fault.
+    /// Whether the scenario is fault-free.
     pub(crate) fn is_calm(&self) -> bool {
         self.faults().next().is_none()
     }
 
-    /// The same cluster and load without faults, for this time after the warm-up.
+    /// The baseline: the same cluster and workload without faults, for this long after the warm-up.
     pub(crate) fn calm(&self, duration: Duration) -> Self {
         Self {
-            shows: "The same load runs without faults.".to_owned(),
+            shows: "The same workload runs without faults.".to_owned(),
             rounds: None,
             duration: Some(HumanDuration(duration)),
             random: None,
             schedule: Vec::new(),
             needs: Needs::default(),
-            // This expectation has its own clients, which are a part of the load.
+            // This expectation adds clients, which are part of the workload.
             expect: Expect { answers_within: self.expect.answers_within, ..Expect::default() },
             ..self.clone()
         }
     }
 
-    /// Whether some fault has this requirement.
+    /// Whether any fault has this requirement.
     pub(crate) fn requires(&self, part: Requirement) -> bool {
         let counts_syncs =
-            self.steps().flat_map(Step::sequence).any(|it| it.after == Some(Trigger::Sync));
+            self.steps().flat_map(Step::sequence).any(|step| step.after == Some(Trigger::Sync));
         if counts_syncs && part == Requirement::Disk {
             return true;
         }

@@ -1,4 +1,5 @@
-//! Derives the published schema of scenario files from their types, and adds what the types do not say.
+//! Derives the published scenario schema from the Rust types, and adds the constraints that they
+//! cannot express.
 
 use std::borrow::Cow;
 
@@ -68,8 +69,8 @@ impl JsonSchema for Step {
         "Step".into()
     }
 
-    /// The fields of [`Entry`], of which one must be a fault. The descriptions of the faults are those
-    /// of [`Fault`].
+    /// The fields of [`Entry`], one of which must be a fault. The fault descriptions come from
+    /// [`Fault`].
     fn json_schema(generator: &mut SchemaGenerator) -> Schema {
         let mut schema = Entry::json_schema(generator);
         let faults = Fault::json_schema(generator);
@@ -83,7 +84,7 @@ impl JsonSchema for Step {
             }
         }
         schema.insert("anyOf".to_owned(), required.into());
-        // The comments of the parameters only refer to the faults.
+        // The parameter structs' doc comments only link to the faults.
         for definition in generator.definitions_mut().values_mut().filter_map(Value::as_object_mut)
         {
             let refers = |text: &Value| text.as_str().is_some_and(|text| text.starts_with("See ["));
@@ -96,15 +97,15 @@ impl JsonSchema for Step {
 }
 
 fn items(schema: &mut Schema) -> &mut Map<String, Value> {
-    schema.get_mut("items").and_then(Value::as_object_mut).expect("it is a list")
+    schema.get_mut("items").and_then(Value::as_object_mut).expect("the schema describes a list")
 }
 
-/// Each step of a schedule has a time.
+/// Requires `at` on each scheduled step.
 pub(super) fn with_time(schema: &mut Schema) {
     items(schema).insert("required".to_owned(), json!(["at"]));
 }
 
-/// A random fault has no time.
+/// Forbids `at` on random faults.
 pub(super) fn without_time(schema: &mut Schema) {
     items(schema).insert("not".to_owned(), json!({ "required": ["at"] }));
 }

@@ -1,4 +1,4 @@
-//! The steps of a scenario: the faults with their times or weights, and their form in the file.
+//! Scenario steps: faults with their times or weights, and their YAML syntax.
 
 use std::time::Duration;
 
@@ -15,20 +15,20 @@ use super::fault::{
 pub(crate) struct Step {
     /// The weight of the fault among the random faults.
     pub(crate) weight: u32,
-    /// The time since the end of the warm-up, for faults of the schedule.
+    /// For a scheduled fault, the time since the end of the warm-up.
     pub(crate) at: Option<Duration>,
     /// A condition that ends the fault early.
     pub(crate) until: Option<Condition>,
     pub(crate) fault: Fault,
-    /// The further steps of a sequence that begins with this step.
+    /// The remaining steps of the sequence that starts with this step.
     pub(crate) then: Vec<Self>,
-    /// For a further step, the event that it waits for, and the time that it waits after that.
+    /// For a later step in a sequence, its trigger and the delay after it.
     pub(crate) after: Option<Trigger>,
     pub(crate) wait: Option<DurationRange>,
 }
 
 impl Step {
-    /// This step, and the further steps of its sequence.
+    /// This step and the rest of its sequence.
     pub(crate) fn sequence(&self) -> impl Iterator<Item = &Self> {
         [self].into_iter().chain(&self.then)
     }
@@ -43,7 +43,7 @@ pub(crate) enum Trigger {
     NewLeader,
     /// A new leader has applied its first entries.
     FirstCommit,
-    /// The target has completed a sync.
+    /// The target has completed an fsync.
     Sync,
 }
 
@@ -52,7 +52,7 @@ impl Trigger {
         match self {
             Self::NewLeader => "a new leader",
             Self::FirstCommit => "a new leader's commit",
-            Self::Sync => "a sync",
+            Self::Sync => "an fsync",
         }
     }
 }
@@ -62,26 +62,26 @@ impl Trigger {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Condition {
-    /// The target needs a snapshot, because the other nodes have removed the log entries that it
-    /// lacks.
+    /// The target needs a snapshot, because the other nodes have compacted the log entries that it
+    /// is missing.
     SnapshotNeeded,
     /// There is a new leader.
     NewLeader,
-    /// The next step of the sequence has begun.
+    /// The next step of the sequence has started.
     NextStep,
-    /// The last step of the sequence has begun.
+    /// The last step of the sequence has started.
     LastStep,
 }
 
-/// Defines [`Entry`], with a key and a variant of [`Fault`] for each kind of fault.
+/// Defines [`Entry`], with a key and a variant of [`Fault`] for each fault type.
 macro_rules! entry {
     ($($key:ident: $variant:ident($parameters:ty),)*) => {
-        /// A step in the form of the file. Exactly one of the faults must be present.
+        /// A step as written in the file. Exactly one fault must be present.
         #[derive(Default, Serialize, Deserialize)]
         #[cfg_attr(test, derive(schemars::JsonSchema))]
         #[serde(deny_unknown_fields, expecting = "a step such as {kill: {target: leader}}")]
         pub(super) struct Entry {
-            /// How often the fault is drawn, compared with the others.
+            /// The fault's relative weight in random draws.
             #[serde(default, skip_serializing_if = "Option::is_none")]
             weight: Option<u32>,
             /// The time since the end of the warm-up.
@@ -95,14 +95,14 @@ macro_rules! entry {
             #[serde(default, skip_serializing_if = "Option::is_none")]
             #[cfg_attr(test, schemars(with = "Trigger"))]
             after: Option<Trigger>,
-            /// In `then`: the time from the event, or else from the previous step, to this step.
+            /// In `then`: the delay after the event or, without one, after the previous step.
             #[serde(default, skip_serializing_if = "Option::is_none")]
             wait: Option<DurationRange>,
             $(
                 #[serde(default, skip_serializing_if = "Option::is_none")]
                 $key: Option<$parameters>,
             )*
-            /// Steps that begin one after the other, once this step has begun.
+            /// Steps that start in sequence, once this step has started.
             #[serde(default, skip_serializing_if = "Vec::is_empty")]
             then: Vec<Step>,
         }
@@ -161,7 +161,7 @@ impl<'de> Deserialize<'de> for Step {
         let then = std::mem::take(&mut entry.then);
         if then.iter().any(|step| step.at.is_some() || step.weight != 1 || !step.then.is_empty()) {
             return Err(serde::de::Error::custom(
-                "a step in `then` has no `at`, `weight` or `then`",
+                "a step in `then` cannot have `at`, `weight` or `then`",
             ));
         }
         let Entry { at, until, after, wait, .. } = entry;
@@ -169,7 +169,7 @@ impl<'de> Deserialize<'de> for Step {
         let faults: Vec<Fault> = entry.faults().collect();
         let Ok([fault]) = <[Fault; 1]>::try_from(faults) else {
             return Err(serde::de::Error::custom(
-                "a step has exactly one fault, such as `kill: {target: leader}`",
+                "a step must have exactly one fault, such as `kill: {target: leader}`",
             ));
         };
         fault.check().map_err(serde::de::Error::custom)?;

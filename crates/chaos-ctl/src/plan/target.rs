@@ -1,4 +1,4 @@
-//! The nodes that a fault hits.
+//! Fault target selection.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::NodeId;
 
-/// The nodes that a fault hits, by their role at that moment or by their ids.
+/// The nodes that a fault targets, by current role or by ID.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Target {
     /// Any node.
@@ -17,15 +17,15 @@ pub(crate) enum Target {
     Leader,
     /// Any node but the leader.
     Follower,
-    /// The largest number of nodes that leaves a majority, chosen at random.
+    /// The largest number of nodes that leaves a quorum, chosen at random.
     Minority,
-    /// The smallest number of nodes that forms a majority, chosen at random.
+    /// The smallest number of nodes that forms a quorum, chosen at random.
     Majority,
     /// All nodes.
     All,
-    /// Each fault hits the next node, in the order of the ids.
+    /// Round-robin, in ID order.
     Next,
-    /// The nodes with these ids.
+    /// The nodes with these IDs.
     Nodes(BTreeSet<NodeId>),
 }
 
@@ -69,7 +69,7 @@ impl TargetSelector {
         }
     }
 
-    /// The node ids in the targets.
+    /// The node IDs in the targets.
     pub(crate) fn named(&self) -> BTreeSet<NodeId> {
         let targets: Vec<&Target> = match self {
             Self::One(target) => vec![target],
@@ -93,7 +93,7 @@ impl TargetSelector {
     }
 }
 
-/// Selects a place with a random number and these weights. `None` if all weights are 0.
+/// Picks an index by weighted random selection. `None` if all weights are 0.
 pub(crate) fn weighted(weights: &[u32], random: u64) -> Option<usize> {
     let total: u64 = weights.iter().copied().map(u64::from).sum();
     let mut left = random.checked_rem(total)?;
@@ -109,13 +109,13 @@ pub(crate) fn weighted(weights: &[u32], random: u64) -> Option<usize> {
 /// The state of the cluster from which a target selects its nodes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Choice<'a> {
-    /// The possible nodes, in the order of their ids.
+    /// The eligible nodes, in ID order.
     pub(crate) nodes: &'a [NodeId],
     /// The leader, if it is known.
     pub(crate) leader: Option<NodeId>,
-    /// The number of the fault, from 0.
+    /// The zero-based fault number.
     pub(crate) turn: u64,
-    /// A random number that makes all random choices.
+    /// The source of all random choices.
     pub(crate) random_bits: u64,
 }
 
@@ -135,8 +135,8 @@ impl Target {
         Ok(Self::Nodes(nodes))
     }
 
-    /// The nodes of this target. Empty if no node is possible: without a leader, it is also unknown
-    /// which nodes are followers.
+    /// Resolves this target to nodes. Empty if no node is eligible: without a leader, the followers
+    /// are unknown too.
     pub(crate) fn resolve(&self, choice: &Choice<'_>) -> BTreeSet<NodeId> {
         let Choice { nodes, leader, turn, random_bits } = *choice;
         let one = |from: &[NodeId], number: u64| {
@@ -166,12 +166,12 @@ impl Target {
     }
 }
 
-/// The maximum number of nodes that may be down while the others still form a majority.
+/// The maximum number of nodes that may be down without losing quorum.
 pub(crate) fn down_max(nodes: usize) -> usize {
     nodes.saturating_sub(1) / 2
 }
 
-/// Selects this many nodes with a random number.
+/// Samples this many nodes without replacement.
 fn some(nodes: &[NodeId], count: usize, random_bits: u64) -> BTreeSet<NodeId> {
     let mut left = nodes.to_vec();
     let mut random_bits = random_bits;
@@ -277,7 +277,7 @@ mod tests {
     #[test]
     fn several_nodes_are_one_target() {
         let join =
-            |names: &[&str]| Target::join(names.iter().map(|it| it.parse().unwrap()).collect());
+            |names: &[&str]| Target::join(names.iter().map(|name| name.parse().unwrap()).collect());
         assert_eq!(join(&["leader"]), Ok(Target::Leader));
         assert_eq!(join(&["n1", "2,n3"]), Ok(Target::Nodes(ids(&[1, 2, 3]))));
         let error = "`leader` cannot be combined with other targets".to_owned();

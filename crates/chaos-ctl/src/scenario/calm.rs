@@ -1,7 +1,7 @@
-//! The calm run of `--against-calm`: the same load on a second new cluster, without faults.
+//! The baseline for `--against-calm`: the same workload on a second new cluster, without faults.
 //!
-//! It follows the run with faults, because only then is the duration known: each fault waits for the
-//! cluster. Its files are in a directory inside the directory of that run.
+//! It runs after the main run, whose duration is not known in advance because each fault waits for
+//! the cluster. Its files are in a subdirectory of the main run.
 
 use std::path::Path;
 use std::time::Duration;
@@ -18,11 +18,11 @@ use crate::verdict::calm::add_calm;
 use crate::verdict::results::write_results;
 
 impl Run {
-    /// Runs the calm run, and adds it to the results of the run with faults.
+    /// Runs the baseline, and adds it to the main run's results.
     pub(super) async fn compare_with_calm(&self, chaos: &mut EndedRun, mut signals: Signals) {
         let calm = match chaos.lasted {
             _ if signals.has_arrived() => {
-                Err(Failure::new(ProgramExit::Interrupted, "interrupted before its start"))
+                Err(Failure::new(ProgramExit::Interrupted, "interrupted before it started"))
             }
             None => {
                 let what = "not started, because the run with faults ended early";
@@ -34,21 +34,21 @@ impl Run {
     }
 
     async fn run_calm(&self, chaos: &mut EndedRun, lasted: Duration) -> Result<Results, Failure> {
-        // Save the findings first, in case this program is killed during the calm run. Their
+        // Save the findings first, in case this process is killed during the baseline. Their
         // verdict is at best inconclusive.
         let mut so_far = chaos.results.clone();
-        add_calm(&mut so_far, Err(Failure::new(ProgramExit::Inconclusive, "it has not ended")));
+        add_calm(&mut so_far, Err(Failure::new(ProgramExit::Inconclusive, "it has not finished")));
         let not_written = |failure| Failure { code: ProgramExit::Internal, ..failure };
         write_results(&so_far, &chaos.dir).map_err(not_written)?;
 
         let duration = Duration::from_millis(micros(lasted).div_ceil(1000).max(1));
         let time = HumanMicros(micros(self.scenario.warmup.0 + duration)).rounded();
-        let text = format!("calm run: the same load without faults, for about {time}");
+        let text = format!("baseline run: the same workload without faults, for about {time}");
         let journal = chaos.supervisor.journal();
         journal.say(&format!("\n{text}"));
         if self.feed.is_some() {
-            // The live page shows only the run with faults, and waits for the verdict.
-            journal.record(&Event::note("the verdict follows after the calm run"));
+            // The dashboard shows only the main run, and waits for the verdict.
+            journal.record(&Event::note("the verdict follows the baseline run"));
         }
         let calm = Self {
             scenario: self.scenario.calm(duration),
@@ -65,10 +65,10 @@ impl Run {
     }
 }
 
-/// Removes the calm run of an earlier run in this directory, if there is one.
+/// Removes any baseline that an earlier run left in this directory.
 pub(super) fn remove_earlier(dir: &Path) -> Result<(), Failure> {
     let dir = dir.join(CALM_DIR);
-    if !std::fs::read_to_string(dir.join("cluster.yaml")).is_ok_and(|it| it.starts_with(MARK)) {
+    if !std::fs::read_to_string(dir.join("cluster.yaml")).is_ok_and(|text| text.starts_with(MARK)) {
         return Ok(());
     }
     let _lock = RunDir::at(&dir).lock()?;

@@ -1,5 +1,6 @@
-//! `chaos-ctl check-system` finds errors in a system file and its client. It starts the cluster,
-//! tries each operation, sends the load, restarts a node and cuts its links. It does not judge the system.
+//! `chaos-ctl check-system` is a smoke test for a system file and its client. It starts the
+//! cluster, tries each operation, runs the workload, restarts a node and cuts its links. It does
+//! not test the system's correctness.
 
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
@@ -21,7 +22,8 @@ use crate::supervisor::{EndReason, Recovery};
 use crate::system::adapter::Change;
 use crate::system::{Promise, SystemFile, fit_load, written_files};
 
-/// The faults of the check. The slow disk shows whether the nodes sync below their data directory.
+/// The faults to inject. The slow disk reveals whether the nodes fsync files in their data
+/// directory.
 const FAULTS: &str = "
 version: 1
 name: check-system
@@ -33,7 +35,7 @@ schedule:
   - {at: 3s, partition: {target: 1, shape: isolate, for: 1500ms}}
 ";
 
-/// How long the load runs, from its first answers on.
+/// How long the workload runs after its first responses.
 const LOAD_TIME: Duration = Duration::from_secs(2);
 
 const LOAD_HINT: &str = "a system file can limit the load, as in `load: {rate: 100, value: 64}`";
@@ -41,7 +43,7 @@ const LOAD_HINT: &str = "a system file can limit the load, as in `load: {rate: 1
 /// The scenario of the check.
 pub(crate) fn scenario(system: &SystemFile) -> Scenario {
     let nodes = system.nodes.unwrap_or(3);
-    let mut scenario = Scenario::parse(FAULTS).expect("the tests of the command read it");
+    let mut scenario = Scenario::parse(FAULTS).expect("the command's tests parse this scenario");
     scenario.schedule.retain(|step| nodes > 1 || !matches!(step.fault, Fault::Partition(_)));
     fit_load(system, &mut scenario);
     Scenario { nodes, ..scenario }
@@ -55,7 +57,7 @@ impl Run {
         let checked = checked.map_err(|failure| check_space(&started.dir).err().unwrap_or(failure));
         let faults = &mut started.faults;
         let healed = faults.end_all_faults().await;
-        faults.supervisor.stop("the check is over").await?;
+        faults.supervisor.stop("the check has finished").await?;
         faults.stop_proxies().await;
         checked.and(healed).map(|()| ProgramExit::Done)
     }
@@ -75,26 +77,27 @@ impl Run {
             let took_effect = record.outcome == FaultOutcome::Installed;
             match draw.fault {
                 Fault::SlowDisk(_) if record.outcome == FaultOutcome::Skipped => {
-                    say("not run", &format!("the check of the files in $DATA: {}", record.reason));
+                    say("not run", &format!("checking the files in $DATA: {}", record.reason));
                 }
                 _ if record.outcome == FaultOutcome::Skipped => {
                     say("not run", &format!("{}: {}", record.kind, record.reason));
                 }
                 Fault::SlowDisk(_) => check_data(faults, took_effect, since)?,
                 Fault::Partition(_) if !took_effect => {
-                    let what = "no connection between the nodes used a port of `ports`, so \
-                                partitions would have no effect";
-                    let hint = "nodes must reach each other by TCP, at the ports of the variables";
+                    let what = "no peer connection used a port listed in `ports`, so partitions would \
+                         have no effect";
+                    let hint = "nodes must reach each other over TCP, on the ports given by those \
+                         variables";
                     return Err(Failure::usage(what).hint(hint));
                 }
                 Fault::Partition(_) => say("ok", &format!("n1 was cut off ({})", record.shown())),
-                _ => say("ok", "n1 was killed, and serves again"),
+                _ => say("ok", "n1 was killed, and is serving again"),
             }
         }
         Ok(())
     }
 
-    /// Sends the load of a scenario, without faults.
+    /// Runs the scenario's workload without faults.
     async fn check_load(&self, started: &mut StartedRun) -> Result<(), Failure> {
         let StartedRun { faults, dir, bench, .. } = started;
         let mut clients =
@@ -114,11 +117,11 @@ impl Run {
             clients.kill().await;
             return Err(faults.supervisor.stopped_early("interrupted"));
         }
-        // The nodes must prove that they still serve.
+        // The nodes must prove that they are still serving.
         faults.supervisor.poller().observer.notify(Change::HealthInDoubt);
         if let Some(problem) = await_health(faults).await? {
             clients.kill().await;
-            let what = format!("under the load, and without any fault, {problem}");
+            let what = format!("under load, and without any fault, {problem}");
             return Err(Failure::usage(what).hint(format!("{}; {LOAD_HINT}", logs_hint(faults))));
         }
         let (results, failure) = end_clients(faults, &mut clients, Recovery::Healthy).await;
@@ -127,16 +130,13 @@ impl Run {
         }
         let reports: Vec<_> = results.registers.iter().chain(&results.lists).collect();
         if let Some(report) = reports.iter().find(|report| report.ok == 0) {
-            let error = report.messages.first().map_or("no answer came", String::as_str);
-            return Err(Failure::usage(format!("no operation of the load succeeded: {error}"))
+            let error = report.messages.first().map_or("no response", String::as_str);
+            return Err(Failure::usage(format!("no operation in the workload succeeded: {error}"))
                 .hint(LOAD_HINT));
         }
         let rate: f64 = reports.iter().map(|report| report.ops_per_s).sum();
         let bytes = self.scenario.load.value.0;
-        say(
-            "ok",
-            &format!("the load had {rate:.0} operations per second, with values of {bytes} bytes"),
-        );
+        say("ok", &format!("the workload reached {rate:.0} ops/s with {bytes}-byte values"));
         Ok(())
     }
 }
@@ -145,7 +145,7 @@ fn say(result: &str, text: &str) {
     Output::stdout().line(&TextWidth::of_stdout().fold(&format!("{result:<9}{text}"), 9));
 }
 
-/// Describes the operations that the start of the cluster has tried.
+/// Describes the operations that were tried during cluster startup.
 fn operations(faults: &FaultInjector) -> String {
     let supervisor = &faults.supervisor;
     let text = supervisor.poller().observer.client_text(&faults.capabilities.system);
@@ -171,11 +171,11 @@ async fn inject(faults: &mut FaultInjector, draw: &Draw) -> Result<FaultRecord, 
     let Some(problem) = await_health(faults).await? else {
         return Ok(faults.take_records().pop().expect("the fault has ended"));
     };
-    let hint = format!("{}; `start` also runs when a node has its data already", logs_hint(faults));
+    let hint = format!("{}; `start` also runs when a node already has data", logs_hint(faults));
     Err(Failure::usage(format!("after the fault `{}`, {problem}", draw.fault.kind())).hint(hint))
 }
 
-/// Waits until the cluster is healthy. Returns the problem if it does not become so, or if a node has exited.
+/// Waits until the cluster is healthy. Returns the problem on timeout, or if a node has exited.
 async fn await_health(faults: &mut FaultInjector) -> Result<Option<String>, Failure> {
     let has_crashed =
         |faults: &mut FaultInjector| faults.supervisor.journal().summary().crashes > 0;
@@ -184,7 +184,7 @@ async fn await_health(faults: &mut FaultInjector) -> Result<Option<String>, Fail
         if has_crashed(faults) { Ok(false) } else { faults.drive_until_healthy(timeout).await? };
     Ok(match healthy {
         Err(EndReason::Stopped(_)) => return Err(faults.supervisor.stopped_early("interrupted")),
-        _ if has_crashed(faults) => Some("a node exited by itself".to_owned()),
+        _ if has_crashed(faults) => Some("a node exited unexpectedly".to_owned()),
         Ok(true) => None,
         _ => {
             let problems = faults.supervisor.client_problems().join("; ");
@@ -200,7 +200,7 @@ fn logs_hint(faults: &FaultInjector) -> String {
     format!("the logs are in {}", faults.supervisor.cluster().config().runner.logs_dir.display())
 }
 
-/// Checks that a power loss would reach the files of the nodes.
+/// Checks that a power loss would affect the nodes' files.
 fn check_data(faults: &FaultInjector, has_synced: bool, since: SystemTime) -> Result<(), Failure> {
     let system = &faults.capabilities.system;
     let empty =
@@ -212,10 +212,14 @@ fn check_data(faults: &FaultInjector, has_synced: bool, since: SystemTime) -> Re
             return Err(Failure::usage(format!("{id} wrote no file in $DATA")).hint(hint));
         }
         Some(id) => say("note", &format!("{id} wrote no file in $DATA")),
-        None if has_synced => say("ok", "the nodes write and sync files in $DATA"),
+        None if has_synced => say("ok", "the nodes write and fsync files in $DATA"),
         // A built-in client sends no writes during this fault.
-        None if !system.file.client.is_from_user() => say("ok", "the nodes have their files"),
-        None => say("note", "the nodes write files in $DATA, but did not sync them meanwhile"),
+        None if !system.file.client.is_from_user() => {
+            say("ok", "the nodes created their data files")
+        }
+        None => {
+            say("note", "the nodes write files in $DATA, but did not fsync them during the check")
+        }
     }
     if let Some(text) = system.write_outside_data(since) {
         say("note", &text);

@@ -1,10 +1,9 @@
-//! The clients of a run: `raft-client bench` processes that run at the same time.
+//! The clients of a run: concurrent `raft-client bench` processes.
 //!
-//! The first bench works on keys that all its workers share, and records every operation for the
-//! linearizability check. The writes of the second bench leave a trace, whatever is written later: it
-//! appends to lists, or writes each key once. At the end it reads all of them back. A system with a
-//! single list has only the second bench. Beside them, this process runs a [`StoreLoad`] if the client
-//! of the system is built in.
+//! The first benchmark uses keys shared by all its workers, and records every operation for the
+//! linearizability check. The second never overwrites a write: it appends to lists, or writes each
+//! key once, and reads everything back at the end. A system with a single list uses only the
+//! second. If the system's client is built in, this process also runs a [`StoreLoad`].
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -26,9 +25,9 @@ use crate::verdict::findings::ClientResults;
 /// The running clients.
 #[derive(Debug)]
 pub(crate) struct Clients {
-    /// The bench of the shared keys.
+    /// The benchmark on shared keys.
     registers: Option<RunningBench>,
-    /// The bench whose writes are read back.
+    /// The benchmark whose writes are read back.
     lists: RunningBench,
     store: Option<StoreLoad>,
 }
@@ -36,28 +35,28 @@ pub(crate) struct Clients {
 #[derive(Debug)]
 struct RunningBench {
     bench: Bench,
-    /// The path of the bench's report and log, without the extension.
+    /// The path of the benchmark's report and log, without the extension.
     files: PathBuf,
 }
 
-/// The options of the clients.
+/// The client options.
 #[derive(Clone, Debug)]
 pub(crate) struct ClientSetup {
-    /// The path of the client program.
+    /// The path of the client binary.
     pub(crate) program: PathBuf,
     pub(crate) plan: LoadPlan,
     /// The deadline of the clients whose requests must all succeed. `None` without such clients.
     pub(crate) answers_within: Option<Duration>,
     pub(crate) seed: u64,
-    /// The directory for the files of the clients.
+    /// The directory for the clients' files.
     pub(crate) dir: PathBuf,
 }
 
-/// The clients report times without an acknowledged write only from this length on.
+/// The shortest gap between acknowledged writes that the clients report.
 pub(crate) const GAPS_FROM: Duration = Duration::from_micros(SHORT_PAUSE_US);
 
 impl ClientSetup {
-    /// Starts all clients. `run_dir` is the directory of the run.
+    /// Starts all clients for the run in `run_dir`.
     pub(crate) async fn start(
         &self,
         supervisor: &Supervisor,
@@ -134,7 +133,8 @@ impl ClientSetup {
         vec!["--history".into(), history, "--out".into(), out]
     }
 
-    /// The arguments for the bench with this number: its seed, its half of the rate, and `--rests`.
+    /// The arguments for the benchmark with this index: its seed, its half of the rate, and
+    /// `--rests`.
     fn pace(&self, bench: u64) -> Vec<OsString> {
         let mut args = vec!["--seed".into(), self.seed.wrapping_add(bench).to_string().into()];
         if let Some(rate) = self.plan.rate {
@@ -152,37 +152,37 @@ impl Clients {
         self.registers.iter_mut().chain([&mut self.lists])
     }
 
-    /// The number of benches.
+    /// The number of benchmarks.
     pub(crate) fn benches(&self) -> usize {
         1 + usize::from(self.registers.is_some())
     }
 
-    /// Whether a bench still starts its clients, and has sent no load yet.
+    /// Whether a benchmark is still starting its clients, and has not sent any requests.
     pub(crate) fn are_starting(&mut self, costs: &CostTracker) -> bool {
         self.failure().is_none() && costs.benches_with(0) < self.benches()
     }
 
-    /// The pid of the list client, whose pauses decide what a fault cost.
+    /// The PID of the list client, whose write gaps determine the cost of a fault.
     pub(crate) fn list_pid(&self) -> Option<i32> {
         self.lists.bench.pid()
     }
 
-    /// Lets the [`StoreLoad`] begin its calls.
+    /// Signals the [`StoreLoad`] to start sending requests.
     pub(crate) fn begin_store_load(&self, zero_us: u64) {
         self.store.iter().for_each(|store| store.begin(zero_us));
     }
 
-    /// Ends the [`StoreLoad`] at once.
+    /// Aborts the [`StoreLoad`].
     pub(crate) fn abort_store_load(&self) {
         self.store.iter().for_each(StoreLoad::abort);
     }
 
-    /// Directs later calls of the [`StoreLoad`] to these nodes.
+    /// Directs future [`StoreLoad`] requests to these nodes.
     pub(crate) fn set_members(&self, members: &[NodeId]) {
         self.store.iter().for_each(|store| store.set_members(members));
     }
 
-    /// The error if a bench has exited. No bench exits by itself.
+    /// The error if a benchmark has exited. They should run until stopped.
     pub(crate) fn failure(&mut self) -> Option<Failure> {
         for RunningBench { bench, files } in self.all_benches() {
             if bench.has_ended() {
@@ -192,13 +192,13 @@ impl Clients {
         None
     }
 
-    /// Asks all clients to start no more operations, and to report.
+    /// Asks all clients to stop issuing operations, and to report.
     pub(crate) fn finish(&mut self) {
-        self.all_benches().for_each(|it| it.bench.finish());
+        self.all_benches().for_each(|running| running.bench.finish());
         self.store.iter().for_each(StoreLoad::finish);
     }
 
-    /// Waits until all clients have ended.
+    /// Waits until all clients have exited.
     pub(crate) async fn ended(&mut self) {
         for RunningBench { bench, .. } in self.all_benches() {
             if !bench.has_ended() {
@@ -221,10 +221,10 @@ impl Clients {
         }
     }
 
-    /// The reports of the clients. If a report is missing, also the reason. Writes the history of
-    /// the store's load.
+    /// Returns the client reports, and the reason if one is missing. Also saves the store
+    /// workload's history.
     pub(crate) fn results(&self) -> (ClientResults, Option<Failure>) {
-        let result = |it: &RunningBench| match it.bench.result(&it.files) {
+        let result = |running: &RunningBench| match running.bench.result(&running.files) {
             Ok(report) => (Some(report), None),
             Err(failure) => (None, Some(failure)),
         };
@@ -232,7 +232,7 @@ impl Clients {
         let (lists, no_lists) = result(&self.lists);
         let store = self.store.as_ref().map(StoreLoad::save);
         let requests = self.store.as_ref().and_then(StoreLoad::requests);
-        let failure = no_lists.into_iter().chain(no_registers).max_by_key(|it| it.code);
+        let failure = no_lists.into_iter().chain(no_registers).max_by_key(|failure| failure.code);
         (ClientResults { registers, lists, store, requests }, failure)
     }
 }

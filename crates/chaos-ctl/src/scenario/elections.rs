@@ -1,4 +1,4 @@
-//! Determines the causes of elections from the counters of the nodes.
+//! Determines election causes from the nodes' counters.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use crate::observe::View;
 /// How many elections each process has started, by cause.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ElectionCounts {
-    /// For each node id and pid, the counts in the order of [`CAUSES`].
+    /// The counts per node ID and PID, in the order of [`CAUSES`].
     nodes: BTreeMap<(NodeId, u64), [u64; 3]>,
 }
 
@@ -26,8 +26,8 @@ impl ElectionCounts {
         Self { nodes: counts.collect() }
     }
 
-    /// The elections since an earlier view, in words: `leader lost`, or `leader lost (2 elections)`. Only
-    /// processes in both views count.
+    /// Describes the elections since an earlier view: `leader lost`, or
+    /// `leader lost (2 elections)`. Only processes in both views count.
     pub(crate) fn since(&self, earlier: &Self) -> String {
         let mut fresh = [0; 3];
         for (process, counts) in &self.nodes {

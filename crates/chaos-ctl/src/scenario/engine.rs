@@ -1,4 +1,5 @@
-//! Begins the faults of a plan when they are due, and watches the active faults and the cluster.
+//! The fault scheduler: injects each planned fault when it is due, and monitors the active faults
+//! and the cluster.
 
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
@@ -24,11 +25,11 @@ use crate::verdict::narrator::Narrator;
 /// The warm-up continues until this many entries are committed. It is several times the number that
 /// the verdict requires.
 const WARM_ENTRIES: u64 = 400;
-/// With a client script, the warm-up continues until each bench has had this many answers.
+/// With a client script, the warm-up continues until each benchmark has received this many
+/// responses.
 const WARM_ANSWERS: u64 = 150;
 
-/// The maximum time that the warm-up may take beyond the time in the scenario, unless the system has
-/// a longer timeout.
+/// How long the warm-up may overrun the scenario's setting, unless the system has a longer timeout.
 const WARM_UP_MORE: Duration = Duration::from_secs(15);
 
 /// A cluster under load, with its faults.
@@ -37,7 +38,7 @@ pub(crate) struct Engine {
     pub(crate) faults: FaultInjector,
     pub(crate) clients: Clients,
     pub(crate) narrator: Narrator,
-    /// The start of the load on the monotonic clock. All views of the run count the time from here.
+    /// When the workload started, on the monotonic clock. All reported times are relative to this.
     pub(crate) begun_us: u64,
     /// The time from the end of the warm-up until the cluster had recovered from the last fault.
     pub(crate) lasted: Duration,
@@ -49,24 +50,24 @@ pub(crate) struct Engine {
     scheduled: VecDeque<Draw>,
     /// The next random fault, and when it is due.
     next: Option<(Instant, Draw)>,
-    /// The rest of the sequence that has begun. Other faults wait for it.
+    /// The rest of the sequence in progress. Other faults wait for it.
     sequence: Option<Sequence>,
     /// `Ok` once any sequence has reached its last step. Until then, the reason why the latest
-    /// sequence was given up. `None` if no sequence has ended.
+    /// sequence was abandoned. `None` if no sequence has ended.
     completion: Option<Result<(), String>>,
     /// The executed faults with their targets, and their times since the warm-up.
     pub(crate) executed: Vec<Step>,
     /// The end of the warm-up.
     warm_up_end: Instant,
-    /// Since when the cluster has been unhealthy without an active fault.
+    /// When the cluster became unhealthy without an active fault.
     unhealthy_since: Option<Instant>,
 }
 
 /// If the cluster does not recover within this time after a fault, the run fails.
 const RECOVERY_MAX: Duration = Duration::from_mins(1);
-/// The time between two attempts to begin a fault that waits for a healthy cluster.
+/// The retry interval for a fault that is waiting for a healthy cluster.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
-/// A fault that the guards do not allow for this long is skipped.
+/// A fault that the guards block for this long is skipped.
 const TIME_LIMIT: Duration = Duration::from_secs(30);
 /// The interval at which the active faults are checked.
 const TURN: Duration = Duration::from_millis(20);
@@ -105,16 +106,15 @@ impl Engine {
         }
     }
 
-    /// Lets the load run without faults for a while, and then executes the plan. It ends early if the
-    /// states of two nodes differ.
+    /// Warms up, and then executes the plan. Stops early if two nodes diverge.
     pub(crate) async fn act(&mut self) -> Result<(), Failure> {
         if self.scenario.load.rests {
             self.faults.supervisor.poller().observer.notify(Change::LoadRests);
         }
         self.warm_up().await?;
         if self.faults.capabilities.system.adapter().warm_up() == WarmUp::Answers {
-            // The load begins only when the bench has started its clients. Count the times of the
-            // faults from that moment, as the bench does for its findings.
+            // The workload starts only once the benchmark has started its clients. Measure fault
+            // times from then, as the benchmark does for its findings.
             self.begun_us = self.narrator.load_begun_us().unwrap_or(self.begun_us);
             let since = Duration::from_micros(monotonic_us().saturating_sub(self.begun_us));
             self.faults.supervisor.journal().restart_clock(since);
@@ -145,8 +145,8 @@ impl Engine {
         }
     }
 
-    /// Lets the load run without faults for the time that the scenario gives. On a slow machine
-    /// this takes longer, until enough entries are committed.
+    /// Runs the workload without faults for the scenario's warm-up time, or longer on a slow
+    /// machine, until enough entries are committed.
     async fn warm_up(&mut self) -> Result<(), Failure> {
         let before = self.committed().await;
         let ends = Instant::now() + self.scenario.warmup.0;
@@ -155,13 +155,13 @@ impl Engine {
         while Instant::now() < deadline && !self.is_warm(before).await {
             self.pass(Duration::from_millis(100)).await?;
         }
-        // The store load begins only now. The checks for enough load do not count its calls, so it
-        // must not compete with the benches during the warm-up of a slow cluster.
+        // Start the store workload only now. Its calls do not count towards the load checks, so it
+        // must not compete with the benchmarks while a slow cluster warms up.
         self.clients.begin_store_load(self.begun_us);
         self.pass(ends.saturating_duration_since(Instant::now())).await
     }
 
-    /// Whether the load has done enough since the commit index was `before`.
+    /// Whether the workload has made enough progress since the commit index was `before`.
     async fn is_warm(&mut self, before: u64) -> bool {
         match self.faults.capabilities.system.adapter().warm_up() {
             WarmUp::Commits => before + WARM_ENTRIES <= self.committed().await,
@@ -223,7 +223,7 @@ impl Engine {
         }
     }
 
-    /// Prints a sentence for each fault whose cost has become known.
+    /// Prints a line for each fault whose cost is now known.
     fn report_faults(&mut self) {
         let (ended, active) = self.faults.ended_and_active();
         for fault in self.narrator.news(ended, &active) {
@@ -245,7 +245,7 @@ impl Engine {
             has_just_recovered || known.is_some_and(|leader| record.expects(leader))
         };
         if self.faults.records().any(needs_update) {
-            // The supervisor may have asked the nodes a second ago, and the leader may have changed.
+            // The supervisor's last poll may be a second old, and the leader may have changed.
             let view = self.faults.supervisor.observe().await;
             let how = ElectionCounts::of(&view).since(&self.elections);
             if let Some(leader) = leader(self) {
@@ -307,7 +307,7 @@ impl Engine {
         self.begin_random_if_due(now).await
     }
 
-    /// Draws the next random fault when the scenario allows one, and begins it after its delay.
+    /// Draws the next random fault when the scenario allows one, and injects it after its delay.
     async fn begin_random_if_due(&mut self, now: Instant) -> Result<(), Failure> {
         let overlap = !self.scenario.guards.healthy_first;
         let over =
@@ -341,7 +341,8 @@ impl Engine {
         Ok(())
     }
 
-    /// Begins the steps of the sequence that are due. If an event does not come, the sequence ends.
+    /// Starts the sequence steps that are due. The sequence is abandoned if a trigger does not
+    /// fire.
     async fn continue_sequence(&mut self) -> Result<(), Failure> {
         while let Some(sequence) = &mut self.sequence {
             match sequence.look(&mut self.faults).await {
@@ -363,7 +364,7 @@ impl Engine {
         Ok(())
     }
 
-    /// Records a fault that cannot begin, and gives up the rest of its sequence.
+    /// Records a fault that cannot be injected, and abandons the rest of its sequence.
     fn skip(&mut self, record: FaultRecord, why: String) {
         if self.sequence.is_some() && self.completion != Some(Ok(())) {
             self.completion = Some(Err(why.clone()));
@@ -372,7 +373,7 @@ impl Engine {
         self.set_sequence(Vec::new());
     }
 
-    /// Records a fault that begins now. A further step of a sequence keeps its event.
+    /// Records a fault as it is injected. A later step in a sequence keeps its trigger.
     fn note_executed(&mut self, draw: &Draw) {
         let step = Step {
             weight: 1,
@@ -402,8 +403,8 @@ impl Engine {
             .notify(Change::AwaitsElection(self.sequence.is_some()));
     }
 
-    /// Begins a fault, if the guards allow it now. Returns whether the fault is settled: it has
-    /// begun, or it was blocked for too long and is skipped.
+    /// Injects a fault if the guards allow it. Returns whether the fault is settled: injected, or
+    /// skipped because it was blocked for too long.
     async fn attempt(&mut self, draw: &Draw, due: Instant) -> Result<bool, Failure> {
         let view = self.faults.supervisor.observe().await;
         let leader = view.leader().map(|(leader, claim)| (leader, claim.term));

@@ -1,4 +1,4 @@
-//! The text that the terminal shows when the cluster of a scenario is ready.
+//! The banner shown once a scenario's cluster is ready.
 
 use std::path::Path;
 
@@ -7,7 +7,7 @@ use crate::events::{HumanMicros, counted};
 use crate::output::TextWidth;
 use crate::plan::Scenario;
 
-/// What the text contains.
+/// The contents of the banner.
 pub(super) struct Opening<'a> {
     pub(super) scenario: &'a Scenario,
     pub(super) seed: u64,
@@ -17,7 +17,7 @@ pub(super) struct Opening<'a> {
     pub(super) took_us: u64,
     /// The leader and its term, which is 0 if the nodes report none.
     pub(super) leader: Option<(NodeId, u64)>,
-    /// What the clients do.
+    /// A description of the workload.
     pub(super) load: String,
 }
 
@@ -37,7 +37,7 @@ impl Opening<'_> {
         let lines = [
             format!("{leader}{nodes} ready in {took}; seed {seed}"),
             load.clone(),
-            format!("program {program}\n"),
+            format!("binary {program}\n"),
         ];
         format!("{shows}\n\n{}", lines.map(|line| width.fold(&line, 2)).join("\n"))
     }

@@ -1,4 +1,5 @@
-//! `chaos-ctl search` runs short forms of the scenarios that suit a system, until one finds a violation.
+//! `chaos-ctl search` runs shortened versions of the scenarios that apply to a system, until one
+//! finds a violation.
 
 mod findings;
 mod order;
@@ -26,8 +27,8 @@ use crate::process::signals::Signals;
 use crate::system::{Promise, SystemFile, quoted};
 use crate::verdict::text::finding_text;
 
-/// After this fraction of its time, a search uses `strict_renames`: power losses then also undo
-/// changes of directories, as POSIX allows.
+/// After this fraction of its time, a search enables `strict_renames`: power losses then also
+/// revert directory changes, as POSIX allows.
 const STRICT_FROM: f64 = 0.8;
 
 /// The options of a search.
@@ -35,21 +36,21 @@ const STRICT_FROM: f64 = 0.8;
 pub(crate) struct Search {
     pub(crate) system: SystemFile,
     pub(crate) bin: Option<PathBuf>,
-    /// The directory of each run, which the next run overwrites. After a finding, the runs get another one.
+    /// The run directory, which each run overwrites. After a finding, later runs use a new one.
     pub(crate) dir: PathBuf,
-    /// The seed of the first run. The later runs take the following numbers.
+    /// The seed of the first run. Each later run increments it.
     pub(crate) seed: u64,
-    /// No run begins after this time.
+    /// No run starts after this time.
     pub(crate) lasts: Duration,
-    /// The options with which `chaos-ctl run` finds the system, each after a space.
+    /// The `chaos-ctl run` options that select the system, each with a leading space.
     pub(crate) options: String,
-    /// Names of scenarios and of faults that must not run.
+    /// The scenarios and faults to skip.
     pub(crate) skipped: Vec<String>,
     pub(crate) keeps_going: bool,
     pub(crate) is_json: bool,
 }
 
-/// A search that has begun.
+/// A search in progress.
 struct RunningSearch {
     search: Search,
     machine: MachineLimits,
@@ -59,7 +60,7 @@ struct RunningSearch {
     output: Output,
     width: TextWidth,
     has_tried_strict_renames: bool,
-    /// Whether the nodes start only without the filter for faults of the disk.
+    /// Whether the nodes fail to start under the seccomp filter for disk faults.
     refuses_disk_filter: bool,
 }
 
@@ -71,7 +72,7 @@ impl Search {
         let count = counted(scenarios.len(), "scenario");
         let lasts = HumanDuration(self.lasts);
         let opening = format!(
-            "searching {} for {lasts} with the {count} that it can take; seed {}\n",
+            "searching {} for {lasts} with the {count} that it supports; seed {}\n",
             self.system.name, self.seed
         );
         let mut running = RunningSearch {
@@ -101,7 +102,7 @@ impl Search {
 
     /// Whether `strict_renames` makes a difference for a scenario.
     fn has_strict_form(&self, scenario: &Scenario) -> bool {
-        let loses_power = scenario.faults().any(|it| matches!(it, Fault::PowerLoss(_)));
+        let loses_power = scenario.faults().any(|fault| matches!(fault, Fault::PowerLoss(_)));
         loses_power && !self.system.strict_names && self.system.filters_disks(scenario)
     }
 }
@@ -119,8 +120,8 @@ impl RunningSearch {
         has_no_time || self.stops_at_finding() || self.output.is_closed()
     }
 
-    /// Whether a finding ends the search. A wrong client or a failure of the laboratory always
-    /// does, because it would fail every further run, too.
+    /// Whether a finding ends the search. A faulty client or a harness error always does, because
+    /// every later run would fail too.
     fn stops_at_finding(&self) -> bool {
         if self.search.keeps_going { self.findings.has_error() } else { self.findings.count() > 0 }
     }
@@ -131,13 +132,15 @@ impl RunningSearch {
         all: &'a [Scenario],
         order: &mut impl Iterator<Item = &'a Scenario>,
     ) -> Option<Scenario> {
-        let can_run =
-            |it: &&Scenario| !(self.refuses_disk_filter && it.requires(Requirement::Disk));
+        let can_run = |scenario: &&Scenario| {
+            !(self.refuses_disk_filter && scenario.requires(Requirement::Disk))
+        };
         // `order` is endless, so at least one scenario must be able to run.
         all.iter().find(can_run)?;
         let is_late = self.search.lasts.mul_f64(STRICT_FROM) <= self.begun.elapsed();
         let is_strict = is_late && !self.table.lacks_proof_of(Promise::Durable);
-        let first_strict = all.iter().filter(can_run).find(|it| self.search.has_strict_form(it));
+        let first_strict =
+            all.iter().filter(can_run).find(|scenario| self.search.has_strict_form(scenario));
         let scenario = match first_strict {
             Some(scenario) if is_strict && !self.has_tried_strict_renames => scenario,
             _ => order.find(can_run)?,
@@ -154,7 +157,8 @@ impl RunningSearch {
         Some(scenario)
     }
 
-    /// Runs a scenario, and repeats a failed start once. `None` if the nodes do not start with the filter for disks.
+    /// Runs a scenario, retrying a failed start once. `None` if the nodes do not start under the
+    /// disk fault filter.
     async fn execute(
         &mut self,
         scenario: &Scenario,
@@ -170,12 +174,12 @@ impl RunningSearch {
             && is_failed_start(failure)
         {
             let error = failure.error.lines().next().unwrap_or_default();
-            let text = format!("{} did not start, and is repeated: {error}", scenario.name);
+            let text = format!("{} did not start, retrying: {error}", scenario.name);
             self.say(&table::timed(self.begun.elapsed(), &text, self.width));
             ended = Box::pin(run.execute(scenario)).await;
         }
-        let needs_filter = |it: &&Scenario| self.search.system.filters_disks(it);
-        let has_others = !all.iter().all(|it| needs_filter(&it));
+        let needs_filter = |other: &&Scenario| self.search.system.filters_disks(other);
+        let has_others = !all.iter().all(|other| needs_filter(&other));
         match ended {
             Ok(mut ended) => {
                 ended.save();
@@ -187,12 +191,11 @@ impl RunningSearch {
                 for other in all.iter().filter(needs_filter) {
                     self.table.leave_out(
                         &other.name,
-                        "the nodes did not start with the filter for faults of the disk",
+                        "the nodes did not start under the seccomp filter for disk faults",
                     );
                 }
                 self.refuses_disk_filter = true;
-                let text =
-                    format!("the search goes on without faults of the disk: {}", failure.error);
+                let text = format!("continuing the search without disk faults: {}", failure.error);
                 self.say(&text);
                 Ok(None)
             }
@@ -208,7 +211,7 @@ impl RunningSearch {
             dir.push(format!("-{seed}-{}", self.findings.kept_runs() + 1));
         }
         let dir = PathBuf::from(dir);
-        // A replay would use the run's copy of the system file, without the user's repair.
+        // A replay would use the run's copy of the system file, without the user's fix.
         let file = quoted(&dir.join("scenario.yaml").to_string_lossy());
         let repro = format!("{} run {file}{options}", own_name());
         let machine = self.machine.clone();
@@ -218,8 +221,7 @@ impl RunningSearch {
     fn note(&mut self, EndedRun { results, dir, .. }: &EndedRun, is_strict: bool) {
         self.say(&table::progress(results, is_strict, self.begun.elapsed(), self.width));
         self.table.add(results);
-        // Verdicts are ordered by severity. Those above `Interrupted` are worse than a run that
-        // proves nothing.
+        // Verdicts are ordered by severity. Those above `Interrupted` are worse than inconclusive.
         let has_failed = ProgramExit::Interrupted < results.exit;
         if has_failed && self.findings.add(results, dir) {
             let end = if self.is_over() { "" } else { "\n" };

@@ -1,5 +1,5 @@
-//! Tells when the next step of a sequence is due. A step can wait for an event, so that its time follows
-//! the timeouts of the system.
+//! Determines when the next step of a sequence is due. A step can wait for a trigger, so that its
+//! timing adapts to the system's timeouts.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
@@ -8,23 +8,24 @@ use crate::NodeId;
 use crate::faults::FaultInjector;
 use crate::plan::{Draw, Trigger};
 
-/// How long a step waits for its event, unless the system has a timeout of its own.
+/// How long a step waits for its trigger, unless the system defines a timeout.
 const EVENT_MAX: Duration = Duration::from_secs(15);
 
-/// The steps of a sequence that have not begun yet.
+/// The remaining steps of a sequence.
 #[derive(Debug)]
 pub(super) struct Sequence {
     pub(super) steps: VecDeque<Draw>,
-    /// When the previous step began.
+    /// When the previous step started.
     since: Instant,
-    /// The term of the last leader, and the syncs of each node, at that time.
+    /// The last leader's term, and each node's fsync count, at that time.
     term: u64,
     syncs: BTreeMap<NodeId, u64>,
     /// The highest index that a node had applied before a new leader was seen.
     applied: u64,
-    /// When the event of the next step was seen.
+    /// When the next step's trigger fired.
     event: Option<Instant>,
-    /// The end of an earlier fault that the further steps need. After it, they would test nothing.
+    /// When an earlier fault that the remaining steps depend on ends. After that, they would test
+    /// nothing.
     deadline: Option<Instant>,
 }
 
@@ -33,12 +34,12 @@ pub(super) enum NextStep {
     Waits,
     /// The step has been due since this time.
     Due(Draw, Instant),
-    /// The event of the step does not come, for this reason.
+    /// The step's trigger will not fire, for this reason.
     Skipped(Draw, String),
 }
 
 impl Sequence {
-    /// The steps that follow a step which has just begun. `None` if there are none.
+    /// The steps after the one that has just started. `None` if there are none.
     pub(super) fn of(steps: VecDeque<Draw>, faults: &FaultInjector) -> Option<Self> {
         (!steps.is_empty()).then(|| Self {
             steps,
@@ -51,23 +52,22 @@ impl Sequence {
         })
     }
 
-    /// Looks for the event of the next step.
+    /// Polls for the next step's trigger.
     pub(super) async fn look(&mut self, faults: &mut FaultInjector) -> NextStep {
         let draw = self.steps.front().expect("a sequence has a next step").clone();
         if self.event.is_none()
             && let Some(trigger) = draw.after
         {
             if trigger != Trigger::Sync && !faults.capabilities.system.file.reports_leader() {
-                return NextStep::Skipped(draw, "the client has no `status`".to_owned());
+                return NextStep::Skipped(draw, "the client does not support `status`".to_owned());
             }
             if self.deadline.is_some_and(|deadline| deadline <= Instant::now()) {
-                let why =
-                    format!("{} did not come while the earlier faults lasted", trigger.words());
+                let why = format!("the earlier faults ended while waiting for {}", trigger.words());
                 return NextStep::Skipped(draw, why);
             }
             if !self.has_happened(trigger, &draw, faults).await {
                 let most = faults.capabilities.system.file.own_timeout().unwrap_or(EVENT_MAX);
-                let why = format!("{} did not come within {most:?}", trigger.words());
+                let why = format!("timed out waiting for {} after {most:?}", trigger.words());
                 let is_late = self.since.elapsed() > most;
                 return if is_late { NextStep::Skipped(draw, why) } else { NextStep::Waits };
             }

@@ -29,20 +29,20 @@ pub(super) struct StartedRun {
     pub(super) faults: FaultInjector,
     /// The absolute path of its directory.
     pub(super) dir: PathBuf,
-    /// The path of the program that sends the load.
+    /// The path of the load generator binary.
     pub(super) bench: PathBuf,
     /// The time until the cluster was ready.
     pub(super) took: Duration,
-    /// The processor times before the start.
+    /// The CPU times before startup.
     pub(super) cpu: Option<CpuTime>,
-    /// The lock of the directory, if the cluster has another directory.
+    /// The lock on the run directory, if that differs from the cluster's directory.
     pub(super) lock: Option<Lock>,
 }
 
-/// Why a run could not begin.
+/// Why a run could not start.
 pub(super) struct StartError {
     pub(super) failure: Failure,
-    /// Whether the nodes were started, and did not become ready.
+    /// Whether the nodes were started, but did not become ready.
     pub(super) have_nodes_run: bool,
 }
 
@@ -59,7 +59,8 @@ impl From<StartError> for Failure {
 }
 
 impl Run {
-    /// Starts the cluster, with the proxies, disks and clocks that the faults of `prepared_for` need.
+    /// Starts the cluster, with the proxies, disks and clocks that the faults of `prepared_for`
+    /// need.
     pub(super) async fn start(&self, prepared_for: &Scenario) -> Result<StartedRun, StartError> {
         let mut run = self.prepare(prepared_for).await?;
         let started = self.start_nodes(&mut run.faults).await;
@@ -67,11 +68,11 @@ impl Run {
         Ok(run)
     }
 
-    /// Does everything before the start of the nodes.
+    /// Performs all setup that precedes starting the nodes.
     async fn prepare(&self, prepared_for: &Scenario) -> Result<StartedRun, Failure> {
         let ids = highest_id(prepared_for, &self.system);
         let nodes = prepared_for.nodes;
-        let dir = std::path::absolute(&self.dir).context("there is no current directory")?;
+        let dir = std::path::absolute(&self.dir).context("the current directory does not exist")?;
         self.check_system_is_outside(&dir)?;
         let new_files = self.new_files(&dir);
         let config = match &self.config {
@@ -99,8 +100,7 @@ impl Run {
         let mut supervisor = Supervisor::prepare(config, &setup, self.output).await?;
         supervisor.journal().need_output();
 
-        // From here on, this run can begin. Before, the files of an earlier run in the directory
-        // stay intact.
+        // The run can now start. Up to this point, an earlier run's files are left intact.
         new_files.into_iter().for_each(NewFiles::keep);
         setup.system.clear_logs(supervisor.cluster().config())?;
         self.write_scenario(&dir)?;
@@ -122,7 +122,7 @@ impl Run {
         if let Some((leader, _)) = faults.supervisor.leader()
             && let Err(failure) = faults.supervisor.poller().observer.check_load(leader).await
         {
-            faults.supervisor.stop("the load does not fit the server").await?;
+            faults.supervisor.stop("the server does not support the workload").await?;
             return Err(failure);
         }
         if let Some(disks) = &faults.capabilities.disks
@@ -135,12 +135,12 @@ impl Run {
         Ok(took)
     }
 
-    /// Refuses a system file in the directory of the run, whose files the run removes or overwrites.
+    /// Rejects a system file inside the run directory, where the run could remove or overwrite it.
     fn check_system_is_outside(&self, dir: &Path) -> Result<(), Failure> {
         let file = self.system.path.as_ref().and_then(|path| path.canonicalize().ok());
         match file.zip(dir.canonicalize().ok()) {
             Some((file, dir)) if file.starts_with(&dir) => {
-                let what = format!("{} is in the directory of the run", file.display());
+                let what = format!("{} is inside the run directory", file.display());
                 Err(Failure::usage(what).hint(OTHER_DIR))
             }
             _ => Ok(()),
@@ -158,7 +158,7 @@ impl Run {
         }
     }
 
-    /// The new files in the directory of the run, and in the run directory of an existing cluster.
+    /// Tracks new files in this run's directory, and in that of an existing cluster.
     fn new_files(&self, dir: &Path) -> Vec<NewFiles> {
         let cluster = self.config.as_ref().map(|(config, _)| RunDir::of(config));
         let cluster = cluster.iter().map(RunDir::dir);
@@ -171,7 +171,7 @@ impl Run {
             "change cluster.base_port in the cluster file, or run the scenario without --config: it \
              then chooses free ports"
         } else {
-            "repeat the run: it then chooses other ports"
+            "run it again to pick different ports"
         }
     }
 
@@ -180,9 +180,9 @@ impl Run {
         let nodes = nodes.collect::<Vec<_>>().join(", ");
         let entries = self.scenario.snapshot.0;
         let trailing = entries / 10;
-        // The snapshot thresholds are reached within seconds. So nodes recover both from snapshots
-        // and from the log, and old log is dropped during the run. All other settings have their
-        // defaults. Other systems get the time of their file for a start and for a stop.
+        // The snapshot thresholds are reached within seconds, so nodes recover both from snapshots
+        // and from the log, and the log is compacted during the run. All other settings keep their
+        // defaults. Other systems use the timeout in their system file for startup and shutdown.
         let stop = self.system.own_timeout().map(HumanDuration).map_or_else(String::new, |time| {
             format!("  stop: {{grace: {time}}}\n  ready_timeout: {time}\n")
         });
@@ -216,11 +216,11 @@ impl Run {
     }
 }
 
-/// The highest node id that a run of the scenario may need.
+/// The highest node ID that a run of the scenario may need.
 fn highest_id(scenario: &Scenario, system: &SystemFile) -> u16 {
     let mut ids = scenario.nodes;
-    // A run with a duration has any number of rounds.
-    let rounds = scenario.rounds.and_then(|it| u16::try_from(it).ok()).unwrap_or(u16::MAX);
+    // A run with a duration has no limit on rounds.
+    let rounds = scenario.rounds.and_then(|count| u16::try_from(count).ok()).unwrap_or(u16::MAX);
     let more = |fault: &Fault| match fault.membership_change() {
         _ if system.adapter().cannot(fault).is_some() => 0,
         Some(MembershipChange::Grow) => 2,
@@ -235,9 +235,10 @@ fn highest_id(scenario: &Scenario, system: &SystemFile) -> u16 {
     ids.saturating_add(most.saturating_mul(rounds)).min(IDS_MAX)
 }
 
-/// Lets `events.jsonl` in the directory of the run contain only the events of this run. If the run
-/// uses an existing cluster, its events go to the run directory of that cluster, which keeps earlier
-/// events. The directory of the run then gets a copy, because `verify` reads only this directory.
+/// Ensures that `events.jsonl` in `dir` contains only this run's events.
+///
+/// With an existing cluster, events go to that cluster's directory, which keeps earlier ones. `dir`
+/// then receives a copy, because `verify` reads nothing else.
 fn begin_events(supervisor: &mut Supervisor, dir: &Path) -> Result<(), Failure> {
     let real = |dir: &Path| std::fs::canonicalize(dir).ok();
     let same = real(supervisor.cluster().run_dir().dir()) == real(dir);
@@ -256,7 +257,7 @@ fn lock_run_dir(dir: &Path, config: &ClusterSpec) -> Result<Option<Lock>, Failur
     if RunDir::of(config).dir() == dir { Ok(None) } else { run_dir.lock().map(Some) }
 }
 
-/// Refuses a directory that contains files of the user.
+/// Rejects a directory that contains the user's own files.
 fn check_run_dir(dir: &Path) -> Result<(), Failure> {
     let unused = is_unused(dir)
         .map_err(|error| Failure::usage(format!("could not read {}: {error}", dir.display())))?;

@@ -1,22 +1,22 @@
-//! Combines the results of a run with faults and of its calm run into one verdict.
+//! Combines the results of a run and its fault-free baseline into one verdict.
 
 use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::results::Results;
 
 use crate::exit::{Failure, ProgramExit};
 
-/// Adds the results of the calm run, or the reason why there are none. The more serious of both
-/// verdicts counts.
+/// Adds the baseline's results, or the reason why there are none. The more severe verdict wins.
 pub(crate) fn add_calm(results: &mut Results, calm: Result<Results, Failure>) {
     let (code, evidence) = match &calm {
         Ok(calm) => (calm.exit, calm.why.clone()),
         Err(failure) => (failure.code, failure.error.clone()),
     };
-    // If both runs are inconclusive, the calm run's reason replaces a mere doubt about the speed.
+    // If both runs are inconclusive, the baseline's reason takes precedence over a mere timing
+    // doubt.
     let has_better_reason = results.exit == code && results.is_speed_open;
     let is_more_serious = results.exit < code;
     if is_more_serious || has_better_reason {
-        results.set_verdict(code, format!("calm run: {evidence}"));
+        results.set_verdict(code, format!("baseline run: {evidence}"));
         results.is_speed_open = false;
     }
     let verdict = match code {
@@ -24,8 +24,8 @@ pub(crate) fn add_calm(results: &mut Results, calm: Result<Results, Failure>) {
         ProgramExit::Unsafe | ProgramExit::Crashed | ProgramExit::NotRecovered => CheckResult::Fail,
         _ => CheckResult::Unknown,
     };
-    let how = "runs the same load for the same time on a new cluster without faults, with the \
-                   same checks";
+    let how = "runs the same workload for the same time on a new cluster without faults, with the same \
+         checks";
     results.checks.push(Check { code, ..Check::new(CheckId::Calm, verdict, how, evidence) });
     results.calm = calm.ok().map(Box::new);
     results.busy = results.busy.or(results.calm.as_ref().and_then(|calm| calm.busy));
@@ -50,15 +50,15 @@ mod tests {
         use ProgramExit::{Done, Inconclusive, Interrupted, TooSlow, Unsafe};
         let table = [
             ((Done, "fine"), Done, 0, "fine"),
-            ((Done, "fine"), Unsafe, 5, "calm run: seen"),
-            ((Done, "fine"), Inconclusive, 10, "calm run: seen"),
-            ((Done, "fine"), Interrupted, 130, "calm run: seen"),
+            ((Done, "fine"), Unsafe, 5, "baseline run: seen"),
+            ((Done, "fine"), Inconclusive, 10, "baseline run: seen"),
+            ((Done, "fine"), Interrupted, 130, "baseline run: seen"),
             ((Unsafe, "lost"), Done, 5, "lost"),
             ((Unsafe, "lost"), Interrupted, 5, "lost"),
-            ((TooSlow, "slow"), Inconclusive, 10, "calm run: seen"),
+            ((TooSlow, "slow"), Inconclusive, 10, "baseline run: seen"),
             ((Inconclusive, "no load"), Inconclusive, 10, "no load"),
             ((Inconclusive, SPEED_OPEN), Done, 10, SPEED_OPEN),
-            ((Inconclusive, SPEED_OPEN), Inconclusive, 10, "calm run: seen"),
+            ((Inconclusive, SPEED_OPEN), Inconclusive, 10, "baseline run: seen"),
         ];
         for ((chaos, chaos_why), calm, code, why) in table {
             let mut both = ended(chaos, chaos_why);
@@ -73,7 +73,7 @@ mod tests {
     fn a_calm_run_that_cannot_begin_is_no_pass() {
         let mut both = ended(ProgramExit::Done, "fine");
         add_calm(&mut both, Err(Failure::usage("no free ports")));
-        assert_eq!((both.code.unwrap(), both.why.as_str()), (2, "calm run: no free ports"));
+        assert_eq!((both.code.unwrap(), both.why.as_str()), (2, "baseline run: no free ports"));
         assert!(both.calm.is_none());
     }
 }

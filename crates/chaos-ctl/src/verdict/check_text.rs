@@ -8,17 +8,17 @@ pub(crate) const NOT_EXERCISED: &str = "skipped";
 /// The mark of a check that failed, but that the system does not promise.
 pub(crate) const NOT_PROMISED: &str = "failed";
 
-/// The column of the names of the checks.
+/// The column where check names start.
 const NAMES: usize = 9;
 
-/// How much the terminal shows of the results.
+/// How much detail the terminal shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ResultDetail {
-    /// The answer, and the evidence for problems.
+    /// The outcome, and the evidence for any problems.
     Answer,
     /// The same, and the names of the checks that passed.
     Short,
-    /// All figures and all evidence.
+    /// All results and all evidence.
     Full,
 }
 

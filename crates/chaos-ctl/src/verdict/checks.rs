@@ -45,28 +45,33 @@ pub(super) fn not_exercised(id: CheckId, why: &str) -> Check {
 
 fn linearizable(evidence: &Evidence<'_>) -> Check {
     let id = CheckId::Linearizable;
-    let how = "searches for an order of all operations on shared keys that explains every answer and \
-               its time; if the answers have indexes, it tries their order first";
+    let how = "searches for an order of all operations on shared keys that explains every response and \
+         its timing; if the responses carry log indexes, tries that order first";
     let lists = evidence.findings.clients.lists.as_ref();
-    let (verdict, evidence) = match (evidence.judged, lists.and_then(|it| it.verify.as_ref())) {
-        (_, Some(Verification::Done(found))) if found.wrong_reads > 0 => {
-            let reads = counted(found.wrong_reads, "final read");
-            // The findings begin with the writes that are lost or wrong, which another check shows.
-            let has_wrong_writes = found.lost + found.unexpected + found.applied_twice > 0;
-            let example = match found.findings.first() {
-                Some(finding) if !has_wrong_writes => format!(": {finding}"),
-                _ => String::new(),
-            };
-            (CheckResult::Fail, format!("{reads} missed an acknowledged write{example}"))
-        }
-        (CheckedHistory::Missing(why), _) => (CheckResult::Unknown, why.clone()),
-        (CheckedHistory::Checked(judgement, _), _) => (judgement.result(), judgement.sentence()),
-    };
+    let (verdict, evidence) =
+        match (evidence.judged, lists.and_then(|report| report.verify.as_ref())) {
+            (_, Some(Verification::Done(found))) if found.wrong_reads > 0 => {
+                let reads = counted(found.wrong_reads, "final read");
+                // The findings list lost or incorrect writes first, and another check reports
+                // those.
+                let has_wrong_writes = found.lost + found.unexpected + found.applied_twice > 0;
+                let example = match found.findings.first() {
+                    Some(finding) if !has_wrong_writes => format!(": {finding}"),
+                    _ => String::new(),
+                };
+                (CheckResult::Fail, format!("{reads} missed an acknowledged write{example}"))
+            }
+            (CheckedHistory::Missing(why), _) => (CheckResult::Unknown, why.clone()),
+            (CheckedHistory::Checked(judgement, _), _) => {
+                (judgement.result(), judgement.sentence())
+            }
+        };
     Check::new(id, verdict, how, evidence)
 }
 
 fn nothing_lost(evidence: &Evidence<'_>) -> Check {
-    let check = lost_of(evidence.findings.clients.lists.as_ref().and_then(|it| it.verify.as_ref()));
+    let check =
+        lost_of(evidence.findings.clients.lists.as_ref().and_then(|report| report.verify.as_ref()));
     let RunDescription { system, scenario, .. } = &evidence.findings.run;
     let benches = system.adapter().benches(&system.file, &scenario.load, scenario.nodes.into());
     let how = benches.traced.method;
@@ -79,7 +84,7 @@ pub(super) fn writes_lost(evidence: &Evidence<'_>) -> Option<u64> {
     lists.and_then(LoadReport::writes_lost)
 }
 
-/// The check for lost writes, from the report of the list client, which read all lists back.
+/// Checks for lost writes, using the list client's final read-back.
 pub(super) fn lost_of(verify: Option<&Verification>) -> Check {
     let id = CheckId::NoWriteLost;
     let how = APPEND_TO_LISTS.method;
@@ -116,14 +121,17 @@ fn nothing_twice(evidence: &Evidence<'_>) -> Check {
         return not_exercised(CheckId::NoWriteTwice, why);
     }
     let lists = evidence.findings.clients.lists.as_ref();
-    twice_of(lists.and_then(|it| it.verify.as_ref()), lists.map_or(0, |it| it.retries))
+    twice_of(
+        lists.and_then(|report| report.verify.as_ref()),
+        lists.map_or(0, |report| report.retries),
+    )
 }
 
-/// The check for repeated writes, from the report of the list client, which read all lists back.
+/// Checks for duplicate writes, using the list client's final read-back.
 pub(super) fn twice_of(verify: Option<&Verification>, retries: u64) -> Check {
     let id = CheckId::NoWriteTwice;
     let how = "no list may contain a write twice; clients retry writes with the same session and \
-               number";
+         sequence number";
     let (verdict, evidence) = match verify {
         Some(Verification::Done(VerifyResult { applied_twice: 0, checked, .. })) => (
             CheckResult::Pass,
@@ -144,13 +152,13 @@ fn one_leader(evidence: &Evidence<'_>) -> Check {
     let run = &evidence.findings.run;
     let id = CheckId::OneLeader;
     if !run.has_terms {
-        return not_exercised(id, "the client reports no `term`");
+        return not_exercised(id, "the client does not report `term`");
     }
     let (verdict, evidence) = match run.system.file.adapter().logged_leaders(&run.config) {
         None => return one_leader_of(evidence.dir),
         Some(Err(why)) => (CheckResult::Unknown, why),
         Some(Ok(leaders)) if leaders.is_empty() => {
-            (CheckResult::Unknown, "the logs contain no won election".to_owned())
+            (CheckResult::Unknown, "the logs show no successful election".to_owned())
         }
         Some(Ok(leaders)) => {
             let terms = counted(leaders.len(), "term");
@@ -158,13 +166,13 @@ fn one_leader(evidence: &Evidence<'_>) -> Check {
             two_leaders(&leaders).unwrap_or((CheckResult::Pass, passed))
         }
     };
-    Check::new(id, verdict, "reads all won elections from the logs of the nodes", evidence)
+    Check::new(id, verdict, "reads all successful elections from the node logs", evidence)
 }
 
-/// The check for one leader per term, from the answers of the nodes in `states.jsonl`.
+/// Checks Election Safety (at most one leader per term) against the samples in `states.jsonl`.
 pub(super) fn one_leader_of(dir: &Path) -> Check {
     let id = CheckId::OneLeader;
-    let how = "asks every node for its role and term at least ten times a second";
+    let how = "polls every node for its role and term at least ten times a second";
     let SeenLeaders { leaders, answers, .. } = match SeenLeaders::read(dir) {
         Ok(seen) => seen,
         Err(why) => return Check::new(id, CheckResult::Unknown, how, why),
@@ -176,7 +184,7 @@ pub(super) fn one_leader_of(dir: &Path) -> Check {
         }
         None => {
             let terms = counted(leaders.len(), "term");
-            let answers = counted(answers, "answer");
+            let answers = counted(answers, "sample");
             (CheckResult::Pass, format!("{terms} with one leader each, in {answers}"))
         }
     };
@@ -226,12 +234,12 @@ fn two_leaders(leaders: &Leaders) -> Option<(CheckResult, String)> {
     Some((CheckResult::Fail, format!("n{one} and n{other} were both leaders in term {term}")))
 }
 
-const HOW_HASHES: &str = "compares the hashes of the nodes' states at the same position";
+const HOW_HASHES: &str = "compares the nodes' state hashes at the same index";
 
 fn equal_states(evidence: &Evidence<'_>) -> Check {
     let id = CheckId::EqualStates;
-    let how = "compares the hashes of the nodes' states at the same index, during the run and at \
-               its end, and then all keys and values of every node";
+    let how = "compares the nodes' state hashes at the same index, during the run and at its end, and \
+         then all keys and values on every node";
     let findings = evidence.findings;
     if let Some((_, divergence)) = &findings.summary.first_divergence {
         return Check::new(id, CheckResult::Fail, HOW_HASHES, divergence.clone());
@@ -260,13 +268,13 @@ fn equal_states(evidence: &Evidence<'_>) -> Check {
     Check::new(id, verdict, how, evidence)
 }
 
-/// The check for equal states, if only the hashes of the nodes are known.
+/// Checks for equal states when only the nodes' hashes are known.
 fn equal_hashes(evidence: &Evidence<'_>) -> Check {
     let findings = evidence.findings;
     let id = CheckId::EqualStates;
     let verdict = match findings.hashes {
         HashComparison::NotReported => {
-            return not_exercised(id, "the client reports no `applied` and `hash`");
+            return not_exercised(id, "the client does not report `applied` and `hash`");
         }
         HashComparison::Equal { .. } => CheckResult::Pass,
         HashComparison::Different | HashComparison::NotCompared => CheckResult::Unknown,
@@ -303,8 +311,8 @@ fn logs_agree(evidence: &Evidence<'_>) -> Check {
 
 pub(super) fn logs_agree_of(logs: &Logs) -> Check {
     let id = CheckId::LogsAgree;
-    let how = "reads the logs of the stopped nodes: they must have the same entry at each index, \
-               and each acknowledged write at the index of its answer";
+    let how = "reads the Raft logs of the stopped nodes: they must have the same entry at each index, \
+         and each acknowledged write at the index given in its response";
     let (verdict, words) = match (&logs.wrong, &logs.unread) {
         (Some(wrong), _) => (CheckResult::Fail, wrong.clone()),
         (None, Some(unread)) => (CheckResult::Unknown, unread.clone()),
@@ -318,7 +326,9 @@ pub(super) fn logs_agree_of(logs: &Logs) -> Check {
             let nodes = logs.nodes.values().filter(|bounds| **bounds != (0, 0)).count();
             (
                 CheckResult::Pass,
-                format!("{agree} equal entries in {nodes} logs, with {found} acknowledged writes"),
+                format!(
+                    "{agree} matching entries in {nodes} logs, with {found} acknowledged writes"
+                ),
             )
         }
     };
@@ -328,8 +338,7 @@ pub(super) fn logs_agree_of(logs: &Logs) -> Check {
 pub(super) fn no_crash(summary: &Summary) -> Check {
     let Summary { crashes, hung, .. } = *summary;
     let id = CheckId::NoCrash;
-    let how =
-        "a process may exit only because of a fault, and must exit in time if it gets SIGTERM";
+    let how = "a process may exit only because of a fault, and must exit promptly on SIGTERM";
     if summary.blames_filter() {
         let why =
             format!("{}; a handler with SA_RESTART avoids that", chaos_intercept::INTERRUPTED);
@@ -339,7 +348,7 @@ pub(super) fn no_crash(summary: &Summary) -> Check {
     let verdict = if crashes + hung == 0 { CheckResult::Pass } else { CheckResult::Fail };
     let killed = match hung {
         0 => String::new(),
-        _ => format!(", {hung} killed because they did not exit after SIGTERM"),
+        _ => format!(", {hung} killed after ignoring SIGTERM"),
     };
     let first =
         summary.first_crash.as_ref().map(|(_, what)| format!("; {what}")).unwrap_or_default();
@@ -357,7 +366,7 @@ fn recovered(evidence: &Evidence<'_>) -> Check {
         run.scenario.expect.recovered_within.filter(|_| run.system.file.own_timeout().is_none());
     let check = recovered_of(late, &times, bound);
     if halted(ProgramExit::Crashed) && check.verdict == CheckResult::Pass {
-        let evidence = "the run ended early, because a node exited by itself".to_owned();
+        let evidence = "the run ended early, because a node exited unexpectedly".to_owned();
         return Check { verdict: CheckResult::Unknown, evidence, ..check };
     }
     if evidence.is_calm() && !late {
@@ -374,7 +383,7 @@ fn recovered(evidence: &Evidence<'_>) -> Check {
 /// until the cluster was healthy again.
 fn recovered_of(late: bool, times: &[u64], bound: Option<HumanDuration>) -> Check {
     let id = CheckId::Recovered;
-    let how = "after each fault, or after the last one, all nodes must run and serve again";
+    let how = "after each fault, or after the last one, all nodes must be up and serving again";
     let (verdict, evidence, code) = match (late, times.iter().copied().max()) {
         (true, _) => (
             CheckResult::Fail,
@@ -444,7 +453,7 @@ mod tests {
         };
         let (code, evidence) = excused(false);
         assert_eq!(code, ProgramExit::Inconclusive);
-        let expected = "but other programs used 63 % of the processor time";
+        let expected = "but other processes used 63 % of the CPU time";
         assert!(evidence.ends_with(expected), "{evidence}");
         assert_eq!(excused(true).0, ProgramExit::NotRecovered);
     }

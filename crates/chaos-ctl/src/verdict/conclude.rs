@@ -122,13 +122,14 @@ impl Findings {
         }
     }
 
-    /// Checks the history. For a system with one list, this also gives the checks of the list.
+    /// Checks the history. For a single-list system, also returns the list checks.
     fn judge_history(&self, dir: &Path) -> (CheckedHistory, Option<ListChecks>) {
         let system = &self.run.system;
         let missing = self.clients.missing(system);
         if !system.offers(Operation::Append) {
-            let started_us = self.clients.registers.as_ref().map(|it| it.started_mono_us);
-            let offset_us = started_us.and_then(|it| it.checked_signed_diff(self.run.begun_us));
+            let started_us = self.clients.registers.as_ref().map(|report| report.started_mono_us);
+            let offset_us =
+                started_us.and_then(|started| started.checked_signed_diff(self.run.begun_us));
             return (
                 history::judge(dir, missing, system.file.client.is_from_user(), offset_us),
                 None,
@@ -138,8 +139,8 @@ impl Findings {
         (found.judged, Some(ListChecks { checks: found.checks, writes_lost: found.writes_lost }))
     }
 
-    /// Adjusts the checks to the promises of the system. If the user's client is wrong, the failed
-    /// safety checks become unknown, and the result is the hint for that client.
+    /// Adjusts the checks to what the system promises. If the user's client is faulty, failed
+    /// safety checks become unknown, and a hint for fixing it is returned.
     fn apply_system(&self, checks: &mut [Check]) -> Option<String> {
         let system = &self.run.system;
         promises::apply_promises(system, checks);
@@ -151,8 +152,8 @@ impl Findings {
         wrong.hint.clone()
     }
 
-    /// If a full disk or the launcher's filter of system calls may have made the nodes fail,
-    /// reports that cause instead. The checks for crashes and recovery then become unknown.
+    /// If a full disk or the launcher's seccomp filter may have made the nodes fail, reports that
+    /// cause instead. The crash and recovery checks then become unknown.
     fn excuse_exits(&mut self, checks: &mut [Check]) {
         let is_node_failure =
             |code| matches!(code, ProgramExit::Crashed | ProgramExit::NotRecovered);
@@ -179,7 +180,7 @@ impl Findings {
         }
     }
 
-    /// Whether other programs may have slowed the cluster down.
+    /// Whether other processes may have slowed the cluster down.
     fn busy(&self) -> Option<BusyMachine> {
         let cores = std::thread::available_parallelism().map_or(1, usize::from);
         BusyMachine::of(self.run.others_percent?, cores, self.nodes.len())
@@ -199,8 +200,8 @@ impl Findings {
         self.is_only_slow(checks) && self.busy().is_some() && self.summary.orders == 0
     }
 
-    /// Computes the verdict. If the cluster was only slow, the verdict says so, and on a busy machine
-    /// it is inconclusive. `None` if there is no problem.
+    /// Computes the verdict. If the cluster was only slow, the verdict says so, and on a busy
+    /// machine it is inconclusive. `None` if there is no problem.
     fn decide(&self, checks: &mut [Check]) -> Option<(ProgramExit, String)> {
         let busy = self.busy();
         for check in checks.iter_mut() {
@@ -210,7 +211,8 @@ impl Findings {
         if self.is_speed_open(checks) {
             return Some((code, SPEED_OPEN.to_owned()));
         }
-        let has_no_fault = self.records.iter().all(|it| it.outcome == FaultOutcome::Skipped);
+        let has_no_fault =
+            self.records.iter().all(|record| record.outcome == FaultOutcome::Skipped);
         if code >= ProgramExit::NotRecovered && has_no_fault && !self.run.scenario.is_calm() {
             return Some((code, format!("before any fault: {why}")));
         }
@@ -223,7 +225,7 @@ impl Findings {
         let faults = faults.iter().filter(|fault| fault.took_effect()).count();
         let passed = passed_text(checks);
         if self.run.scenario.is_calm() {
-            return format!("the load ran without faults, and {passed}");
+            return format!("the workload ran without faults, and {passed}");
         }
         format!("{} took effect under load, and {passed}", counted(faults, "fault"))
     }
@@ -246,7 +248,7 @@ impl Findings {
             environment.insert(&self.run.system.file.name, version.clone());
         }
         if let Some(others) = self.run.others_percent {
-            environment.insert("other_programs", format!("{others} % of the processor time"));
+            environment.insert("other_programs", format!("{others} % of the CPU time"));
         }
         environment.into_iter().map(|(name, text)| (name.to_owned(), text.into())).collect()
     }
@@ -259,8 +261,8 @@ struct ListChecks {
 }
 
 impl ListChecks {
-    /// Replaces the checks with the same ids, and returns the number of lost writes. States that
-    /// differ by their hashes stay a failure.
+    /// Replaces the checks with the same IDs, and returns the number of lost writes. A state hash
+    /// mismatch remains a failure.
     fn replace(self, checks: &mut [Check]) -> Option<u64> {
         for new in self.checks {
             if let Some(old) = checks.iter_mut().find(|old| old.id == new.id)
@@ -273,49 +275,50 @@ impl ListChecks {
     }
 }
 
-/// The reason for the verdict if a busy machine leaves only the speed in doubt.
+/// The verdict's reason if a busy machine leaves only the timing in doubt.
 pub(super) const SPEED_OPEN: &str =
-    "No write was lost. Speed was not judged, because the machine was busy.";
+    "No write was lost. Timing was not checked, because the machine was busy.";
 
-/// Whether some checks did not pass, and all of them are about speed.
+/// Whether some checks did not pass, and all of those are timing checks.
 fn lacks_only_speed(checks: &[Check]) -> bool {
-    let mut open = checks.iter().filter(|it| it.exit() != ProgramExit::Done).peekable();
+    let mut open = checks.iter().filter(|check| check.exit() != ProgramExit::Done).peekable();
     open.peek().is_some() && open.all(|check| check.code == ProgramExit::TooSlow)
 }
 
-/// Computes the verdict, which is the most serious of all findings. So a run that proves nothing
-/// does not pass, and a lost write is a failure even if the run did little else. `cluster` is the
-/// verdict that follows from the nodes alone. `None` if there is no problem.
+/// Computes the verdict, which is the most severe finding. `None` if there is no problem.
+///
+/// An inconclusive run therefore never passes, and a lost write is a failure even if the run did
+/// little else. `cluster` is the verdict based on the nodes alone.
 fn verdict(
     halts: &[Failure],
     checks: &[Check],
     cluster: ProgramExit,
 ) -> Option<(ProgramExit, String)> {
     let halts = halts.iter().map(|halt| (halt.code, format!("{:#}", halt.error)));
-    let described = |it: &Check| match it.id {
+    let described = |check: &Check| match check.id {
         // The evidence says what went wrong, and the title would say the opposite.
         CheckId::NoWriteLost
         | CheckId::OneLeader
         | CheckId::EqualStates
         | CheckId::NoCrash
         | CheckId::Served
-            if it.has_failed() =>
+            if check.has_failed() =>
         {
-            it.evidence.clone()
+            check.evidence.clone()
         }
-        CheckId::FaultsTookEffect => it.evidence.clone(),
-        _ => format!("{}: {}", it.id.title(), it.evidence),
+        CheckId::FaultsTookEffect => check.evidence.clone(),
+        _ => format!("{}: {}", check.id.title(), check.evidence),
     };
     let mut checks: Vec<&Check> = checks.iter().collect();
-    checks.sort_by_key(|it| if it.has_failed() { suspects::rank(it.id) } else { u8::MAX });
+    checks.sort_by_key(|check| if check.has_failed() { suspects::rank(check.id) } else { u8::MAX });
     // The check for crashes comes first, because it quotes the node's log. The error that ended the
     // run says only that the node exited.
     let (crashes, others): (Vec<_>, Vec<_>) = checks
         .into_iter()
-        .map(|it| (it.exit(), described(it)))
+        .map(|check| (check.exit(), described(check)))
         .partition(|(code, _)| *code == ProgramExit::Crashed);
     let why = match cluster {
-        ProgramExit::Crashed => "a node exited by itself",
+        ProgramExit::Crashed => "a node exited unexpectedly",
         ProgramExit::Internal => "a process could not be stopped",
         _ => "at the end, the cluster was not healthy, or the nodes had different states",
     };
@@ -325,8 +328,8 @@ fn verdict(
     ProgramExit::gravest(findings.chain([(cluster, why.to_owned())]))
 }
 
-/// Adjusts the verdict if the user injected faults manually. Damage is still a failure. But if the
-/// cluster was slow or did not recover, this proves nothing.
+/// Adjusts the verdict if the user injected faults manually. Safety violations and crashes still
+/// fail the run, but slowness or a failure to recover is inconclusive.
 fn interfered(code: ProgramExit, why: String, orders: u64) -> (ProgramExit, String) {
     if orders == 0 {
         return (code, why);
@@ -334,7 +337,7 @@ fn interfered(code: ProgramExit, why: String, orders: u64) -> (ProgramExit, Stri
     let slow = matches!(code, ProgramExit::TooSlow | ProgramExit::NotRecovered);
     let code = if slow { ProgramExit::Inconclusive } else { code };
     let were = if orders == 1 { "was" } else { "were" };
-    (code, format!("{why}; {} {were} given by hand", counted(orders, "command")))
+    (code, format!("{why}; {} {were} issued manually", counted(orders, "command")))
 }
 
 #[cfg(test)]
@@ -397,7 +400,7 @@ mod tests {
             ("the lists could not be read back", vec![], vec![unread()], well, 0, 10),
             ("writes stopped for too long", vec![], vec![slow()], well, 0, 6),
             ("and no fault left a trace", vec![], vec![slow(), unread()], well, 0, 10),
-            ("and somebody gave orders by hand", vec![], vec![slow()], well, 1, 10),
+            ("and somebody issued manual commands", vec![], vec![slow()], well, 1, 10),
             (
                 "a client gave up, because the cluster never recovered",
                 halt(ProgramExit::Inconclusive),
@@ -406,7 +409,7 @@ mod tests {
                 0,
                 6,
             ),
-            ("a node ended by itself", vec![], vec![slow()], ProgramExit::Crashed, 0, 9),
+            ("a node exited unexpectedly", vec![], vec![slow()], ProgramExit::Crashed, 0, 9),
             ("a process is left", vec![], vec![kept()], ProgramExit::Internal, 0, 1),
             ("a disk was full", halt(ProgramExit::Internal), vec![unread()], well, 0, 1),
         ];
@@ -416,7 +419,7 @@ mod tests {
         }
     }
 
-    /// "No write was lost" must not be said if any other check is in doubt.
+    /// The verdict must not claim "No write was lost" if any other check is in doubt.
     #[test]
     fn only_checks_about_speed_may_be_open_on_a_busy_machine() {
         use CheckResult::{Fail, Pass, Unknown};

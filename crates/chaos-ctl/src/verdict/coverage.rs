@@ -1,4 +1,4 @@
-//! Checks whether the faults of a run took effect. Without effective faults, a run proves nothing.
+//! Fault coverage: checks that a run's faults took effect. Otherwise the run is inconclusive.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,19 +13,21 @@ use crate::exit::{Failure, ProgramExit};
 use crate::faults::record::{ALL_DURABLE, BYTES_DROPPED, FaultRecord, TIMED};
 use crate::plan::Fault;
 
-/// A majority that acknowledges fewer writes during a fault counts as stalled, and not as slow.
+/// A quorum that acknowledges fewer writes during a fault counts as stalled rather than slow.
 const STALLED_BELOW: u64 = 10;
 
-/// The kinds of faults that the run exercised, and those that it did not.
+/// The fault types that the run did and did not exercise.
 pub(super) fn of(findings: &Findings) -> Coverage {
     let Findings { run, records, missing, .. } = findings;
     let kinds = count(records);
     let planned: BTreeSet<FaultKind> = run.scenario.faults().map(Fault::kind).collect();
-    let without_effect =
-        planned.into_iter().filter(|kind| kinds.get(kind).is_none_or(|it| it.installed == 0));
+    let without_effect = planned
+        .into_iter()
+        .filter(|kind| kinds.get(kind).is_none_or(|counts| counts.installed == 0));
     let reason = |kind: FaultKind| {
-        let skipped =
-            records.iter().find(|it| it.kind == kind && it.outcome == FaultOutcome::Skipped);
+        let skipped = records
+            .iter()
+            .find(|record| record.kind == kind && record.outcome == FaultOutcome::Skipped);
         (kind.name(), skipped.map_or("not injected", |record| &record.reason))
     };
     let mut reasons: Vec<(&str, &str)> = without_effect.map(reason).collect();
@@ -54,7 +56,7 @@ fn count(records: &[FaultRecord]) -> BTreeMap<FaultKind, OutcomeCounts> {
     kinds
 }
 
-/// The finding if a majority has stopped serving during several faults. One such fault may be chance.
+/// Reports a quorum that stopped serving during several faults. A single occurrence may be chance.
 pub(super) fn stalled_majority(records: &[FaultRecord]) -> Option<Failure> {
     let is_stalled =
         |record: &&FaultRecord| record.too_few_writes.is_some_and(|writes| writes < STALLED_BELOW);
@@ -62,7 +64,7 @@ pub(super) fn stalled_majority(records: &[FaultRecord]) -> Option<Failure> {
     let [first, _, ..] = stalled[..] else { return None };
     let count = stalled.len();
     let what = format!(
-        "the majority stopped serving during {count} faults of a minority: {}",
+        "the majority stopped serving during {count} faults that affected only a minority: {}",
         first.doubt.as_ref()?
     );
     Some(Failure::new(ProgramExit::NotRecovered, what))
@@ -72,7 +74,7 @@ pub(super) fn stalled_majority(records: &[FaultRecord]) -> Option<Failure> {
 pub(super) fn require_checks(needed: &[CheckId], checks: &mut Vec<Check>) {
     for &id in needed {
         let place = checks.iter().position(|check| check.id == id).unwrap_or_else(|| {
-            checks.push(not_exercised(id, "only a built-in client has this load"));
+            checks.push(not_exercised(id, "only a built-in client runs this workload"));
             checks.len() - 1
         });
         let check = &mut checks[place];
@@ -83,11 +85,11 @@ pub(super) fn require_checks(needed: &[CheckId], checks: &mut Vec<Check>) {
     }
 }
 
-/// Checks that each kind of fault that the scenario needs took effect.
+/// Checks that every required fault type took effect.
 pub(super) fn faults_took_effect(evidence: &Evidence<'_>) -> Check {
     let id = CheckId::FaultsTookEffect;
-    let how = "each fault needs evidence, such as the signal in the exit status, bytes that a \
-               proxy held back, or failed syncs";
+    let how = "each fault needs evidence, such as the signal in the exit status, bytes that a proxy \
+         held back, or failed fsyncs";
     let (verdict, evidence) = if evidence.is_calm() {
         (CheckResult::NotExercised, NO_FAULTS.to_owned())
     } else {
@@ -96,7 +98,7 @@ pub(super) fn faults_took_effect(evidence: &Evidence<'_>) -> Check {
     Check::new(id, verdict, how, evidence)
 }
 
-/// Without `needed` kinds, the run needs each kind that it has drawn.
+/// If `needed` is empty, every type that the run drew is required.
 fn judge(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, String) {
     let kinds = count(records);
     let words = kinds.iter().map(|(kind, counts)| {
@@ -111,36 +113,38 @@ fn judge(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, String)
     let words = words.collect::<Vec<_>>().join(", ");
 
     let never_attempted =
-        |kind| kinds.get(kind).is_some_and(|it| it.installed + it.indeterminate == 0);
-    let is_needed =
-        |it: &FaultRecord| it.is_blocked || needed.is_empty() || needed.contains(&it.kind);
+        |kind| kinds.get(kind).is_some_and(|counts| counts.installed + counts.indeterminate == 0);
+    let is_needed = |record: &FaultRecord| {
+        record.is_blocked || needed.is_empty() || needed.contains(&record.kind)
+    };
     let blocked = records.iter().find(|record| is_needed(record) && never_attempted(&record.kind));
-    // Skipped faults do not count, neither as effective nor as uncertain.
+    // Skipped faults count as neither effective nor uncertain.
     let in_doubt = kinds.iter().find(|(_, counts)| counts.installed < counts.indeterminate);
-    // A fault with a doubt was in force and still proves nothing. Its kind passes only if more
-    // faults took effect than stayed uncertain.
+    // A fault with a `doubt` was active, but is inconclusive. Its type passes only if effective
+    // faults outnumber uncertain ones.
     let unproven = records.iter().filter_map(|record| Some((record.kind, record.doubt.as_ref()?)));
     let mut unproven =
         unproven.filter(|(kind, _)| kinds[kind].installed <= kinds[kind].indeterminate);
     let dropped: u64 = records.iter().filter_map(|record| record.evidence.get(BYTES_DROPPED)).sum();
     let lost_power = kinds.get(&FaultKind::PowerLoss).is_some_and(|counts| counts.installed > 0);
 
-    let has_evidence = |counter: &str| records.iter().any(|it| it.evidence.contains_key(counter));
+    let has_evidence =
+        |counter: &str| records.iter().any(|record| record.evidence.contains_key(counter));
     let is_proven_by_timing = dropped == 0 && has_evidence(TIMED);
     let doubt = if let Some((kind, why)) = unproven.next() {
-        format!("too many faults of kind {kind} prove nothing: {why}")
+        format!("too many {kind} faults were inconclusive: {why}")
     } else if kinds.values().all(|counts| counts.installed == 0) {
         "no fault took effect".to_owned()
     } else if let Some((kind, _)) = in_doubt {
-        format!("most faults of kind {kind} left no evidence")
+        format!("most {kind} faults left no evidence")
     } else if let Some(record) = blocked {
-        format!("no fault of kind {} was injected: {}", record.kind, record.reason)
+        format!("no {} fault was injected: {}", record.kind, record.reason)
     } else if let Some(kind) = needed.iter().find(|kind| !kinds.contains_key(kind)) {
-        format!("the scenario needs a fault of kind {kind}, but the run was too short for one")
+        format!("the scenario needs at least one {kind} fault, but the run was too short")
     } else if !lost_power || is_proven_by_timing {
         return (CheckResult::Pass, words);
     } else if dropped == 0 && has_evidence(ALL_DURABLE) {
-        return (CheckResult::Pass, format!("{words}; all new data was durable already"));
+        return (CheckResult::Pass, format!("{words}; all new data was already durable"));
     } else if dropped == 0 {
         "no disk dropped unsynced data".to_owned()
     } else {
@@ -148,7 +152,7 @@ fn judge(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, String)
     };
     (
         CheckResult::Unknown,
-        if words.is_empty() { doubt } else { format!("{doubt}; in all: {words}") },
+        if words.is_empty() { doubt } else { format!("{doubt}; in total: {words}") },
     )
 }
 
@@ -196,7 +200,8 @@ mod tests {
     #[test]
     fn coverage_needs_an_effect_of_each_needed_kind() {
         let with_kill = |other| judge(&[record(Kill, Installed), other], &[Kill]);
-        let expected = "no fault of kind partition was injected: no room; in all: 1 kill, 0 partition (1 skipped)";
+        let expected =
+            "no partition fault was injected: no room; in total: 1 kill, 0 partition (1 skipped)";
         assert_eq!(with_kill(blocked(Partition)), (CheckResult::Unknown, expected.to_owned()));
         assert_eq!(with_kill(blocked(Kill)).0, CheckResult::Pass, "another kill took effect");
         assert_eq!(with_kill(record(Clock, Skipped)).0, CheckResult::Pass, "not needed");
@@ -207,7 +212,7 @@ mod tests {
         assert_eq!(with_kill(record(Pause, Indeterminate)).0, CheckResult::Unknown);
         let unproven =
             FaultRecord { doubt: Some("no leader".to_owned()), ..record(Kill, Indeterminate) };
-        assert_eq!(with_kill(unproven).0, CheckResult::Unknown, "only half had their effect");
+        assert_eq!(with_kill(unproven).0, CheckResult::Unknown, "only half took effect");
         assert_eq!(judge(&[], &[]), (CheckResult::Unknown, "no fault took effect".to_owned()));
         let mut most = vec![record(Kill, Installed), blocked(Kill)];
         most.extend((0..9).map(|_| record(Kill, Indeterminate)));

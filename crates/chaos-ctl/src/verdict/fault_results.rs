@@ -1,5 +1,5 @@
-//! The results of the faults of a run, each with its write outage. If several faults overlap one outage,
-//! it counts once.
+//! Per-fault results, each with its write outage. An outage that overlaps several faults counts
+//! once.
 
 use std::collections::BTreeSet;
 
@@ -8,8 +8,8 @@ use chaos_files::outage::{FaultCost, FaultSpan, Pauses, SHORT_PAUSE_US, Spread, 
 
 use crate::faults::record::{FaultRecord, RecoveryTime};
 
-/// The results of the faults, in the order in which they began. Without the pauses of the list client,
-/// the outages are unknown.
+/// The fault results, in injection order. Without the list client's write gaps, the outages are
+/// unknown.
 pub(super) fn of(records: &[FaultRecord], pauses: Option<&Pauses>) -> Vec<FaultResult> {
     let mut records: Vec<&FaultRecord> = records.iter().collect();
     records.sort_by_key(|record| record.at_us);
@@ -21,14 +21,14 @@ pub(super) fn of(records: &[FaultRecord], pauses: Option<&Pauses>) -> Vec<FaultR
         took_effect: result.has_evidence(),
     };
     let spans: Vec<FaultSpan> = results.iter().map(span).collect();
-    for (place, cost) in pauses.iter().flat_map(|it| it.attribute(&spans)).enumerate() {
+    for (place, cost) in pauses.iter().flat_map(|pauses| pauses.attribute(&spans)).enumerate() {
         results[place].same_outage_as = cost.same_outage_as.map(|other| results[other].number);
         add_cost(&mut results[place], &cost);
     }
     results
 }
 
-/// The distributions of the longest times without an acknowledged write.
+/// The distributions of the longest gaps between acknowledged writes.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PauseSpreads {
     pub(super) during_faults: Option<Spread>,
@@ -38,13 +38,13 @@ pub(super) struct PauseSpreads {
     pub(super) in_between: Option<Spread>,
 }
 
-/// The distribution of the outages of these faults.
+/// The outage distribution for these faults.
 pub(super) fn outages<'a>(results: impl Iterator<Item = &'a FaultResult>) -> Option<Spread> {
     let different: BTreeSet<Window> = results.filter_map(|result| result.outage).collect();
     Spread::of(different.into_iter().map(Window::length_us))
 }
 
-/// The distribution of the longest times without an acknowledged write during these faults.
+/// The distribution of the longest write gap during each of these faults.
 pub(super) fn pauses<'a>(results: impl Iterator<Item = &'a FaultResult>) -> Option<Spread> {
     let mut counted = BTreeSet::new();
     Spread::of(results.filter_map(|result| {
@@ -124,7 +124,7 @@ mod tests {
         }
     }
 
-    /// For this load, times of 10 ms are usual.
+    /// A workload for which 10 ms gaps are normal.
     fn load(gaps: &[(u64, u64)]) -> Pauses {
         let ms = Duration::from_millis;
         let gap = |&(from, to): &_| GapSummary {
@@ -140,7 +140,7 @@ mod tests {
         })
     }
 
-    /// Without the report of the list client, no time without writes is known.
+    /// Without the list client's report, the write gaps are unknown.
     #[test]
     fn outages_that_were_not_measured_are_not_short() {
         let records = [fault(0, 5, 10, true)];
@@ -152,8 +152,8 @@ mod tests {
         assert_eq!(gaps(Some(&Pauses::default())).0, Some(SHORT_PAUSE_US));
     }
 
-    /// The writes of a load have pauses without any fault. If the leader went down, even a short time
-    /// without writes is an effect.
+    /// A workload has write gaps even without faults. If the leader went down, even a short gap
+    /// counts as an outage.
     #[test]
     fn usual_pauses_are_no_outages() {
         let records = [
@@ -164,7 +164,7 @@ mod tests {
         ];
         let pauses = [(1500, 1510), (2500, 2512), (3600, 3640), (5001, 5013), (7900, 7912)];
         let results = of(&records, Some(&load(&pauses)));
-        let gaps: Vec<_> = results.iter().map(|it| it.gap_us).collect();
+        let gaps: Vec<_> = results.iter().map(|result| result.gap_us).collect();
         assert_eq!(gaps, [None, Some(40 * MS), Some(12 * MS), None]);
         assert_eq!((results[0].pause_us, results[0].later_gap_us), (Some(10 * MS), None));
         assert_eq!(outages(results.iter()).unwrap().count, 2);
@@ -177,7 +177,12 @@ mod tests {
         let text = super::super::fault_text::sentence(
             &of(&[fault(1, 1000, 2000, true)], Some(&pauses))[0],
         );
-        assert!(text.ends_with("; writes stopped for 14 ms, and 417 ms later for 29 ms"), "{text}");
+        assert!(
+            text.ends_with(
+                "; writes stopped for 14 ms, then for 29 ms starting 417 ms into the fault"
+            ),
+            "{text}"
+        );
     }
 
     #[test]
@@ -185,14 +190,15 @@ mod tests {
         let records =
             [fault(1, 1000, 4000, false), fault(2, 1500, 4000, true), fault(3, 5000, 6000, true)];
         let results = of(&records, Some(&load(&[(1100, 1945), (5000, 5040), (6100, 6200)])));
-        let gaps: Vec<_> = results.iter().map(|it| (it.gap_us, it.same_outage_as)).collect();
+        let gaps: Vec<_> =
+            results.iter().map(|result| (result.gap_us, result.same_outage_as)).collect();
         let long = Some(845 * MS);
         let short = Some(40 * MS);
         assert_eq!(gaps, [(long, None), (long, Some(1)), (short, None)]);
         assert_eq!(results[2].later_gap_us, Some(100 * MS));
         let spread = outages(results.iter()).unwrap();
         assert_eq!((spread.count, spread.min_us, spread.max_us), (2, 40 * MS, 845 * MS));
-        let on_leader = outages(results.iter().filter(|it| it.leader_hit)).unwrap();
+        let on_leader = outages(results.iter().filter(|result| result.leader_hit)).unwrap();
         assert_eq!((on_leader.count, on_leader.max_us), (2, 845 * MS), "it also hit the leader");
         let json = serde_json::to_value(&results).unwrap();
         assert_eq!((&json[1]["same_outage_as"], json[0].get("same_outage_as")), (&1.into(), None));

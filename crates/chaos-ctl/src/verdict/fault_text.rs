@@ -1,4 +1,4 @@
-//! Says in a sentence what a fault did: `n2 killed; writes stopped for 48 ms; n1 leads`.
+//! Summarises a fault in one line: `n2 killed; writes stopped for 48 ms; n1 leads`.
 
 use std::time::Duration;
 
@@ -8,18 +8,18 @@ use chaos_files::outage::WriteEffect;
 use crate::events::{HumanMicros, id_list};
 use crate::output::TextWidth;
 
-/// The line that the terminal shows for the fault while the run goes on.
+/// The line printed for a fault while the run is in progress.
 pub(crate) fn line(fault: &FaultResult, begun_us: u64, width: TextWidth) -> String {
     width.fold(&format!("{}  {}", number_and_time(fault, begun_us), sentence(fault)), 16)
 }
 
-/// The number of the fault, counted from 1, and its time since the start of the load.
+/// The one-based fault number, and its time since the workload started.
 pub(super) fn number_and_time(fault: &FaultResult, begun_us: u64) -> String {
     let at = Duration::from_micros(fault.at_mono_us.saturating_sub(begun_us));
     format!("{:>4} {:>7.2} s", fault.number + 1, at.as_secs_f64())
 }
 
-/// The fault, the outage, and the leader after it, as far as they are known.
+/// The fault, the outage and the subsequent leader, where known.
 pub(super) fn sentence(fault: &FaultResult) -> String {
     let happened = match fault.outcome {
         FaultOutcome::Installed => action(fault),
@@ -42,8 +42,8 @@ pub(super) fn sentence(fault: &FaultResult) -> String {
     parts.into_iter().flatten().collect::<Vec<_>>().join("; ")
 }
 
-/// The outage that began with the fault. If a later one during the fault was longer, the text also
-/// says when it began.
+/// Describes the outage that started with the fault. If a longer one followed during the fault,
+/// also reports when that one started.
 fn outage_text(fault: &FaultResult) -> String {
     let first = WriteEffect::of(fault.first_gap_us);
     let late = match fault.outage {
@@ -52,8 +52,13 @@ fn outage_text(fault: &FaultResult) -> String {
     };
     let after = HumanMicros(late.from_us.saturating_sub(fault.at_mono_us));
     match fault.first_gap_us {
-        None => format!("{after} later, {}", WriteEffect::Stopped(late.length_us())),
-        Some(_) => format!("{first}, and {after} later for {}", HumanMicros(late.length_us())),
+        None => {
+            format!("{} starting {after} into the fault", WriteEffect::Stopped(late.length_us()))
+        }
+        Some(_) => format!(
+            "{first}, then for {} starting {after} into the fault",
+            HumanMicros(late.length_us())
+        ),
     }
 }
 

@@ -1,4 +1,4 @@
-//! The figures of two runs side by side, for the terminal.
+//! The results of two runs side by side, for the terminal.
 
 use chaos_report::Figure;
 

@@ -1,12 +1,12 @@
-//! Records how many lines the files of a run have, so that `chaos-ctl verify` notices missing lines.
-//! A check that finds no second leader and no crash would otherwise pass with a truncated file.
+//! Records the line counts of a run's files, so that `chaos-ctl verify` detects truncation. The
+//! checks for a second leader and for crashes would otherwise pass on a truncated file.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
 const FILES: [&str; 3] = ["states.jsonl", "events.jsonl", super::store::FILE_NAME];
 
-/// Counts the lines of the files. A file that cannot be read is missing in the result.
+/// Counts the lines in each file. Unreadable files are omitted.
 pub(super) fn count(dir: &Path) -> BTreeMap<String, u64> {
     FILES.iter().filter_map(|name| Some(((*name).to_owned(), lines(dir, name)?))).collect()
 }

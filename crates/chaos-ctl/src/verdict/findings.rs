@@ -58,19 +58,18 @@ pub(crate) struct RunDescription {
     pub(crate) repro: String,
     /// When the run ended, on the wall clock.
     pub(crate) wall: String,
-    /// When the load began and ended, on the monotonic clock.
+    /// When the workload started and ended, on the monotonic clock.
     pub(crate) begun_us: u64,
     pub(crate) ended_us: u64,
     pub(crate) program: PathBuf,
     pub(crate) debug_build: bool,
-    /// The share of the processor time that other programs used during the run, in percent. `None`
-    /// if it is unknown.
+    /// The percentage of CPU time that other processes used during the run, if known.
     pub(crate) others_percent: Option<u32>,
     /// The system under test.
     pub(crate) system: System,
     /// Whether the nodes have reported their terms.
     pub(crate) has_terms: bool,
-    /// The version that the nodes have reported, if it is not the version of this program.
+    /// The version that the nodes reported, if it differs from this binary's.
     pub(crate) version: Option<String>,
     pub(crate) config: ClusterSpec,
 }
@@ -79,25 +78,24 @@ pub(crate) struct RunDescription {
 #[derive(Debug)]
 pub(crate) struct Findings {
     pub(crate) run: RunDescription,
-    /// The verdict that follows from the nodes alone.
+    /// The verdict based on the nodes alone.
     pub(crate) cluster: ProgramExit,
     /// Errors that ended the run early or made its evidence incomplete.
     pub(crate) halts: Vec<Failure>,
-    /// The error if the real disk below the run has no space left.
+    /// The error if the real disk that holds the run directory is full.
     pub(crate) full_disk: Option<Failure>,
     pub(crate) hashes: HashComparison,
     pub(crate) summary: Summary,
     pub(crate) records: Vec<FaultRecord>,
-    /// The kinds of faults that this machine does not support, with the reasons.
+    /// The fault types that this machine does not support, with the reasons.
     pub(crate) missing: BTreeMap<&'static str, String>,
     pub(crate) clients: ClientResults,
     pub(crate) nodes: Vec<NodeId>,
-    /// The content of every member at the end, if the system lets a client read it.
+    /// Every member's final contents, if the system allows a client to read them.
     pub(crate) contents: Option<Contents>,
     /// The result of reading the Raft logs, or the reason why the system has none to read.
     pub(crate) logs: Result<(Logs, LogEntries), &'static str>,
-    /// The highest index up to which the logs were read. `None` if the logs are not in the
-    /// directory of the run.
+    /// The index up to which the logs were read. `None` if they are outside the run directory.
     pub(crate) until: Option<u64>,
 }
 
@@ -110,14 +108,14 @@ pub(super) struct Evidence<'a> {
 }
 
 impl Evidence<'_> {
-    /// Whether the scenario plans no fault. A run whose planned faults never came is not calm.
+    /// Whether the scenario plans no faults. False if faults were planned but never occurred.
     pub(super) fn is_calm(&self) -> bool {
         self.findings.run.scenario.is_calm()
     }
 }
 
-/// The evidence of a check about faults, in a calm run.
+/// The evidence for a fault-related check in a fault-free run.
 pub(super) const NO_FAULTS: &str = "the scenario has no faults";
 
-/// With fewer acknowledged writes than this, no result can be a pass.
+/// The minimum number of acknowledged writes for a pass.
 pub(super) const WRITES_MIN: u64 = 100;

@@ -1,5 +1,4 @@
-//! Checks the history of the clients for linearizability, at the end of a run or later from its
-//! files.
+//! Checks the client history for linearizability, at the end of a run or later from its files.
 
 pub(super) mod second_check;
 
@@ -19,16 +18,16 @@ use crate::exit::{Failure, ProgramExit};
 /// The result of checking a history.
 #[derive(Debug)]
 pub(super) enum CheckedHistory {
-    /// There is no history, or it cannot be read. The text contains the reason.
+    /// The history is missing or unreadable, for the given reason.
     Missing(String),
     /// The result, and the history.
     Checked(Box<HistoryResult>, History),
 }
 
-/// The maximum number of steps for each key, if a search is necessary.
+/// The search budget per key, in steps.
 const STEPS: u64 = 20_000_000;
 
-/// Why a damaged history is incomplete.
+/// Why a corrupt history is incomplete.
 pub(super) const LINES_MISSING: &str = "some lines are missing";
 
 impl CheckedHistory {
@@ -39,16 +38,17 @@ impl CheckedHistory {
         }
     }
 
-    /// The error of the client, if only its answer `fail` makes the history look wrong.
+    /// The client error, if the history only looks wrong because of the client's `fail` responses.
     pub(super) fn wrong_client(&self) -> Option<Failure> {
         let Self::Checked(judgement, _) = self else { return None };
         judgement.client_hint.as_ref().map(|hint| Failure::usage(&judgement.words).hint(hint))
     }
 }
 
-/// Checks the history of a run, and writes the proof beside it. `missing` is the reason why
-/// operations may be missing in the history. If the client is a script, no violation depends on its
-/// answer `fail`. The history began `offset_us` after the run.
+/// Checks a run's history, and writes the proof file next to it.
+///
+/// `missing` explains why the history may be incomplete. If the client is a script, its `fail`
+/// responses are not trusted to prove a violation. The history started `offset_us` after the run.
 pub(super) fn judge(
     dir: &Path,
     missing: Option<String>,
@@ -62,18 +62,18 @@ pub(super) fn judge(
     judge_history(history, Some(&dir.join("certificate.json")), missing, is_script, offset_us)
 }
 
-/// Moves the history of the load into the directory of the run, and returns its new path.
+/// Moves the workload's history into the run directory, and returns its new path.
 pub(super) fn keep(dir: &Path, missing: Option<&str>) -> Result<PathBuf, String> {
     let written = dir.join("load/history.jsonl");
     let kept = dir.join("history.jsonl");
     if let Err(error) = fs::rename(&written, &kept) {
         let why = missing.map(|why| format!("{why}; ")).unwrap_or_default();
-        return Err(format!("{why}there is no {}: {error}", written.display()));
+        return Err(format!("{why}could not move {}: {error}", written.display()));
     }
     Ok(kept)
 }
 
-/// Checks a history. If there is a proof and `proof` has a path, the proof is written there.
+/// Checks a history. Any proof is written to `proof`, if given.
 fn judge_history(
     history: Result<History, String>,
     proof: Option<&Path>,
@@ -113,16 +113,18 @@ fn judge_history(
             result.client_hint = Some(hint);
         }
     }
-    // A proof for a part of the history is not written, because it proves nothing about the rest.
+    // Do not write a proof for a partial history: it says nothing about the rest.
     let incomplete = missing.or_else(|| save_proof(judged.certificate.as_ref(), proof));
     let result = HistoryResult { incomplete, is_script, offset_us, ..result };
     CheckedHistory::Checked(Box::new(result), history)
 }
 
-/// Adds an offset to the times that a violation shows.
+/// Shifts a violation's timestamps by an offset.
 fn shifted(mut judged: Judgement, offset_us: i64) -> Judgement {
-    if let lin_check::Verdict::Violation(it) = &mut judged.verdict {
-        for (_, operation) in it.conflict.iter_mut().chain(&mut it.sources).chain(&mut it.failed) {
+    if let lin_check::Verdict::Violation(found) = &mut judged.verdict {
+        for (_, operation) in
+            found.conflict.iter_mut().chain(&mut found.sources).chain(&mut found.failed)
+        {
             for ns in [&mut operation.called_ns].into_iter().chain(&mut operation.returned_ns) {
                 *ns = ns.saturating_add_signed(offset_us.saturating_mul(1000));
             }
@@ -144,7 +146,7 @@ fn violation(judged: &Judgement) -> Option<Violation> {
 
 fn violation_us(judged: &Judgement) -> Option<u64> {
     let lin_check::Verdict::Violation(violation) = &judged.verdict else { return None };
-    violation.conflict.iter().filter_map(|(_, it)| Some(it.returned_ns? / 1000)).max()
+    violation.conflict.iter().filter_map(|(_, operation)| Some(operation.returned_ns? / 1000)).max()
 }
 
 fn result_of(history: &History, judged: &Judgement) -> HistoryResult {
@@ -188,14 +190,14 @@ pub(crate) struct RecheckedHistory {
     pub(crate) damage: Option<String>,
     /// The result of verifying the saved proof. `None` if there was nothing to verify.
     pub(crate) proof: Option<(ProgramExit, String)>,
-    /// The error of the client that may explain the violation in a single file.
+    /// The client error that may explain a violation in a standalone history file.
     pub(crate) doubt: Option<Failure>,
-    /// The other checks that the history decides. Only a history of lists has some.
+    /// The other checks that the history decides. Empty except for list histories.
     pub(crate) checks: Vec<Check>,
 }
 
-/// Checks the history in a file, and trusts the client's answers `fail`. If there is a proof and
-/// `proof` has a path, the proof is written there.
+/// Checks a history file, trusting the client's `fail` responses. Any proof is written to `proof`,
+/// if given.
 pub(crate) fn recheck_history(path: &Path, proof: Option<&Path>) -> RecheckedHistory {
     if ListHistory::is_in(path) {
         return lists::recheck_file(path, proof);
@@ -212,8 +214,8 @@ pub(crate) fn recheck_history(path: &Path, proof: Option<&Path>) -> RecheckedHis
     RecheckedHistory { doubt, ..rechecked }
 }
 
-/// Checks the history of a saved run again, and verifies the saved proof. Damaged or incomplete
-/// files are reported as such. They are no violation, because the cluster did not cause them.
+/// Rechecks a saved run's history, and verifies its proof. Corrupt or incomplete files are reported
+/// as such, not as violations, because the cluster did not cause them.
 pub(crate) fn recheck_run_history(dir: &Path, recorded: &HistoryResult) -> RecheckedHistory {
     let path = dir.join("history.jsonl");
     if ListHistory::is_in(&path) {
@@ -251,7 +253,7 @@ pub(crate) fn recheck_run_history(dir: &Path, recorded: &HistoryResult) -> Reche
     RecheckedHistory { damage: Some(damage), ..judged }
 }
 
-/// Describes a history that has another number of operations than the run recorded.
+/// Describes a history whose operation count differs from the recorded one.
 pub(super) fn other_length(operations: u64, recorded: &HistoryResult) -> String {
     let [now, then] = [operations, recorded.operations].map(grouped);
     format!("it has {now} operations, but the run checked {then}")
@@ -262,10 +264,13 @@ pub(super) fn check_proof(
     path: &Path,
     verify: impl FnOnce(&Certificate) -> Result<(), String>,
 ) -> (ProgramExit, String) {
-    match Certificate::load(path).map_err(|error| error.to_string()).and_then(|it| verify(&it)) {
-        Ok(()) => (ProgramExit::Done, "the proof file explains the history".to_owned()),
+    match Certificate::load(path)
+        .map_err(|error| error.to_string())
+        .and_then(|proof| verify(&proof))
+    {
+        Ok(()) => (ProgramExit::Done, "the proof file matches the history".to_owned()),
         Err(why) => {
-            (ProgramExit::Damaged, format!("the proof file does not explain the history: {why}"))
+            (ProgramExit::Damaged, format!("the proof file does not match the history: {why}"))
         }
     }
 }
@@ -283,7 +288,7 @@ impl RecheckedHistory {
                 (verdict, judgement.sentence())
             }
         };
-        let violation = judged.shown().and_then(|it| it.violation);
+        let violation = judged.shown().and_then(|result| result.violation);
         Self { history, words, violation, ..Self::default() }
     }
 }
@@ -370,8 +375,8 @@ mod tests {
         assert_eq!(result(&judged("a").0), CheckResult::Fail);
     }
 
-    /// A run without indexes. The client reports a put of `x=a` as failed, but reads its value. Then
-    /// it puts `y=b`, and reads `read` there.
+    /// A run without indexes. The client reports a put of `x=a` as failed, but reads its value.
+    /// Then it puts `y=b`, and reads `read` there.
     fn run_with_false_fail(read: &str) -> tempfile::TempDir {
         let lines = [
             ("x", r#"{"put":{"value":"z"}}"#, r#""fail","error":"refused""#),
@@ -397,7 +402,7 @@ mod tests {
         let judged = judge(dir.path(), None, true, None);
         assert_eq!(result(&judged), CheckResult::Unknown);
         let wrong = judged.wrong_client().unwrap();
-        let hint = "the client said \"timed out\"; after a timeout, answer `unknown`";
+        let hint = "the client reported \"timed out\"; after a timeout, return `unknown`";
         assert_eq!((wrong.code, wrong.hint.as_deref()), (ProgramExit::Usage, Some(hint)));
         assert!(!dir.path().join("certificate.json").exists());
         let rechecked = recheck_run_history(dir.path(), &judged.shown().unwrap());
@@ -448,6 +453,10 @@ mod tests {
         let fine = unwritable("\"index\":1");
         assert_eq!(result(&fine), CheckResult::Unknown);
         assert!(fine.shown().unwrap().sentence().contains("the proof file could not be written"));
-        assert_eq!(result(&unwritable("\"index\":3")), CheckResult::Fail, "an index against time");
+        assert_eq!(
+            result(&unwritable("\"index\":3")),
+            CheckResult::Fail,
+            "an index contradicts real-time order"
+        );
     }
 }

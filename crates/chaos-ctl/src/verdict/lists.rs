@@ -1,5 +1,5 @@
-//! The checks for a system that offers `append` and `list`, at the end of a run or later from its
-//! files.
+//! The list-append checks, for a system that offers `append` and `list`. They run at the end of a
+//! run, or later from its files.
 
 use std::fs;
 use std::path::Path;
@@ -18,11 +18,11 @@ use crate::exit::ProgramExit;
 /// The results of checking the appends and the final lists.
 #[derive(Debug)]
 pub(super) struct ListVerdict {
-    /// Its history has the appends as puts.
+    /// The history, with the appends represented as puts.
     pub(super) judged: CheckedHistory,
     /// The checks of [`METHODS`], in this order.
     pub(super) checks: Vec<Check>,
-    /// `None` if the lists do not show the number.
+    /// `None` if the count cannot be determined from the lists.
     pub(super) writes_lost: Option<u64>,
     certificate: Option<Certificate>,
 }
@@ -30,15 +30,15 @@ pub(super) struct ListVerdict {
 const METHODS: [(CheckId, &str); 4] = [
     (
         CheckId::Linearizable,
-        "the order of the final lists must agree with the times of the appends",
+        "the order of the final lists must match the real-time order of the appends",
     ),
     (CheckId::NoWriteLost, "the newest list must contain every acknowledged append"),
     (CheckId::NoWriteTwice, "no list may contain a value twice; clients send each value once"),
-    (CheckId::EqualStates, "the list of each node must be a prefix of the longest list"),
+    (CheckId::EqualStates, "each node's list must be a prefix of the longest list"),
 ];
 
-/// Checks the history of a run, and writes the proof beside it. `missing` is the reason why
-/// operations may be missing in the history.
+/// Checks a run's history, and writes the proof file next to it. `missing` explains why the history
+/// may be incomplete.
 pub(super) fn judge(dir: &Path, missing: Option<String>) -> ListVerdict {
     match history::keep(dir, missing.as_deref()) {
         Ok(path) => ListVerdict::of_file(&path, Some(&dir.join("certificate.json")), missing),
@@ -46,11 +46,11 @@ pub(super) fn judge(dir: &Path, missing: Option<String>) -> ListVerdict {
     }
 }
 
-/// Checks the history in a file, and trusts the client's answers `fail`.
+/// Checks a history file, trusting the client's `fail` responses.
 pub(super) fn recheck_file(path: &Path, proof: Option<&Path>) -> RecheckedHistory {
     let verdict = ListVerdict::of_file(path, proof, None);
     let Some(wrong) = verdict.judged.wrong_client() else { return verdict.rechecked() };
-    let words = "a list has a value whose append failed".to_owned();
+    let words = "a list contains a value whose append failed".to_owned();
     RecheckedHistory {
         history: ProgramExit::Unsafe,
         words,
@@ -59,7 +59,7 @@ pub(super) fn recheck_file(path: &Path, proof: Option<&Path>) -> RecheckedHistor
     }
 }
 
-/// Checks the history of a saved run again, and its proof file.
+/// Rechecks a saved run's history and proof file.
 pub(super) fn recheck_run(dir: &Path, recorded: &HistoryResult) -> RecheckedHistory {
     let path = dir.join("history.jsonl");
     if recorded.incomplete.is_some() {
@@ -77,7 +77,7 @@ pub(super) fn recheck_run(dir: &Path, recorded: &HistoryResult) -> RecheckedHist
                     if saved == order {
                         Ok(())
                     } else {
-                        Err("the lists have another order".to_owned())
+                        Err("the lists are in a different order".to_owned())
                     }
                 })
             });
@@ -102,7 +102,8 @@ impl ListVerdict {
         };
         let mut found = history.check();
         if missing.is_some() {
-            // A value without an append is no anomaly here: the line of its append may be missing.
+            // A value without an append is not an anomaly here, because the append's line may be
+            // missing.
             found.invented = Anomaly::default();
         }
         let doubt = missing.clone().or_else(|| doubt(&history, &found));
@@ -115,10 +116,12 @@ impl ListVerdict {
         let checks = checks(&result, &found, doubt.as_deref());
         let is_counted = checks
             .iter()
-            .any(|it| it.id == CheckId::NoWriteLost && it.verdict != CheckResult::Unknown);
+            .any(|check| check.id == CheckId::NoWriteLost && check.verdict != CheckResult::Unknown);
         let writes_lost = is_counted.then_some(found.lost.values.len() as u64);
         let puts = history.as_puts();
-        let count = |outcome| puts.operations().iter().filter(|it| it.outcome == outcome).count();
+        let count = |outcome| {
+            puts.operations().iter().filter(|operation| operation.outcome == outcome).count()
+        };
         let failed = count(Outcome::Fail) as u64;
         let unknown_writes = count(Outcome::Unknown) as u64;
         let result = Box::new(HistoryResult { failed, unknown_writes, ..result });
@@ -126,7 +129,8 @@ impl ListVerdict {
     }
 
     fn rechecked(self) -> RecheckedHistory {
-        let checks = self.checks.into_iter().filter(|it| it.id != CheckId::Linearizable).collect();
+        let checks =
+            self.checks.into_iter().filter(|check| check.id != CheckId::Linearizable).collect();
         RecheckedHistory { checks, ..RecheckedHistory::of(&self.judged) }
     }
 }
@@ -140,21 +144,21 @@ fn load(path: &Path, is_partial: bool) -> Result<ListHistory, String> {
     ListHistory::read(&bytes[..])
 }
 
-/// Why the lists cannot show that all is well. `None` if they can.
+/// Why the lists are inconclusive, if they are.
 fn doubt(history: &ListHistory, found: &ListFindings) -> Option<String> {
     if let Some(op) = found.unread.first() {
         let operation = &history.operations()[op.0];
         let node = operation.node.map_or_else(|| "a node".to_owned(), |id| format!("n{id}"));
         let error = operation.error.as_deref().filter(|error| !error.is_empty());
         return Some(format!(
-            "the list of {node} could not be read: {}",
-            error.unwrap_or("no answer")
+            "could not read the list from {node}: {}",
+            error.unwrap_or("no response")
         ));
     }
     let why = if found.lengths.is_empty() {
         "the lists were not read".to_owned()
     } else if !found.failed.is_empty() {
-        "a list has a value whose append the client reported as `fail`".to_owned()
+        "a list contains a value whose append the client reported as `fail`".to_owned()
     } else if found.unconfirmed > 0 {
         let last = counted(found.unconfirmed, "acknowledged append");
         format!("no node listed the last {last} in time")
@@ -189,7 +193,8 @@ fn history_result(
             (HistoryVerdict::Linearizable, words)
         }
     };
-    let answered = operations.iter().filter(|it| matches!(it.outcome, ListOutcome::Ok(_)));
+    let answered =
+        operations.iter().filter(|operation| matches!(operation.outcome, ListOutcome::Ok(_)));
     HistoryResult {
         verdict,
         method: "final lists".to_owned(),
@@ -218,14 +223,12 @@ fn checks(result: &HistoryResult, found: &ListFindings, doubt: Option<&str>) -> 
     let lost_count =
         format!("{} of {all} acknowledged writes lost", grouped(lost.values.len() as u64));
     let twice_count = format!("{} applied twice", counted(twice.values.len(), "write"));
-    let [shortest, longest] =
-        [lengths.iter().min(), lengths.iter().max()].map(|it| grouped(*it.unwrap_or(&0) as u64));
+    let [shortest, longest] = [lengths.iter().min(), lengths.iter().max()]
+        .map(|length| grouped(*length.unwrap_or(&0) as u64));
     let lag =
         if shortest == longest { String::new() } else { format!("; the shortest has {shortest}") };
-    let agree = format!(
-        "{} without a difference, of {longest} values{lag}",
-        counted(lengths.len(), "list")
-    );
+    let agree =
+        format!("no differences in {} of {longest} values{lag}", counted(lengths.len(), "list"));
     let results = [
         (result.result(), result.sentence()),
         judged(lost, format!("{lost_count}: {}", lost.named()), lost_count),
@@ -243,15 +246,15 @@ mod tests {
 
     use super::*;
 
-    /// The answer of a node that has applied the values from `v0` to `v119`, after this change.
+    /// The response of a node that has applied `v0` to `v119`, modified by `change`.
     fn listed(change: impl FnOnce(&mut Vec<String>)) -> Value {
         let mut values = (0..120).map(|number| format!("v{number}")).collect();
         change(&mut values);
         json!({"ok": {"values": values}})
     }
 
-    /// A run in which the append of `f` fails, this number of appends is acknowledged, and the nodes
-    /// give these answers.
+    /// A run in which the append of `f` fails, this many appends are acknowledged, and the nodes
+    /// return these lists.
     fn run(appends: u64, lists: &[Value]) -> tempfile::TempDir {
         let line = |input: Value, at: u64, outcome: &Value| {
             let error = (*outcome == "fail").then_some("timed out");
@@ -261,9 +264,9 @@ mod tests {
         };
         let append = |value: &str| json!({"append": {"value": value}});
         let mut text = line(append("f"), 0, &json!("fail"));
-        text.extend(
-            (0..appends).map(|it| line(append(&format!("v{it}")), it * 10, &json!({"ok": "done"}))),
-        );
+        text.extend((0..appends).map(|number| {
+            line(append(&format!("v{number}")), number * 10, &json!({"ok": "done"}))
+        }));
         text.extend(lists.iter().map(|outcome| line(json!("list"), 9_000, outcome)));
         let dir = tempfile::tempdir().unwrap();
         fs::create_dir(dir.path().join("load")).unwrap();
@@ -278,17 +281,17 @@ mod tests {
     #[test]
     fn run_and_recheck_give_the_same_result_for_each_finding() {
         let whole = || listed(|_| ());
-        let probed = |probe: &str| listed(|it| it.push(probe.to_owned()));
+        let probed = |probe: &str| listed(|list| list.push(probe.to_owned()));
         let table = [
-            ("a node lags", 120, vec![whole(), listed(|it| it.truncate(7))], [Pass; 4]),
-            ("few appends", 99, vec![listed(|it| it.truncate(99))], [Unknown; 4]),
+            ("a node lags", 120, vec![whole(), listed(|list| list.truncate(7))], [Pass; 4]),
+            ("few appends", 99, vec![listed(|list| list.truncate(99))], [Unknown; 4]),
             ("a node gives no list", 120, vec![whole(), json!("unknown")], [Unknown; 4]),
             ("no list", 120, vec![], [Unknown; 4]),
             ("all nodes lag", 121, vec![whole()], [Unknown; 4]),
-            ("lost", 120, vec![listed(|it| drop(it.remove(5)))], [Fail, Fail, Pass, Pass]),
+            ("lost", 120, vec![listed(|list| drop(list.remove(5)))], [Fail, Fail, Pass, Pass]),
             ("twice", 120, vec![probed("v3")], [Fail, Pass, Fail, Pass]),
             ("invented", 120, vec![probed("x")], [Fail, Pass, Pass, Pass]),
-            ("misplaced", 120, vec![listed(|it| it.swap(1, 2))], [Fail, Pass, Pass, Pass]),
+            ("misplaced", 120, vec![listed(|list| list.swap(1, 2))], [Fail, Pass, Pass, Pass]),
             (
                 "probes",
                 120,
@@ -320,7 +323,7 @@ mod tests {
 
     #[test]
     fn lost_values_are_named_and_counted() {
-        let verdict = judge(run(120, &[listed(|it| drop(it.drain(10..17)))]).path(), None);
+        let verdict = judge(run(120, &[listed(|list| drop(list.drain(10..17)))]).path(), None);
         let expected = "7 of 120 acknowledged writes lost: v10, v11, v12, v13, v14 and 2 more";
         let no_write_lost = &verdict.checks[1];
         assert_eq!((no_write_lost.evidence.as_str(), verdict.writes_lost), (expected, Some(7)));
@@ -328,7 +331,7 @@ mod tests {
 
     #[test]
     fn failed_value_in_a_list_is_the_error_of_the_client() {
-        let dir = run(120, &[listed(|it| it.insert(3, "f".to_owned()))]);
+        let dir = run(120, &[listed(|list| list.insert(3, "f".to_owned()))]);
         let verdict = judge(dir.path(), None);
         assert_eq!(results(&verdict.checks), [Unknown; 4]);
         let wrong = verdict.judged.wrong_client().unwrap();
@@ -336,7 +339,7 @@ mod tests {
         let alone = history::recheck_history(&dir.path().join("history.jsonl"), None);
         assert_eq!((alone.history, alone.doubt.is_some()), (ProgramExit::Unsafe, true));
 
-        let also_lost = judge(run(120, &[listed(|it| it[3] = "f".to_owned())]).path(), None);
+        let also_lost = judge(run(120, &[listed(|list| list[3] = "f".to_owned())]).path(), None);
         assert_eq!(results(&also_lost.checks), [Fail, Fail, Unknown, Unknown]);
         assert!(also_lost.judged.wrong_client().is_none());
     }

@@ -1,5 +1,4 @@
-//! Checks whether the load was sufficient: a run without enough load or measurements proves
-//! nothing.
+//! Checks that there was enough load. A run without enough load or measurements is inconclusive.
 
 use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::load_report::LoadReport;
@@ -13,13 +12,13 @@ use super::history::CheckedHistory;
 use crate::events::{HumanMicros, counted, micros};
 use crate::plan::Expect;
 
-/// The minimum number of answered operations before the first fault.
+/// The minimum number of successful operations before the first fault.
 const BEFORE_MIN: u64 = 100;
 
 pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
     let id = CheckId::EnoughLoad;
-    let how = "requires answered operations of each kind before the first fault, and acknowledged \
-               writes after the last one";
+    let how = "requires successful operations of each type before the first fault, and acknowledged \
+         writes after the last one";
     let findings = evidence.findings;
     let open = |evidence: String| Check::new(id, CheckResult::Unknown, how, evidence);
     let system = &findings.run.system;
@@ -29,16 +28,17 @@ pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
     let clock = |at_us: u64| at_us.saturating_sub(registers.started_mono_us) * 1000;
     let (first_ns, last_ns) = match (evidence.faults.first(), evidence.faults.last()) {
         (Some(first), Some(last)) => (clock(first.at_mono_us), clock(last.at_mono_us)),
-        // In a calm run, each operation counts as both before the first and after the last fault.
+        // In a fault-free run, each operation counts as both before the first and after the last
+        // fault.
         _ if evidence.is_calm() => (u64::MAX, 0),
-        _ => return open("there was no fault".to_owned()),
+        _ => return open("no fault occurred".to_owned()),
     };
     let answered = AnswerCounts::of(history.operations(), first_ns, last_ns);
     let asked = findings.run.scenario.load.mix.iter().filter(|(_, share)| **share > 0);
     let asked = asked.filter(|_| !system.offers(crate::system::Operation::Append));
     let mut unanswered = asked.filter(|(kind, _)| registers.answered(kind) == 0);
-    let unanswered_kind = unanswered.next().map(|(kind, _)| kind.as_str());
-    let (verdict, evidence) = match answered.verdict(unanswered_kind) {
+    let missing_kind = unanswered.next().map(|(kind, _)| kind.as_str());
+    let (verdict, evidence) = match answered.verdict(missing_kind) {
         (CheckResult::Pass, _) if evidence.is_calm() => {
             (CheckResult::NotExercised, NO_FAULTS.to_owned())
         }
@@ -47,7 +47,7 @@ pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
     Check::new(id, verdict, how, evidence)
 }
 
-/// The numbers of answered operations.
+/// Counts of successful operations.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct AnswerCounts {
     before: u64,
@@ -59,21 +59,23 @@ impl AnswerCounts {
     /// are on the clients' clock.
     fn of(operations: &[Operation], first_ns: u64, last_ns: u64) -> Self {
         let mut answered = Self::default();
-        for operation in operations.iter().filter(|it| matches!(it.outcome, Ending::Ok(_))) {
+        for operation in
+            operations.iter().filter(|operation| matches!(operation.outcome, Ending::Ok(_)))
+        {
             let returned_ns = operation.returned_ns.unwrap_or_default();
             answered.before += u64::from(returned_ns < first_ns);
-            // The final reads of the clients do not count as load.
+            // The final reads do not count as load.
             let write = !operation.input.is_read() && last_ns < returned_ns;
             answered.writes_since += u64::from(write);
         }
         answered
     }
 
-    /// `unanswered_kind` is a kind of operation in the scenario that was never answered.
-    fn verdict(self, unanswered_kind: Option<&str>) -> (CheckResult, String) {
+    /// `missing_kind` is an operation type in the scenario that never succeeded.
+    fn verdict(self, missing_kind: Option<&str>) -> (CheckResult, String) {
         let before = counted(self.before, "operation");
-        if let Some(kind) = unanswered_kind {
-            return (CheckResult::Unknown, format!("{before}, but no answered {kind}"));
+        if let Some(kind) = missing_kind {
+            return (CheckResult::Unknown, format!("{before}, but no successful {kind}"));
         }
         if self.writes_since == 0 {
             let words = format!("{before}, but no write after the last fault");
@@ -85,8 +87,7 @@ impl AnswerCounts {
     }
 }
 
-/// The check for the times without answers that the scenario expects. It does not apply to debug
-/// builds.
+/// Checks the outages against the scenario's limits. Does not apply to debug builds.
 pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Option<Check> {
     let findings = evidence.findings;
     let expect = evidence.findings.run.scenario.expect;
@@ -94,8 +95,8 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Opti
         return None;
     }
     let id = CheckId::ShortOutages;
-    let how = "the longest times without an acknowledged write, during each fault and between \
-               faults, and without an answered read since the first fault";
+    let how = "the longest gaps between acknowledged writes, during each fault and between faults, and \
+         between successful reads since the first fault";
     if let Some(why) = findings.run.system.adapter().cannot_check(id) {
         let words = pauses.during_faults.map_or_else(String::new, |gaps| {
             format!(
@@ -115,8 +116,8 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Opti
     let Some(lists) = &findings.clients.lists else { return unmeasured() };
     let (from_us, median, longest) = match (pauses.during_faults, evidence.faults.first()) {
         (Some(all), Some(first)) => {
-            let leader_median = pauses.during_leader_faults.map_or(0, |it| it.median_us);
-            let longest_between = pauses.in_between.map_or(0, |it| it.max_us);
+            let leader_median = pauses.during_leader_faults.map_or(0, |spread| spread.median_us);
+            let longest_between = pauses.in_between.map_or(0, |spread| spread.max_us);
             (
                 first.at_mono_us,
                 Some(all.median_us.max(leader_median)),
@@ -127,9 +128,9 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Opti
         _ => return unmeasured(),
     };
     let stalls = |load: &LoadReport| {
-        longest_since(from_us, load.stalls.iter().map(|it| load.window(it.at, it.length)))
+        longest_since(from_us, load.stalls.iter().map(|stall| load.window(stall.at, stall.length)))
     };
-    let reads = registers.read_gaps.iter().map(|it| registers.window(it.at, it.length));
+    let reads = registers.read_gaps.iter().map(|gap| registers.window(gap.at, gap.length));
     let reads = longest_since(from_us, reads);
     let stalled = stalls(registers).max(stalls(lists));
     let seen = MeasuredGaps { median, longest, reads, stalled };
@@ -139,26 +140,26 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Opti
 
 /// The length of the longest interval that ends after this time, or 0.
 fn longest_since(from_us: u64, intervals: impl Iterator<Item = Window>) -> u64 {
-    intervals.filter(|it| from_us < it.to_us).map(Window::length_us).max().unwrap_or(0)
+    intervals.filter(|interval| from_us < interval.to_us).map(Window::length_us).max().unwrap_or(0)
 }
 
 /// Measured times, in microseconds.
 #[derive(Clone, Copy, Debug, Default)]
 struct MeasuredGaps {
-    /// The median over all faults. `None` in a calm run.
+    /// The median over all faults. `None` in a fault-free run.
     median: Option<u64>,
     longest: u64,
-    /// The longest time without an answered read.
+    /// The longest gap between successful reads.
     reads: u64,
-    /// The longest time in which a client itself did not run. In such a time it sent no requests
-    /// and measured nothing.
+    /// The longest stall of a client itself, during which it sent no requests and measured nothing.
     stalled: u64,
 }
 
 impl MeasuredGaps {
     fn verdict(self, expect: &Expect, debug_build: bool) -> (CheckResult, String) {
         let Self { median, longest, reads, stalled } = self;
-        let first = median.map(|it| format!("median {}, ", HumanMicros(it))).unwrap_or_default();
+        let first =
+            median.map(|median| format!("median {}, ", HumanMicros(median))).unwrap_or_default();
         let words =
             format!("{first}longest {}, for reads {}", HumanMicros(longest), HumanMicros(reads));
         if debug_build {
@@ -166,9 +167,9 @@ impl MeasuredGaps {
             return (CheckResult::NotExercised, words);
         }
         let bounds = [("median", expect.median_gap), ("longest", expect.longest_gap)];
-        let shown = bounds.iter().filter_map(|(name, it)| Some(format!("{name} {}", (*it)?)));
+        let shown = bounds.iter().filter_map(|(name, bound)| Some(format!("{name} {}", (*bound)?)));
         let words = format!("{words}; expected: {}", shown.collect::<Vec<_>>().join(", "));
-        let [median_max, longest_max] = bounds.map(|(_, bound)| bound.map(|it| micros(it.0)));
+        let [median_max, longest_max] = bounds.map(|(_, bound)| bound.map(|limit| micros(limit.0)));
         let measured = [
             ("the median", median, median_max),
             ("the longest", Some(longest), longest_max),
@@ -177,7 +178,7 @@ impl MeasuredGaps {
         let missed = measured.into_iter().filter_map(|(name, time, most)| {
             let (time, most) = time.zip(most).filter(|(time, most)| most < time)?;
             Some(format!(
-                "{name} is {} instead of at most {}",
+                "{name} is {}, above the limit of {}",
                 HumanMicros(time),
                 HumanMicros(most)
             ))
@@ -186,13 +187,12 @@ impl MeasuredGaps {
         if !missed.is_empty() {
             return (CheckResult::Fail, format!("{} ({words})", missed.join(", ")));
         }
-        // If a client did not run for too long, the cluster is not to blame, but its times are not
-        // known either.
+        // If a client stalled for too long, the cluster is not to blame, but its timing is unknown.
         if median_max.max(longest_max).is_some_and(|most| most < stalled) {
             let stalled = HumanMicros(stalled);
             return (
                 CheckResult::Unknown,
-                format!("{words}; but a client itself did not run for {stalled}"),
+                format!("{words}; but a client itself stalled for {stalled}"),
             );
         }
         (CheckResult::Pass, words)
@@ -223,7 +223,7 @@ mod tests {
         assert_eq!(verdict(500, 1_000, None).0, CheckResult::Unknown, "too little before");
         let (held, words) = verdict(1_100, 1_150, Some("get"));
         assert_eq!(held, CheckResult::Unknown);
-        assert_eq!(words, "110 operations, but no answered get");
+        assert_eq!(words, "110 operations, but no successful get");
     }
 
     #[test]
@@ -255,10 +255,10 @@ mod tests {
         assert_eq!(verdict(MeasuredGaps { longest: 1_100_000, ..calm }), CheckResult::Fail);
         let words = |seen: MeasuredGaps| seen.verdict(&both, false).1;
         let text = words(MeasuredGaps { median: Some(246_000), ..seen });
-        assert!(text.starts_with("the median is 246 ms instead of at most 100 ms ("), "{text}");
+        assert!(text.starts_with("the median is 246 ms, above the limit of 100 ms ("), "{text}");
         let text = words(MeasuredGaps { longest: 1_100_000, reads: 1_200_000, ..seen });
         let expected =
-            "the longest is 1.10 s instead of at most 1.00 s, the longest for reads is 1.20 s";
+            "the longest is 1.10 s, above the limit of 1.00 s, the longest for reads is 1.20 s";
         assert!(text.starts_with(expected), "{text}");
         let slow = MeasuredGaps { median: Some(9_000_000), ..seen };
         assert_eq!(slow.verdict(&both, true).0, CheckResult::NotExercised, "a debug build");

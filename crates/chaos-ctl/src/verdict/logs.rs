@@ -1,6 +1,5 @@
-//! Reads the Raft logs of the stopped nodes with `raft-server inspect --entries`, and checks them.
-//! The logs must agree, and must contain each acknowledged write at the index that its answer
-//! named.
+//! Checks log matching on the stopped nodes' Raft logs, read with `raft-server inspect --entries`.
+//! The logs must agree, and contain each acknowledged write at the index given in its response.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader};
@@ -34,15 +33,15 @@ pub(crate) struct Logs {
 }
 
 impl Logs {
-    /// The part for `results.json`. `until` is the highest index that was read.
+    /// The summary for `results.json`. `until` is the highest index that was read.
     pub(crate) fn summary(&self, until: u64) -> LogSummary {
         let nodes = self.nodes.keys().map(|id| id.0).collect();
         LogSummary { nodes, until, agree: self.agree, found: self.found }
     }
 }
 
-/// Reads the logs again, in the directory of a run. If less is found than in the run, the
-/// result is incomplete.
+/// Rereads the logs in a run directory. The result is incomplete if they contain less than the run
+/// found.
 pub(crate) fn read_again(summary: &LogSummary, dir: &Path) -> Logs {
     match try_again(summary, dir) {
         Ok(logs) => logs,
@@ -51,12 +50,11 @@ pub(crate) fn read_again(summary: &LogSummary, dir: &Path) -> Logs {
 }
 
 fn try_again(summary: &LogSummary, dir: &Path) -> Result<Logs, String> {
-    let config = ClusterSpec::load(&dir.join("cluster.yaml")).map_err(|it| it.to_string())?;
-    let history = History::load(dir.join("history.jsonl")).map_err(|it| it.to_string())?;
-    // The path in the files of a run is not used, because the files may come from an untrusted
-    // source.
+    let config = ClusterSpec::load(&dir.join("cluster.yaml")).map_err(|error| error.to_string())?;
+    let history = History::load(dir.join("history.jsonl")).map_err(|error| error.to_string())?;
+    // Ignore the binary path recorded in the run's files, which may come from an untrusted source.
     let program = programs::find(Path::new("raft-server"), programs::own_dir())
-        .ok_or("reading them needs raft-server beside this program")?;
+        .ok_or("reading the logs requires raft-server next to this binary")?;
     let ids = summary.nodes.iter().copied().map(NodeId);
     let dirs: Result<Vec<_>, _> =
         ids.map(|id| node_of(&config, id).map(|node| (id, node.data_dir))).collect();
@@ -69,7 +67,7 @@ fn try_again(summary: &LogSummary, dir: &Path) -> Result<Logs, String> {
         let before = grouped(summary.agree);
         let found_before = grouped(summary.found);
         logs.unread = Some(format!(
-            "{agree} equal entries with {found} writes; the run found {before} and \
+            "{agree} matching entries with {found} writes; the run found {before} and \
                  {found_before}"
         ));
     }
@@ -145,7 +143,7 @@ fn read_one(
     }
     let status = child.wait().map_err(|error| error.to_string())?;
     if !status.success() {
-        return Err(format!("inspect ended with {status}"));
+        return Err(format!("inspect exited with {status}"));
     }
     logs.nodes.insert(id, bounds.unwrap_or((0, 0)));
     Ok(())
@@ -169,7 +167,7 @@ fn note(id: NodeId, entry: LogEntry, logs: &mut Logs, entries: &mut BTreeMap<u64
 }
 
 impl LogEntries {
-    /// Searches for every acknowledged write of a history at the index that its answer named.
+    /// Looks up every acknowledged write in a history at the index given in its response.
     pub(crate) fn look_up(&self, history: &History, logs: &mut Logs) {
         let Some(first) = self.0.keys().next() else { return };
         let Some(last) = self.0.keys().next_back() else { return };
@@ -179,7 +177,8 @@ impl LogEntries {
                 (Input::Cas { .. }, Outcome::Ok(output)) => *output == Output::Swapped,
                 _ => false,
             };
-            let Some(index) = operation.index.filter(|it| wrote && first <= it && it <= last)
+            let Some(index) =
+                operation.index.filter(|index| wrote && first <= index && index <= last)
             else {
                 continue;
             };

@@ -1,5 +1,5 @@
-//! Says what each fault of a scenario cost, while the run goes on. The sentences follow from the same
-//! measurements and rules as the results at the end.
+//! Reports the cost of each fault while a scenario is running, using the same measurements and
+//! rules as the final results.
 
 use chaos_files::fault::{FaultOutcome, FaultResult};
 
@@ -7,26 +7,26 @@ use super::fault_results;
 use crate::events::cost::CostTracker;
 use crate::faults::record::{FaultRecord, RecoveryTime};
 
-/// A fault can share its outage with this number of earlier faults. Older faults and their pauses are
-/// left out, so that the work for a fault does not grow during a long run.
+/// How many earlier faults a fault can share its outage with. Older faults and their gaps are
+/// dropped, which bounds the work per fault in a long run.
 const EARLIER_MAX: u32 = 8;
 
-/// Knows which faults have been reported.
+/// Tracks which faults have been reported.
 #[derive(Debug)]
 pub(crate) struct Narrator {
     costs: CostTracker,
-    /// The number of faults that have been reported. Faults are reported in the order in which they
-    /// began.
+    /// The number of faults reported so far, in injection order.
     reported: u32,
 }
 
 impl Narrator {
-    /// The preferred bench of `costs` is the list client.
+    /// The preferred benchmark in `costs` must be the list client.
     pub(crate) fn new(costs: CostTracker) -> Self {
         Self { costs, reported: 0 }
     }
 
-    /// When the list client began its load, on the monotonic clock. `None` if it has not said so yet.
+    /// When the list client started its workload, on the monotonic clock. `None` if it has not
+    /// reported that yet.
     pub(crate) fn load_begun_us(&self) -> Option<u64> {
         self.costs.with_preferred(|live| live.latest().started_us)?
     }
@@ -62,7 +62,7 @@ impl Narrator {
         // An active fault has no outcome yet, and may already be the cause of an outage.
         let active = active
             .iter()
-            .map(|it| FaultRecord { outcome: FaultOutcome::Installed, ..(*it).clone() });
+            .map(|fault| FaultRecord { outcome: FaultOutcome::Installed, ..(*fault).clone() });
         let records: Vec<FaultRecord> = kept.cloned().chain(active).collect();
         let mut results = fault_results::of(&records, pauses.as_ref());
         results.retain(|result| (from..self.reported).contains(&result.number));
@@ -70,7 +70,7 @@ impl Narrator {
     }
 }
 
-/// When the effects of an ended fault were over. `None` while the cluster recovers from it.
+/// When the effects of a completed fault ended. `None` while the cluster is still recovering.
 fn over_at(record: &FaultRecord) -> Option<u64> {
     match record.recovery {
         RecoveryTime::At(us) => Some(us),

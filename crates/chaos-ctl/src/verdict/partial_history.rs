@@ -1,8 +1,7 @@
-//! Handles incomplete histories. A part of a history can be missing because a client was killed,
-//! the disk was full, or a copy is incomplete.
+//! Handles incomplete histories, which result from a killed client, a full disk or a partial copy.
 //!
-//! An incomplete history never passes, because the missing part may contain a violation. But it can
-//! still prove a violation, if no missing operation could explain the remaining answers.
+//! An incomplete history never passes, because the missing part may contain a violation. It can
+//! still prove a violation, if no missing operation could explain the recorded responses.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -20,16 +19,16 @@ pub(super) fn load(path: &Path) -> Result<History, String> {
     History::read(&bytes[..end]).map_err(|error| with_path(&error))
 }
 
-/// Adds a write for each value that a client saw, but that no write in the history wrote: the line
-/// of this write may be missing. The load generator writes each value only once, so no other
-/// missing write can explain the value.
+/// Adds a write for each observed value that no recorded write produced, since its line may be
+/// missing. The load generator writes each value only once, so no other missing write can explain
+/// the value.
 pub(super) fn with_missing_writes(history: &History) -> History {
     let operations = history.operations();
     let written: BTreeSet<(&str, &str)> =
-        operations.iter().filter_map(|it| Some((it.key.as_str(), written(it)?))).collect();
-    let seen = operations.iter().filter_map(|it| Some((it.key.as_str(), seen(it)?)));
-    let missing: BTreeSet<(&str, &str)> = seen.filter(|it| !written.contains(it)).collect();
-    let writer = operations.iter().map(|it| it.process.0).max().unwrap_or(0).saturating_add(1);
+        operations.iter().filter_map(|op| Some((op.key.as_str(), written(op)?))).collect();
+    let seen = operations.iter().filter_map(|op| Some((op.key.as_str(), seen(op)?)));
+    let missing: BTreeSet<(&str, &str)> = seen.filter(|pair| !written.contains(pair)).collect();
+    let writer = operations.iter().map(|op| op.process.0).max().unwrap_or(0).saturating_add(1);
     let mut completed = history.clone();
     for (key, value) in missing {
         let write = Operation {
@@ -43,7 +42,7 @@ pub(super) fn with_missing_writes(history: &History) -> History {
             node: None,
             term: None,
         };
-        completed.push(write).expect("a write without an answer may have any time");
+        completed.push(write).expect("a write without a response may have any timestamp");
     }
     completed
 }
@@ -58,7 +57,7 @@ fn written(operation: &Operation) -> Option<&str> {
     }
 }
 
-/// The value that an answer contains.
+/// The value that an operation observed.
 fn seen(operation: &Operation) -> Option<&str> {
     match (&operation.input, &operation.outcome) {
         (_, Outcome::Ok(Output::Value(value) | Output::DiffersFrom(value))) => value.as_deref(),
@@ -111,6 +110,6 @@ mod tests {
         assert_eq!(lines(whole.len() - 5), 2);
         assert_eq!(lines(5), 0);
         std::fs::write(&path, "no operation\n").unwrap();
-        assert!(load(&path).is_err(), "this was not cut, it is something else");
+        assert!(load(&path).is_err(), "the line is malformed, not truncated");
     }
 }

@@ -8,20 +8,22 @@ use crate::system::{Promise, System};
 /// Marks the failed checks that the system does not promise.
 pub(super) fn apply_promises(system: &System, checks: &mut [Check]) {
     let all = [Promise::Durable, Promise::Linearizable].into_iter();
-    for promise in all.filter(|it| !system.file.promises.contains(it)) {
+    for promise in all.filter(|promise| !system.file.promises.contains(promise)) {
         for check in checks
             .iter_mut()
-            .filter(|it| it.id == promise.check() && it.verdict == CheckResult::Fail)
+            .filter(|check| check.id == promise.check() && check.verdict == CheckResult::Fail)
         {
             check.verdict = CheckResult::NotPromised;
         }
     }
 }
 
-/// Withdraws the failed checks that rest on the answers of a wrong client.
+/// Downgrades to unknown the failed checks that rely on a faulty client's responses.
 pub(super) fn distrust_client(checks: &mut [Check]) {
-    for check in checks.iter_mut().filter(|it| it.code == ProgramExit::Unsafe && it.has_failed()) {
+    for check in
+        checks.iter_mut().filter(|check| check.code == ProgramExit::Unsafe && check.has_failed())
+    {
         check.verdict = CheckResult::Unknown;
-        check.evidence = format!("{}; but the client is wrong", check.evidence);
+        check.evidence = format!("{}; but the client is faulty", check.evidence);
     }
 }

@@ -1,5 +1,4 @@
-//! Repeats the checks of a saved run from its files. Checks that need the running nodes cannot be
-//! repeated.
+//! Reruns the checks of a saved run from its files, except those that need running nodes.
 
 use std::fs::File;
 use std::io::{BufRead as _, BufReader};
@@ -13,19 +12,20 @@ use chaos_files::results::Results;
 use super::{checks, logs};
 use crate::events::Summary;
 
-/// The results of the checks that the files of a run allow to repeat. `from_history` has those that
-/// its history has decided.
+/// Reruns the checks that need only the run's files. `from_history` holds those already decided by
+/// its history.
 pub(crate) fn recheck(dir: &Path, results: &Results, from_history: &[Check]) -> Vec<Check> {
     let mut repeated = from_history.to_vec();
-    // Earlier versions also made runs whose list client read no writes back.
+    // In some runs from earlier versions, the list client did not read its writes back.
     let has_read_back = results.lists.as_ref().is_none_or(|lists| lists.verify.is_some());
     if has_read_back && from_history.is_empty() {
         repeated.extend(read_back(dir));
     }
     let logs = results.logs.as_ref();
     repeated.extend(logs.map(|kept| checks::logs_agree_of(&logs::read_again(kept, dir))));
-    // The built-in client of a foreign system takes the elections from the logs, not from the states.
-    if !results.is_foreign() || results.judgement.as_ref().is_some_and(|it| it.is_script) {
+    // For a third-party system, the built-in client takes the elections from the logs, not from the
+    // states.
+    if !results.is_foreign() || results.judgement.as_ref().is_some_and(|result| result.is_script) {
         repeated.push(checks::one_leader_of(dir));
     }
     repeated.push(match summary(dir) {
@@ -39,7 +39,7 @@ pub(crate) fn recheck(dir: &Path, results: &Results, from_history: &[Check]) -> 
     repeated
 }
 
-/// The checks for lost and repeated writes, from the report of the list client.
+/// Checks for lost and duplicate writes, using the list client's report.
 fn read_back(dir: &Path) -> [Check; 2] {
     match lists(dir) {
         Ok(lists) => {
@@ -54,7 +54,7 @@ fn read_back(dir: &Path) -> [Check; 2] {
     }
 }
 
-/// The report of the list client.
+/// The list client's report.
 fn lists(dir: &Path) -> Result<LoadReport, String> {
     let path = dir.join("load/lists.json");
     let with_path = |error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
@@ -62,9 +62,8 @@ fn lists(dir: &Path) -> Result<LoadReport, String> {
     LoadReport::parse(&text).map_err(|error| with_path(&error))
 }
 
-/// The summary of the events of the last run. The file may also contain earlier runs
-/// in the same directory. If the beginning or the end of the last run is missing, there is no
-/// result.
+/// Summarises the last run's events. The file may also contain earlier runs. Fails if the last
+/// run's start or end is missing.
 fn summary(dir: &Path) -> Result<Summary, String> {
     let path = dir.join("events.jsonl");
     let with_path = |error: &dyn std::fmt::Display| format!("{}: {error}", path.display());
@@ -88,7 +87,7 @@ fn summary(dir: &Path) -> Result<Summary, String> {
     if begun && ended {
         Ok(summary)
     } else {
-        Err(with_path(&"the beginning or the end is missing"))
+        Err(with_path(&"the start or end of the run is missing"))
     }
 }
 
@@ -161,7 +160,7 @@ mod tests {
         assert_eq!(ids(true, true, &[checks::lost_of(None)]), [NoWriteLost, OneLeader, NoCrash]);
     }
 
-    /// A missing or truncated file is no pass.
+    /// A missing or truncated file must not pass.
     #[test]
     fn recheck_of_missing_files_is_unknown() {
         let empty = tempfile::tempdir().unwrap();

@@ -6,9 +6,9 @@ use chaos_files::results::{self, Results};
 
 use crate::exit::Failure;
 
-/// Writes `results.json` into the directory of a run.
+/// Writes `results.json` to a run directory.
 pub(crate) fn write_results(results: &Results, dir: &Path) -> Result<(), Failure> {
-    let text = serde_json::to_string_pretty(results).expect("plain data becomes JSON");
+    let text = serde_json::to_string_pretty(results).expect("plain data serialises to JSON");
     write(&dir.join(results::FILE_NAME), &(text + "\n"))
 }
 

@@ -1,4 +1,5 @@
-//! The check for `expect.answers_within`: every node must serve every request, also during the faults.
+//! The availability check for `expect.answers_within`: every node must serve every request, even
+//! during faults.
 
 use chaos_files::check::{Check, CheckId, CheckResult};
 use chaos_files::outage::Window;
@@ -7,20 +8,20 @@ use super::findings::Evidence;
 use crate::events::{HumanMicros, counted, grouped};
 use crate::store_load::deadline_clients::RequestLog;
 
-/// `None` if the scenario does not expect answers.
+/// `None` if the scenario does not set `answers_within`.
 pub(super) fn every_request_served(evidence: &Evidence<'_>) -> Option<Check> {
     let run = &evidence.findings.run;
     run.scenario.expect.answers_within?;
-    let how = "clients at every node send linearizable gets, small puts and large puts with a long \
-               deadline, and repeat none; each request must succeed";
+    let how = "clients send linearizable gets, small puts and large puts to every node, with a long \
+         deadline and no retries; each request must succeed";
     let (result, words) = match &evidence.findings.clients.requests {
         Some(log) => judge(log, &tested_times(evidence), run.begun_us),
-        None => (CheckResult::Unknown, "the clients of this check need etcd's API".to_owned()),
+        None => (CheckResult::Unknown, "this check requires the etcd API".to_owned()),
     };
     Some(Check::new(CheckId::Served, result, how, words))
 }
 
-/// The times of the faults that took effect, or the whole of a calm run.
+/// The time windows of the effective faults, or the whole run if it is fault-free.
 fn tested_times(evidence: &Evidence<'_>) -> Vec<Window> {
     let run = &evidence.findings.run;
     if evidence.is_calm() {
@@ -34,7 +35,7 @@ fn tested_times(evidence: &Evidence<'_>) -> Vec<Window> {
     times.collect()
 }
 
-/// A pass needs a request of each client that was under way in one of the `tested` times.
+/// To pass, every client must have had a request in flight during one of the `tested` windows.
 fn judge(log: &RequestLog, tested: &[Window], begun_us: u64) -> (CheckResult, String) {
     let answered = || log.answered.values().flatten();
     let count = answered().count() as u64;
@@ -58,7 +59,7 @@ fn judge(log: &RequestLog, tested: &[Window], begun_us: u64) -> (CheckResult, St
     };
     let untested = log.answered.iter().find(|(_, requests)| !requests.iter().any(is_tested));
     if let Some(((node, kind), _)) = untested {
-        let words = format!("{node} got no {kind} during a fault that took effect");
+        let words = format!("{node} received no {kind} during a fault that took effect");
         return (CheckResult::Unknown, words);
     }
     let slowest = answered().map(|request| request.length_us()).max().unwrap_or(0);
@@ -74,12 +75,12 @@ mod tests {
 
     const FAULT: Window = Window { from_us: 2_000_000, to_us: 8_000_000 };
     const BEFORE: Window = Window { from_us: 1_000_000, to_us: 1_001_000 };
-    /// A request that waits for the end of the fault.
+    /// A request that blocks until the fault ends.
     const WAITING: Window = Window { from_us: 2_100_000, to_us: 8_100_000 };
 
     fn log_of_two_nodes() -> RequestLog {
         let clients = [1, 2].map(|id| RequestKind::ALL.map(|kind| (NodeId(id), kind)));
-        let answered = clients.into_iter().flatten().map(|it| (it, vec![BEFORE, WAITING]));
+        let answered = clients.into_iter().flatten().map(|client| (client, vec![BEFORE, WAITING]));
         RequestLog { answered: answered.collect(), is_complete: true, ..RequestLog::default() }
     }
 
@@ -104,7 +105,7 @@ mod tests {
         assert_eq!(judge(&log, &[FAULT], 0), (CheckResult::Pass, words));
         assert_eq!(judge(&log, &[], 0).0, CheckResult::Unknown, "no fault took effect");
         log.answered.insert((NodeId(2), RequestKind::Get), vec![BEFORE]);
-        let words = "n2 got no linearizable get during a fault that took effect".to_owned();
+        let words = "n2 received no linearizable get during a fault that took effect".to_owned();
         assert_eq!(judge(&log, &[FAULT], 0), (CheckResult::Unknown, words));
     }
 

@@ -1,4 +1,4 @@
-//! The checks of transactions, watches, leases and locks, from the history in `store.jsonl`.
+//! Checks transactions, watches, leases and locks against the history in `store.jsonl`.
 
 use std::fs::File;
 use std::io::{BufRead as _, BufReader};
@@ -18,27 +18,29 @@ const CHECKS: [(Subject, CheckId, &str); 4] = [
     (
         Subject::Transactions,
         CheckId::Transactions,
-        "replays transactions on several keys in the order of their revisions, which must explain \
-         every answer and its time; no node may show an older revision than it has shown before",
+        "replays multi-key transactions in revision order, which must explain every response and \
+         its timing; a node's revision must never go backwards",
     ),
     (
         Subject::Watches,
         CheckId::Watches,
-        "watchers move between the nodes and resume: each must get every change once, in order, \
-         and before a progress notification that covers it; no node may end a watch that is up \
-         to date because of a compaction or a missing leader",
+        "watchers move between nodes and resume: each must receive every change exactly once, in \
+         order, and before a progress notification that covers it; no node may cancel an \
+         up-to-date watch because of a compaction or a missing leader",
     ),
     (
         Subject::Leases,
         CheckId::Leases,
-        "no lease may end within its TTL after a confirmed renewal or within the time that a node \
-         reports, each abandoned lease must end, and its keys must end with it",
+        "no lease may expire within its TTL after a confirmed renewal, or within the remaining \
+         TTL that a node reports; each abandoned lease must expire, and its keys must be deleted \
+         with it",
     ),
     (
         Subject::Locks,
         CheckId::Locks,
-        "when a client gets the lock, the keys of all earlier contenders must be gone, its \
-         fencing token must be the highest, and its key must stay until it unlocks or its lease ends",
+        "when a client acquires the lock, the keys of all earlier contenders must be gone, its \
+         fencing token must be the highest, and its key must remain until it unlocks or its lease \
+         expires",
     ),
 ];
 
@@ -56,7 +58,7 @@ impl StoreVerdict {
         match history {
             StoreHistory::NotOffered => Self::unchecked(
                 CheckResult::NotExercised,
-                "not exercised: the cluster does not offer these operations",
+                "not exercised: the cluster does not support these operations",
             ),
             StoreHistory::Saved => Self::of_file(&dir.join(FILE_NAME)),
             StoreHistory::Lost(why) => Self::unknown(why),
@@ -98,7 +100,7 @@ impl StoreVerdict {
     }
 }
 
-/// Whether a file begins like such a history.
+/// Whether a file's first line is a store history record.
 pub(crate) fn is_store_history(path: &Path) -> bool {
     let first = File::open(path).ok().and_then(|file| BufReader::new(file).lines().next()?.ok());
     first.is_some_and(|line| serde_json::from_str::<Record>(&line).is_ok())
@@ -108,13 +110,13 @@ fn read(path: &Path) -> Result<Vec<Record>, String> {
     let file = File::open(path).map_err(|error| error.to_string())?;
     let records = (1..).zip(BufReader::new(file).lines()).map(|(number, line)| {
         let line = line.map_err(|error| error.to_string())?;
-        serde_json::from_str(&line).map_err(|error| format!("line {number} is damaged ({error})"))
+        serde_json::from_str(&line).map_err(|error| format!("line {number} is corrupt ({error})"))
     });
     records.collect()
 }
 
 fn judge(subject: Subject, audit: &Audit, is_finished: bool) -> (CheckResult, String) {
-    if let Some(violation) = audit.violations.iter().find(|it| it.rule.subject() == subject) {
+    if let Some(violation) = audit.violations.iter().find(|found| found.rule.subject() == subject) {
         return (CheckResult::Fail, violation.text.clone());
     }
     let Checked { transactions, events, resumed, renewals, expiries, locks, undecided, .. } =
@@ -126,13 +128,13 @@ fn judge(subject: Subject, audit: &Audit, is_finished: bool) -> (CheckResult, St
                 "{}, {} undecided, {}",
                 counted(transactions, "transaction"),
                 grouped(undecided),
-                counted(audit.checked.local_answers, "local answer")
+                counted(audit.checked.local_answers, "local response")
             ),
         ),
         Subject::Watches => (
             events >= OPERATIONS_MIN && resumed > 0,
             format!(
-                "{}, {}, {}, {}, {} as compacted",
+                "{}, {}, {}, {}, {} due to compaction",
                 counted(events, "event"),
                 counted(audit.checked.progress, "progress notification"),
                 counted(resumed, "resumption"),
@@ -146,7 +148,7 @@ fn judge(subject: Subject, audit: &Audit, is_finished: bool) -> (CheckResult, St
                 "{}, {}, {}",
                 counted(renewals, "renewal"),
                 counted(expiries, "expiry"),
-                counted(audit.checked.lease_times, "reported time")
+                counted(audit.checked.lease_times, "reported TTL")
             ),
         ),
         Subject::Locks => (locks > 1, counted(locks, "acquisition")),
@@ -154,9 +156,9 @@ fn judge(subject: Subject, audit: &Audit, is_finished: bool) -> (CheckResult, St
     let doubt = if !audit.violations.is_empty() {
         "the check stopped at another violation"
     } else if !is_finished {
-        "the load did not finish"
+        "the workload did not finish"
     } else if !is_enough {
-        "too little was checked"
+        "too few operations were checked"
     } else {
         return (CheckResult::Pass, words);
     };

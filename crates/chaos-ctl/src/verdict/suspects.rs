@@ -10,10 +10,10 @@ use chaos_files::results::{Results, Symptom};
 use super::checks::SeenLeaders;
 use crate::events::{Summary, monotonic_us};
 
-/// A fault can cause a violation this long after its end, because the nodes must first notice the end.
+/// A fault can cause a violation this long after it ends, because the nodes take time to notice.
 const EFFECT_US: u64 = 2_000_000;
 
-/// The maximum number of faults that a violation names.
+/// The maximum number of faults listed for a violation.
 const SUSPECTS_MAX: usize = 3;
 
 /// The order in which failed checks explain a run, the most concrete finding first.
@@ -29,9 +29,9 @@ pub(crate) fn rank(id: CheckId) -> u8 {
     }
 }
 
-/// The earliest sign of a failed check. `None` if no failed check has a time.
+/// The earliest symptom of a failed check. `None` if no failed check has a timestamp.
 pub(super) fn first_symptom(results: &Results, summary: &Summary, dir: &Path) -> Option<Symptom> {
-    let failed = results.checks.iter().filter(|it| it.verdict == CheckResult::Fail);
+    let failed = results.checks.iter().filter(|check| check.verdict == CheckResult::Fail);
     let timed =
         failed.filter_map(|check| Some((time_of(check.id, results, summary, dir)?, check.id)));
     let (mono_us, check) = timed.min_by_key(|(mono_us, id)| (*mono_us, rank(*id)))?;
@@ -40,7 +40,8 @@ pub(super) fn first_symptom(results: &Results, summary: &Summary, dir: &Path) ->
     Some(Symptom { check, mono_us, wall })
 }
 
-/// When a check has first failed, on the monotonic clock. For lost writes, the time of their acknowledgement.
+/// When a check first failed, on the monotonic clock. For lost writes, the time of their
+/// acknowledgement.
 fn time_of(check: CheckId, results: &Results, summary: &Summary, dir: &Path) -> Option<u64> {
     match check {
         CheckId::NoWriteLost => {
@@ -61,22 +62,23 @@ fn time_of(check: CheckId, results: &Results, summary: &Summary, dir: &Path) -> 
     }
 }
 
-/// The numbers of the faults at the time of the first symptom. A lost write adds the next fault that took nodes away,
-/// because either can have caused the loss.
+/// The numbers of the faults active at the first symptom. For a lost write, also includes the next
+/// fault that made nodes unavailable, because either may have caused the loss.
 pub(super) fn of(results: &Results) -> Vec<u32> {
     let Some(symptom) = &results.first_symptom else { return Vec::new() };
     let faults: Vec<&FaultResult> =
-        results.faults.iter().filter(|it| it.outcome != FaultOutcome::Skipped).collect();
+        results.faults.iter().filter(|fault| fault.outcome != FaultOutcome::Skipped).collect();
     let mut numbers = around(&faults, symptom.mono_us);
     if symptom.check == CheckId::NoWriteLost {
         let mut later = faults.iter().filter(|fault| symptom.mono_us < fault.at_mono_us);
-        let next = later.find(|it| !matches!(it.kind, FaultKind::Link | FaultKind::SlowDisk));
+        let next = later.find(|fault| !matches!(fault.kind, FaultKind::Link | FaultKind::SlowDisk));
         numbers.extend(next.map(|fault| fault.number));
     }
     numbers
 }
 
-/// The faults that had begun at this time and could still have an effect, or else the last of them.
+/// The faults that had started by this time and could still have an effect, or else the most recent
+/// one.
 fn around(faults: &[&FaultResult], at_us: u64) -> Vec<u32> {
     let begun = faults.iter().rev().filter(|fault| fault.at_mono_us <= at_us).enumerate();
     let near = begun.filter(|(place, fault)| {

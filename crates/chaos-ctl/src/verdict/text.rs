@@ -1,4 +1,4 @@
-//! The text that the terminal shows at the end of a run.
+//! The terminal output at the end of a run.
 
 use std::path::Path;
 use std::time::Duration;
@@ -22,13 +22,13 @@ use crate::output::TextWidth;
 /// The maximum number of faults that are listed. The report has all of them.
 const LINES_MAX: usize = 40;
 
-/// The maximum number of torn files that a fault lists. results.json has all of them.
+/// The maximum number of torn files listed per fault. results.json has all of them.
 const TORN_MAX: usize = 3;
 
 /// The maximum number of files that [`undone_names`] lists. results.json has all of them.
 const NAMES_MAX: usize = 6;
 
-/// The column of the values behind their names.
+/// The column where values start.
 const VALUES: usize = 15;
 
 /// The operations of a violation, one per line.
@@ -37,14 +37,15 @@ pub(crate) fn violation_lines(violation: &Violation, width: TextWidth) -> String
     lines.collect::<Vec<_>>().join("\n")
 }
 
-/// The calls that violate a rule for transactions, watches, leases or locks. Empty if there are none.
+/// The calls that violate a rule for transactions, watches, leases or locks. Empty if there are
+/// none.
 pub(crate) fn store_violations(store: Option<&StoreResult>, width: TextWidth) -> String {
     let lines = store.map(StoreResult::account).unwrap_or_default();
     list_block(&format!("violations in {}", store::FILE_NAME), &lines, width)
 }
 
-/// The results as text. The last line begins with the verdict, unless the system file or the client
-/// is wrong.
+/// Renders the results. The last line starts with the verdict, unless the system file or the client
+/// is faulty.
 pub(crate) fn results_text(
     results: &Results,
     dir: &Path,
@@ -117,7 +118,7 @@ fn verdict_line(results: &Results, width: TextWidth) -> String {
     width.fold(&format!("{word}  {}  {why}", run_name(results)), 2)
 }
 
-/// The time of the first symptom, and the faults at that time, each with the first files that it has torn.
+/// The time of the first symptom, and the faults active then, each with its first few torn files.
 fn suspects(results: &Results, width: TextWidth) -> String {
     let faults = results.faults.iter().filter(|fault| results.suspects.contains(&fault.number));
     let lines = faults.flat_map(|fault| {
@@ -140,15 +141,15 @@ fn suspects(results: &Results, width: TextWidth) -> String {
     symptom.into_iter().chain(faults).collect::<Vec<_>>().join("\n")
 }
 
-/// The files that `strict_names` has removed or brought back in a failed run.
+/// The files that `strict_names` removed or restored in a failed run.
 fn undone_names(results: &Results, width: TextWidth) -> String {
     if results.exit < ProgramExit::NotRecovered {
         return String::new();
     }
     let all = results.faults.iter().flat_map(|fault| &fault.undone_names);
     let names: Vec<&String> = all.take(NAMES_MAX).collect();
-    let heading = "the power losses undid changes of these names, because their directories were not synced. POSIX allows \
-                   this, but ext4 often keeps them";
+    let heading = "the power losses reverted these directory entries, because their directories were not \
+         fsynced. POSIX allows this, but ext4 often keeps them";
     list_block(&width.fold(heading, 0), &names, width)
 }
 
@@ -166,7 +167,7 @@ fn list_block<T: AsRef<str>>(heading: &str, lines: &[T], width: TextWidth) -> St
     if lines.is_empty() { lines } else { format!("{heading}\n{lines}") }
 }
 
-/// The first writes that a foreign system lost.
+/// The first writes that a third-party system lost.
 fn lost_writes(results: &Results, width: TextWidth) -> String {
     let Some(lost) = results.writes_lost.filter(|lost| results.is_foreign() && *lost > 0) else {
         return String::new();
@@ -176,7 +177,7 @@ fn lost_writes(results: &Results, width: TextWidth) -> String {
     list_block(&format!("{}{first}", counted(lost, "lost write")), &findings, width)
 }
 
-/// The figures of the calm run and of this run. Empty if there was no calm run.
+/// The table that compares this run with its baseline. Empty if there is no baseline.
 fn calm_table(results: &Results) -> String {
     if results.calm.is_none() {
         return String::new();
@@ -196,7 +197,7 @@ fn fault_lines(results: &Results, width: TextWidth) -> String {
         lines.push(format!("      and {more} more, in results.json"));
     }
     if results.faults.iter().any(|fault| fault.overtaken) {
-        lines.push("\n-  the next fault came before the cluster was healthy again".to_owned());
+        lines.push("\n-  the next fault started before the cluster had recovered".to_owned());
     }
     lines.join("\n")
 }
@@ -204,7 +205,7 @@ fn fault_lines(results: &Results, width: TextWidth) -> String {
 /// The number of the fault, its time, the time until the cluster was healthy again, and the
 /// effect.
 fn fault_line(results: &Results, fault: &FaultResult) -> String {
-    let healthy = fault.whole_us.map_or_else(|| "-".to_owned(), |it| HumanMicros(it).to_string());
+    let healthy = fault.whole_us.map_or_else(|| "-".to_owned(), |us| HumanMicros(us).to_string());
     format!(
         "{} {healthy:>9}  {}",
         fault_text::number_and_time(fault, results.begun_mono_us),
@@ -217,7 +218,7 @@ fn numbers(results: &Results, detail: ResultDetail, width: TextWidth) -> String 
     let names = ["write outages"].into_iter().chain(std::iter::repeat(""));
     let outages = names.zip(outages);
     let loads = client_groups(results).into_iter();
-    let loads = loads.filter_map(|(name, it)| Some((name, load_text(it?))));
+    let loads = loads.filter_map(|(name, load)| Some((name, load_text(load?))));
     let cluster = results.summary.lines().map(str::trim).collect::<Vec<_>>().join("; ");
     let lines =
         outages.chain(loads).chain((detail == ResultDetail::Full).then_some(("cluster", cluster)));
@@ -231,19 +232,19 @@ fn outage_lines(results: &Results) -> Vec<String> {
     if results.lists.is_none() || results.faults.is_empty() {
         return Vec::new();
     }
-    // A fault of a foreign system is not confirmed if the writes never continued during it.
+    // On a third-party system, a fault is unconfirmed if writes never resumed while it was active.
     let unconfirmed = results
         .faults
         .iter()
-        .filter(|it| results.is_foreign() && it.outcome == FaultOutcome::Indeterminate);
+        .filter(|fault| results.is_foreign() && fault.outcome == FaultOutcome::Indeterminate);
     let spreads = [
         (results.gaps, "during faults"),
         (
-            results.leader_gaps.filter(|it| Some(*it) != results.gaps),
+            results.leader_gaps.filter(|gaps| Some(*gaps) != results.gaps),
             "of these when the leader went down",
         ),
-        (Spread::of(unconfirmed.filter_map(|it| it.gap_us)), "during unconfirmed faults"),
-        (results.later_gaps, "after the end of a fault"),
+        (Spread::of(unconfirmed.filter_map(|fault| fault.gap_us)), "during unconfirmed faults"),
+        (results.later_gaps, "after a fault ended"),
     ];
     let lines = spreads.into_iter().filter_map(|(spread, when)| Some(spread_text(spread?, when)));
     let lines: Vec<String> = lines.collect();
@@ -251,7 +252,8 @@ fn outage_lines(results: &Results) -> Vec<String> {
 }
 
 fn checks_text(results: &Results, detail: ResultDetail, width: TextWidth) -> String {
-    let is_shown = |it: &&Check| detail != ResultDetail::Answer || it.verdict != CheckResult::Pass;
+    let is_shown =
+        |check: &&Check| detail != ResultDetail::Answer || check.verdict != CheckResult::Pass;
     let checks = results.checks.iter().filter(is_shown).map(|check| ShownCheck {
         mark: match check.verdict {
             CheckResult::Pass => "ok",
@@ -268,23 +270,25 @@ fn checks_text(results: &Results, detail: ResultDetail, width: TextWidth) -> Str
 }
 
 fn violation(results: &Results, width: TextWidth) -> String {
-    let broken = results.judgement.as_ref().and_then(|it| it.violation.as_ref());
+    let broken = results.judgement.as_ref().and_then(|result| result.violation.as_ref());
     let is_promised = results.not_promised().all(|check| check.id != CheckId::Linearizable);
     let remark = if is_promised { "" } else { " (not promised)" };
-    let text = broken.map(|it| format!("violations{remark}\n{}", violation_lines(it, width)));
+    let text = broken
+        .map(|violation| format!("violations{remark}\n{}", violation_lines(violation, width)));
     text.unwrap_or_default()
 }
 
 fn not_exercised(results: &Results, width: TextWidth) -> String {
     let mut lines = results.coverage.not_exercised.clone();
-    // The coverage names only the kinds of which no fault took effect.
+    // The coverage lists only the fault types that never took effect.
     let kinds = results.coverage.kinds.iter();
     for (kind, counts) in kinds.filter(|(_, counts)| results.is_foreign() && counts.installed > 0) {
         for (outcome, count, what) in [
             (FaultOutcome::Skipped, counts.skipped, "not run"),
             (FaultOutcome::Indeterminate, counts.indeterminate, "not confirmed"),
         ] {
-            let first = results.faults.iter().find(|it| it.kind == *kind && it.outcome == outcome);
+            let first =
+                results.faults.iter().find(|fault| fault.kind == *kind && fault.outcome == outcome);
             let faults = counted(count, "fault");
             lines.extend(first.map(|fault| format!("{kind}: {faults} {what}: {}", fault.reason)));
         }
@@ -292,10 +296,11 @@ fn not_exercised(results: &Results, width: TextWidth) -> String {
     list_block("not exercised", &lines, width)
 }
 
-/// The places of the files, and the command that repeats the run. They are not folded, so that
-/// they can be copied.
+/// The file paths, and the command that reproduces the run. They are not wrapped, so that they can
+/// be copied.
 fn files(results: &Results, dir: &Path, width: TextWidth) -> String {
-    let system = results.foreign_title().map(|it| width.fold(&format!("system     {it}"), 11));
+    let system =
+        results.foreign_title().map(|title| width.fold(&format!("system     {title}"), 11));
     let mut lines = Vec::from_iter(system);
     lines.push(format!("files      {}", dir.display()));
     let report = dir.join("report.html");
@@ -339,11 +344,12 @@ fn load_text(load: &LoadReport) -> String {
         return text;
     };
     let most = load.ops.iter().max_by_key(|kind| kind.ok).and_then(|kind| kind.service_us.as_ref());
-    let sent =
-        most.map(|it| format!(", and then took about {}", HumanMicros(it.p50))).unwrap_or_default();
+    let sent = most
+        .map(|latency| format!(", and then took about {}", HumanMicros(latency.p50)))
+        .unwrap_or_default();
     format!(
-        "{text}; the clients could not keep the rate: half of the operations waited {} or longer to \
-         be sent{sent}",
+        "{text}; the clients could not sustain the rate: half of the operations waited {} or \
+         longer to be sent{sent}",
         HumanMicros(lag.p50)
     )
 }
@@ -477,7 +483,7 @@ pub(super) mod tests {
             load_text(&load)
         };
         assert!(!text_with(900).contains("rate"), "only outages delayed operations");
-        let late = "could not keep the rate: half of the operations waited 15.00 s or longer";
+        let late = "could not sustain the rate: half of the operations waited 15.00 s or longer";
         assert!(text_with(15_000_000).contains(late), "{}", text_with(15_000_000));
     }
 
@@ -495,11 +501,12 @@ pub(super) mod tests {
         let mut both = Results { busy: BusyMachine::of(87, 2, 3), ..results() };
         let found = VerifyResult { checked: 4525, ..VerifyResult::default() };
         both.lists.as_mut().unwrap().verify = Some(Verification::Done(found));
-        let kills = [(1, 37), (2, 17), (3, 43)].map(|(it, ms)| fault(it, FaultKind::Kill, 1, ms));
+        let kills =
+            [(1, 37), (2, 17), (3, 43)].map(|(number, ms)| fault(number, FaultKind::Kill, 1, ms));
         let pause = FaultResult { leader_hit: true, ..fault(0, FaultKind::Pause, 2, 450) };
         both.faults = [pause].into_iter().chain(kills).collect();
-        let slow = "the median is 151 ms instead of at most 100 ms; but other programs used 87 % of \
-                    the processor time";
+        let slow = "the median is 151 ms, above the limit of 100 ms; but other processes used 87 % of \
+             the CPU time";
         both.checks[3] = check(CheckId::ShortOutages, CheckResult::Unknown, slow);
         both.coverage.not_exercised.clear();
         both.set_verdict(ProgramExit::Inconclusive, SPEED_OPEN.to_owned());
@@ -535,7 +542,7 @@ pub(super) mod tests {
         });
     }
 
-    /// A run of a foreign system that lost writes, with this result of the check.
+    /// A run of a third-party system that lost writes, with the given check result.
     fn lossy(result: CheckResult) -> Results {
         let findings =
             ["w1-7", "w2-7"].map(|key| format!("the acknowledged write of {key} is lost"));

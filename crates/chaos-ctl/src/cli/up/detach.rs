@@ -1,4 +1,4 @@
-//! `chaos-ctl up --detach` starts the supervisor in the background, and reports how its start went.
+//! `chaos-ctl up --detach` daemonises the supervisor, and reports whether it started.
 
 use std::fs::OpenOptions;
 use std::io::Write as _;
@@ -19,21 +19,23 @@ use crate::process::run_dir::RunDir;
 use crate::process::spawner::leave_session;
 
 impl UpArgs {
-    /// Runs the same command line in its own session. With `--wait`, it returns when the cluster is
+    /// Runs the same command line in a new session. With `--wait`, returns once the cluster is
     /// ready.
     pub(super) async fn detach(&self, config: &ClusterSpec) -> Result<ProgramExit, Failure> {
         let run_dir = RunDir::of(config);
-        // If another process runs this cluster, the error appears here and not only in a log file.
+        // If another process is running this cluster, report that here and not only in a log file.
         drop(run_dir.lock()?);
         let log_path = run_dir.supervisor_log();
         let log = OpenOptions::new().create(true).truncate(true).write(true).open(&log_path);
         let log = log.with_context(|| format!("could not open {}", log_path.display()))?;
-        let own = std::env::current_exe().context("could not find this program")?;
+        let own = std::env::current_exe().context("could not find the current executable")?;
         let mut command = Command::new(own);
-        // The messages of the background process show the program as the user has started it.
+        // Preserve `argv[0]`, which the background process uses in its messages.
         command.arg0(own_name()).args(std::env::args_os().skip(1)).arg("--background");
         command.stdin(Stdio::null());
-        command.stdout(log.try_clone().context("could not open the log file twice")?).stderr(log);
+        command
+            .stdout(log.try_clone().context("could not duplicate the log file descriptor")?)
+            .stderr(log);
         leave_session(&mut command);
         let mut child = tokio::process::Command::from(command)
             .spawn()
@@ -41,7 +43,7 @@ impl UpArgs {
         let pid = child.id().and_then(|pid| i32::try_from(pid).ok()).unwrap_or_default();
         let mut output = Output::stdout();
         if !self.place.wait {
-            output.line(&format!("runs in the background as process {pid}"));
+            output.line(&format!("running in the background as process {pid}"));
             output.line(&format!("  log     {}", near(&log_path)));
             return Ok(ProgramExit::Done);
         }
@@ -74,7 +76,7 @@ impl UpArgs {
             if deadline < Instant::now() {
                 return Err(Failure::new(
                     ProgramExit::NotReady,
-                    "the background process does not report",
+                    "timed out waiting for the background process",
                 )
                 .hint(format!("see {}", log_path.display())));
             }
@@ -82,7 +84,7 @@ impl UpArgs {
     }
 }
 
-/// Prints the problems of single nodes of a running cluster, with advice how to solve them.
+/// Prints the problems of individual nodes in a running cluster, and how to fix them.
 fn print_problems(problems: &[String], output: &mut Output) -> ProgramExit {
     if problems.is_empty() {
         return ProgramExit::Done;
@@ -92,15 +94,15 @@ fn print_problems(problems: &[String], output: &mut Output) -> ProgramExit {
     for problem in problems {
         output.line(&width.fold(&format!("  {problem}"), 4));
     }
-    let advice = "`raft-client status` describes the problem of each node. To replace a node whose data \
-                  is lost or damaged: raft-client set-config --remove ID, empty its directory, start \
-                  it with raft-server --join, and add it again with --add";
+    let advice = "`raft-client status` describes each node's problem. To replace a node whose data is lost \
+         or corrupt: raft-client set-config --remove ID, empty its directory, start it with \
+         raft-server --join, and add it again with --add";
     output.line(&width.fold(advice, 0));
     ProgramExit::Degraded
 }
 
-/// The error for a supervisor in the background that exited before the cluster was ready. The supervisor
-/// has logged the reason, unless it was killed or its log could not be written.
+/// The error for a supervisor in the background that exited before the cluster was ready. The
+/// supervisor has logged the reason, unless it was killed or its log could not be written.
 fn died_in_background(log: &Path, status: ExitStatus) -> Failure {
     let text = std::fs::read_to_string(log).unwrap_or_default();
     let code = match status.code() {
@@ -134,8 +136,8 @@ fn last_error(log: &str) -> &str {
     const MARK: &str = "error: ";
     let text = log.trim();
     let later = text.match_indices("\nerror: ").map(|(at, _)| at + 1);
-    // The error may quote lines from the logs of nodes. They are indented, so they are not taken
-    // for the beginning of an error.
+    // The error may quote node logs. Those lines are indented, so they are not mistaken for the
+    // start of an error.
     let begin = if text.starts_with(MARK) { Some(0) } else { later.last() };
     begin.map_or(text, |begin| &text[begin + MARK.len()..])
 }

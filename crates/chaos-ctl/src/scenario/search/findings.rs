@@ -11,16 +11,16 @@ use crate::exit::{ProgramExit, headline};
 use crate::output::TextWidth;
 use crate::verdict::suspects::rank;
 
-/// The first run with a kind of violation.
+/// The first run that showed a given type of violation.
 #[derive(Debug, Serialize)]
 pub(super) struct Finding {
     scenario: String,
     verdict: String,
     why: String,
-    /// The directory of the run, and the command that repeats it.
+    /// The run directory, and the command that reproduces the run.
     dir: PathBuf,
     again: String,
-    /// The number of runs with this kind of violation.
+    /// The number of runs with this type of violation.
     runs: u64,
     #[serde(skip)]
     exit: ProgramExit,
@@ -36,7 +36,7 @@ impl Findings {
     pub(super) fn add(&mut self, results: &Results, dir: &Path) -> bool {
         let count_before = self.count();
         for (check, exit, why) in violations(results) {
-            match self.0.iter_mut().find(|it| it.exit == exit && it.check == check) {
+            match self.0.iter_mut().find(|known| known.exit == exit && known.check == check) {
                 Some(known) => known.runs += 1,
                 None => self.0.push(Finding {
                     scenario: results.scenario.clone(),
@@ -53,7 +53,7 @@ impl Findings {
         count_before < self.count()
     }
 
-    /// The number of runs whose directories must stay.
+    /// The number of run directories that must be kept.
     pub(super) fn kept_runs(&self) -> usize {
         self.0.chunk_by(|one, other| one.dir == other.dir).count()
     }
@@ -62,12 +62,12 @@ impl Findings {
         self.0.len()
     }
 
-    /// Whether the client or the laboratory has failed, and not the system.
+    /// Whether the client or the harness failed, rather than the system.
     pub(super) fn has_error(&self) -> bool {
         self.0.iter().any(|finding| finding.exit < ProgramExit::NotRecovered)
     }
 
-    /// The verdict of the gravest finding.
+    /// The verdict of the most severe finding.
     pub(super) fn exit(&self) -> Option<ProgramExit> {
         self.0.iter().map(|finding| finding.exit).max()
     }
@@ -85,10 +85,10 @@ impl Findings {
     }
 }
 
-/// The reason for the verdict of a run, and then each further safety check that has failed.
+/// The reason for a run's verdict, followed by any other failed safety checks.
 fn violations(results: &Results) -> Vec<(Option<CheckId>, ProgramExit, &str)> {
     let mut failed: Vec<&Check> =
-        results.checks.iter().filter(|it| it.verdict == CheckResult::Fail).collect();
+        results.checks.iter().filter(|check| check.verdict == CheckResult::Fail).collect();
     failed.sort_by_key(|check| rank(check.id));
     let first = (failed.first().map(|check| check.id), results.exit, results.why.as_str());
     let further = failed.iter().skip(1).filter(|check| check.code == ProgramExit::Unsafe);
@@ -115,7 +115,7 @@ mod tests {
         assert!(!add(ProgramExit::Unsafe, &[CheckId::NoWriteLost]));
         assert!(
             add(ProgramExit::Unsafe, &[CheckId::NoWriteLost, CheckId::OneLeader]),
-            "a loss hides nothing"
+            "a lost write does not hide other findings"
         );
         assert_eq!((findings.count(), findings.exit()), (3, Some(ProgramExit::Unsafe)));
     }

@@ -12,7 +12,8 @@ use crate::faults::machine::MachineLimits;
 use crate::plan::{BUILTINS, Expect, Fault, MaxDown, Requirement, Scenario, Step, Target, builtin};
 use crate::system::{Promise, SystemFile, fit_load};
 
-/// The scenarios that find the most common errors. They run first, in this order. One of them has four nodes, and one has five.
+/// The scenarios that find the most common bugs. They run first, in this order. One of them has
+/// four nodes, and one has five.
 const FIRST: [&str; 6] = [
     "isolate-leader",
     "power-loss-all",
@@ -22,7 +23,7 @@ const FIRST: [&str; 6] = [
     "isolate-follower",
 ];
 
-/// The scenarios that follow, before all others. The seed decides their order.
+/// The scenarios that run next, shuffled by the seed.
 const NEXT: [&str; 8] = [
     "resent-writes",
     "old-entries",
@@ -34,16 +35,18 @@ const NEXT: [&str; 8] = [
     "pause-leader",
 ];
 
-/// The time budget of a run: no random fault begins after this time, and none is planned to last longer.
+/// The time budget of a run: no random fault starts after this time, and none is planned to last
+/// longer.
 const DURATION_MAX: Duration = Duration::from_secs(20);
 
-/// The sizes of the cluster for a scenario that runs again. Among three nodes, a single wrong vote decides an election.
+/// The cluster sizes for repeat runs of a scenario. With three nodes, a single incorrect vote
+/// decides an election.
 const SIZES: [u16; 4] = [3, 3, 4, 5];
 
-const SKIPPED: &str = "--skip names it, or its fault";
+const SKIPPED: &str = "excluded by --skip";
 
-/// The scenarios that suit a system and this machine, the most promising first, and a table that
-/// names the others. `skipped` has names of scenarios and of faults.
+/// Returns the scenarios that apply to a system and this machine, most promising first, and a table
+/// that lists the others. `skipped` contains scenario and fault names.
 pub(super) fn suitable(
     system: &SystemFile,
     machine: &MachineLimits,
@@ -61,7 +64,8 @@ pub(super) fn suitable(
     let mut scenarios = Vec::new();
     let mut table = Table::new(system);
     for name in FIRST.into_iter().chain(next).chain(others) {
-        match short_form(builtin(name).expect("a test finds them all"), system, machine, skipped) {
+        match short_form(builtin(name).expect("a test checks every name"), system, machine, skipped)
+        {
             Ok(scenario) => scenarios.push(scenario),
             Err(why) => table.leave_out(name, why),
         }
@@ -69,7 +73,7 @@ pub(super) fn suitable(
     (scenarios, table)
 }
 
-/// Shortens a scenario, and fits it to a system. The error says why it cannot run.
+/// Shortens a scenario, and adapts it to a system. The error explains why it cannot run.
 fn short_form<'a>(
     mut scenario: Scenario,
     system: &SystemFile,
@@ -100,7 +104,7 @@ fn short_form<'a>(
         | Fault::Membership(_) => false,
     };
     let cannot_take = |step: &Step| {
-        let faults = || step.sequence().map(|it| &it.fault);
+        let faults = || step.sequence().map(|step| &step.fault);
         if faults().any(|fault| skipped.iter().any(|name| name == fault.kind().name())) {
             return Some(SKIPPED);
         }
@@ -114,7 +118,7 @@ fn short_form<'a>(
     let needed = &scenario.needs.faults;
     if let Some(random) = &mut scenario.random {
         let is_needed = |step: &Step| {
-            needed.is_empty() || step.sequence().any(|it| needed.contains(&it.fault.kind()))
+            needed.is_empty() || step.sequence().any(|step| needed.contains(&step.fault.kind()))
         };
         let can_run = |step: &Step| cannot_take(step).or(machine.cannot_take(step)).is_none();
         if random.faults.iter().any(can_run) {
@@ -130,7 +134,7 @@ fn short_form<'a>(
         return Err(why);
     }
     let hits_follower =
-        scenario.faults().filter_map(Fault::target).any(|it| it.may_be(&Target::Follower));
+        scenario.faults().filter_map(Fault::target).any(|target| target.may_be(&Target::Follower));
     let needs_peers =
         scenario.requires(Requirement::Net) || has_sequence(&scenario) || hits_follower;
     let lacks_peers = scenario.nodes < 3 && needs_peers;
@@ -142,7 +146,7 @@ fn short_form<'a>(
     }
 
     shorten(&mut scenario);
-    // A slow cluster is no violation.
+    // Slowness is not a violation.
     scenario.expect = Expect::default();
     fit_load(system, &mut scenario);
     Ok(scenario)
@@ -151,7 +155,7 @@ fn short_form<'a>(
 fn shorten(scenario: &mut Scenario) {
     let Some(random) = &mut scenario.random else { return };
     random.faults.iter_mut().for_each(shorten_step);
-    let duration = scenario.duration.map_or(DURATION_MAX, |it| it.0.min(DURATION_MAX));
+    let duration = scenario.duration.map_or(DURATION_MAX, |limit| limit.0.min(DURATION_MAX));
     scenario.duration = Some(HumanDuration(duration));
 }
 
@@ -166,23 +170,23 @@ fn has_sequence(scenario: &Scenario) -> bool {
     scenario.steps().any(|step| !step.then.is_empty())
 }
 
-/// Whether the faults of a scenario reveal a bug only if they meet a short moment.
+/// Whether a scenario's faults reveal a bug only if they hit a narrow time window.
 fn aims_at_moment(scenario: &Scenario) -> bool {
     let holds = |fault: &Fault| matches!(fault, Fault::Link(links) if links.hold.is_some());
     has_sequence(scenario) || scenario.faults().any(holds)
 }
 
-/// Chooses another size of the cluster for a scenario that runs again. The steps of a sequence aim at one size.
+/// Picks a new cluster size for a repeat run. Sequences are designed for one size, and keep it.
 pub(super) fn resize(scenario: &mut Scenario, random: &mut ChaCha8Rng) {
     if scenario.nodes >= 3 && !has_sequence(scenario) {
         scenario.nodes = *SIZES.choose(random).expect("the list is not empty");
     }
 }
 
-/// The endless order of the runs. After the promising scenarios, every second run is one whose faults must meet
-/// a short moment.
+/// The infinite run order. After the promising scenarios, every other run is a timing-sensitive
+/// one.
 pub(super) fn order(scenarios: &[Scenario]) -> impl Iterator<Item = &Scenario> {
-    let mut repeated = scenarios.iter().filter(|it| aims_at_moment(it)).cycle();
+    let mut repeated = scenarios.iter().filter(|scenario| aims_at_moment(scenario)).cycle();
     scenarios.iter().cycle().enumerate().flat_map(move |(place, scenario)| {
         let before = if place < FIRST.len() + NEXT.len() { None } else { repeated.next() };
         before.into_iter().chain([scenario])
@@ -208,11 +212,11 @@ mod tests {
         let system = system_with(more);
         let skipped: Vec<String> = skipped.iter().map(ToString::to_string).collect();
         let (scenarios, _) = suitable(&system, &MachineLimits::default(), &skipped, seed);
-        order(&scenarios).take(200).map(|it| it.name.clone()).collect()
+        order(&scenarios).take(200).map(|scenario| scenario.name.clone()).collect()
     }
 
     fn has<const N: usize>(order: &[String], names: [&str; N]) -> [bool; N] {
-        names.map(|name| order.iter().any(|it| it == name))
+        names.map(|name| order.iter().any(|listed| listed == name))
     }
 
     #[test]
@@ -226,7 +230,7 @@ mod tests {
     #[test]
     fn each_run_with_random_faults_has_a_time_budget() {
         let (scenarios, _) = suitable(&SystemFile::default(), &MachineLimits::default(), &[], 1);
-        for scenario in scenarios.iter().filter(|it| it.random.is_some()) {
+        for scenario in scenarios.iter().filter(|scenario| scenario.random.is_some()) {
             let lengths = scenario.faults().filter_map(Fault::lasts).map(DurationRange::max);
             let longest = lengths.chain([scenario.duration.unwrap().0]).max();
             assert!(longest <= Some(DURATION_MAX), "{}", scenario.name);
@@ -239,7 +243,7 @@ mod tests {
         assert_eq!((&order[..6], &other[..6]), (&FIRST.map(String::from)[..], &order[..6]));
         assert_eq!(has(&order[6..14], NEXT), [true; 8]);
         assert_ne!(order[6..14], other[6..14]);
-        assert_eq!(order[14], "late-answers", "short moments get more runs");
+        assert_eq!(order[14], "late-answers", "timing-sensitive scenarios run more often");
         assert_eq!(has(&order, ["overlap"]), [true], "{order:?}");
         assert_eq!(
             has(&order, ["replace-nodes", "failed-syncs", "lone-node", "snapshot-storm"]),

@@ -1,4 +1,4 @@
-//! The progress of a search, and the table of what it has tested.
+//! Search progress, and the coverage table.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -20,15 +20,15 @@ use crate::system::{Promise, SystemFile};
 pub(super) struct Table {
     /// The scenarios in the order of their first runs.
     rows: Vec<Row>,
-    /// The scenarios that suit the system, and have not run yet.
+    /// The applicable scenarios that have not run yet.
     waiting: Vec<&'static str>,
-    /// The promises of the system that no run has proved or refuted yet.
+    /// The system's promises that no run has confirmed or refuted yet.
     unproven: BTreeSet<Promise>,
     /// The checks that have passed in a conclusive run.
     passed: BTreeSet<&'static str>,
     /// The checks that have failed in some run.
     failed: BTreeSet<&'static str>,
-    /// The other checks, and the scenarios that do not suit the system, each with the reason.
+    /// The remaining checks and the inapplicable scenarios, each with the reason.
     untested: BTreeMap<&'static str, String>,
 }
 
@@ -37,7 +37,7 @@ struct Row {
     scenario: String,
     runs: u64,
     inconclusive: u64,
-    /// The faults that took effect, and the operations that were answered.
+    /// The number of effective faults and of successful operations.
     faults: usize,
     operations: u64,
 }
@@ -58,7 +58,7 @@ impl Table {
         }
     }
 
-    /// Records why a scenario does not suit the system.
+    /// Records why a scenario does not apply to the system.
     pub(super) fn leave_out(&mut self, scenario: &str, why: &str) {
         for name in self.waiting.extract_if(.., |name| *name == scenario) {
             self.untested.insert(name, why.to_owned());
@@ -92,7 +92,7 @@ impl Table {
         row.inconclusive += u64::from(results.exit == ProgramExit::Inconclusive);
         row.faults += results.faults.iter().filter(|fault| fault.took_effect()).count();
         row.operations +=
-            results.registers.iter().chain(&results.lists).map(|it| it.ok).sum::<u64>();
+            results.registers.iter().chain(&results.lists).map(|load| load.ok).sum::<u64>();
         let has_failed = ProgramExit::Interrupted < results.exit;
         if has_failed {
             for check in results.checks.iter().filter(|check| check.verdict == CheckResult::Fail) {
@@ -136,7 +136,8 @@ impl Table {
 
     /// The checks and scenarios that have not run, each with the reason.
     fn not_tested(&self) -> impl Iterator<Item = (&str, &str)> {
-        let waiting = self.waiting.iter().map(|name| (*name, "the search ended before their turn"));
+        let waiting =
+            self.waiting.iter().map(|name| (*name, "not reached before the search ended"));
         self.untested.iter().map(|(what, why)| (*what, why.as_str())).chain(waiting)
     }
 
@@ -171,12 +172,12 @@ impl Table {
         lines.join("\n")
     }
 
-    /// The number of runs, and what they have left open.
+    /// The number of runs, and what remains untested.
     pub(super) fn summary(&self) -> String {
         let mut parts = vec![counted(self.runs(), "run")];
         let inconclusive: u64 = self.rows.iter().map(|row| row.inconclusive).sum();
         if inconclusive > 0 {
-            parts.push(format!("{inconclusive} of them proved nothing"));
+            parts.push(format!("{inconclusive} inconclusive"));
         }
         parts.extend(self.unproven.iter().map(|promise| missing_proof(*promise).to_owned()));
         if self.rows.len() < BUILTINS.len() {
@@ -215,7 +216,7 @@ fn missing_proof(promise: Promise) -> &'static str {
     }
 }
 
-/// The line for a run that has ended at this time of the search.
+/// The progress line for a run that finished `at` into the search.
 pub(super) fn progress(
     results: &Results,
     is_strict: bool,
@@ -232,7 +233,7 @@ pub(super) fn progress(
     timed(at, &format!("{verdict}  {scenario}{strict}{why}"), width)
 }
 
-/// A line with this time of the search.
+/// A line prefixed with the elapsed search time.
 pub(super) fn timed(at: Duration, text: &str, width: TextWidth) -> String {
     width.fold(&format!("{:>3}:{:02}  {text}", at.as_secs() / 60, at.as_secs() % 60), 8)
 }
@@ -281,6 +282,6 @@ mod tests {
             assert_eq!(table.exit(), verdict, "{}", table.summary());
         }
         let not_run = format!("{} of {} scenarios did not run", BUILTINS.len() - 3, BUILTINS.len());
-        assert_eq!(table.summary(), format!("4 runs; 1 of them proved nothing; {not_run}"));
+        assert_eq!(table.summary(), format!("4 runs; 1 inconclusive; {not_run}"));
     }
 }

@@ -1,9 +1,9 @@
-//! Checks a history again with every failed write as unknown. A client that answers `fail` after a
+//! Rechecks a history, treating every failed write as unknown. A client that returns `fail` after a
 //! timeout would otherwise make a correct server look unsafe.
 
 use lin_check::{History, Judgement, OpId, Operation, Outcome, Verdict, Violation};
 
-/// The finding if only the answer `fail` makes a history look wrong.
+/// The finding if a history only looks wrong because of a `fail` response.
 pub(in crate::verdict) const FAIL_TOOK_EFFECT: &str =
     "the history is linearizable only if a write that the client reported as `fail` took effect";
 
@@ -22,8 +22,8 @@ pub(super) struct SecondCheck {
 }
 
 impl SecondCheck {
-    /// Checks the history with `judge`. `None` if the first check found no violation, or if no write
-    /// failed.
+    /// Checks the history with `judge`. `None` if the first check found no violation, or if no
+    /// write failed.
     pub(super) fn of(
         history: &History,
         first: &Judgement,
@@ -55,7 +55,8 @@ fn is_failed_write(operation: &Operation) -> bool {
     operation.outcome == Outcome::Fail && !operation.input.is_read()
 }
 
-/// A failed write whose value a client saw, or else one that the order of the second check needs.
+/// A failed write whose value a client observed, or else one that the second check's linearization
+/// needs.
 fn suspect(history: &History, violation: &Violation, second: &Judgement) -> Option<OpId> {
     let seen = violation.failed.iter().map(|(op, _)| op);
     let placed = second.certificate.iter().flat_map(|certificate| &certificate.order);
@@ -64,13 +65,13 @@ fn suspect(history: &History, violation: &Violation, second: &Judgement) -> Opti
         .find(|op| history.operations().get(op.0).is_some_and(is_failed_write))
 }
 
-/// Tells the author of the client what to change. `error` is the client's text for the write.
+/// Tells the client's author what to change. `error` is the client's error message for the write.
 pub(in crate::verdict) fn hint(error: Option<&str>) -> String {
-    let advice = "after a timeout, answer `unknown`";
+    let advice = "after a timeout, return `unknown`";
     match error.filter(|error| !error.is_empty()) {
         Some(error) => {
             let quote: String = error.chars().take(QUOTE_CHARS_MAX).collect();
-            format!("the client said {quote:?}; {advice}")
+            format!("the client reported {quote:?}; {advice}")
         }
         None => advice.to_owned(),
     }
