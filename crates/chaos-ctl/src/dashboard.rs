@@ -29,8 +29,8 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 pub(crate) use self::feed::{Feed, RunKind};
-use self::own_load::OwnLoad;
-use self::page_service::PageService;
+use self::own_load::DashboardLoad;
+use self::page_service::DashboardService;
 use self::single_write::PageWrites;
 use crate::exit::Failure;
 use crate::output::{self, Output};
@@ -44,15 +44,15 @@ const LAST_EVENTS_MAX: Duration = Duration::from_millis(500);
 
 /// The dashboard's listen address. A bare port means loopback.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct PageAddress(SocketAddr);
+pub(crate) struct DashboardAddress(SocketAddr);
 
-impl Default for PageAddress {
+impl Default for DashboardAddress {
     fn default() -> Self {
         Self((Ipv4Addr::LOCALHOST, 0).into())
     }
 }
 
-impl FromStr for PageAddress {
+impl FromStr for DashboardAddress {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
@@ -80,14 +80,17 @@ pub(crate) struct Dashboard {
 
 impl Dashboard {
     /// Serves the dashboard on this address.
-    pub(crate) async fn open(place: PageAddress, kind: RunKind) -> Result<Self, Failure> {
+    pub(crate) async fn open(
+        bind_address: DashboardAddress,
+        kind: RunKind,
+    ) -> Result<Self, Failure> {
         let listen = async {
-            let listener = TcpListener::bind(place.0).await?;
+            let listener = TcpListener::bind(bind_address.0).await?;
             let address = listener.local_addr()?;
             io::Result::Ok((listener, address))
         };
         let (listener, address) = listen.await.map_err(|error| {
-            let what = format!("the dashboard cannot listen on {}: {error}", place.0);
+            let what = format!("the dashboard cannot listen on {}: {error}", bind_address.0);
             Failure::usage(what).hint("--dashboard without an address uses a free port")
         })?;
         let token = format!("{:032x}", rand::random::<u128>());
@@ -104,8 +107,8 @@ impl Dashboard {
         };
         let url = format!("http://{shown}/?token={token}");
         let feed = Feed::new(kind);
-        let load = (kind == RunKind::Cluster).then(|| OwnLoad::new(feed.clone()));
-        let page = PageService {
+        let load = (kind == RunKind::Cluster).then(|| DashboardLoad::new(feed.clone()));
+        let page = DashboardService {
             token,
             feed: feed.clone(),
             load: load.clone(),
@@ -129,9 +132,9 @@ impl Dashboard {
     }
 
     /// Prints the dashboard URL. It contains a secret token, so it is never written to a file.
-    pub(crate) fn announce(&self, stdout_is_for_people: bool) {
+    pub(crate) fn announce(&self, is_human_readable: bool) {
         let line = format!("dashboard  {}", self.url);
-        if stdout_is_for_people {
+        if is_human_readable {
             Output::stdout().line(&line);
         } else if let Err(error) = writeln!(io::stderr().lock(), "{line}") {
             tracing::debug!(%error, "could not write to standard error");
@@ -151,7 +154,11 @@ impl Dashboard {
 }
 
 /// Accepts connections until the run ends, and then drains the open ones.
-async fn serve(listener: TcpListener, page: Arc<PageService>, mut is_over: oneshot::Receiver<()>) {
+async fn serve(
+    listener: TcpListener,
+    page: Arc<DashboardService>,
+    mut is_over: oneshot::Receiver<()>,
+) {
     let mut clients = JoinSet::new();
     loop {
         let has_capacity = clients.len() < CONNECTIONS_MAX;
@@ -188,7 +195,7 @@ mod tests {
     #[test]
     fn a_port_alone_is_on_loopback() {
         let parsed =
-            |text: &str| text.parse::<PageAddress>().map(|address| address.0.to_string()).ok();
+            |text: &str| text.parse::<DashboardAddress>().map(|address| address.0.to_string()).ok();
         for port in ["8080", "localhost:8080"] {
             assert_eq!(parsed(port).unwrap(), "127.0.0.1:8080");
         }

@@ -105,7 +105,7 @@ const MARK: &str = "# Written by `chaos-ctl run`";
 const OTHER_DIR: &str = "choose a new or empty directory with --dir";
 
 /// How long the clients may take to read all keys back.
-const READING_MAX: Duration = Duration::from_mins(10);
+const FINAL_READS_TIMEOUT: Duration = Duration::from_mins(10);
 
 impl Run {
     /// A run in a temporary cluster that prints nothing before its results.
@@ -148,7 +148,7 @@ impl Run {
         };
         let mut ended = Box::pin(self.execute(&self.scenario)).await?;
         if let Some(signals) = signals {
-            Box::pin(self.compare_with_calm(&mut ended, signals)).await;
+            Box::pin(self.compare_with_baseline(&mut ended, signals)).await;
         }
         Ok(self.publish(ended))
     }
@@ -379,7 +379,7 @@ async fn end_clients(
             }
         }
     };
-    let ended = tokio::time::timeout(READING_MAX, reading).await;
+    let ended = tokio::time::timeout(FINAL_READS_TIMEOUT, reading).await;
     let failure = match ended {
         Ok(Ok(EndReason::Done)) => return clients.results(),
         Ok(Ok(EndReason::GaveUp)) => Failure::new(ProgramExit::Crashed, "a node exits repeatedly"),
@@ -388,7 +388,7 @@ async fn end_clients(
         }
         Ok(Err(failure)) => failure,
         Err(_elapsed) => {
-            let what = format!("the final reads took longer than {READING_MAX:?}");
+            let what = format!("the final reads took longer than {FINAL_READS_TIMEOUT:?}");
             Failure::new(ProgramExit::Inconclusive, what)
         }
     };
@@ -411,7 +411,7 @@ pub(crate) fn plan_lines(scenario: &Scenario, seed: u64, most: usize) -> Vec<Str
     };
     let sequence = |when: String, draw: &crate::plan::Draw| {
         let then = draw.then.iter().map(|draw| {
-            let event = draw.after.map_or("that", crate::plan::Trigger::words);
+            let event = draw.after.map_or("that", crate::plan::Trigger::description);
             line(format!("  {} after {event}", HumanMicros(micros(draw.delay))), draw)
         });
         [line(when, draw)].into_iter().chain(then).collect::<Vec<_>>().join("\n")

@@ -53,7 +53,7 @@ impl ClusterArgs {
         self.announce_substitution();
         match discovery::find(self.config.as_deref())? {
             Discovered::One(config) => Ok(*config),
-            Discovered::Nothing => created(USUAL_NAME)?.ok_or_else(no_file),
+            Discovered::Nothing => created(DEFAULT_NAME)?.ok_or_else(no_file),
             Discovered::Several(made) => {
                 let files: Vec<String> =
                     made.iter().map(|config| config.path.display().to_string()).collect();
@@ -113,7 +113,7 @@ pub(super) fn cluster_name(text: &str) -> Result<String, String> {
 }
 
 /// The default name of a generated cluster.
-const USUAL_NAME: &str = "local";
+const DEFAULT_NAME: &str = "local";
 
 /// The cluster name for `up --slow`.
 pub(super) const SLOW_NAME: &str = "slow-motion";
@@ -138,7 +138,7 @@ pub(super) fn create_cluster(
     more: &str,
 ) -> Result<ClusterSpec, Failure> {
     let is_usual = nodes.is_none() && name.is_none();
-    let name = name.unwrap_or(USUAL_NAME);
+    let name = name.unwrap_or(DEFAULT_NAME);
     let dir = std::path::absolute(Path::new(".raft").join(name))
         .context("the current directory does not exist")?;
     if let Some(known) = created(name)? {

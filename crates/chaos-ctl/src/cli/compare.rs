@@ -8,7 +8,7 @@ use clap::Args;
 use super::report::unreadable;
 use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, TextWidth};
-use crate::verdict::figure_table::figure_lines;
+use crate::verdict::figure_table::comparison_lines;
 
 /// Compare two runs: outages, throughput, latency and leader changes
 ///
@@ -69,7 +69,7 @@ fn lines(comparison: &Comparison, width: TextWidth) -> Vec<String> {
     });
     let mut lines: Vec<String> = runs.collect();
     lines.push(String::new());
-    lines.extend(figure_lines(names, &comparison.shown()));
+    lines.extend(comparison_lines(names, &comparison.shown()));
     lines.push(String::new());
     lines.extend(width.fold(&comparison.limits(), 0).lines().map(str::to_owned));
     if !comparison.notes().is_empty() {

@@ -12,12 +12,12 @@ use crate::plan::{Percent, Target};
 use crate::process::run_dir::RunDir;
 
 /// Sends a command to the cluster's supervisor, and prints the response.
-async fn send(which: ClusterArgs, command: ControlCommand) -> Result<ProgramExit, Failure> {
-    let config = which.load()?;
-    let answer = ask(&RunDir::of(&config), &config.name, &command).await?;
+async fn send(cluster: ClusterArgs, command: ControlCommand) -> Result<ProgramExit, Failure> {
+    let config = cluster.load()?;
+    let response = ask(&RunDir::of(&config), &config.name, &command).await?;
     let mut output = Output::stdout();
     let width = TextWidth::of_stdout();
-    for line in answer.lines()? {
+    for line in response.lines()? {
         output.line(&width.fold(&with_own_name(&line), 2));
     }
     Ok(ProgramExit::Done)
@@ -30,12 +30,12 @@ struct TargetArgs {
     #[arg(value_name = "TARGET", required = true)]
     targets: Vec<Target>,
     #[command(flatten)]
-    which: ClusterArgs,
+    cluster: ClusterArgs,
 }
 
 impl TargetArgs {
     fn resolve(self) -> Result<(Target, ClusterArgs), Failure> {
-        Ok((Target::join(self.targets).map_err(Failure::usage)?, self.which))
+        Ok((Target::join(self.targets).map_err(Failure::usage)?, self.cluster))
     }
 }
 
@@ -43,7 +43,7 @@ impl TargetArgs {
 #[derive(Debug, Args)]
 pub(super) struct KillArgs {
     #[command(flatten)]
-    whom: TargetArgs,
+    nodes: TargetArgs,
     /// The signal to send
     #[arg(long, value_enum, default_value = "KILL", ignore_case = true)]
     signal: KillSignal,
@@ -54,9 +54,9 @@ pub(super) struct KillArgs {
 
 impl KillArgs {
     pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
-        let Self { whom, signal, restart_after } = self;
-        let (target, which) = whom.resolve()?;
-        send(which, ControlCommand::Kill { target, signal, restart_after }).await
+        let Self { nodes, signal, restart_after } = self;
+        let (target, cluster) = nodes.resolve()?;
+        send(cluster, ControlCommand::Kill { target, signal, restart_after }).await
     }
 }
 
@@ -64,13 +64,13 @@ impl KillArgs {
 #[derive(Debug, Args)]
 pub(super) struct StopArgs {
     #[command(flatten)]
-    whom: TargetArgs,
+    nodes: TargetArgs,
 }
 
 impl StopArgs {
     pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
-        let (target, which) = self.whom.resolve()?;
-        send(which, ControlCommand::Stop { target }).await
+        let (target, cluster) = self.nodes.resolve()?;
+        send(cluster, ControlCommand::Stop { target }).await
     }
 }
 
@@ -78,13 +78,13 @@ impl StopArgs {
 #[derive(Debug, Args)]
 pub(super) struct StartArgs {
     #[command(flatten)]
-    whom: TargetArgs,
+    nodes: TargetArgs,
 }
 
 impl StartArgs {
     pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
-        let (target, which) = self.whom.resolve()?;
-        send(which, ControlCommand::Start { target }).await
+        let (target, cluster) = self.nodes.resolve()?;
+        send(cluster, ControlCommand::Start { target }).await
     }
 }
 
@@ -92,13 +92,13 @@ impl StartArgs {
 #[derive(Debug, Args)]
 pub(super) struct RestartArgs {
     #[command(flatten)]
-    whom: TargetArgs,
+    nodes: TargetArgs,
 }
 
 impl RestartArgs {
     pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
-        let (target, which) = self.whom.resolve()?;
-        send(which, ControlCommand::Restart { target }).await
+        let (target, cluster) = self.nodes.resolve()?;
+        send(cluster, ControlCommand::Restart { target }).await
     }
 }
 
@@ -106,7 +106,7 @@ impl RestartArgs {
 #[derive(Debug, Args)]
 pub(super) struct PauseArgs {
     #[command(flatten)]
-    whom: TargetArgs,
+    nodes: TargetArgs,
     /// Resume the nodes after this time
     #[arg(long = "for", value_name = "TIME")]
     lasts: Option<HumanDuration>,
@@ -114,9 +114,9 @@ pub(super) struct PauseArgs {
 
 impl PauseArgs {
     pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
-        let Self { whom, lasts } = self;
-        let (target, which) = whom.resolve()?;
-        send(which, ControlCommand::Pause { target, lasts }).await
+        let Self { nodes, lasts } = self;
+        let (target, cluster) = nodes.resolve()?;
+        send(cluster, ControlCommand::Pause { target, lasts }).await
     }
 }
 
@@ -124,13 +124,13 @@ impl PauseArgs {
 #[derive(Debug, Args)]
 pub(super) struct ResumeArgs {
     #[command(flatten)]
-    whom: TargetArgs,
+    nodes: TargetArgs,
 }
 
 impl ResumeArgs {
     pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
-        let (target, which) = self.whom.resolve()?;
-        send(which, ControlCommand::Resume { target }).await
+        let (target, cluster) = self.nodes.resolve()?;
+        send(cluster, ControlCommand::Resume { target }).await
     }
 }
 
@@ -150,13 +150,13 @@ pub(super) struct PartitionArgs {
     #[arg(long = "for", value_name = "TIME")]
     lasts: Option<HumanDuration>,
     #[command(flatten)]
-    which: ClusterArgs,
+    cluster: ClusterArgs,
 }
 
 impl PartitionArgs {
     pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
-        let Self { cut, one_way, refuse, lasts, which } = self;
-        send(which, ControlCommand::Partition { cut, one_way, refuse, lasts }).await
+        let Self { cut, one_way, refuse, lasts, cluster } = self;
+        send(cluster, ControlCommand::Partition { cut, one_way, refuse, lasts }).await
     }
 }
 
@@ -189,14 +189,14 @@ pub(super) struct LinkArgs {
     #[arg(long = "for", value_name = "TIME")]
     lasts: Option<HumanDuration>,
     #[command(flatten)]
-    which: ClusterArgs,
+    cluster: ClusterArgs,
 }
 
 impl LinkArgs {
     pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
-        let Self { links, delay, jitter, loss, rate, hang, reset, lasts, which } = self;
+        let Self { links, delay, jitter, loss, rate, hang, reset, lasts, cluster } = self;
         let effect = LinkEffect { delay, jitter, loss, rate, hang, reset };
-        send(which, ControlCommand::Link { links, effect, lasts }).await
+        send(cluster, ControlCommand::Link { links, effect, lasts }).await
     }
 }
 
@@ -207,12 +207,12 @@ pub(super) struct HealArgs {
     #[arg(value_enum, default_value = "all")]
     what: Scope,
     #[command(flatten)]
-    which: ClusterArgs,
+    cluster: ClusterArgs,
 }
 
 impl HealArgs {
     pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
-        send(self.which, ControlCommand::Heal { what: self.what }).await
+        send(self.cluster, ControlCommand::Heal { what: self.what }).await
     }
 }
 
@@ -220,7 +220,7 @@ impl HealArgs {
 #[derive(Debug, Args)]
 pub(super) struct PowerLossArgs {
     #[command(flatten)]
-    whom: TargetArgs,
+    nodes: TargetArgs,
     /// Restart the nodes after this time
     #[arg(long, value_name = "TIME")]
     restart_after: Option<HumanDuration>,
@@ -228,9 +228,9 @@ pub(super) struct PowerLossArgs {
 
 impl PowerLossArgs {
     pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
-        let Self { whom, restart_after } = self;
-        let (target, which) = whom.resolve()?;
-        send(which, ControlCommand::PowerLoss { target, restart_after }).await
+        let Self { nodes, restart_after } = self;
+        let (target, cluster) = nodes.resolve()?;
+        send(cluster, ControlCommand::PowerLoss { target, restart_after }).await
     }
 }
 
@@ -239,7 +239,7 @@ impl PowerLossArgs {
 #[command(override_usage = "chaos-ctl disk [OPTIONS] <--slow-fsync|--full|--io-error> <TARGET>...")]
 pub(super) struct DiskArgs {
     #[command(flatten)]
-    whom: TargetArgs,
+    nodes: TargetArgs,
     #[command(flatten)]
     trouble: DiskEffectArgs,
     /// Heal the fault after this time. With --io-error, the node exits, and is restarted after this
@@ -264,13 +264,13 @@ struct DiskEffectArgs {
 
 impl DiskArgs {
     pub(super) async fn send(self) -> Result<ProgramExit, Failure> {
-        let Self { whom, trouble, lasts } = self;
-        let (target, which) = whom.resolve()?;
+        let Self { nodes, trouble, lasts } = self;
+        let (target, cluster) = nodes.resolve()?;
         let trouble = match (trouble.slow_fsync, trouble.full) {
             (Some(more), _) => DiskEffect::SlowFsync(more),
             (None, true) => DiskEffect::Full,
             (None, false) => DiskEffect::IoError,
         };
-        send(which, ControlCommand::Disk { target, trouble, lasts }).await
+        send(cluster, ControlCommand::Disk { target, trouble, lasts }).await
     }
 }

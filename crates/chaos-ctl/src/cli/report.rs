@@ -38,7 +38,7 @@ impl ReportArgs {
 }
 
 /// Returns an error if this path is a benchmark directory or report.
-pub(super) fn refuse_bench(path: &Path) -> Option<Failure> {
+pub(super) fn reject_bench_run(path: &Path) -> Option<Failure> {
     (path.ends_with("bench.json") || path.join("bench.json").is_file()).then(|| {
         let what = format!("{} is a `raft-client bench` run, not a scenario run", path.display());
         Failure::usage(what).hint("`raft-client bench compare RUN RUN` compares two such runs")
@@ -48,7 +48,7 @@ pub(super) fn refuse_bench(path: &Path) -> Option<Failure> {
 /// Converts an error from reading a run or writing its report.
 pub(super) fn unreadable(error: ReportError) -> Failure {
     if let ReportError::NoResults { path, .. } = &error
-        && let Some(failure) = path.parent().and_then(refuse_bench)
+        && let Some(failure) = path.parent().and_then(reject_bench_run)
     {
         return failure;
     }

@@ -12,7 +12,7 @@ use raft_console::units::HumanDuration;
 use super::archive::archive;
 use super::cluster_args::ClusterArgs;
 use super::system_args::{self, name_and_value};
-use crate::dashboard::{Dashboard, PageAddress, RunKind};
+use crate::dashboard::{Dashboard, DashboardAddress, RunKind};
 use crate::events::Format;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::machine::MachineLimits;
@@ -73,7 +73,7 @@ pub(super) struct RunArgs {
     /// 0.0.0.0:8080 for a container [default: a free port on loopback].
     #[arg(long, value_name = "ADDR", num_args = 0..=1, require_equals = true,
           default_missing_value = "127.0.0.1:0", help_heading = "Output")]
-    dashboard: Option<PageAddress>,
+    dashboard: Option<DashboardAddress>,
     #[command(flatten)]
     shown: RunOutputArgs,
     /// The directory for all files of the run. It must be new, empty, or from an earlier run, which
@@ -350,7 +350,7 @@ impl RunArgs {
         let output = self.shown.format();
         let dir = match self.dir {
             Some(dir) => dir,
-            None => usual_dir(&scenario.name, &system, output)?,
+            None => default_run_dir(&scenario.name, &system, output)?,
         };
         let dashboard = match self.dashboard {
             Some(place) => Some(Dashboard::open(place, RunKind::Scenario).await?),
@@ -389,7 +389,7 @@ impl RunArgs {
 }
 
 /// The default run directory. An earlier run in it is archived if it failed.
-pub(super) fn usual_dir(
+pub(super) fn default_run_dir(
     scenario: &str,
     system: &SystemFile,
     output: Format,

@@ -97,13 +97,13 @@ impl StatusArgs {
             if !is_json && !clear {
                 output.line("");
             }
-            sleep(BETWEEN_REPORTS).await;
+            sleep(REFRESH_INTERVAL).await;
         }
     }
 }
 
 /// The refresh interval of `--watch`.
-const BETWEEN_REPORTS: Duration = Duration::from_secs(1);
+const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Polls the nodes in the cluster file, and any other members.
 async fn poll(config: &ClusterSpec) -> Result<(StatusReport, ProgramExit), Failure> {

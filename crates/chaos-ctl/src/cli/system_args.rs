@@ -6,7 +6,7 @@ use chaos_files::fault::FaultKind;
 use clap::Args;
 use raft_console::units::HumanDuration;
 
-use super::run::{system_help, usual_dir};
+use super::run::{default_run_dir, system_help};
 use crate::events::Format;
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::machine::MachineLimits;
@@ -91,7 +91,7 @@ impl SearchArgs {
         let format = if self.json { Format::Json } else { Format::Brief };
         let dir = match self.dir {
             Some(dir) => dir,
-            None => usual_dir("search", &system, format)?,
+            None => default_run_dir("search", &system, format)?,
         };
         let search = Search {
             options: options_text(&self.system, &self.set, self.bin.as_deref()),

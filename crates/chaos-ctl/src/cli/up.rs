@@ -12,7 +12,7 @@ use raft_console::units::{DurationRange, HumanDuration};
 
 use super::cluster_args::{ClusterArgs, SLOW_NAME, cluster_name, create_cluster};
 use super::ready_text::{ReadyText, near};
-use crate::dashboard::{Dashboard, PageAddress, RunKind};
+use crate::dashboard::{Dashboard, DashboardAddress, RunKind};
 use crate::events::{Format, HumanMicros, micros};
 use crate::exit::{Failure, ProgramExit};
 use crate::faults::FaultInjector;
@@ -66,7 +66,7 @@ pub(super) struct UpArgs {
     /// address such as 0.0.0.0:8080 for a container [default: a free port on loopback].
     #[arg(long, value_name = "ADDR", num_args = 0..=1, require_equals = true,
           default_missing_value = "127.0.0.1:0", conflicts_with = "detach")]
-    dashboard: Option<PageAddress>,
+    dashboard: Option<DashboardAddress>,
     /// Show Raft in slow motion in a browser
     ///
     /// The command creates a cluster in .raft/slow-motion, with a message delay of 0.8 s and
@@ -175,8 +175,8 @@ impl UpArgs {
         self.lab || self.page_address().is_some()
     }
 
-    fn page_address(&self) -> Option<PageAddress> {
-        self.dashboard.or(self.slow.then(PageAddress::default))
+    fn page_address(&self) -> Option<DashboardAddress> {
+        self.dashboard.or(self.slow.then(DashboardAddress::default))
     }
 
     fn creates_cluster(&self) -> Result<bool, Failure> {

@@ -8,7 +8,7 @@ use chaos_files::results::{self, Results, SCHEMA, StoreResult};
 use chaos_report::CALM_DIR;
 use clap::Args;
 
-use super::report::refuse_bench;
+use super::report::reject_bench_run;
 use crate::exit::{Failure, ProgramExit, headline};
 use crate::output::{Output, TextWidth};
 use crate::verdict::check_text::{
@@ -99,14 +99,14 @@ impl VerifyArgs {
             let store = StoreVerdict::of_file(&self.run);
             let parts: Vec<_> = store.checks.iter().map(CheckedPart::repeated).collect();
             output.line(&shown(&parts, None, store.result.as_ref(), ResultDetail::Full, width));
-            return Ok(gravest_code(&parts));
+            return Ok(most_severe_code(&parts));
         }
         if self.run.is_file() {
             let judged = recheck_history(&self.run, self.certificate.as_deref());
             let mut parts = history(&judged);
             parts.extend(judged.checks.iter().map(CheckedPart::repeated));
             output.line(&shown(&parts, Some(&judged), None, ResultDetail::Full, width));
-            return Ok(gravest_code(&parts));
+            return Ok(most_severe_code(&parts));
         }
         let results = read(&self.run)?;
         output.line(&opening(&results, width));
@@ -116,7 +116,7 @@ impl VerifyArgs {
             .iter_mut()
             .filter(|part| part.id == Some(CheckId::Calm) && part.code == ProgramExit::Done)
         {
-            *part = check_calm(&self.run.join(CALM_DIR), results.calm.as_deref());
+            *part = check_baseline(&self.run.join(CALM_DIR), results.calm.as_deref());
         }
         let detail = if self.details { ResultDetail::Full } else { ResultDetail::Short };
         output.line(&shown(&parts, Some(&judged), store.as_ref(), detail, width));
@@ -141,13 +141,13 @@ impl VerifyArgs {
     }
 }
 
-fn gravest_code(parts: &[CheckedPart]) -> ProgramExit {
+fn most_severe_code(parts: &[CheckedPart]) -> ProgramExit {
     parts.iter().map(|part| part.code).max().unwrap_or_default()
 }
 
 /// Checks the files of the baseline run. `recorded` is the copy of its results that is embedded in
 /// the main run's results.
-fn check_calm(dir: &Path, recorded: Option<&Results>) -> CheckedPart {
+fn check_baseline(dir: &Path, recorded: Option<&Results>) -> CheckedPart {
     let (code, words) = match read(dir) {
         Ok(calm) => {
             let foreign = (recorded.map(Results::json) != Some(calm.json())).then(|| {
@@ -164,7 +164,7 @@ fn check_calm(dir: &Path, recorded: Option<&Results>) -> CheckedPart {
 fn read(run: &Path) -> Result<Results, Failure> {
     let path = run.join(results::FILE_NAME);
     let text = std::fs::read(&path).map_err(|error| {
-        if let Some(failure) = refuse_bench(run) {
+        if let Some(failure) = reject_bench_run(run) {
             return failure;
         }
         if run.join("states.jsonl").exists() {

@@ -45,7 +45,7 @@ pub(super) struct NodeControls {
 
 /// The dashboard's view of the cluster.
 #[derive(Debug, Default)]
-pub(super) struct ClusterPicture {
+pub(super) struct ClusterView {
     nodes: BTreeMap<u64, NodeReport>,
     /// The leader and its term, if any.
     leader: Option<(u64, u64)>,
@@ -78,7 +78,7 @@ struct NodeReport {
     responded_us: Option<u64>,
 }
 
-impl ClusterPicture {
+impl ClusterView {
     /// Processes an event.
     pub(super) fn note(&mut self, event: &Event) {
         match event {
@@ -280,7 +280,7 @@ mod tests {
     const THIRD: (&str, &str, u64) = ("up", "follower", 4);
 
     fn seen(
-        picture: &mut ClusterPicture,
+        picture: &mut ClusterView,
         at_ms: u64,
         nodes: &[(&'static str, &'static str, u64)],
     ) -> String {
@@ -290,7 +290,7 @@ mod tests {
 
     #[test]
     fn a_node_that_is_down_does_not_lead() {
-        let mut picture = ClusterPicture::default();
+        let mut picture = ClusterView::default();
         assert_eq!(picture.headline().text, "The cluster is starting");
         let all = [("up", "follower", 4), ("up", "leader", 4), THIRD];
         assert_eq!(seen(&mut picture, 1000, &all), "n2 leads (term 4)");
@@ -310,7 +310,7 @@ mod tests {
 
     #[test]
     fn a_cluster_is_degraded_until_all_nodes_are_up() {
-        let mut picture = ClusterPicture::default();
+        let mut picture = ClusterView::default();
         for state in ["down", "paused", "silent"] {
             let text = seen(&mut picture, 1000, &[(state, "", 0), ("up", "leader", 4), THIRD]);
             assert_eq!(text, "n2 leads (term 4); 2 of 3 nodes up");
@@ -326,7 +326,7 @@ mod tests {
 
     #[test]
     fn a_leader_that_is_slow_once_still_leads() {
-        let mut picture = ClusterPicture::default();
+        let mut picture = ClusterView::default();
         let all = [("up", "leader", 4), ("up", "follower", 4), THIRD];
         let silent = [("silent", "", 0), ("up", "follower", 4), THIRD];
         seen(&mut picture, 1000, &all);
@@ -339,7 +339,7 @@ mod tests {
 
     #[test]
     fn foreign_system_is_shown_without_terms_and_majorities() {
-        let foreign = || ClusterPicture { foreign: Some("redis".to_owned()), ..Default::default() };
+        let foreign = || ClusterView { foreign: Some("redis".to_owned()), ..Default::default() };
         let leader = ("up", "leader", 0);
         let down = ("down", "", 0);
         let mut picture = foreign();
@@ -347,7 +347,7 @@ mod tests {
         assert_eq!(seen(&mut picture, 1100, &[leader, down, leader]), "n1 leads; 2 of 3 nodes up");
         assert_eq!(seen(&mut picture, 3100, &[down; 3]), "no leader for 2.0 s: 0 of 3 nodes up");
 
-        let mut picture = ClusterPicture { hides_leader: true, ..foreign() };
+        let mut picture = ClusterView { hides_leader: true, ..foreign() };
         assert_eq!(seen(&mut picture, 1000, &[("up", "", 0)]), "1 of 1 node up");
         assert_eq!((picture.headline().tone, &*picture.rows()[0].text), (Tone::Good, "up"));
         assert!(picture.acts().is_empty());
@@ -355,10 +355,10 @@ mod tests {
 
     #[test]
     fn only_useful_buttons_are_offered() {
-        let mut picture = ClusterPicture::default();
+        let mut picture = ClusterView::default();
         let nodes = [("up", "leader", 5), ("down", "", 0), ("paused", "", 0), THIRD, THIRD];
         picture.see(1, &states(&nodes));
-        let acts = |picture: &ClusterPicture, place: usize| picture.rows()[place].acts.clone();
+        let acts = |picture: &ClusterView, place: usize| picture.rows()[place].acts.clone();
         assert_eq!(acts(&picture, 0), [Action::Kill, Action::Pause]);
         assert_eq!(acts(&picture, 1), [Action::Start]);
         assert_eq!(acts(&picture, 2), [Action::Resume, Action::Kill]);
@@ -372,7 +372,7 @@ mod tests {
 
     #[test]
     fn a_node_is_cut_off_whatever_the_roles_are() {
-        let mut picture = ClusterPicture { has_proxies: true, ..Default::default() };
+        let mut picture = ClusterView { has_proxies: true, ..Default::default() };
         let title = "n1 cut off from all others".to_owned();
         picture.note(&Event::Fault {
             number: 1,

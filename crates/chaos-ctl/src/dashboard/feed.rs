@@ -267,10 +267,10 @@ impl Feed {
 impl EventSink for Feed {
     fn event(&self, event: &Event, line: &str) {
         let mut shared = self.shared.lock();
-        let words = shared.board.note(monotonic_us(), event);
+        let description = shared.board.note(monotonic_us(), event);
         // The last event of a scenario must be its verdict.
         if self.kind != RunKind::Scenario || !matches!(event, Event::Stopped { .. }) {
-            shared.send_event(&with_words(line, words.as_deref()));
+            shared.send_event(&with_description(line, description.as_deref()));
         }
         shared.send_status();
     }
@@ -301,8 +301,9 @@ impl EventSink for Feed {
     fn messages(&self, messages: &[MessageLine]) {
         let mut shared = self.shared.lock();
         for message in messages {
-            let words = message.refusal.map(|refusal| refusal.reason(message.node));
-            let line = json!({"mono_us": message.mono_us, "message": message, "words": words});
+            let description = message.refusal.map(|refusal| refusal.reason(message.node));
+            let line =
+                json!({"mono_us": message.mono_us, "message": message, "words": description});
             let line = shared.send(line.to_string().into());
             keep(&mut shared.recording, line, RECORDING_MAX);
         }
@@ -328,9 +329,11 @@ impl EventSink for Feed {
 }
 
 /// Adds a description to an event's JSON line.
-fn with_words(line: &str, words: Option<&str>) -> String {
-    match (line.trim_end().strip_suffix('}'), words) {
-        (Some(fields), Some(words)) => format!("{fields},\"words\":{}}}", line_of(&words)),
+fn with_description(line: &str, description: Option<&str>) -> String {
+    match (line.trim_end().strip_suffix('}'), description) {
+        (Some(fields), Some(description)) => {
+            format!("{fields},\"words\":{}}}", line_of(&description))
+        }
         _ => line.to_owned(),
     }
 }

@@ -26,7 +26,7 @@ const FILES: &str = "page-load";
 
 /// The workload that the dashboard starts and stops.
 #[derive(Clone, Debug)]
-pub(super) struct OwnLoad {
+pub(super) struct DashboardLoad {
     feed: Feed,
     running: Arc<Mutex<Option<RunningLoad>>>,
 }
@@ -38,7 +38,7 @@ struct RunningLoad {
     _spawner: Spawner,
 }
 
-impl OwnLoad {
+impl DashboardLoad {
     pub(super) fn new(feed: Feed) -> Self {
         Self { feed, running: Arc::default() }
     }

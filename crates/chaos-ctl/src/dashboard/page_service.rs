@@ -25,7 +25,7 @@ use tokio::time::{sleep, timeout};
 
 use super::feed::{Feed, FeedLine};
 use super::lesson::Lesson;
-use super::own_load::OwnLoad;
+use super::own_load::DashboardLoad;
 use super::request::FaultRequest;
 use super::single_write::PageWrites;
 use super::slow_motion::NEEDS_SLOW_MOTION;
@@ -37,7 +37,7 @@ const REQUEST_MAX: Duration = Duration::from_secs(10);
 /// A client that stops reading for this long is disconnected.
 const STALL_MAX: Duration = Duration::from_secs(5);
 /// The timeout for every request except the event stream. Commands may take minutes.
-const ANSWER_MAX: Duration = Duration::from_mins(6);
+const RESPONSE_TIMEOUT: Duration = Duration::from_mins(6);
 /// The maximum size of a command body.
 const COMMAND_BYTES_MAX: usize = 1024;
 /// The buffer limit per connection.
@@ -45,11 +45,11 @@ const BUFFER_BYTES_MAX: usize = 64 << 10;
 
 /// Authenticates and handles requests.
 #[derive(Debug)]
-pub(super) struct PageService {
+pub(super) struct DashboardService {
     pub(super) token: String,
     pub(super) feed: Feed,
     /// The dashboard's workload. `None` if the run provides its own.
-    pub(super) load: Option<OwnLoad>,
+    pub(super) load: Option<DashboardLoad>,
     pub(super) writes: PageWrites,
     /// The running lesson, if any.
     pub(super) lesson: Mutex<JoinSet<()>>,
@@ -73,7 +73,8 @@ impl StallTimeout {
             let handed = self.handed_us.load(Ordering::Relaxed);
             let since = Duration::from_micros(monotonic_us().saturating_sub(handed));
             let stalls = handed != 0 && since > STALL_MAX;
-            let late = !self.reads_events.load(Ordering::Relaxed) && begun.elapsed() > ANSWER_MAX;
+            let late =
+                !self.reads_events.load(Ordering::Relaxed) && begun.elapsed() > RESPONSE_TIMEOUT;
             if stalls || late {
                 return;
             }
@@ -82,12 +83,12 @@ impl StallTimeout {
 }
 
 /// Serves one connection. It carries a single request.
-pub(super) async fn serve(stream: TcpStream, page: Arc<PageService>) {
+pub(super) async fn serve(stream: TcpStream, page: Arc<DashboardService>) {
     let stall = Arc::new(StallTimeout::default());
     let service = service_fn(|request| {
         let page = Arc::clone(&page);
         let stall = Arc::clone(&stall);
-        async move { Ok::<_, Infallible>(page.answer(request, stall).await) }
+        async move { Ok::<_, Infallible>(page.respond(request, stall).await) }
     });
     let mut server = http1::Builder::new();
     server.timer(TokioTimer::new()).header_read_timeout(REQUEST_MAX);
@@ -102,15 +103,15 @@ pub(super) async fn serve(stream: TcpStream, page: Arc<PageService>) {
     }
 }
 
-type Refusal = (StatusCode, String);
+type HttpError = (StatusCode, String);
 
-impl PageService {
-    async fn answer(&self, request: Request<Incoming>, stall: Arc<StallTimeout>) -> Response {
-        let answered = match self.admit(request.headers(), request.uri().query()) {
+impl DashboardService {
+    async fn respond(&self, request: Request<Incoming>, stall: Arc<StallTimeout>) -> Response {
+        let result = match self.admit(request.headers(), request.uri().query()) {
             Ok(()) => self.serve(request, stall).await,
             Err(why) => Err((StatusCode::FORBIDDEN, why.to_owned())),
         };
-        let mut response = answered.into_response();
+        let mut response = result.into_response();
         let always: [(HeaderName, &str); 5] = [
             (header::CONTENT_SECURITY_POLICY, "frame-ancestors 'none'"),
             (header::X_FRAME_OPTIONS, "DENY"),
@@ -152,7 +153,7 @@ impl PageService {
         &self,
         request: Request<Incoming>,
         stall: Arc<StallTimeout>,
-    ) -> Result<Response, Refusal> {
+    ) -> Result<Response, HttpError> {
         match (request.method(), request.uri().path()) {
             (&Method::GET, "/") => {
                 Ok(Html(chaos_report::dashboard_page(&self.token)).into_response())
@@ -167,13 +168,13 @@ impl PageService {
             (&Method::POST, "/write") => {
                 require_json(request.headers())?;
                 let begun = self.writes.start(&self.feed).await;
-                answer(begun.map(|(node, number)| format!("sending x={number} to {node}")))
+                respond(begun.map(|(node, number)| format!("sending x={number} to {node}")))
             }
             (&Method::POST, path @ ("/lesson/leader" | "/lesson/vote")) => {
                 require_json(request.headers())?;
                 let lesson =
                     if path == "/lesson/vote" { Lesson::RefusedVote } else { Lesson::CutOffLeader };
-                answer(self.start_lesson(lesson))
+                respond(self.start_lesson(lesson))
             }
             (
                 _,
@@ -184,7 +185,7 @@ impl PageService {
         }
     }
 
-    fn events(&self, headers: &HeaderMap, stall: Arc<StallTimeout>) -> Result<Response, Refusal> {
+    fn events(&self, headers: &HeaderMap, stall: Arc<StallTimeout>) -> Result<Response, HttpError> {
         let many =
             |_none| (StatusCode::SERVICE_UNAVAILABLE, "too many dashboards are open".to_owned());
         let permit = Arc::clone(&self.readers).try_acquire_owned().map_err(many)?;
@@ -213,7 +214,7 @@ impl PageService {
         Ok(([(header::CONTENT_TYPE, "text/event-stream")], body).into_response())
     }
 
-    async fn execute(&self, request: Request<Incoming>) -> Result<Response, Refusal> {
+    async fn execute(&self, request: Request<Incoming>) -> Result<Response, HttpError> {
         let bad = |why: String| (StatusCode::BAD_REQUEST, why);
         require_json(request.headers())?;
         let body =
@@ -227,7 +228,7 @@ impl PageService {
         let command = request.command(&self.feed.nodes()).map_err(bad)?;
         // A user command aborts the running lesson.
         self.lesson.lock().abort_all();
-        answer(self.feed.ask(&command).await.map(|lines| lines.join("\n")))
+        respond(self.feed.ask(&command).await.map(|lines| lines.join("\n")))
     }
 
     fn start_lesson(&self, lesson: Lesson) -> Result<String, Failure> {
@@ -245,10 +246,10 @@ impl PageService {
         }
     }
 
-    async fn switch_load(&self, starts: bool) -> Result<Response, Refusal> {
+    async fn switch_load(&self, starts: bool) -> Result<Response, HttpError> {
         let none = || (StatusCode::CONFLICT, "this dashboard cannot start a workload".to_owned());
         let load = self.load.as_ref().ok_or_else(none)?;
-        answer(if starts { load.start().await } else { load.stop().await })
+        respond(if starts { load.start().await } else { load.stop().await })
     }
 }
 
@@ -262,7 +263,7 @@ fn is_local_or_address(host: &str) -> bool {
 
 /// Requires a JSON content type. Another origin cannot send it without a CORS preflight request,
 /// which this server rejects.
-fn require_json(headers: &HeaderMap) -> Result<(), Refusal> {
+fn require_json(headers: &HeaderMap) -> Result<(), HttpError> {
     let json = |kind: &HeaderValue| kind.as_bytes().starts_with(b"application/json");
     if headers.get(header::CONTENT_TYPE).is_some_and(json) {
         Ok(())
@@ -275,7 +276,7 @@ fn require_json(headers: &HeaderMap) -> Result<(), Refusal> {
 }
 
 /// The response to a command.
-fn answer(outcome: Result<String, Failure>) -> Result<Response, Refusal> {
+fn respond(outcome: Result<String, Failure>) -> Result<Response, HttpError> {
     outcome.map(String::into_response).map_err(|failure| {
         let hint = failure.hint.map(|hint| format!(" ({hint})")).unwrap_or_default();
         (StatusCode::CONFLICT, format!("{}{hint}", failure.error))

@@ -11,13 +11,13 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::feed::Feed;
-use super::slow_motion::{NEEDS_SLOW_MOTION, SlowMotion, WriteAnswer};
+use super::slow_motion::{NEEDS_SLOW_MOTION, SlowMotion, WriteOutcome};
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::system::raft::management_client;
 
 /// The response timeout.
-const ANSWER_MAX: Duration = Duration::from_mins(2);
+const RESPONSE_TIMEOUT: Duration = Duration::from_mins(2);
 
 /// The in-flight writes.
 #[derive(Clone, Debug, Default)]
@@ -34,22 +34,22 @@ impl PageWrites {
         let mut writes = self.0.lock();
         while writes.try_join_next().is_some() {}
         writes.spawn(async move {
-            let answer = timeout(ANSWER_MAX, write(&config, node, number)).await;
-            let answer = answer.ok().flatten().unwrap_or(WriteAnswer::Unknown);
-            feed.change_slow_motion(|slow| slow.end_write(number, answer));
+            let response = timeout(RESPONSE_TIMEOUT, write(&config, node, number)).await;
+            let response = response.ok().flatten().unwrap_or(WriteOutcome::Unknown);
+            feed.change_slow_motion(|slow| slow.end_write(number, response));
         });
         Ok((node, number))
     }
 }
 
-async fn write(config: &ClusterSpec, node: NodeId, number: u64) -> Option<WriteAnswer> {
+async fn write(config: &ClusterSpec, node: NodeId, number: u64) -> Option<WriteOutcome> {
     let mut client = management_client(config, config.node(node)?).ok()?;
     let data = Command::Put { key: "x".into(), value: number.to_string().into() }.encode();
-    let answer = client.propose(ProposeRequest { data, session: None }).await;
-    let answer = answer.ok()?.into_inner();
-    match answer.refusal() {
-        Refusal::None => Some(WriteAnswer::Acknowledged { index: answer.index }),
+    let response = client.propose(ProposeRequest { data, session: None }).await;
+    let response = response.ok()?.into_inner();
+    match response.refusal() {
+        Refusal::None => Some(WriteOutcome::Acknowledged { index: response.index }),
         Refusal::OutcomeUnknown => None,
-        _ => Some(WriteAnswer::Refused(answer.message)),
+        _ => Some(WriteOutcome::Rejected(response.message)),
     }
 }

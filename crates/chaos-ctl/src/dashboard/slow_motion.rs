@@ -49,9 +49,9 @@ struct TracedNode {
 
 /// The outcome of a write, as its client sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum WriteAnswer {
+pub(super) enum WriteOutcome {
     Acknowledged { index: u64 },
-    Refused(String),
+    Rejected(String),
     Unknown,
 }
 
@@ -68,7 +68,7 @@ struct PageWrite {
     copies: usize,
     fate: EntryFate,
     was_cut_off: bool,
-    answer: Option<WriteAnswer>,
+    response: Option<WriteOutcome>,
     text: String,
 }
 
@@ -85,7 +85,7 @@ pub(super) enum EntryFate {
 
 impl SlowMotion {
     /// Processes an event and its description.
-    pub(super) fn note(&mut self, event: &Event, words: Option<&str>) {
+    pub(super) fn note(&mut self, event: &Event, description: Option<&str>) {
         let is_news = match event {
             // Election attempts by a node that is isolated, or has just rejoined, would drown out
             // what the others are doing.
@@ -108,8 +108,8 @@ impl SlowMotion {
                 matches!(other, Event::Pause { .. } | Event::Start { .. } | Event::Resume { .. })
             }
         };
-        if is_news && let Some(words) = words {
-            self.news = format!("{words}.");
+        if is_news && let Some(description) = description {
+            self.news = format!("{description}.");
             // The other sentences start with a node name.
             if matches!(event, Event::Over { outcome: FaultOutcome::Installed, .. })
                 && let Some(first) = self.news.get_mut(..1)
@@ -161,8 +161,11 @@ impl SlowMotion {
     /// lesson.
     pub(super) fn allows_lesson(&self) -> bool {
         let are_up = self.nodes.values().all(|node| node.state.state == NodeState::Up);
-        let is_calm = are_up && self.cuts.is_empty() && self.lesson.is_none();
-        is_calm && self.nodes.len() >= 3 && self.claimant().is_some() && self.have_equal_logs()
+        let is_fault_free = are_up && self.cuts.is_empty() && self.lesson.is_none();
+        is_fault_free
+            && self.nodes.len() >= 3
+            && self.claimant().is_some()
+            && self.have_equal_logs()
     }
 
     /// Whether all nodes have the same entries, and know that they are committed.
@@ -201,7 +204,7 @@ impl SlowMotion {
         };
         if self.writes.len() == WRITES_MAX {
             self.writes
-                .pop_front_if(|oldest| oldest.answer.is_some())
+                .pop_front_if(|oldest| oldest.response.is_some())
                 .ok_or("too many writes are pending")?;
         }
         let begun = (NodeId(write.node), write.number);
@@ -210,9 +213,9 @@ impl SlowMotion {
     }
 
     /// Records the outcome of a write.
-    pub(super) fn end_write(&mut self, number: u64, answer: WriteAnswer) {
+    pub(super) fn end_write(&mut self, number: u64, response: WriteOutcome) {
         if let Some(write) = self.writes.iter_mut().find(|write| write.number == number) {
-            write.answer = Some(answer);
+            write.response = Some(response);
         }
     }
 
@@ -229,9 +232,9 @@ impl SlowMotion {
                     && write.after < entry.index
                     && taken < (entry.term, entry.index)
             };
-            write.index = match write.answer {
-                Some(WriteAnswer::Acknowledged { index }) => Some(index),
-                Some(WriteAnswer::Refused(_)) => None,
+            write.index = match write.response {
+                Some(WriteOutcome::Acknowledged { index }) => Some(index),
+                Some(WriteOutcome::Rejected(_)) => None,
                 _ => write.index.or(trace.entries.iter().find(is_next).map(|entry| entry.index)),
             };
             if let Some(index) = write.index {
@@ -287,7 +290,7 @@ impl SlowMotion {
             })
         });
         let writes = self.writes.iter().rev().map(|write| {
-            let is_acknowledged = matches!(write.answer, Some(WriteAnswer::Acknowledged { .. }));
+            let is_acknowledged = matches!(write.response, Some(WriteOutcome::Acknowledged { .. }));
             let is_committed = write.fate == EntryFate::Committed;
             let is_appended = write.index.is_some();
             let is_on_majority = self.nodes.len() < 2 * write.copies;
@@ -362,15 +365,15 @@ impl PageWrite {
             if self.was_cut_off { format!("n{node} was cut off, so ") } else { String::new() };
         let too_few =
             format!("{cause}only {copies} of {all} nodes stored it, but a commit needs {needed}");
-        match (&self.answer, self.fate) {
-            (Some(WriteAnswer::Refused(why)), _) => format!("n{node} rejected {name}: {why}."),
-            (Some(WriteAnswer::Acknowledged { .. }), _) => {
+        match (&self.response, self.fate) {
+            (Some(WriteOutcome::Rejected(why)), _) => format!("n{node} rejected {name}: {why}."),
+            (Some(WriteOutcome::Acknowledged { .. }), _) => {
                 format!(
                     "{name} is committed, because it is replicated on a majority. n{node} has \
                      acknowledged it."
                 )
             }
-            (Some(WriteAnswer::Unknown), EntryFate::Committed) => {
+            (Some(WriteOutcome::Unknown), EntryFate::Committed) => {
                 format!(
                     "{name} is committed after all, but n{node} did not respond to the client in \
                      time."
@@ -387,7 +390,7 @@ impl PageWrite {
                 "{name} will never be acknowledged: {too_few}. The other nodes have committed a \
                  different entry at its index."
             ),
-            (Some(WriteAnswer::Unknown), _) if self.index.is_none() => {
+            (Some(WriteOutcome::Unknown), _) if self.index.is_none() => {
                 format!("n{node} has not responded to {name}.")
             }
             _ if self.index.is_none() => format!("{name} is on its way to n{node}."),
@@ -430,7 +433,7 @@ mod tests {
     }
 
     #[test]
-    fn the_entry_of_a_leader_that_is_cut_off_is_replaced() {
+    fn isolated_leaders_entry_is_overwritten() {
         let mut page = SlowMotion::default();
         let old = (&[1][..], 1);
         let new = (&[1, 2][..], 2);

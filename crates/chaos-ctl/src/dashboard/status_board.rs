@@ -7,7 +7,7 @@ use chaos_files::fault::FaultOutcome;
 use chaos_files::states::StateLine;
 use serde::Serialize;
 
-use super::cluster_picture::{ClusterPicture, Headline, NodeControls};
+use super::cluster_picture::{ClusterView, Headline, NodeControls};
 use super::fault_cost::FaultHeadline;
 use super::feed::RunKind;
 use super::slow_motion::SlowMotion;
@@ -17,7 +17,7 @@ use crate::events::{Event, Traces};
 /// Tracks events and node states, and describes them.
 #[derive(Debug, Default)]
 pub(super) struct StatusBoard {
-    pub(super) cluster: ClusterPicture,
+    pub(super) cluster: ClusterView,
     pub(super) fault: FaultHeadline,
     /// Whether the dashboard's workload is running. `None` if it cannot start one.
     pub(super) own_load: Option<bool>,

@@ -69,8 +69,8 @@ impl Scenario {
                 return flaw("random", "`random` needs `rounds` or `duration`");
             }
             Some(random) => {
-                if let Some(place) = random.faults.iter().position(|step| step.at.is_some()) {
-                    let at = [Key("random"), Key("faults"), Item(place), Key("at")];
+                if let Some(index) = random.faults.iter().position(|step| step.at.is_some()) {
+                    let at = [Key("random"), Key("faults"), Item(index), Key("at")];
                     return Err(ScenarioError::new(at, "`at` is only allowed in `schedule`"));
                 }
             }
@@ -83,9 +83,9 @@ impl Scenario {
             None => (),
         }
         let mut steps = self.schedule.iter().enumerate();
-        if let Some((place, step)) = steps.find(|(_, step)| step.at.is_none()) {
+        if let Some((index, step)) = steps.find(|(_, step)| step.at.is_none()) {
             let what = format!("the fault {} in `schedule` needs `at`", step.fault.kind());
-            return Err(ScenarioError::new([Key("schedule"), Item(place)], what));
+            return Err(ScenarioError::new([Key("schedule"), Item(index)], what));
         }
         if self.guards.max_down == MaxDown::Minority && self.nodes < 3 && self.takes_nodes_down() {
             let what = format!(
@@ -124,9 +124,9 @@ impl Scenario {
         let random = self.random.iter().flat_map(|random| &random.faults).enumerate();
         let random = random.filter(|(_, step)| 0 < step.weight);
         let random =
-            random.map(|(place, step)| (vec![Key("random"), Key("faults"), Item(place)], step));
+            random.map(|(index, step)| (vec![Key("random"), Key("faults"), Item(index)], step));
         let schedule = self.schedule.iter().enumerate();
-        let schedule = schedule.map(|(place, step)| (vec![Key("schedule"), Item(place)], step));
+        let schedule = schedule.map(|(index, step)| (vec![Key("schedule"), Item(index)], step));
         for (at, step) in random.chain(schedule) {
             if step.after.is_some() || step.wait.is_some() {
                 return Err(ScenarioError::new(
@@ -210,7 +210,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn scenario_invalid_values_are_refused() {
+    fn scenario_invalid_values_are_rejected() {
         let cases = [
             ("version: 1", "version: 2", "version 2 is not supported"),
             ("duration: 5m\n", "", "needs `rounds` or `duration`"),

@@ -69,8 +69,8 @@ impl Plan {
         let is_allowed = |step: &Step| is_free || self.undrawn.contains(&step.fault.kind());
         let weight = |step: &Step| if is_allowed(step) { step.weight } else { 0 };
         let weights: Vec<u32> = random.faults.iter().map(weight).collect();
-        let place = weighted(&weights, self.stream.next_u64())?;
-        let step = random.faults.into_iter().nth(place)?;
+        let index = weighted(&weights, self.stream.next_u64())?;
+        let step = random.faults.into_iter().nth(index)?;
         let draw = self.draw_parameters(delay, step);
         self.drawn += 1;
         Some(draw)
@@ -114,8 +114,8 @@ impl Plan {
         }
         if let Fault::Partition(partition) = &mut fault {
             let count = u64::try_from(partition.shape.len()).unwrap_or(1);
-            let place = usize::try_from(shape.checked_rem(count).unwrap_or(0)).unwrap_or_default();
-            partition.shape = partition.shape.get(place).copied().into_iter().collect();
+            let index = usize::try_from(shape.checked_rem(count).unwrap_or(0)).unwrap_or_default();
+            partition.shape = partition.shape.get(index).copied().into_iter().collect();
         }
         let then = step.then.into_iter().map(|step| {
             let random = self.stream.next_u64();
@@ -188,8 +188,8 @@ impl RandomFaults {
         let random_bits = self.stream.next_u64();
         // The low 32 bits select the node, and the high 32 bits the type.
         let count = u64::try_from(self.faults.len()).ok()?;
-        let place = usize::try_from((random_bits >> 32).checked_rem(count)?).ok()?;
-        let fault = self.faults.get(place)?.clone();
+        let index = usize::try_from((random_bits >> 32).checked_rem(count)?).ok()?;
+        let fault = self.faults.get(index)?.clone();
         let lasts = fault.lasts().map_or(Duration::ZERO, |range| within(range, time));
         let delay = if self.drawn == 0 { self.first.unwrap_or(delay) } else { delay };
         let number = self.drawn;

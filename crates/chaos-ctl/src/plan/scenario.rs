@@ -372,7 +372,7 @@ mod tests {
 
     /// The errors must be clear to users who do not know the source code.
     #[test]
-    fn scenario_wrong_type_is_refused() {
+    fn scenario_wrong_type_is_rejected() {
         let cases = [
             (STORM, "- 1", "this is a list, expected a mapping with version, name"),
             (

@@ -48,7 +48,7 @@ pub(crate) enum Trigger {
 }
 
 impl Trigger {
-    pub(crate) fn words(self) -> &'static str {
+    pub(crate) fn description(self) -> &'static str {
         match self {
             Self::NewLeader => "a new leader",
             Self::FirstCommit => "a new leader's commit",

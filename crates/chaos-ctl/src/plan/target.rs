@@ -55,8 +55,8 @@ impl TargetSelector {
         match self {
             Self::One(target) => target.clone(),
             Self::Weighted(weights) => {
-                let place = weighted(&weights.values().copied().collect::<Vec<_>>(), random);
-                place.and_then(|place| weights.keys().nth(place)).cloned().unwrap_or(Target::Any)
+                let index = weighted(&weights.values().copied().collect::<Vec<_>>(), random);
+                index.and_then(|index| weights.keys().nth(index)).cloned().unwrap_or(Target::Any)
             }
         }
     }
@@ -97,9 +97,9 @@ impl TargetSelector {
 pub(crate) fn weighted(weights: &[u32], random: u64) -> Option<usize> {
     let total: u64 = weights.iter().copied().map(u64::from).sum();
     let mut left = random.checked_rem(total)?;
-    for (place, weight) in weights.iter().copied().map(u64::from).enumerate() {
+    for (index, weight) in weights.iter().copied().map(u64::from).enumerate() {
         if left < weight {
-            return Some(place);
+            return Some(index);
         }
         left -= weight;
     }
@@ -141,8 +141,8 @@ impl Target {
         let Choice { nodes, leader, turn, random_bits } = *choice;
         let one = |from: &[NodeId], number: u64| {
             let count = u64::try_from(from.len()).unwrap_or(u64::MAX);
-            let place = number.checked_rem(count).and_then(|place| usize::try_from(place).ok());
-            place.and_then(|place| from.get(place)).copied().into_iter().collect()
+            let index = number.checked_rem(count).and_then(|index| usize::try_from(index).ok());
+            index.and_then(|index| from.get(index)).copied().into_iter().collect()
         };
         match self {
             Self::Any => one(nodes, random_bits),
@@ -178,9 +178,9 @@ fn some(nodes: &[NodeId], count: usize, random_bits: u64) -> BTreeSet<NodeId> {
     let mut chosen = BTreeSet::new();
     while chosen.len() < count && !left.is_empty() {
         let length = u64::try_from(left.len()).unwrap_or(u64::MAX);
-        let place = usize::try_from(random_bits % length).unwrap_or_default();
+        let index = usize::try_from(random_bits % length).unwrap_or_default();
         random_bits /= length;
-        chosen.insert(left.remove(place));
+        chosen.insert(left.remove(index));
     }
     chosen
 }

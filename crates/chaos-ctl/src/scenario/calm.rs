@@ -14,12 +14,12 @@ use crate::events::{Event, Format, HumanMicros, micros};
 use crate::exit::{Failure, ProgramExit};
 use crate::process::run_dir::RunDir;
 use crate::process::signals::Signals;
-use crate::verdict::calm::add_calm;
+use crate::verdict::calm::add_baseline;
 use crate::verdict::results::write_results;
 
 impl Run {
     /// Runs the baseline, and adds it to the main run's results.
-    pub(super) async fn compare_with_calm(&self, chaos: &mut EndedRun, mut signals: Signals) {
+    pub(super) async fn compare_with_baseline(&self, chaos: &mut EndedRun, mut signals: Signals) {
         let calm = match chaos.lasted {
             _ if signals.has_arrived() => {
                 Err(Failure::new(ProgramExit::Interrupted, "interrupted before it started"))
@@ -28,16 +28,23 @@ impl Run {
                 let what = "not started, because the run with faults ended early";
                 Err(Failure::new(ProgramExit::Inconclusive, what))
             }
-            Some(lasted) => self.run_calm(chaos, lasted).await,
+            Some(lasted) => self.run_baseline(chaos, lasted).await,
         };
-        add_calm(&mut chaos.results, calm);
+        add_baseline(&mut chaos.results, calm);
     }
 
-    async fn run_calm(&self, chaos: &mut EndedRun, lasted: Duration) -> Result<Results, Failure> {
+    async fn run_baseline(
+        &self,
+        chaos: &mut EndedRun,
+        lasted: Duration,
+    ) -> Result<Results, Failure> {
         // Save the findings first, in case this process is killed during the baseline. Their
         // verdict is at best inconclusive.
         let mut so_far = chaos.results.clone();
-        add_calm(&mut so_far, Err(Failure::new(ProgramExit::Inconclusive, "it has not finished")));
+        add_baseline(
+            &mut so_far,
+            Err(Failure::new(ProgramExit::Inconclusive, "it has not finished")),
+        );
         let not_written = |failure| Failure { code: ProgramExit::Internal, ..failure };
         write_results(&so_far, &chaos.dir).map_err(not_written)?;
 

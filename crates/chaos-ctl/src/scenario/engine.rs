@@ -27,7 +27,7 @@ use crate::verdict::narrator::Narrator;
 const WARM_ENTRIES: u64 = 400;
 /// With a client script, the warm-up continues until each benchmark has received this many
 /// responses.
-const WARM_ANSWERS: u64 = 150;
+const WARM_RESPONSES: u64 = 150;
 
 /// How long the warm-up may overrun the scenario's setting, unless the system has a longer timeout.
 const WARM_UP_MORE: Duration = Duration::from_secs(15);
@@ -68,11 +68,11 @@ const RECOVERY_MAX: Duration = Duration::from_mins(1);
 /// The retry interval for a fault that is waiting for a healthy cluster.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// A fault that the guards block for this long is skipped.
-const TIME_LIMIT: Duration = Duration::from_secs(30);
+const GUARD_TIMEOUT: Duration = Duration::from_secs(30);
 /// The interval at which the active faults are checked.
-const TURN: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// The same during a sequence, whose steps must follow their events closely.
-const SEQUENCE_TURN: Duration = Duration::from_millis(4);
+const SEQUENCE_POLL_INTERVAL: Duration = Duration::from_millis(4);
 
 impl Engine {
     pub(crate) fn new(
@@ -123,14 +123,14 @@ impl Engine {
         loop {
             self.faults.check_removed_nodes().await?;
             self.clients.set_members(&self.faults.supervisor.members());
-            self.note_what_followed().await;
+            self.record_aftermath().await;
             self.report_faults();
             if self.faults.supervisor.journal().summary().diverged > 0 {
                 // Further faults would only hide the cause.
                 self.lasted = self.warm_up_end.elapsed();
                 return Ok(());
             }
-            self.begin_what_is_due().await?;
+            self.inject_due_faults().await?;
             if self.is_done() {
                 self.settle().await?;
                 if let Some(Err(why)) = self.completion.take() {
@@ -141,7 +141,7 @@ impl Engine {
             }
             let wake = self.next_wake();
             let ending = self.faults.drive(sleep_until(wake.into())).await?;
-            self.go_on(ending)?;
+            self.check_can_continue(ending)?;
         }
     }
 
@@ -153,12 +153,12 @@ impl Engine {
         let own_timeout = self.faults.capabilities.system.file.own_timeout();
         let deadline = ends + own_timeout.unwrap_or_default().max(WARM_UP_MORE);
         while Instant::now() < deadline && !self.is_warm(before).await {
-            self.pass(Duration::from_millis(100)).await?;
+            self.run_for(Duration::from_millis(100)).await?;
         }
         // Start the store workload only now. Its calls do not count towards the load checks, so it
         // must not compete with the benchmarks while a slow cluster warms up.
         self.clients.begin_store_load(self.begun_us);
-        self.pass(ends.saturating_duration_since(Instant::now())).await
+        self.run_for(ends.saturating_duration_since(Instant::now())).await
     }
 
     /// Whether the workload has made enough progress since the commit index was `before`.
@@ -167,7 +167,7 @@ impl Engine {
             WarmUp::Commits => before + WARM_ENTRIES <= self.committed().await,
             WarmUp::Answers => {
                 let costs = &self.faults.supervisor.journal().costs;
-                self.clients.benches() <= costs.benches_with(WARM_ANSWERS)
+                self.clients.benches() <= costs.benches_with(WARM_RESPONSES)
             }
         }
     }
@@ -190,13 +190,13 @@ impl Engine {
     }
 
     /// Runs the cluster for this long.
-    async fn pass(&mut self, time: Duration) -> Result<(), Failure> {
+    async fn run_for(&mut self, time: Duration) -> Result<(), Failure> {
         let ending = self.faults.drive(sleep(time)).await?;
-        self.go_on(ending)
+        self.check_can_continue(ending)
     }
 
     /// Returns an error if the run cannot continue.
-    fn go_on(&mut self, ending: EndReason) -> Result<(), Failure> {
+    fn check_can_continue(&mut self, ending: EndReason) -> Result<(), Failure> {
         match ending {
             EndReason::Stopped(_) => Err(self.faults.supervisor.stopped_early("interrupted")),
             EndReason::GaveUp => Err(Failure::new(ProgramExit::Crashed, "a node exits repeatedly")),
@@ -211,15 +211,15 @@ impl Engine {
     async fn settle(&mut self) -> Result<(), Failure> {
         match self.faults.drive_until_healthy(self.recovery_max()).await? {
             Ok(true) => {
-                self.note_what_followed().await;
+                self.record_aftermath().await;
                 note_recovery(self.faults.records());
                 self.lasted = self.warm_up_end.elapsed();
-                self.pass(Duration::from_millis(500)).await?;
+                self.run_for(Duration::from_millis(500)).await?;
                 self.report_faults();
                 Ok(())
             }
             Ok(false) => Err(self.not_recovered()),
-            Err(ending) => self.go_on(ending),
+            Err(ending) => self.check_can_continue(ending),
         }
     }
 
@@ -233,7 +233,7 @@ impl Engine {
     }
 
     /// Records the new leader after a fault, and whether the cluster is healthy.
-    async fn note_what_followed(&mut self) {
+    async fn record_aftermath(&mut self) {
         let leader = |engine: &Self| {
             let supervisor = &engine.faults.supervisor;
             supervisor.leader().filter(|_leader| !supervisor.is_leaderless())
@@ -285,11 +285,12 @@ impl Engine {
         let scheduled = self.scheduled.front().map(|draw| self.warm_up_end + draw.delay);
         let now = Instant::now();
         let due = due.into_iter().chain(scheduled).filter(|due| now < *due).min();
-        let turn = now + if self.sequence.is_some() { SEQUENCE_TURN } else { TURN };
+        let turn =
+            now + if self.sequence.is_some() { SEQUENCE_POLL_INTERVAL } else { POLL_INTERVAL };
         due.unwrap_or(turn).min(turn)
     }
 
-    async fn begin_what_is_due(&mut self) -> Result<(), Failure> {
+    async fn inject_due_faults(&mut self) -> Result<(), Failure> {
         self.continue_sequence().await?;
         let now = Instant::now();
         while self.sequence.is_none()
@@ -304,11 +305,11 @@ impl Engine {
         if self.sequence.is_some() {
             return Ok(());
         }
-        self.begin_random_if_due(now).await
+        self.inject_random_if_due(now).await
     }
 
     /// Draws the next random fault when the scenario allows one, and injects it after its delay.
-    async fn begin_random_if_due(&mut self, now: Instant) -> Result<(), Failure> {
+    async fn inject_random_if_due(&mut self, now: Instant) -> Result<(), Failure> {
         let overlap = !self.scenario.guards.healthy_first;
         let over =
             self.scenario.duration.is_some_and(|lasts| lasts.0 <= self.warm_up_end.elapsed());
@@ -335,7 +336,7 @@ impl Engine {
         if !overlap && !healthy {
             self.next = Some((now + RETRY_DELAY, draw));
         } else if !self.attempt(&draw, due).await? {
-            // The fault keeps its due time, because `TIME_LIMIT` counts from there.
+            // The fault keeps its due time, because `GUARD_TIMEOUT` counts from there.
             self.next = Some((due, draw));
         }
         Ok(())
@@ -412,7 +413,7 @@ impl Engine {
         let draw = &self.faults.capabilities.system.fit_fault(draw.clone());
         let nodes = self.faults.victims(draw, leader.map(|(leader, _)| leader));
         let allowed = self.faults.is_allowed(&draw.fault, &nodes, self.scenario.guards.max_down);
-        if !allowed && Instant::now() <= due + TIME_LIMIT {
+        if !allowed && Instant::now() <= due + GUARD_TIMEOUT {
             return Ok(false);
         }
 

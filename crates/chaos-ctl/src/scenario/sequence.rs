@@ -62,12 +62,13 @@ impl Sequence {
                 return NextStep::Skipped(draw, "the client does not support `status`".to_owned());
             }
             if self.deadline.is_some_and(|deadline| deadline <= Instant::now()) {
-                let why = format!("the earlier faults ended while waiting for {}", trigger.words());
+                let why =
+                    format!("the earlier faults ended while waiting for {}", trigger.description());
                 return NextStep::Skipped(draw, why);
             }
             if !self.has_happened(trigger, &draw, faults).await {
                 let most = faults.capabilities.system.file.own_timeout().unwrap_or(EVENT_MAX);
-                let why = format!("timed out waiting for {} after {most:?}", trigger.words());
+                let why = format!("timed out waiting for {} after {most:?}", trigger.description());
                 let is_late = self.since.elapsed() > most;
                 return if is_late { NextStep::Skipped(draw, why) } else { NextStep::Waits };
             }

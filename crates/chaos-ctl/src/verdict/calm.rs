@@ -6,7 +6,7 @@ use chaos_files::results::Results;
 use crate::exit::{Failure, ProgramExit};
 
 /// Adds the baseline's results, or the reason why there are none. The more severe verdict wins.
-pub(crate) fn add_calm(results: &mut Results, calm: Result<Results, Failure>) {
+pub(crate) fn add_baseline(results: &mut Results, calm: Result<Results, Failure>) {
     let (code, evidence) = match &calm {
         Ok(calm) => (calm.exit, calm.why.clone()),
         Err(failure) => (failure.code, failure.error.clone()),
@@ -35,12 +35,12 @@ pub(crate) fn add_calm(results: &mut Results, calm: Result<Results, Failure>) {
 mod tests {
     use chaos_files::results::VerdictWord;
 
-    use super::super::conclude::SPEED_OPEN;
+    use super::super::conclude::TIMING_UNCHECKED;
     use super::super::text::tests::results;
     use super::*;
 
     fn ended(exit: ProgramExit, why: &str) -> Results {
-        let mut results = Results { is_speed_open: why == SPEED_OPEN, ..results() };
+        let mut results = Results { is_speed_open: why == TIMING_UNCHECKED, ..results() };
         results.set_verdict(exit, why.to_owned());
         results
     }
@@ -57,12 +57,12 @@ mod tests {
             ((Unsafe, "lost"), Interrupted, 5, "lost"),
             ((TooSlow, "slow"), Inconclusive, 10, "baseline run: seen"),
             ((Inconclusive, "no load"), Inconclusive, 10, "no load"),
-            ((Inconclusive, SPEED_OPEN), Done, 10, SPEED_OPEN),
-            ((Inconclusive, SPEED_OPEN), Inconclusive, 10, "baseline run: seen"),
+            ((Inconclusive, TIMING_UNCHECKED), Done, 10, TIMING_UNCHECKED),
+            ((Inconclusive, TIMING_UNCHECKED), Inconclusive, 10, "baseline run: seen"),
         ];
         for ((chaos, chaos_why), calm, code, why) in table {
             let mut both = ended(chaos, chaos_why);
-            add_calm(&mut both, Ok(ended(calm, "seen")));
+            add_baseline(&mut both, Ok(ended(calm, "seen")));
             assert_eq!((both.code.unwrap(), both.why.as_str()), (code, why), "{chaos:?} {calm:?}");
             assert_eq!(both.verdict == VerdictWord::Pass, code == 0);
             assert_eq!(both.checks.last().unwrap().verdict == CheckResult::Pass, calm == Done);
@@ -70,9 +70,9 @@ mod tests {
     }
 
     #[test]
-    fn a_calm_run_that_cannot_begin_is_no_pass() {
+    fn baseline_that_cannot_start_does_not_pass() {
         let mut both = ended(ProgramExit::Done, "fine");
-        add_calm(&mut both, Err(Failure::usage("no free ports")));
+        add_baseline(&mut both, Err(Failure::usage("no free ports")));
         assert_eq!((both.code.unwrap(), both.why.as_str()), (2, "baseline run: no free ports"));
         assert!(both.calm.is_none());
     }

@@ -70,8 +70,9 @@ fn linearizable(evidence: &Evidence<'_>) -> Check {
 }
 
 fn nothing_lost(evidence: &Evidence<'_>) -> Check {
-    let check =
-        lost_of(evidence.findings.clients.lists.as_ref().and_then(|report| report.verify.as_ref()));
+    let check = check_lost_writes(
+        evidence.findings.clients.lists.as_ref().and_then(|report| report.verify.as_ref()),
+    );
     let RunDescription { system, scenario, .. } = &evidence.findings.run;
     let benches = system.adapter().benches(&system.file, &scenario.load, scenario.nodes.into());
     let how = benches.traced.method;
@@ -85,7 +86,7 @@ pub(super) fn writes_lost(evidence: &Evidence<'_>) -> Option<u64> {
 }
 
 /// Checks for lost writes, using the list client's final read-back.
-pub(super) fn lost_of(verify: Option<&Verification>) -> Check {
+pub(super) fn check_lost_writes(verify: Option<&Verification>) -> Check {
     let id = CheckId::NoWriteLost;
     let how = APPEND_TO_LISTS.method;
     let (verdict, evidence) = match verify {
@@ -100,10 +101,10 @@ pub(super) fn lost_of(verify: Option<&Verification>) -> Check {
                 let others: String = others.collect();
                 (CheckResult::Fail, format!("{lost} lost{others}: {first}"))
             } else if *checked < WRITES_MIN {
-                let words = format!(
+                let description = format!(
                     "0 of {checked} acknowledged writes lost, but a pass needs {WRITES_MIN} writes"
                 );
-                (CheckResult::Unknown, words)
+                (CheckResult::Unknown, description)
             } else {
                 (CheckResult::Pass, format!("0 of {} acknowledged writes lost", grouped(*checked)))
             }
@@ -121,14 +122,14 @@ fn nothing_twice(evidence: &Evidence<'_>) -> Check {
         return not_exercised(CheckId::NoWriteTwice, why);
     }
     let lists = evidence.findings.clients.lists.as_ref();
-    twice_of(
+    check_duplicate_writes(
         lists.and_then(|report| report.verify.as_ref()),
         lists.map_or(0, |report| report.retries),
     )
 }
 
 /// Checks for duplicate writes, using the list client's final read-back.
-pub(super) fn twice_of(verify: Option<&Verification>, retries: u64) -> Check {
+pub(super) fn check_duplicate_writes(verify: Option<&Verification>, retries: u64) -> Check {
     let id = CheckId::NoWriteTwice;
     let how = "no list may contain a write twice; clients retry writes with the same session and \
          sequence number";
@@ -173,7 +174,7 @@ fn one_leader(evidence: &Evidence<'_>) -> Check {
 pub(super) fn one_leader_of(dir: &Path) -> Check {
     let id = CheckId::OneLeader;
     let how = "polls every node for its role and term at least ten times a second";
-    let SeenLeaders { leaders, answers, .. } = match SeenLeaders::read(dir) {
+    let SeenLeaders { leaders, samples, .. } = match SeenLeaders::read(dir) {
         Ok(seen) => seen,
         Err(why) => return Check::new(id, CheckResult::Unknown, how, why),
     };
@@ -184,8 +185,8 @@ pub(super) fn one_leader_of(dir: &Path) -> Check {
         }
         None => {
             let terms = counted(leaders.len(), "term");
-            let answers = counted(answers, "sample");
-            (CheckResult::Pass, format!("{terms} with one leader each, in {answers}"))
+            let samples = counted(samples, "sample");
+            (CheckResult::Pass, format!("{terms} with one leader each, in {samples}"))
         }
     };
     Check::new(id, verdict, how, evidence)
@@ -195,7 +196,7 @@ pub(super) fn one_leader_of(dir: &Path) -> Check {
 #[derive(Default)]
 pub(super) struct SeenLeaders {
     leaders: Leaders,
-    answers: u64,
+    samples: u64,
     /// When a term first had a second leader.
     pub(super) second_us: Option<u64>,
 }
@@ -213,7 +214,7 @@ impl SeenLeaders {
             if state.is_incomplete() {
                 return Err(with_path(&"a line is incomplete"));
             }
-            seen.answers += 1;
+            seen.samples += 1;
             if state.role == Role::Leader {
                 let nodes = seen.leaders.entry(state.term).or_default();
                 nodes.insert(state.node);
@@ -313,7 +314,7 @@ pub(super) fn logs_agree_of(logs: &Logs) -> Check {
     let id = CheckId::LogsAgree;
     let how = "reads the Raft logs of the stopped nodes: they must have the same entry at each index, \
          and each acknowledged write at the index given in its response";
-    let (verdict, words) = match (&logs.wrong, &logs.unread) {
+    let (verdict, description) = match (&logs.wrong, &logs.unread) {
         (Some(wrong), _) => (CheckResult::Fail, wrong.clone()),
         (None, Some(unread)) => (CheckResult::Unknown, unread.clone()),
         (None, None) if logs.agree == 0 => {
@@ -332,7 +333,7 @@ pub(super) fn logs_agree_of(logs: &Logs) -> Check {
             )
         }
     };
-    Check::new(id, verdict, how, words)
+    Check::new(id, verdict, how, description)
 }
 
 pub(super) fn no_crash(summary: &Summary) -> Check {
@@ -391,7 +392,7 @@ fn recovered_of(late: bool, times: &[u64], bound: Option<HumanDuration>) -> Chec
             ProgramExit::NotRecovered,
         ),
         (false, Some(longest)) => {
-            let words = format!(
+            let description = format!(
                 "{}, at most {} after the fault",
                 counted(times.len(), "time"),
                 HumanMicros(longest)
@@ -400,7 +401,7 @@ fn recovered_of(late: bool, times: &[u64], bound: Option<HumanDuration>) -> Chec
             let expected = bound.map(|bound| format!("; expected: {bound}")).unwrap_or_default();
             (
                 if over { CheckResult::Fail } else { CheckResult::Pass },
-                words + &expected,
+                description + &expected,
                 ProgramExit::TooSlow,
             )
         }

@@ -192,7 +192,7 @@ impl Findings {
         !has_unpromised_failure
             && self.halts.is_empty()
             && self.cluster == ProgramExit::Done
-            && lacks_only_speed(checks)
+            && only_timing_failed(checks)
     }
 
     /// Whether a busy machine is the only reason why the run does not pass.
@@ -209,7 +209,7 @@ impl Findings {
         }
         let (code, why) = verdict(&self.halts, checks, self.cluster)?;
         if self.is_speed_open(checks) {
-            return Some((code, SPEED_OPEN.to_owned()));
+            return Some((code, TIMING_UNCHECKED.to_owned()));
         }
         let has_no_fault =
             self.records.iter().all(|record| record.outcome == FaultOutcome::Skipped);
@@ -276,11 +276,11 @@ impl ListChecks {
 }
 
 /// The verdict's reason if a busy machine leaves only the timing in doubt.
-pub(super) const SPEED_OPEN: &str =
+pub(super) const TIMING_UNCHECKED: &str =
     "No write was lost. Timing was not checked, because the machine was busy.";
 
 /// Whether some checks did not pass, and all of those are timing checks.
-fn lacks_only_speed(checks: &[Check]) -> bool {
+fn only_timing_failed(checks: &[Check]) -> bool {
     let mut open = checks.iter().filter(|check| check.exit() != ProgramExit::Done).peekable();
     open.peek().is_some() && open.all(|check| check.code == ProgramExit::TooSlow)
 }
@@ -424,7 +424,7 @@ mod tests {
     fn only_checks_about_speed_may_be_open_on_a_busy_machine() {
         use CheckResult::{Fail, Pass, Unknown};
         let only_speed = |lost, speed| {
-            lacks_only_speed(&[
+            only_timing_failed(&[
                 check(lost, ProgramExit::Unsafe),
                 check(speed, ProgramExit::TooSlow),
             ])

@@ -73,11 +73,11 @@ pub(super) fn stalled_majority(records: &[FaultRecord]) -> Option<Failure> {
 /// Makes the run inconclusive if it has skipped a check that its scenario needs.
 pub(super) fn require_checks(needed: &[CheckId], checks: &mut Vec<Check>) {
     for &id in needed {
-        let place = checks.iter().position(|check| check.id == id).unwrap_or_else(|| {
+        let index = checks.iter().position(|check| check.id == id).unwrap_or_else(|| {
             checks.push(not_exercised(id, "only a built-in client runs this workload"));
             checks.len() - 1
         });
-        let check = &mut checks[place];
+        let check = &mut checks[index];
         if check.verdict == CheckResult::NotExercised {
             check.verdict = CheckResult::Unknown;
             check.evidence = format!("the scenario needs this check, but {}", check.evidence);
@@ -101,7 +101,7 @@ pub(super) fn faults_took_effect(evidence: &Evidence<'_>) -> Check {
 /// If `needed` is empty, every type that the run drew is required.
 fn judge(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, String) {
     let kinds = count(records);
-    let words = kinds.iter().map(|(kind, counts)| {
+    let description = kinds.iter().map(|(kind, counts)| {
         let aside = |count: u64, word: &str| match count {
             0 => String::new(),
             _ => format!(" ({count} {word})"),
@@ -110,7 +110,7 @@ fn judge(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, String)
         let open = aside(counts.indeterminate, "without evidence");
         format!("{} {kind}{skipped}{open}", counts.installed)
     });
-    let words = words.collect::<Vec<_>>().join(", ");
+    let description = description.collect::<Vec<_>>().join(", ");
 
     let never_attempted =
         |kind| kinds.get(kind).is_some_and(|counts| counts.installed + counts.indeterminate == 0);
@@ -142,17 +142,17 @@ fn judge(records: &[FaultRecord], needed: &[FaultKind]) -> (CheckResult, String)
     } else if let Some(kind) = needed.iter().find(|kind| !kinds.contains_key(kind)) {
         format!("the scenario needs at least one {kind} fault, but the run was too short")
     } else if !lost_power || is_proven_by_timing {
-        return (CheckResult::Pass, words);
+        return (CheckResult::Pass, description);
     } else if dropped == 0 && has_evidence(ALL_DURABLE) {
-        return (CheckResult::Pass, format!("{words}; all new data was already durable"));
+        return (CheckResult::Pass, format!("{description}; all new data was already durable"));
     } else if dropped == 0 {
         "no disk dropped unsynced data".to_owned()
     } else {
-        return (CheckResult::Pass, format!("{words}; {} {BYTES_DROPPED}", grouped(dropped)));
+        return (CheckResult::Pass, format!("{description}; {} {BYTES_DROPPED}", grouped(dropped)));
     };
     (
         CheckResult::Unknown,
-        if words.is_empty() { doubt } else { format!("{doubt}; in total: {words}") },
+        if description.is_empty() { doubt } else { format!("{doubt}; in total: {description}") },
     )
 }
 

@@ -21,9 +21,9 @@ pub(super) fn of(records: &[FaultRecord], pauses: Option<&Pauses>) -> Vec<FaultR
         took_effect: result.has_evidence(),
     };
     let spans: Vec<FaultSpan> = results.iter().map(span).collect();
-    for (place, cost) in pauses.iter().flat_map(|pauses| pauses.attribute(&spans)).enumerate() {
-        results[place].same_outage_as = cost.same_outage_as.map(|other| results[other].number);
-        add_cost(&mut results[place], &cost);
+    for (index, cost) in pauses.iter().flat_map(|pauses| pauses.attribute(&spans)).enumerate() {
+        results[index].same_outage_as = cost.same_outage_as.map(|other| results[other].number);
+        add_cost(&mut results[index], &cost);
     }
     results
 }
@@ -155,7 +155,7 @@ mod tests {
     /// A workload has write gaps even without faults. If the leader went down, even a short gap
     /// counts as an outage.
     #[test]
-    fn usual_pauses_are_no_outages() {
+    fn normal_gaps_are_not_outages() {
         let records = [
             fault(1, 1000, 2000, false),
             fault(2, 3000, 4000, false),

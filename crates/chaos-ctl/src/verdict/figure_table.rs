@@ -3,7 +3,7 @@
 use chaos_report::Figure;
 
 /// The lines of a table with a column for each run, and the change from the first to the second.
-pub(crate) fn figure_lines([first, second]: [&str; 2], figures: &[Figure]) -> Vec<String> {
+pub(crate) fn comparison_lines([first, second]: [&str; 2], figures: &[Figure]) -> Vec<String> {
     let mut rows = vec![["", first, second, "change"].map(str::to_owned)];
     rows.extend(figures.iter().map(|figure| {
         let [before, after] = figure.values();

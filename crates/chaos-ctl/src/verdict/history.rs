@@ -244,7 +244,7 @@ pub(crate) fn recheck_run_history(dir: &Path, recorded: &HistoryResult) -> Reche
             return RecheckedHistory { proof, ..RecheckedHistory::of(&judged) };
         }
         Ok(history) => {
-            let damage = other_length(history.operations().len() as u64, recorded);
+            let damage = length_mismatch(history.operations().len() as u64, recorded);
             (Ok(history), damage)
         }
         Err(error) => (partial_history::load(&path), error.to_string()),
@@ -254,7 +254,7 @@ pub(crate) fn recheck_run_history(dir: &Path, recorded: &HistoryResult) -> Reche
 }
 
 /// Describes a history whose operation count differs from the recorded one.
-pub(super) fn other_length(operations: u64, recorded: &HistoryResult) -> String {
+pub(super) fn length_mismatch(operations: u64, recorded: &HistoryResult) -> String {
     let [now, then] = [operations, recorded.operations].map(grouped);
     format!("it has {now} operations, but the run checked {then}")
 }
@@ -334,7 +334,7 @@ mod tests {
     }
 
     #[test]
-    fn damaged_history_is_no_violation() {
+    fn corrupt_history_is_not_a_violation() {
         use ProgramExit::{Damaged, Done, Inconclusive, Unsafe};
         let half = |bytes: &mut Vec<u8>| bytes.truncate(bytes.len() / 2);
         let line = |bytes: &mut Vec<u8>, place: usize| {
@@ -362,7 +362,7 @@ mod tests {
     }
 
     #[test]
-    fn a_part_of_a_history_shows_violations_and_never_passes() {
+    fn partial_history_shows_violations_and_never_passes() {
         let missing = || Some("the client was killed".to_owned());
         let judged = |read| {
             let (dir, _) = run(read);

@@ -69,7 +69,7 @@ pub(super) fn recheck_run(dir: &Path, recorded: &HistoryResult) -> RecheckedHist
     let damage = match &verdict.judged {
         CheckedHistory::Missing(why) => why.clone(),
         CheckedHistory::Checked(now, _) if now.operations != recorded.operations => {
-            history::other_length(now.operations, recorded)
+            history::length_mismatch(now.operations, recorded)
         }
         CheckedHistory::Checked(..) => {
             let proof = verdict.certificate.as_ref().map(|order| {
@@ -345,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn damaged_files_are_no_violation() {
+    fn corrupt_files_are_not_a_violation() {
         let dir = run(120, &[listed(|_| ())]);
         let recorded = judge(dir.path(), None).judged.shown().unwrap();
         let proof = || recheck_run(dir.path(), &recorded).proof.unwrap().0;

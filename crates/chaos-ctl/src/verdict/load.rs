@@ -33,7 +33,7 @@ pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
         _ if evidence.is_calm() => (u64::MAX, 0),
         _ => return open("no fault occurred".to_owned()),
     };
-    let answered = AnswerCounts::of(history.operations(), first_ns, last_ns);
+    let answered = SuccessCounts::of(history.operations(), first_ns, last_ns);
     let asked = findings.run.scenario.load.mix.iter().filter(|(_, share)| **share > 0);
     let asked = asked.filter(|_| !system.offers(crate::system::Operation::Append));
     let mut unanswered = asked.filter(|(kind, _)| registers.answered(kind) == 0);
@@ -49,12 +49,12 @@ pub(super) fn enough_load(evidence: &Evidence<'_>) -> Check {
 
 /// Counts of successful operations.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct AnswerCounts {
+struct SuccessCounts {
     before: u64,
     writes_since: u64,
 }
 
-impl AnswerCounts {
+impl SuccessCounts {
     /// Counts the operations before the first fault, and the writes after the last one. The times
     /// are on the clients' clock.
     fn of(operations: &[Operation], first_ns: u64, last_ns: u64) -> Self {
@@ -78,8 +78,8 @@ impl AnswerCounts {
             return (CheckResult::Unknown, format!("{before}, but no successful {kind}"));
         }
         if self.writes_since == 0 {
-            let words = format!("{before}, but no write after the last fault");
-            return (CheckResult::Unknown, words);
+            let description = format!("{before}, but no write after the last fault");
+            return (CheckResult::Unknown, description);
         }
         let enough =
             if self.before < BEFORE_MIN { CheckResult::Unknown } else { CheckResult::Pass };
@@ -98,14 +98,14 @@ pub(super) fn fast_enough(evidence: &Evidence<'_>, pauses: PauseSpreads) -> Opti
     let how = "the longest gaps between acknowledged writes, during each fault and between faults, and \
          between successful reads since the first fault";
     if let Some(why) = findings.run.system.adapter().cannot_check(id) {
-        let words = pauses.during_faults.map_or_else(String::new, |gaps| {
+        let description = pauses.during_faults.map_or_else(String::new, |gaps| {
             format!(
                 "; median {}, longest {}",
                 HumanMicros(gaps.median_us),
                 HumanMicros(gaps.max_us)
             )
         });
-        return Some(not_exercised(id, &format!("{why}{words}")));
+        return Some(not_exercised(id, &format!("{why}{description}")));
     }
 
     let unmeasured = || {
@@ -160,15 +160,16 @@ impl MeasuredGaps {
         let Self { median, longest, reads, stalled } = self;
         let first =
             median.map(|median| format!("median {}, ", HumanMicros(median))).unwrap_or_default();
-        let words =
+        let description =
             format!("{first}longest {}, for reads {}", HumanMicros(longest), HumanMicros(reads));
         if debug_build {
-            let words = format!("{words}; not checked, because these are debug builds");
-            return (CheckResult::NotExercised, words);
+            let description = format!("{description}; not checked, because these are debug builds");
+            return (CheckResult::NotExercised, description);
         }
         let bounds = [("median", expect.median_gap), ("longest", expect.longest_gap)];
         let shown = bounds.iter().filter_map(|(name, bound)| Some(format!("{name} {}", (*bound)?)));
-        let words = format!("{words}; expected: {}", shown.collect::<Vec<_>>().join(", "));
+        let description =
+            format!("{description}; expected: {}", shown.collect::<Vec<_>>().join(", "));
         let [median_max, longest_max] = bounds.map(|(_, bound)| bound.map(|limit| micros(limit.0)));
         let measured = [
             ("the median", median, median_max),
@@ -185,17 +186,17 @@ impl MeasuredGaps {
         });
         let missed: Vec<String> = missed.collect();
         if !missed.is_empty() {
-            return (CheckResult::Fail, format!("{} ({words})", missed.join(", ")));
+            return (CheckResult::Fail, format!("{} ({description})", missed.join(", ")));
         }
         // If a client stalled for too long, the cluster is not to blame, but its timing is unknown.
         if median_max.max(longest_max).is_some_and(|most| most < stalled) {
             let stalled = HumanMicros(stalled);
             return (
                 CheckResult::Unknown,
-                format!("{words}; but a client itself stalled for {stalled}"),
+                format!("{description}; but a client itself stalled for {stalled}"),
             );
         }
-        (CheckResult::Pass, words)
+        (CheckResult::Pass, description)
     }
 }
 
@@ -214,16 +215,17 @@ mod tests {
         }
         let read = history.invoke(Process(1), "x", Input::Get, 9_000);
         history.ok(read, Output::Value(Some("a".to_owned())), 9_001);
-        let verdict =
-            |first, last, never| AnswerCounts::of(history.operations(), first, last).verdict(never);
+        let verdict = |first, last, never| {
+            SuccessCounts::of(history.operations(), first, last).verdict(never)
+        };
         assert_eq!(verdict(1_100, 1_150, None), (CheckResult::Pass, "110 operations".to_owned()));
-        let (held, words) = verdict(1_100, 1_500, None);
-        assert_eq!(held, CheckResult::Unknown, "{words}");
-        assert_eq!(words, "110 operations, but no write after the last fault");
+        let (held, description) = verdict(1_100, 1_500, None);
+        assert_eq!(held, CheckResult::Unknown, "{description}");
+        assert_eq!(description, "110 operations, but no write after the last fault");
         assert_eq!(verdict(500, 1_000, None).0, CheckResult::Unknown, "too little before");
-        let (held, words) = verdict(1_100, 1_150, Some("get"));
+        let (held, description) = verdict(1_100, 1_150, Some("get"));
         assert_eq!(held, CheckResult::Unknown);
-        assert_eq!(words, "110 operations, but no successful get");
+        assert_eq!(description, "110 operations, but no successful get");
     }
 
     #[test]
@@ -253,10 +255,10 @@ mod tests {
         let calm = MeasuredGaps { median: None, ..seen };
         assert_eq!(verdict(calm), CheckResult::Pass);
         assert_eq!(verdict(MeasuredGaps { longest: 1_100_000, ..calm }), CheckResult::Fail);
-        let words = |seen: MeasuredGaps| seen.verdict(&both, false).1;
-        let text = words(MeasuredGaps { median: Some(246_000), ..seen });
+        let description = |seen: MeasuredGaps| seen.verdict(&both, false).1;
+        let text = description(MeasuredGaps { median: Some(246_000), ..seen });
         assert!(text.starts_with("the median is 246 ms, above the limit of 100 ms ("), "{text}");
-        let text = words(MeasuredGaps { longest: 1_100_000, reads: 1_200_000, ..seen });
+        let text = description(MeasuredGaps { longest: 1_100_000, reads: 1_200_000, ..seen });
         let expected =
             "the longest is 1.10 s, above the limit of 1.00 s, the longest for reads is 1.20 s";
         assert!(text.starts_with(expected), "{text}");

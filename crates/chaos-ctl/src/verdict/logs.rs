@@ -53,13 +53,13 @@ fn try_again(summary: &LogSummary, dir: &Path) -> Result<Logs, String> {
     let config = ClusterSpec::load(&dir.join("cluster.yaml")).map_err(|error| error.to_string())?;
     let history = History::load(dir.join("history.jsonl")).map_err(|error| error.to_string())?;
     // Ignore the binary path recorded in the run's files, which may come from an untrusted source.
-    let program = programs::find(Path::new("raft-server"), programs::own_dir())
+    let binary = programs::find(Path::new("raft-server"), programs::own_dir())
         .ok_or("reading the logs requires raft-server next to this binary")?;
     let ids = summary.nodes.iter().copied().map(NodeId);
     let dirs: Result<Vec<_>, _> =
         ids.map(|id| node_of(&config, id).map(|node| (id, node.data_dir))).collect();
     let dirs = dirs.map_err(|error| error.to_string())?;
-    let (mut logs, entries) = read(&program, &dirs, summary.until);
+    let (mut logs, entries) = read(&binary, &dirs, summary.until);
     entries.look_up(&history, &mut logs);
     if (logs.agree < summary.agree || logs.found < summary.found) && logs.unread.is_none() {
         let agree = grouped(logs.agree);
@@ -95,11 +95,11 @@ struct LoggedEntry {
 }
 
 /// Reads the logs of stopped nodes, up to an index that all nodes had applied.
-pub(crate) fn read(program: &Path, dirs: &[(NodeId, PathBuf)], until: u64) -> (Logs, LogEntries) {
+pub(crate) fn read(binary: &Path, dirs: &[(NodeId, PathBuf)], until: u64) -> (Logs, LogEntries) {
     let mut logs = Logs::default();
     let mut entries = BTreeMap::new();
     for (id, dir) in dirs {
-        if let Err(error) = read_one(program, *id, dir, until, &mut logs, &mut entries) {
+        if let Err(error) = read_one(binary, *id, dir, until, &mut logs, &mut entries) {
             logs.unread.get_or_insert(format!("{id}: {error}"));
         }
     }
@@ -112,14 +112,14 @@ pub(crate) fn read(program: &Path, dirs: &[(NodeId, PathBuf)], until: u64) -> (L
 pub(crate) struct LogEntries(BTreeMap<u64, LoggedEntry>);
 
 fn read_one(
-    program: &Path,
+    binary: &Path,
     id: NodeId,
     dir: &Path,
     until: u64,
     logs: &mut Logs,
     entries: &mut BTreeMap<u64, LoggedEntry>,
 ) -> Result<(), String> {
-    let mut child = Command::new(program)
+    let mut child = Command::new(binary)
         .arg("inspect")
         .arg(dir)
         .args(["--entries", "-o", "json"])
@@ -127,7 +127,7 @@ fn read_one(
         .stdout(Stdio::piped())
         .stderr(Stdio::null())
         .spawn()
-        .map_err(|error| format!("could not start {}: {error}", program.display()))?;
+        .map_err(|error| format!("could not start {}: {error}", binary.display()))?;
     let stdout = child.stdout.take().ok_or("it has no output")?;
     let mut bounds: Option<(u64, u64)> = None;
     // The first line describes the log as a whole.

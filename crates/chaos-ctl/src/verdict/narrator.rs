@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_is_told_once_when_its_outage_is_known() {
+    fn fault_is_reported_once_its_outage_is_known() {
         let costs = CostTracker::default();
         let mut reported = narrator(&costs);
         let mut ended = vec![kill(0)];

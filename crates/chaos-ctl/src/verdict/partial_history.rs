@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_that_was_cut_ends_the_history() {
+    fn truncated_line_ends_the_history() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("history.jsonl");
         history("b").save(&path).unwrap();

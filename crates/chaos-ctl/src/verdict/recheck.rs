@@ -44,13 +44,13 @@ fn read_back(dir: &Path) -> [Check; 2] {
     match lists(dir) {
         Ok(lists) => {
             let verify = lists.verify.as_ref();
-            [checks::lost_of(verify), checks::twice_of(verify, lists.retries)]
+            [
+                checks::check_lost_writes(verify),
+                checks::check_duplicate_writes(verify, lists.retries),
+            ]
         }
-        Err(why) => [checks::lost_of(None), checks::twice_of(None, 0)].map(|check| Check {
-            verdict: CheckResult::Unknown,
-            evidence: why.clone(),
-            ..check
-        }),
+        Err(why) => [checks::check_lost_writes(None), checks::check_duplicate_writes(None, 0)]
+            .map(|check| Check { verdict: CheckResult::Unknown, evidence: why.clone(), ..check }),
     }
 }
 
@@ -157,7 +157,10 @@ mod tests {
         };
         assert_eq!(ids(false, false, &[]), [NoCrash]);
         assert_eq!(ids(true, false, &[]), [NoWriteLost, NoWriteTwice, NoCrash]);
-        assert_eq!(ids(true, true, &[checks::lost_of(None)]), [NoWriteLost, OneLeader, NoCrash]);
+        assert_eq!(
+            ids(true, true, &[checks::check_lost_writes(None)]),
+            [NoWriteLost, OneLeader, NoCrash]
+        );
     }
 
     /// A missing or truncated file must not pass.

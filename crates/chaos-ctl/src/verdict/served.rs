@@ -14,11 +14,11 @@ pub(super) fn every_request_served(evidence: &Evidence<'_>) -> Option<Check> {
     run.scenario.expect.answers_within?;
     let how = "clients send linearizable gets, small puts and large puts to every node, with a long \
          deadline and no retries; each request must succeed";
-    let (result, words) = match &evidence.findings.clients.requests {
+    let (result, description) = match &evidence.findings.clients.requests {
         Some(log) => judge(log, &tested_times(evidence), run.begun_us),
         None => (CheckResult::Unknown, "this check requires the etcd API".to_owned()),
     };
-    Some(Check::new(CheckId::Served, result, how, words))
+    Some(Check::new(CheckId::Served, result, how, description))
 }
 
 /// The time windows of the effective faults, or the whole run if it is fault-free.
@@ -41,7 +41,7 @@ fn judge(log: &RequestLog, tested: &[Window], begun_us: u64) -> (CheckResult, St
     let count = answered().count() as u64;
     if let Some(first) = &log.first_failed {
         let sent = HumanMicros(first.sent_us.saturating_sub(begun_us));
-        let words = format!(
+        let description = format!(
             "{} failed a {} that was sent at {sent}: {}; {} of {} failed",
             first.node,
             first.kind,
@@ -49,7 +49,7 @@ fn judge(log: &RequestLog, tested: &[Window], begun_us: u64) -> (CheckResult, St
             grouped(log.failed),
             counted(count + log.failed, "request"),
         );
-        return (CheckResult::Fail, words);
+        return (CheckResult::Fail, description);
     }
     if !log.is_complete || log.answered.is_empty() {
         return (CheckResult::Unknown, "the clients did not finish".to_owned());
@@ -59,12 +59,13 @@ fn judge(log: &RequestLog, tested: &[Window], begun_us: u64) -> (CheckResult, St
     };
     let untested = log.answered.iter().find(|(_, requests)| !requests.iter().any(is_tested));
     if let Some(((node, kind), _)) = untested {
-        let words = format!("{node} received no {kind} during a fault that took effect");
-        return (CheckResult::Unknown, words);
+        let description = format!("{node} received no {kind} during a fault that took effect");
+        return (CheckResult::Unknown, description);
     }
     let slowest = answered().map(|request| request.length_us()).max().unwrap_or(0);
-    let words = format!("{}; the slowest took {}", counted(count, "request"), HumanMicros(slowest));
-    (CheckResult::Pass, words)
+    let description =
+        format!("{}; the slowest took {}", counted(count, "request"), HumanMicros(slowest));
+    (CheckResult::Pass, description)
 }
 
 #[cfg(test)]
@@ -93,24 +94,25 @@ mod tests {
             error: "too many requests".to_owned(),
         });
         let log = RequestLog { failed: 1, first_failed, is_complete: false, ..log_of_two_nodes() };
-        let words = "n2 failed a put of 384KiB that was sent at 2.50 s: too many requests; 1 of 13 \
+        let description = "n2 failed a put of 384KiB that was sent at 2.50 s: too many requests; 1 of 13 \
                      requests failed";
-        assert_eq!(judge(&log, &[FAULT], 1_000_000), (CheckResult::Fail, words.to_owned()));
+        assert_eq!(judge(&log, &[FAULT], 1_000_000), (CheckResult::Fail, description.to_owned()));
     }
 
     #[test]
     fn pass_needs_a_request_of_each_client_during_a_fault() {
         let mut log = log_of_two_nodes();
-        let words = "12 requests; the slowest took 6.00 s".to_owned();
-        assert_eq!(judge(&log, &[FAULT], 0), (CheckResult::Pass, words));
+        let description = "12 requests; the slowest took 6.00 s".to_owned();
+        assert_eq!(judge(&log, &[FAULT], 0), (CheckResult::Pass, description));
         assert_eq!(judge(&log, &[], 0).0, CheckResult::Unknown, "no fault took effect");
         log.answered.insert((NodeId(2), RequestKind::Get), vec![BEFORE]);
-        let words = "n2 received no linearizable get during a fault that took effect".to_owned();
-        assert_eq!(judge(&log, &[FAULT], 0), (CheckResult::Unknown, words));
+        let description =
+            "n2 received no linearizable get during a fault that took effect".to_owned();
+        assert_eq!(judge(&log, &[FAULT], 0), (CheckResult::Unknown, description));
     }
 
     #[test]
-    fn unfinished_or_absent_requests_are_no_pass() {
+    fn unfinished_or_absent_requests_do_not_pass() {
         let aborted = RequestLog { is_complete: false, ..log_of_two_nodes() };
         let empty = RequestLog { is_complete: true, ..RequestLog::default() };
         for log in [aborted, empty] {

@@ -121,7 +121,7 @@ fn judge(subject: Subject, audit: &Audit, is_finished: bool) -> (CheckResult, St
     }
     let Checked { transactions, events, resumed, renewals, expiries, locks, undecided, .. } =
         audit.checked;
-    let (is_enough, mut words) = match subject {
+    let (is_enough, mut description) = match subject {
         Subject::Transactions => (
             transactions >= OPERATIONS_MIN && undecided * 10 <= transactions,
             format!(
@@ -160,10 +160,10 @@ fn judge(subject: Subject, audit: &Audit, is_finished: bool) -> (CheckResult, St
     } else if !is_enough {
         "too few operations were checked"
     } else {
-        return (CheckResult::Pass, words);
+        return (CheckResult::Pass, description);
     };
-    words.extend(["; but ", doubt]);
-    (CheckResult::Unknown, words)
+    description.extend(["; but ", doubt]);
+    (CheckResult::Unknown, description)
 }
 
 #[cfg(test)]

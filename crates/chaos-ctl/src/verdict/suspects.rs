@@ -81,8 +81,8 @@ pub(super) fn of(results: &Results) -> Vec<u32> {
 /// one.
 fn around(faults: &[&FaultResult], at_us: u64) -> Vec<u32> {
     let begun = faults.iter().rev().filter(|fault| fault.at_mono_us <= at_us).enumerate();
-    let near = begun.filter(|(place, fault)| {
-        *place == 0 || fault.until_mono_us.is_none_or(|until_us| at_us < until_us + EFFECT_US)
+    let near = begun.filter(|(index, fault)| {
+        *index == 0 || fault.until_mono_us.is_none_or(|until_us| at_us < until_us + EFFECT_US)
     });
     let mut numbers: Vec<u32> = near.map(|(_, fault)| fault.number).take(SUSPECTS_MAX).collect();
     numbers.reverse();

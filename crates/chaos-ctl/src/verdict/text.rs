@@ -13,7 +13,7 @@ use chaos_report::{
 };
 
 use super::check_text::{NOT_EXERCISED, NOT_PROMISED, ResultDetail, ShownCheck, check_lines};
-use super::figure_table::figure_lines;
+use super::figure_table::comparison_lines;
 use super::{fault_text, store};
 use crate::events::{HumanMicros, counted};
 use crate::exit::{ProgramExit, headline};
@@ -56,7 +56,7 @@ pub(crate) fn results_text(
         return format!("\n{}\n\n{}", files(results, dir, width), usage_error(results, width));
     }
     let is_full = detail == ResultDetail::Full;
-    let table = calm_table(results);
+    let table = baseline_table(results);
     let costs = if table.is_empty() { Vec::new() } else { costs(results) };
     let blocks = [
         if is_full { fault_lines(results, width) } else { String::new() },
@@ -178,11 +178,11 @@ fn lost_writes(results: &Results, width: TextWidth) -> String {
 }
 
 /// The table that compares this run with its baseline. Empty if there is no baseline.
-fn calm_table(results: &Results) -> String {
+fn baseline_table(results: &Results) -> String {
     if results.calm.is_none() {
         return String::new();
     }
-    figure_lines(CALM_NAMES, &calm_figures(&results.json())).join("\n")
+    comparison_lines(CALM_NAMES, &calm_figures(&results.json())).join("\n")
 }
 
 fn fault_lines(results: &Results, width: TextWidth) -> String {
@@ -364,8 +364,8 @@ pub(super) mod tests {
     use chaos_files::outage::Window;
     use chaos_files::results::{Coverage, HistoryResult, SystemKind, VerdictWord};
 
-    use super::super::calm::add_calm;
-    use super::super::conclude::SPEED_OPEN;
+    use super::super::calm::add_baseline;
+    use super::super::conclude::TIMING_UNCHECKED;
     use super::*;
     use crate::events::Summary;
     use crate::output::expect_view;
@@ -495,7 +495,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn the_comparison_with_a_calm_run_fits_the_screen() {
+    fn baseline_comparison_fits_the_screen() {
         let mut calm = Results { faults: Vec::new(), ..results() };
         calm.lists.as_mut().unwrap().ops_per_s = 850.0;
         let mut both = Results { busy: BusyMachine::of(87, 2, 3), ..results() };
@@ -509,8 +509,8 @@ pub(super) mod tests {
              the CPU time";
         both.checks[3] = check(CheckId::ShortOutages, CheckResult::Unknown, slow);
         both.coverage.not_exercised.clear();
-        both.set_verdict(ProgramExit::Inconclusive, SPEED_OPEN.to_owned());
-        add_calm(&mut both, Ok(calm));
+        both.set_verdict(ProgramExit::Inconclusive, TIMING_UNCHECKED.to_owned());
+        add_baseline(&mut both, Ok(calm));
         expect_view("run-against-calm.txt", |width| {
             let text = results_text(&both, Path::new("run"), ResultDetail::Answer, width);
             assert!(text.lines().count() < 24, "{text}");
@@ -576,7 +576,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn wrong_client_gets_an_error_and_no_accusation() {
+    fn faulty_client_is_not_blamed_on_the_system() {
         let mut results = Results { hint: Some("flush".to_owned()), ..lossy(CheckResult::Fail) };
         results.set_verdict(ProgramExit::Usage, "the client hangs".to_owned());
         let text =

@@ -171,7 +171,7 @@ fn has_sequence(scenario: &Scenario) -> bool {
 }
 
 /// Whether a scenario's faults reveal a bug only if they hit a narrow time window.
-fn aims_at_moment(scenario: &Scenario) -> bool {
+fn is_timing_sensitive(scenario: &Scenario) -> bool {
     let holds = |fault: &Fault| matches!(fault, Fault::Link(links) if links.hold.is_some());
     has_sequence(scenario) || scenario.faults().any(holds)
 }
@@ -186,9 +186,9 @@ pub(super) fn resize(scenario: &mut Scenario, random: &mut ChaCha8Rng) {
 /// The infinite run order. After the promising scenarios, every other run is a timing-sensitive
 /// one.
 pub(super) fn order(scenarios: &[Scenario]) -> impl Iterator<Item = &Scenario> {
-    let mut repeated = scenarios.iter().filter(|scenario| aims_at_moment(scenario)).cycle();
-    scenarios.iter().cycle().enumerate().flat_map(move |(place, scenario)| {
-        let before = if place < FIRST.len() + NEXT.len() { None } else { repeated.next() };
+    let mut repeated = scenarios.iter().filter(|scenario| is_timing_sensitive(scenario)).cycle();
+    scenarios.iter().cycle().enumerate().flat_map(move |(index, scenario)| {
+        let before = if index < FIRST.len() + NEXT.len() { None } else { repeated.next() };
         before.into_iter().chain([scenario])
     })
 }

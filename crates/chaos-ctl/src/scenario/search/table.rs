@@ -82,12 +82,12 @@ impl Table {
             return;
         }
         self.waiting.retain(|name| *name != results.scenario);
-        let place = self.rows.iter().position(|row| row.scenario == results.scenario);
-        let place = place.unwrap_or_else(|| {
+        let index = self.rows.iter().position(|row| row.scenario == results.scenario);
+        let index = index.unwrap_or_else(|| {
             self.rows.push(Row { scenario: results.scenario.clone(), ..Row::default() });
             self.rows.len() - 1
         });
-        let row = &mut self.rows[place];
+        let row = &mut self.rows[index];
         row.runs += 1;
         row.inconclusive += u64::from(results.exit == ProgramExit::Inconclusive);
         row.faults += results.faults.iter().filter(|fault| fault.took_effect()).count();
