@@ -1,4 +1,4 @@
-//! A worker that turns each key `jobs/NAME` into a key `done/NAME`. Only the holder of a lock works.
+//! A worker that turns each key `jobs/NAME` into `done/NAME`. Only the lock holder processes jobs.
 
 use std::io::{Write as _, stdout};
 use std::time::Duration;
@@ -12,7 +12,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     writeln!(stdout(), "working with the fencing token {}", lock.token())?;
     tokio::select! {
         failed = work(&kv, &lock) => Ok(failed?),
-        () = lock.lost() => Err("the lock is lost".into()),
+        () = lock.lost() => Err("the lock was lost".into()),
     }
 }
 
@@ -21,7 +21,7 @@ async fn work(kv: &Kv, lock: &Lock) -> Result<(), StoreError> {
     loop {
         for (key, text) in jobs.iter() {
             let done = [b"done/", &key[b"jobs/".len()..]].concat();
-            // The transaction does nothing if another worker has the lock, or if the job has changed.
+            // The transaction is a no-op if another worker holds the lock, or the job has changed.
             let finish = Txn::new()
                 .when(lock.held())
                 .when(Condition::value(key, Relation::Equal, text))

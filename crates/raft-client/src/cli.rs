@@ -63,13 +63,13 @@ use format::{Format, RequestedFormat};
 use output::{Done, complain, emit, finish, say};
 use target::ClusterTarget;
 
-/// Default time limit of a command.
+/// Default command timeout.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Heading of the options that every command has.
+/// Help heading for the global options.
 const CLUSTER: &str = "Cluster options";
 
-/// The end of `-h`.
+/// The footer of `-h`.
 const EXAMPLES: &str = "\
 Examples:
   raft-client put greeting hello
@@ -82,7 +82,7 @@ const HEADINGS: [Heading; 4] = [
     Heading { title: "Tools", first: "bench" },
 ];
 
-/// Command line for clusters of `raft-server` nodes.
+/// Command-line client for `raft-server` clusters.
 #[derive(Debug, Parser)]
 #[command(
     name = "raft-client",
@@ -94,15 +94,16 @@ const HEADINGS: [Heading; 4] = [
 struct Arguments {
     /// Cluster file with the nodes' addresses.
     ///
-    /// [env: `RAFT_CONFIG`] [default: ./cluster.yaml or ./configs/cluster.yaml, unless only a cluster
-    /// without a file runs in this directory; otherwise 127.0.0.1:7101 to 7103]
+    /// [env: `RAFT_CONFIG`] [default: ./cluster.yaml or ./configs/cluster.yaml, unless the only
+    /// cluster running in this directory has no file; otherwise 127.0.0.1:7101 to 7103]
     #[arg(short = 'f', long, global = true, value_name = "FILE", help_heading = CLUSTER)]
     config: Option<PathBuf>,
 
     /// Client addresses of one or more nodes.
     ///
-    /// These nodes know the other nodes. An address may begin with `http://` or `https://`. Takes
-    /// precedence over --config [env: `RAFT_ENDPOINTS`, unless --config is given].
+    /// The other nodes are discovered from these. An address may start with `http://` or
+    /// `https://`. Takes precedence over --config [env: `RAFT_ENDPOINTS`, unless --config is
+    /// given].
     #[arg(
         long,
         global = true,
@@ -112,24 +113,25 @@ struct Arguments {
     )]
     endpoints: Vec<String>,
 
-    /// Certificate of this client, for clusters that use TLS [env: `RAFT_CERT`] [default: admin.pem
-    /// in the directory of the cluster's certificates].
+    /// Client certificate, for clusters that use TLS [env: `RAFT_CERT`] [default: admin.pem in the
+    /// cluster's certificate directory].
     #[arg(long, global = true, value_name = "FILE", hide_short_help = true, help_heading = CLUSTER)]
     cert: Option<PathBuf>,
 
-    /// User, for clusters with authentication [env: `RAFT_USER`].
+    /// User name for authentication [env: `RAFT_USER`].
     ///
-    /// The password follows a colon, where other users of the machine can see it. Or it is in --password-file,
-    /// `RAFT_PASSWORD` or the file `RAFT_PASSWORD_FILE`.
+    /// A password after the colon is visible to other local users. To avoid this, use
+    /// --password-file, `RAFT_PASSWORD` or `RAFT_PASSWORD_FILE`.
     #[arg(long, global = true, value_name = "NAME[:PASSWORD]", hide_short_help = true, help_heading = CLUSTER)]
     user: Option<String>,
 
-    /// File whose only line is the password of the user.
+    /// Read the password from this one-line file.
     #[arg(long, global = true, value_name = "FILE", hide_short_help = true, help_heading = CLUSTER)]
     password_file: Option<PathBuf>,
 
-    /// Time limit of a command, with all its attempts [default: 5s, 1m for `set-config` and
-    /// `--can-stop`, none for `backup`]. For `watch` and `lock`, it limits each request. `bench` has its own time limits.
+    /// Command timeout, including retries [default: 5s, 1m for `set-config` and `--can-stop`, none
+    /// for `backup`]. For `watch` and `lock`, it applies to each request. `bench` has separate
+    /// timeouts.
     #[arg(
         long,
         global = true,
@@ -142,7 +144,7 @@ struct Arguments {
     )]
     timeout: Option<HumanDuration>,
 
-    /// Print every request to a node and its answer on standard error. Has no effect on `bench`.
+    /// Print every request and response to standard error. Has no effect on `bench`.
     #[arg(
         long,
         global = true,
@@ -161,7 +163,7 @@ struct Arguments {
         long,
         short_alias = 'w',
         alias = "write-out",
-        value_name = "FORM",
+        value_name = "FORMAT",
         value_enum,
         hide_possible_values = true,
         env = "RAFT_OUTPUT",
@@ -187,60 +189,60 @@ enum Command {
     Del(del::Del),
     /// Compare and swap: set a key only if it has the expected value.
     ///
-    /// Exits with 7 if the key has another value.
+    /// Exits with 7 if the key has a different value.
     Cas(cas::Cas),
-    /// Print keys and their values in the order of the keys.
+    /// Print keys and their values, sorted by key.
     ///
-    /// A tab stands between key and value. Backslashes, control characters and invalid UTF-8 are printed
-    /// as \\, \t, \n or \xNN.
+    /// Key and value are separated by a tab. Backslashes, control characters and invalid UTF-8 are
+    /// escaped as \\, \t, \n or \xNN.
     #[command(alias = "scan")]
     Range(range::Range),
-    /// Check conditions, and run several operations as one step.
+    /// Check conditions and run several operations atomically.
     ///
-    /// Prints the keys that `get` has found, like `range`. Exits with 7 if a condition does not hold.
+    /// Prints the keys found by `get`, like `range`. Exits with 7 if a condition does not hold.
     Txn(txn::TxnCommand),
-    /// Print the changes of a key, or of all keys with a prefix.
+    /// Watch a key, or all keys with a prefix, for changes.
     ///
-    /// A line has the revision, `put` or `del`, the key and the value, with tabs between them. If a node
-    /// fails, the watch continues at another node, without a gap or a duplicate.
+    /// Each line contains the revision, `put` or `del`, the key and the value, separated by tabs.
+    /// If a node fails, the watch resumes on another node, without gaps or duplicates.
     Watch(watch::WatchCommand),
-    /// Create, renew and end leases. A lease deletes its keys when it ends.
+    /// Grant, renew and revoke leases. Keys expire with their lease.
     #[command(subcommand)]
     Lease(lease::LeaseCommand),
-    /// Wait for a lock, and hold it while a command runs.
+    /// Acquire a lock and hold it while a command runs.
     ///
-    /// Exits with the code of the command, or with 4 if the lock was lost.
+    /// Exits with the command's exit code, or with 4 if the lock was lost.
     Lock(lock::LockCommand),
-    /// Append a log entry, or send a command to your own state machine.
+    /// Append a log entry, or send a command to a custom state machine.
     ///
-    /// Without --raw, the key-value store only counts the entry. With --raw, the command exits with 4 if
-    /// the state machine refuses the data. Every result exits with 0, also one that describes an error.
+    /// Without --raw, the key-value store only counts the entry. With --raw, exits with 4 if the
+    /// state machine rejects the data, and with 0 for any result, even one that describes an error.
     Propose(propose::Propose),
-    /// Send a query to your own state machine, and print its answer.
+    /// Query a custom state machine and print the response.
     ///
-    /// Exits with 4 if the state machine refuses the query.
+    /// Exits with 4 if the state machine rejects the query.
     Query(propose::Query),
-    /// Show the state and the problems of all nodes.
+    /// Show the status of all nodes, and any problems.
     ///
-    /// Exits with 0 if the cluster is healthy, 8 if it is degraded, 3 if no node answers.
+    /// Exits with 0 if the cluster is healthy, 8 if it is degraded, 3 if no node responds.
     Status(status::StatusCommand),
-    /// Show in one word for each node whether it is healthy.
+    /// Show each node's health in one word.
     ///
-    /// Exits like `status`.
+    /// Uses the same exit codes as `status`.
     Health(health::HealthCommand),
     /// Print the leader, its client address and its term.
     #[command(alias = "leader")]
     GetLeader(get_leader::GetLeader),
-    /// Compare the states of all nodes at the same index.
+    /// Compare the state hashes of all nodes at the same index.
     ///
-    /// Exits with 5 if they differ, 8 if a node does not answer, 3 if no node answers, 10 if the nodes
-    /// were never at the same index or no node listed the members.
+    /// Exits with 5 if they differ, 8 if a node does not respond, 3 if no node responds, 10 if the
+    /// nodes were never at the same index or no node listed the members.
     Hash(hash::HashCommand),
-    /// Print the members of the cluster and their addresses.
+    /// Print the cluster members and their addresses.
     GetConfig(get_config::GetConfig),
     /// Add, remove, promote or demote members.
     ///
-    /// Prints the differences, and returns when the change is committed.
+    /// Prints a diff, and waits for the change to be committed.
     SetConfig(Box<set_config::SetConfig>),
     /// List, add, remove, promote or demote members.
     #[command(subcommand, hide = true)]
@@ -248,15 +250,15 @@ enum Command {
     /// Same as `get-config` and `set-config`.
     #[command(subcommand, hide = true)]
     Config(member::ConfigCommand),
-    /// Transfer leadership, and return when the new leader is known.
+    /// Transfer leadership and wait for the new leader.
     TransferLeader(transfer_leader::TransferLeader),
-    /// Switch the cluster to the formats of a new version.
+    /// Upgrade the cluster to a new format version.
     Upgrade(upgrade::Upgrade),
-    /// Write all data to a file, for `raft-server restore`.
+    /// Back up all data to a file, for `raft-server restore`.
     Backup(backup::Backup),
-    /// Load the cluster, and report its speed and its outages.
+    /// Benchmark the cluster: throughput, latency and outages.
     Bench(Box<bench::BenchArguments>),
-    /// Read commands line by line, with one session and a history.
+    /// Run commands interactively, in one session and with history.
     Shell(shell::ShellCommand),
     #[command(after_help = "Examples:
   raft-client completions bash > /etc/bash_completion.d/raft-client
@@ -265,15 +267,15 @@ enum Command {
     Man(pages::ManPages),
 }
 
-/// What commands need besides their own arguments.
+/// State shared by all commands.
 struct Context {
     target: ClusterTarget,
     client: Client,
     /// The value of `--timeout`.
     timeout: Option<Duration>,
     format: Format,
-    /// Whether the commands come from a shell. Then standard input contains its lines, and no
-    /// value.
+    /// Whether commands come from the shell, in which case values cannot be read from standard
+    /// input.
     is_shell: bool,
 }
 
@@ -313,7 +315,7 @@ fn run_command_line() -> ExitCode {
                 complain(Failure::misuse_in_words(&error).trim_end());
                 return ProgramExit::Usage.into();
             }
-            // If printing fails, there is no other place to report it.
+            // There is nowhere left to report a failure to print.
             drop(error.print());
             return ExitCode::SUCCESS;
         }
@@ -332,7 +334,7 @@ fn run_command_line() -> ExitCode {
     }
 }
 
-/// The parser of the command line.
+/// Builds the command-line parser.
 fn program() -> clap::Command {
     format::with_output(without_empty_variables(Arguments::command())).arg(format::json_flag())
 }
@@ -354,7 +356,7 @@ fn run(arguments: Arguments, format: Format) -> Result<Done, Failure> {
         .build()
         .map_err(|error| Failure::internal(format!("could not start the runtime: {error}")))?;
     let done = runtime.block_on(dispatch(arguments, format));
-    // A running name lookup must not delay the end.
+    // A pending DNS lookup must not delay the exit.
     runtime.shutdown_timeout(Duration::ZERO);
     done
 }
@@ -369,7 +371,7 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
         if config.is_some() || !endpoints.is_empty() || has_credentials {
             let error =
                 "--client cannot be used with --config, --endpoints, --cert or --user".to_owned();
-            return Err(Failure::usage(error, Some("put the node's address into the command")));
+            return Err(Failure::usage(error, Some("put the node's address in the command")));
         }
         return Box::pin(bench.run(&ClusterTarget::default(), format)).await;
     }
@@ -387,8 +389,8 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
             _ => target.find_certificate(cert.as_deref())?,
         };
         if target.requires_tls && target.certificate.is_none() {
-            let hint = "name your certificate with --cert or RAFT_CERT";
-            return Err(Failure::usage("an https:// endpoint needs TLS".to_owned(), Some(hint)));
+            let hint = "specify your certificate with --cert or RAFT_CERT";
+            return Err(Failure::usage("an https:// endpoint requires TLS".to_owned(), Some(hint)));
         }
         target.login = target::find_login(user.as_deref(), password_file.as_deref())?;
         target.tracer = trace.then(|| trace::tracer(format));
@@ -396,10 +398,11 @@ async fn dispatch(arguments: Arguments, format: Format) -> Result<Done, Failure>
     };
     let timeout = timeout.map(|timeout| timeout.0);
     let target = match (connect(), &command) {
-        // The node of a stop hook stops as soon as the hook exits, whatever the exit code. So the
-        // hook tries again instead of failing.
+        // The node shuts down as soon as its stop hook exits, whatever the exit code, so the hook
+        // retries instead of failing.
         (Err(failure), Command::Health(health)) => {
-            let hook = health.stop_request()?.filter(|it| it.allows_shutdown).ok_or(failure)?;
+            let hook =
+                health.stop_request()?.filter(|request| request.allows_shutdown).ok_or(failure)?;
             return hook.run(format, timeout, connect).await;
         }
         (target, _) => target?,
@@ -425,7 +428,7 @@ impl Command {
         let writes = self.writes();
         context.client.set_needs_store(self.needs_store());
         let done = self.execute(context).await?;
-        // `cas` changes nothing if the key has another value.
+        // `cas` changes nothing if the comparison fails.
         let has_written = writes && done.code != ProgramExit::NotFound;
         let may_have_changed = done.may_have_changed || has_written;
         Ok(Done { may_have_changed, ..done })
@@ -464,7 +467,7 @@ impl Command {
 }
 
 impl Command {
-    /// Whether the command sends requests of the key-value store. `bench` has its own client.
+    /// Whether the command sends key-value requests. `bench` uses a separate client.
     fn needs_store(&self) -> bool {
         matches!(
             self,
@@ -514,12 +517,12 @@ impl Command {
     }
 }
 
-/// Limits for time options. In less time no request can succeed, and a longer time is certainly a
-/// mistake.
+/// Bounds for duration options. No request can succeed in less time, and anything longer is surely
+/// a typo.
 const WAIT_MIN: Duration = Duration::from_millis(1);
 const WAIT_MAX: Duration = Duration::from_hours(24 * 365);
 
-/// Parses a time limit.
+/// Parses a timeout.
 fn time_to_wait(text: &str) -> Result<HumanDuration, String> {
     let wait: HumanDuration = text.parse().map_err(|error: UnitError| error.to_string())?;
     if wait.0 < WAIT_MIN {

@@ -1,5 +1,5 @@
-//! The libraries of the program `raft-client` under one name: the client library [`raft_sdk`], and with the
-//! feature `bench` the load generator.
+//! Re-exports the libraries behind the `raft-client` binary: the client library [`raft_sdk`] and,
+//! with the `bench` feature, the load generator.
 //!
 //! ```no_run
 //! # async fn example() -> Result<(), raft_client::StoreError> {
@@ -10,7 +10,7 @@
 //! # }
 //! ```
 //!
-//! An application that needs only the client compiles less if it depends on `raft-sdk` itself.
+//! Applications that only need the client can depend on `raft-sdk` directly for a smaller build.
 
 #[cfg(feature = "bench")]
 pub use raft_bench as bench;

@@ -1,4 +1,4 @@
-//! The command line of the replicated store, including its load generator.
+//! The command-line client and load generator for the replicated store.
 
 mod cli;
 
@@ -7,8 +7,7 @@ use test_support as _;
 
 use std::process::ExitCode;
 
-/// The allocator must be fast, so that the load generator uses little CPU time beside the measured
-/// nodes.
+/// A fast allocator, so that the load generator takes little CPU time from the nodes under test.
 #[cfg(feature = "mimalloc")]
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -1,13 +1,13 @@
-//! Parses node ids and addresses from the command line.
+//! Parses node IDs and addresses from the command line.
 
 use raft_api::address;
 
-/// Distances of a node's client and HTTP ports from its peer port, unless the user names these
-/// ports.
+/// Default offsets of the client and HTTP ports from the peer port.
 const CLIENT_PORT_OFFSET: u16 = 100;
 const HTTP_PORT_OFFSET: u16 = 200;
 
-const EXAMPLE: &str = "write ID, ID=HOST:PORT or ID=PEER/CLIENT/HTTP, for example 4=127.0.0.1:7004";
+const EXAMPLE: &str =
+    "expected ID, ID=HOST:PORT or ID=PEER/CLIENT/HTTP, for example 4=127.0.0.1:7004";
 
 /// The addresses of a node, each as `host:port`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -15,7 +15,7 @@ pub(crate) struct Contact {
     pub(crate) peer: String,
     pub(crate) client: String,
     pub(crate) http: String,
-    /// Whether the user named only the peer address.
+    /// Whether the user specified only the peer address.
     pub(crate) is_derived: bool,
 }
 
@@ -45,9 +45,7 @@ impl Contact {
                 let (host, port) = host_and_port(peer)?;
                 let beside = |offset: u16| {
                     let port = port.checked_add(offset).ok_or_else(|| {
-                        format!(
-                            "port {port} is too high: the HTTP port of the node would be port + 200"
-                        )
+                        format!("port {port} is too high: the node's HTTP port would be port + 200")
                     })?;
                     Ok::<_, String>(format!("{host}:{port}"))
                 };
@@ -79,9 +77,9 @@ pub(crate) fn node_id(text: &str) -> Result<u64, String> {
     let digits = text.strip_prefix('n').unwrap_or(text);
     let plain = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
     match digits.parse() {
-        Ok(0) => Err("ids begin at 1".to_owned()),
+        Ok(0) => Err("IDs start at 1".to_owned()),
         Ok(id) if plain => Ok(id),
-        _ => Err(format!("invalid node id `{text}`: write, for example, 4 or n4")),
+        _ => Err(format!("invalid node ID `{text}`: expected an ID such as 4 or n4")),
     }
 }
 

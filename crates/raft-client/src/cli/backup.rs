@@ -1,4 +1,4 @@
-//! `backup`
+//! The `backup` command.
 
 mod folder;
 mod pipe;
@@ -19,34 +19,34 @@ use super::format::{Format, line};
 use super::{Context, Done, Failure, complain};
 
 const DETAILS: &str = "\
-The backup contains every write that was acknowledged before the command. A follower makes it, so the leader has \
-no additional work. The file contains all data of the cluster, and only its owner can read it.
+The backup contains every write that was acknowledged before the command. It is taken from a follower, to keep \
+load off the leader. The file contains all cluster data, and only its owner can read it.
 
-`raft-server inspect FILE` checks a backup, and `raft-server restore FILE` makes a new cluster from it.
+`raft-server inspect FILE` verifies a backup, and `raft-server restore FILE` creates a new cluster from it.
 
-The file gets its name only when it is complete, verified and on the disk. If the command is interrupted, a file \
-whose name ends with `.unfinished` can remain. The next backup to the same place replaces it.
+The file is renamed into place once it is complete, verified and durable. An interrupted command may leave a file \
+ending in `.unfinished`. The next backup to the same path replaces it.
 
-With `-`, standard output gets the backup and nothing else, and the report goes to standard error. If the transfer \
-breaks, the command fails, and `raft-server restore` refuses the incomplete output. A named pipe works in the same way.
+With `-`, only the backup is written to standard output, and the report goes to standard error. If the transfer \
+is cut short, the command fails, and `raft-server restore` rejects the truncated output. A named pipe works the same way.
 
-Without --timeout, the command has no time limit as long as data arrives.";
+Without --timeout, the command does not time out as long as data keeps arriving.";
 
-/// How long the client tries to find a node that can make the backup.
+/// Timeout for finding a node that can take the backup.
 const BEGIN_MAX: Duration = Duration::from_secs(30);
 
-/// How often the transfer is started, if the node that sends the backup fails.
+/// Maximum number of transfer attempts if the sending node fails.
 const TRANSFERS_MAX: usize = 3;
 
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = DETAILS)]
 pub(crate) struct Backup {
-    /// The new file, an existing directory, or `-` for standard output. In a directory, the name of the file is
-    /// made of the cluster's name and the time.
+    /// A new file, an existing directory, or `-` for standard output. In a directory, the file is
+    /// named after the cluster and the current time.
     #[arg(value_name = "FILE|DIR|-")]
     path: PathBuf,
 
-    /// Afterwards, keep the N newest backups of this cluster in the directory, and delete the older ones.
+    /// Retain only this cluster's N newest backups in the directory.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     keep: Option<u64>,
 }
@@ -58,11 +58,11 @@ struct BackupReport {
     index: u64,
     bytes: u64,
     deleted: Vec<PathBuf>,
-    /// Whether standard output has received the backup.
+    /// Whether the backup was written to standard output.
     is_on_stdout: bool,
 }
 
-/// Why a transfer ended early.
+/// Why a transfer failed.
 enum TransferFault {
     /// The node failed, so another node may succeed.
     Node(Fault),
@@ -93,9 +93,9 @@ impl Backup {
         let report = match context.timeout {
             None => working.await,
             Some(within) => timeout(within, working).await.unwrap_or_else(|_elapsed| {
-                let message = "the backup was not complete in time, so there is none".to_owned();
-                let hint = "use a longer --timeout, or none. `raft-client status` shows the nodes, and \
-                            whether a disk is full";
+                let message = "timed out: no backup was created".to_owned();
+                let hint = "increase or omit --timeout. `raft-client status` shows the nodes, and \
+                     whether a disk is full";
                 Err(Failure::new(ProgramExit::TimedOut, message, Some(hint)))
             }),
         }?;
@@ -108,7 +108,7 @@ impl Backup {
         Ok(Done::with(shown))
     }
 
-    /// Finds the mistakes that would otherwise be noticed only after the transfer.
+    /// Fails early on errors that would otherwise only surface after the transfer.
     fn check_file(&self) -> Result<(), Failure> {
         let path = self.path.display();
         if self.path.symlink_metadata().is_ok() {
@@ -131,9 +131,8 @@ impl Backup {
     async fn write_pipe(&self, context: &Context) -> Result<BackupReport, Failure> {
         let mut pipe = BackupPipe::open(&self.path).await?;
         if pipe.is_stdout && context.is_shell {
-            let message =
-                "in the shell, standard output has the results of all commands".to_owned();
-            return Err(Failure::usage(message, Some("name a file")));
+            let message = "in the shell, standard output is shared by all commands".to_owned();
+            return Err(Failure::usage(message, Some("specify a file")));
         }
         let mut transfers = 0;
         loop {
@@ -164,8 +163,8 @@ impl Backup {
             let node = stream.node();
             let index = stream.index();
             let bytes = stream.bytes();
-            // Clusters of the same name can share a directory, so the names contain the first half
-            // of the cluster's random id.
+            // Clusters with the same name may share a directory, so file names include the first
+            // half of the random cluster ID.
             let cluster = format!("{}-{:08x}", stream.cluster(), stream.cluster_id() >> 32);
             let target = if is_dir {
                 self.path.join(folder::unfinished_name(&cluster))
@@ -199,7 +198,7 @@ impl TransferFault {
         match self {
             Self::Node(fault) => {
                 let message = format!("n{node} did not send the whole backup: {fault}");
-                let hint = "`raft-client status` shows the nodes. Then repeat the command";
+                let hint = "check the nodes with `raft-client status`, then retry";
                 Failure::new(ProgramExit::Refused, message, Some(hint))
             }
             Self::File(path, error) => write_failure(&path, &error),
@@ -207,7 +206,7 @@ impl TransferFault {
     }
 }
 
-/// Writes the parts of a backup as they arrive. Returns when the file is verified and durable.
+/// Writes backup chunks as they arrive. Returns once the file is verified and durable.
 async fn receive(mut stream: BackupStream, target: &Path) -> Result<UnfinishedFile, TransferFault> {
     let file_fault = |error| TransferFault::File(target.to_owned(), error);
     let mut file = UnfinishedFile::create(target).map_err(file_fault)?;
@@ -223,8 +222,9 @@ fn request_failure(error: ClientError) -> Failure {
         ClientError::Failed(Failed { kind: FailedKind::Rejected, reasons, .. })
             if reasons.iter().all(is_old) =>
         {
-            let message = "the nodes run an older program, which cannot make backups".to_owned();
-            let hint = "restart every node with the new program first, one after the other";
+            let message =
+                "the nodes are running an older version that does not support backups".to_owned();
+            let hint = "do a rolling upgrade of all nodes first";
             Failure::new(ProgramExit::Refused, message, Some(hint))
         }
         _ => error.into(),
@@ -232,8 +232,8 @@ fn request_failure(error: ClientError) -> Failure {
 }
 
 fn exists(path: &Path) -> Failure {
-    let hint = "name a new file, or a directory: there, each backup gets its own name";
-    Failure::usage(format!("{} exists already", path.display()), Some(hint))
+    let hint = "specify a new file, or a directory to have each backup named automatically";
+    Failure::usage(format!("{} already exists", path.display()), Some(hint))
 }
 
 fn write_failure(path: &Path, error: &io::Error) -> Failure {
@@ -266,7 +266,7 @@ impl BackupReport {
         }
         let deleted = deleted.iter().map(|old| format!("deleted {}\n", old.display()));
         let text = format!(
-            "{} has all writes up to entry {index} ({bytes} bytes, from n{node})\n",
+            "{} contains all writes up to entry {index} ({bytes} bytes, from n{node})\n",
             path.display()
         );
         (text + &deleted.collect::<String>()).into()

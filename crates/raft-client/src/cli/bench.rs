@@ -1,4 +1,4 @@
-//! The command `bench`.
+//! The `bench` command.
 
 mod baselines;
 mod explain;
@@ -33,11 +33,11 @@ pub(crate) use options::BenchArguments;
 use options::BenchCommand;
 use screen::{Screen, View};
 
-/// If a run is interrupted, its current operations get this much time to end.
+/// Grace period for in-flight operations when a run is interrupted.
 const DRAIN: Duration = Duration::from_secs(5);
 
 impl BenchArguments {
-    /// Whether the command runs a load. Its subcommands only read files.
+    /// Whether the command runs a workload. Its subcommands only read files.
     pub(crate) fn runs(&self) -> bool {
         self.command.is_none()
     }
@@ -57,7 +57,7 @@ impl BenchArguments {
         let mut signals = Signals::new()?;
         let done = Box::pin(self.measure(target, plan, extras, &mut signals, format)).await;
 
-        // With `--clean`, the bench deletes its keys, even after a failed run.
+        // `--clean` deletes the keys even after a failed run.
         let Some(written) = written else { return done };
         let within = self.wait();
         let options = Options { operation_timeout: within, attempt_timeout: within / 4, ..options };
@@ -65,14 +65,14 @@ impl BenchArguments {
             deleted = written.delete(system, options, target.certificate.clone(), target.login.clone()) => match deleted {
                 Ok(0) => return done,
                 Ok(count) => {
-                    say(format, "note", &format!("deleted the keys of this run: {count}"));
+                    say(format, "note", &format!("deleted this run's keys: {count}"));
                     return done;
                 }
                 Err(why) => (why, ProgramExit::NotAllDone),
             },
             () = signals.next() => ("interrupted".to_owned(), ProgramExit::Interrupted),
         };
-        say(format, "warning", &format!("*** keys of this run remain below bench/: {why} ***"));
+        say(format, "warning", &format!("*** keys from this run remain under bench/: {why} ***"));
         done.map(|done| Done { code: done.code.max(code), ..done })
     }
 
@@ -90,20 +90,20 @@ impl BenchArguments {
         warn_of_replacement(&plan, format);
         let goal = live::Goal { requests: plan.requests, duration: plan.duration };
         if self.tui() && !std::io::stderr().is_terminal() {
-            let hint = "without --tui, the bench writes a line each second";
-            let message = "--tui needs a terminal on standard error".to_owned();
+            let hint = "without --tui, the benchmark prints one line per second";
+            let message = "--tui requires a terminal on standard error".to_owned();
             return Err(Failure::usage(message, Some(hint)));
         }
 
         let mut bench = tokio::select! {
             bench = self.prepare(target, options, plan.clone(), extras) => bench?,
             () = signals.next() => {
-                let note = Some("interrupted before the measurement began".to_owned());
+                let note = Some("interrupted before the measurement started".to_owned());
                 return Ok(Done { note, code: ProgramExit::Interrupted, ..Done::default() });
             }
         };
         bench.open_history().map_err(|error| {
-            Failure::usage(format!("could not open the file of --history: {error}"), None)
+            Failure::usage(format!("could not open the --history file: {error}"), None)
         })?;
         warn_of_debug_builds(&bench, format);
         warn_of_overrun(&bench, format);
@@ -127,7 +127,7 @@ impl BenchArguments {
             never = progress => match never {},
             never = handle_signals(signals, &stop_handle, &region, notice_format) => match never {},
         };
-        drop(region); // The report takes the place of the progress.
+        drop(region); // The report replaces the progress display.
         signals.keys = None; // The shell needs the terminal again.
 
         if let Some(wrong) = summary.wrong_client() {
@@ -168,7 +168,7 @@ impl BenchArguments {
         bench.map_err(|error| self.to_failure(error))
     }
 
-    /// Opens the full screen of `--tui`, which also reads the keyboard.
+    /// Opens the TUI, which also reads the keyboard.
     fn open_screen(&self, bench: &Bench, signals: &mut Signals) -> Result<Screen, Failure> {
         signals.keys = keys::Keys::open();
         Screen::open(self.view(bench), signals.keys.as_ref())
@@ -177,14 +177,14 @@ impl BenchArguments {
 }
 
 impl BenchArguments {
-    /// The data for the full screen.
+    /// The data shown in the TUI.
     fn view(&self, bench: &Bench) -> View {
         View::new(bench.cluster().name.clone(), self.interval(), Box::new(bench.watch_faults()))
     }
 }
 
-/// The report as JSON, and the note that follows it if the run has a problem. `missed` is the remark
-/// about missed faults.
+/// The report as JSON, and the note that follows it if the run has a problem. `missed` is the
+/// remark about missed faults.
 fn json_report(
     summary: &Summary,
     evaluation: &Evaluation,
@@ -197,7 +197,7 @@ fn json_report(
     Ok((as_json(summary)?, (!is_well).then(|| evaluation.text.clone())))
 }
 
-/// Prints the report. Its reader may stall, so a signal ends this wait too.
+/// Prints the report. The reader may stall, so a signal can interrupt this too.
 async fn print(report: String, signals: &mut Signals) -> Result<ProgramExit, Failure> {
     let printed = tokio::task::spawn_blocking(move || emit(report.as_bytes()));
     tokio::select! {
@@ -209,12 +209,12 @@ async fn print(report: String, signals: &mut Signals) -> Result<ProgramExit, Fai
     }
 }
 
-/// The error object for programs if the run does not end well.
+/// The machine-readable error for an unsuccessful run.
 fn failure(verdict: ProgramExit, summary: &Summary, evaluation: &Evaluation) -> Value {
     let unsuccessful = summary.failed + summary.unknown + summary.dropped;
     let (kind, message) = match verdict {
         ProgramExit::Unsafe => {
-            ("unsafe", "acknowledged writes are lost, or reads returned wrong values".to_owned())
+            ("unsafe", "acknowledged writes were lost, or reads returned wrong values".to_owned())
         }
         ProgramExit::Interrupted => ("interrupted", "the run was interrupted".to_owned()),
         ProgramExit::TooSlow => {
@@ -226,8 +226,8 @@ fn failure(verdict: ProgramExit, summary: &Summary, evaluation: &Evaluation) -> 
         }
         _ => ("not_saved", "the files could not be written".to_owned()),
     };
-    let unmet = summary.expectations.iter().filter(|it| !it.kept);
-    let unmet = unmet.map(|it| format!("{}: {}", it.what, it.measured));
+    let unmet = summary.expectations.iter().filter(|expectation| !expectation.kept);
+    let unmet = unmet.map(|expectation| format!("{}: {}", expectation.what, expectation.measured));
     let details: Vec<String> = summary.forgotten.iter().cloned().chain(unmet).collect();
     let message = [&[message][..], &details].concat().join("; ");
     json!({
@@ -277,19 +277,19 @@ fn run_command(
     }
 }
 
-/// Signals and keys that end the program.
+/// Signals and keys that terminate the process.
 struct Signals {
     interrupt: Signal,
     terminate: Signal,
-    /// `None` if the program was started with SIGHUP ignored, as under `nohup`. It then keeps
-    /// ignoring it.
+    /// `None` if the process was started with SIGHUP ignored, as under `nohup`. It then stays
+    /// ignored.
     hangup: Option<Signal>,
-    /// The keyboard, while the program shows the full screen.
+    /// The keyboard, while the TUI is open.
     keys: Option<keys::Keys>,
     requests: StopRequests<Request>,
 }
 
-/// Ways to ask the program to stop.
+/// The source of a shutdown request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Request {
     Interrupt,
@@ -345,9 +345,9 @@ impl Signals {
     }
 }
 
-/// Obeys signals. The first signal stops the load. The second signal, or the end of a time limit,
-/// gives up the operations that are still under way. Later signals end the verification. If only
-/// the verification is left, the first signal ends it.
+/// Handles graceful shutdown. The first signal stops the workload. A second signal, or a timeout,
+/// abandons the operations still in flight. Later signals cancel verification. If only verification
+/// remains, the first signal cancels it.
 async fn handle_signals(
     signals: &mut Signals,
     stop_handle: &StopHandle,
@@ -359,7 +359,7 @@ async fn handle_signals(
         stop_handle.leave();
         return std::future::pending().await;
     }
-    let words = "interrupted: waiting for open operations. Interrupt again to give them up";
+    let words = "interrupted: waiting for pending operations. Interrupt again to abandon them";
     match notice_format {
         Some(Format::Json) => say(Format::Json, "note", words),
         Some(_) => complain(&region.replace_with(words)),
@@ -381,7 +381,8 @@ async fn handle_signals(
     std::future::pending().await
 }
 
-/// Raises the limit for open files as far as possible. If it is still too low, the error of a connection says so.
+/// Raises the open file limit to the hard limit. If that is still too low, the connection error
+/// says so.
 fn allow_many_connections() {
     if let Ok((_, hard)) = getrlimit(Resource::RLIMIT_NOFILE) {
         setrlimit(Resource::RLIMIT_NOFILE, hard, hard).ok();
@@ -392,7 +393,7 @@ fn warn_of_strange_endpoints(bench: &Bench, format: Format) {
     for addr in bench.strange_endpoints() {
         let name = &bench.cluster().name;
         let what =
-            format!("no member of cluster {name} has the address {addr}, so it gets no reads");
+            format!("no member of cluster {name} has the address {addr}, so it receives no reads");
         say(format, "warning", &format!("*** {what} ***"));
     }
 }
@@ -405,14 +406,14 @@ fn warn_of_debug_builds(bench: &Bench, format: Format) {
         (false, true) => "THIS CLIENT IS A DEBUG BUILD",
         (false, false) => return,
     };
-    say(format, "warning", &format!("*** {what}. Use --release for true figures. ***"));
+    say(format, "warning", &format!("*** {what}. Use --release for valid results. ***"));
 }
 
 fn warn_of_replacement(plan: &Plan, format: Format) {
     let is_there = |path: &PathBuf| path.metadata().is_ok_and(|metadata| metadata.len() > 0);
     if let Some(path) = plan.history.as_ref().filter(|path| is_there(path)) {
         let path = path.display();
-        say(format, "warning", &format!("*** this run replaces the history in {path} ***"));
+        say(format, "warning", &format!("*** this run overwrites the history in {path} ***"));
     }
 }
 
@@ -426,8 +427,8 @@ fn warn_of_overrun(bench: &Bench, format: Format) {
             format,
             "warning",
             &format!(
-                "*** the warm-up took {took:.1} s instead of {wanted:.1} s, because operations had to wait. The \
-                 report does not include this time. -w 0s turns the warm-up off. ***"
+                "*** the warm-up took {took:.1} s instead of {wanted:.1} s, because operations \
+                 stalled. The report does not include this time. -w 0s disables the warm-up. ***"
             ),
         );
     }

@@ -11,18 +11,18 @@ use bytes::Bytes;
 use super::failure::COMMAND_LIMIT;
 use super::{Context, Failure};
 
-/// Reads the value that an argument describes: `-` means all of standard input, `@FILE` means the
-/// contents of a file, and `@@` begins a value with `@`.
+/// Resolves a value argument: `-` reads standard input, `@FILE` reads a file, and `@@` escapes a
+/// leading `@`.
 pub(crate) fn value_of(argument: OsString, context: &Context) -> Result<Bytes, Failure> {
     let argument = bytes_of(argument);
     match argument.split_first() {
         Some((b'-', [])) if context.is_shell => {
-            let hint = "write the value itself, or read it from a file with @FILE";
+            let hint = "pass the value directly, or read it from a file with @FILE";
             let message = "the shell reads its commands from standard input".to_owned();
             Err(Failure::usage(message, Some(hint)))
         }
         Some((b'-', [])) if super::closed_input::is_closed() => {
-            let hint = "write '' for an empty value";
+            let hint = "use '' for an empty value";
             Err(Failure::usage("standard input is closed".to_owned(), Some(hint)))
         }
         Some((b'-', [])) => all_of(io::stdin().lock(), "standard input"),
@@ -31,7 +31,7 @@ pub(crate) fn value_of(argument: OsString, context: &Context) -> Result<Bytes, F
             let path = Path::new(OsStr::from_bytes(path));
             let file = File::open(path).map_err(|error| {
                 let message = format!("could not open `{}`: {error}", path.display());
-                Failure::usage(message, Some("write @@ for a value that begins with @"))
+                Failure::usage(message, Some("use @@ for a value that starts with @"))
             })?;
             all_of(file, &format!("`{}`", path.display()))
         }
@@ -45,7 +45,7 @@ fn all_of(source: impl Read, name: &str) -> Result<Bytes, Failure> {
     // Read one byte more than the limit, to detect that the value is too long.
     match source.take(bound as u64 + 1).read_to_end(&mut data) {
         Ok(read) if bound < read => Err(Failure::usage(
-            format!("{name} has more than {bound} bytes, the maximum of a value"),
+            format!("{name} exceeds the maximum value size of {bound} bytes"),
             Some(COMMAND_LIMIT),
         )),
         Ok(_) => Ok(data.into()),
@@ -76,15 +76,15 @@ pub(crate) fn printable(bytes: &[u8]) -> String {
     shown
 }
 
-/// The most bytes of a key or value that a message shows.
+/// Keys and values in messages are truncated to this many bytes.
 const SHOWN_MAX: usize = 64;
 
-/// The beginning of a key or value, short enough for a message.
+/// A key or value, truncated for a message.
 pub(crate) fn shortened(bytes: &[u8]) -> String {
     if bytes.len() <= SHOWN_MAX {
         return printable(bytes);
     }
-    // Do not cut within a character: in UTF-8, up to three bytes `10xxxxxx` follow its first byte.
+    // Truncate at a character boundary, skipping up to three UTF-8 continuation bytes (`10xxxxxx`).
     let begins_character = |place: &usize| bytes[*place] & 0xc0 != 0x80;
     let end = (SHOWN_MAX - 3..=SHOWN_MAX).rev().find(begins_character).unwrap_or(SHOWN_MAX);
     format!("{}… ({} bytes)", printable(&bytes[..end]), bytes.len())
@@ -95,8 +95,7 @@ pub(crate) fn quoted(key: &[u8]) -> String {
     format!("`{}`", shortened(key))
 }
 
-/// Formats a value that is printed alone. On a terminal and in the shell, a line break follows it.
-/// A file gets only the value.
+/// Formats a bare value. Appends a newline on a terminal and in the shell, but not for a file.
 pub(crate) fn value_alone(value: &[u8], context: &Context) -> Vec<u8> {
     let mut data = value.to_vec();
     if context.is_shell || io::stdout().is_terminal() {

@@ -1,4 +1,4 @@
-//! The command `cas`.
+//! The `cas` command.
 
 use std::ffi::OsString;
 
@@ -15,8 +15,8 @@ pub(crate) struct Cas {
     key: OsString,
     /// The expected value. `-`, `@FILE` and `@@` have the same meaning as in the new value.
     old: OsString,
-    /// The new value. `-` reads it from standard input, `@FILE` from a file; `@@` stands for a single @
-    /// at its beginning. Write `--` before a value that begins with a dash.
+    /// The new value. `-` reads standard input, `@FILE` reads a file, and `@@` escapes a leading @.
+    /// Use `--` before a value that starts with a dash.
     new: OsString,
 }
 

@@ -1,8 +1,7 @@
-//! Finds out whether the program was started with a closed standard input.
+//! Detects whether the process was started with standard input closed.
 //!
-//! Before `main`, the standard library opens `/dev/null` in place of a closed standard input, and
-//! then it looks empty. So this module looks earlier: the system calls the functions in the section
-//! `.init_array` first.
+//! Before `main`, the standard library reopens a closed standard input as `/dev/null`, which makes
+//! it look empty. This module checks earlier, from an `.init_array` constructor.
 
 use std::os::fd::BorrowedFd;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,12 +18,12 @@ static PROBE: extern "C" fn() = probe;
 
 #[expect(unsafe_code, reason = "the descriptor may be closed, and there is no safe way to say so")]
 extern "C" fn probe() {
-    // SAFETY: the system only looks the number up, and nothing keeps the descriptor.
+    // SAFETY: the kernel only looks up the number, and the descriptor is not retained.
     let input = unsafe { BorrowedFd::borrow_raw(0) };
     IS_CLOSED.store(fcntl_getfd(input) == Err(Errno::BADF), Ordering::Relaxed);
 }
 
-/// Whether standard input was closed when the program started.
+/// Whether standard input was closed at startup.
 pub(super) fn is_closed() -> bool {
     IS_CLOSED.load(Ordering::Relaxed)
 }

@@ -1,4 +1,4 @@
-//! The state of a cluster at one moment, for commands that poll the cluster before each step.
+//! A point-in-time view of the cluster, for commands that poll before each step.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -12,34 +12,34 @@ use tokio::time::Instant;
 use super::format::Format;
 use super::say;
 
-/// The time limit for finding the leader in one poll.
+/// Timeout for finding the leader in one poll.
 pub(super) const POLL_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A follower is not healthy if the leader has not heard from it for longer than this. A command
 /// that stops or removes a node needs a stricter limit than `status`.
 const HEARD_MAX: Duration = SILENCE_MAX.checked_div(2).unwrap();
 
-/// A reason to wait is printed when it has lasted for this time.
+/// A reason for waiting is printed once it has persisted this long.
 const NOTE_AFTER: Duration = Duration::from_secs(1);
 
-/// What a node says about itself.
+/// A node's self-reported state.
 #[derive(Clone, Debug, Default)]
 pub(super) struct NodeAnswer {
     pub(super) status: StatusResponse,
     pub(super) identity: NodeIdentity,
 }
 
-/// The members, and the answer of their leader.
+/// The membership and the leader's response.
 #[derive(Debug)]
 pub(super) struct LeaderView {
     pub(super) configuration: Configuration,
     pub(super) answer: NodeAnswer,
 }
 
-/// The answers of the nodes.
+/// The responses from all nodes.
 #[derive(Debug, Default)]
 pub(super) struct ClusterView {
-    /// By client address. They are more recent than the answer of the leader.
+    /// Keyed by client address. These are more recent than the leader's response.
     pub(super) nodes: BTreeMap<String, Result<NodeAnswer, Fault>>,
     pub(super) leader: Option<LeaderView>,
 }
@@ -66,16 +66,20 @@ impl LeaderView {
     }
 
     pub(super) fn voters(&self) -> Vec<&Member> {
-        self.configuration.members.iter().filter(|it| it.role == MemberRole::Voter).collect()
+        self.configuration
+            .members
+            .iter()
+            .filter(|member| member.role == MemberRole::Voter)
+            .collect()
     }
 
-    /// The time since the leader has heard from this member.
+    /// The time since the leader last heard from this member.
     pub(super) fn silence(&self, id: u64) -> Duration {
         let peer = self.answer.status.peers.iter().find(|peer| peer.id == id);
         Duration::from_millis(peer.map_or(0, |peer| peer.heard_ms))
     }
 
-    /// Whether the node receives the log from this leader, or is the leader.
+    /// Whether the node is replicating from this leader, or is the leader.
     pub(super) fn is_followed_by(&self, node: &NodeAnswer) -> bool {
         let own = &self.answer.status;
         let status = &node.status;
@@ -86,7 +90,7 @@ impl LeaderView {
 }
 
 impl ClusterView {
-    /// Asks the endpoints of the client, and the members that they know.
+    /// Queries the client's endpoints, and the members that they report.
     pub(super) async fn take(client: &Client) -> Self {
         let mut view = Self::default();
         view.ask(client, client.options().endpoints.iter().cloned().collect()).await;
@@ -97,7 +101,7 @@ impl ClusterView {
             view.leader = LeaderView::of(client).await;
         }
 
-        // Ask the nodes again, so that their answers are newer than the leader's.
+        // Query the nodes again, so that their responses are newer than the leader's.
         if let Some(leader) = &view.leader {
             let members = leader.configuration.members.iter().map(|member| &member.client);
             let addrs = view.nodes.keys().chain(members);
@@ -121,26 +125,27 @@ impl ClusterView {
         self.nodes.values().flatten()
     }
 
-    /// Whether some node knows a leader.
+    /// Whether any node reports a leader.
     pub(super) fn has_followers(&self) -> bool {
         self.answers().any(|node| node.status.leader_id != 0 && !node.status.removed)
     }
 
-    /// The answer of this node, or the reason why there is none.
+    /// This node's response, or the reason why there is none.
     pub(super) fn answer_of(&self, node: &Member) -> Result<&NodeAnswer, String> {
         let id = node.id;
         let addr = &node.client;
         match self.nodes.get(addr) {
             Some(Ok(answer)) if answer.status.node_id == id => Ok(answer),
             Some(Ok(answer)) => {
-                Err(format!("n{} answers at {addr}, not n{id}", answer.status.node_id))
+                Err(format!("the node at {addr} is n{}, not n{id}", answer.status.node_id))
             }
-            Some(Err(fault)) => Err(format!("n{id} does not answer at {addr} ({fault})")),
+            Some(Err(fault)) => Err(format!("n{id} is not responding at {addr} ({fault})")),
             None => Err(format!("the client address of n{id} is unknown")),
         }
     }
 
-    /// Whether the member follows the leader, has all committed entries on its disk, and can store more.
+    /// Whether the member follows the leader, has persisted all committed entries, and has disk
+    /// space left.
     pub(super) fn is_healthy(&self, member: &Member) -> bool {
         let Some(leader) = &self.leader else { return false };
         let Ok(node) = self.answer_of(member) else { return false };
@@ -150,16 +155,16 @@ impl ClusterView {
     }
 }
 
-/// Tells the user why a command waits, once for each reason that lasts.
+/// Reports why a command is waiting. Reasons are debounced, and printed only once.
 #[derive(Debug, Default)]
 pub(super) struct WaitNotes {
-    /// The current reason, and since when it holds.
+    /// The current reason, and when it first appeared.
     current: Option<(String, Instant)>,
     printed: String,
 }
 
 impl WaitNotes {
-    /// Returns for how long the reason has been the same.
+    /// Returns how long the reason has been unchanged.
     pub(super) fn note(&mut self, format: Format, reason: &str) -> Duration {
         self.current.take_if(|(current, _)| current != reason);
         let (_, since) = self.current.get_or_insert_with(|| (reason.to_owned(), Instant::now()));
@@ -172,7 +177,7 @@ impl WaitNotes {
     }
 }
 
-/// Views for the tests of the commands.
+/// Fixtures for the command tests.
 #[cfg(test)]
 pub(super) mod samples {
     use raft_api::pb::PeerStatus;
@@ -185,9 +190,9 @@ pub(super) mod samples {
         Member { id, role: MemberRole::Voter, peer, client, http }
     }
 
-    /// A cluster whose leader is n1. Each letter describes a node, beginning with n1: a `H`ealthy voter, a
-    /// voter that is `B`ehind, `D`own, `E`mpty, or of a `F`oreign cluster, or a `L`earner. Nodes with small
-    /// letters are no members: `e`mpty, `d`own, `r`emoved, or `f`oreign.
+    /// A cluster led by n1. Each letter describes a node, starting with n1: a `H`ealthy voter, a
+    /// voter that is `B`ehind, `D`own, `E`mpty or from a `F`oreign cluster, or a `L`earner.
+    /// Lower-case letters are non-members: `e`mpty, `d`own, `r`emoved or `f`oreign.
     pub(crate) fn view(nodes: &str) -> ClusterView {
         let mut view = ClusterView::default();
         let mut members = Vec::new();
@@ -217,7 +222,8 @@ pub(super) mod samples {
             view.nodes.insert(voter(id).client, answer);
         }
         for node in view.nodes.values_mut().flatten().filter(|node| node.has_data()) {
-            node.identity.members = members.iter().map(|it| (it.id, it.client.clone())).collect();
+            node.identity.members =
+                members.iter().map(|member| (member.id, member.client.clone())).collect();
         }
         if nodes.starts_with('H') {
             let mut answer = view.answer_of(&voter(1)).unwrap().clone();

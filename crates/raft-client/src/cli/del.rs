@@ -1,4 +1,4 @@
-//! The command `del`.
+//! The `del` command.
 
 use std::ffi::OsString;
 
@@ -11,13 +11,13 @@ use super::{Context, Done, Failure, bytes_of, quoted};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Del {
-    /// The key. Write `--` before a key that begins with a dash.
+    /// The key. Use `--` before a key that starts with a dash.
     #[arg(required_unless_present = "all")]
     key: Option<OsString>,
-    /// Delete all keys that begin with KEY in one step, and print their number. KEY must not be empty.
+    /// Atomically delete all keys that start with KEY, and print the count. KEY must not be empty.
     #[arg(long)]
     prefix: bool,
-    /// Delete all keys of the store.
+    /// Delete all keys in the store.
     #[arg(long, conflicts_with_all = ["key", "prefix"])]
     all: bool,
 }
@@ -44,7 +44,7 @@ impl Del {
     }
 }
 
-/// Deletes the keys with this prefix. The empty prefix stands for `--all`.
+/// Deletes the keys with this prefix. An empty prefix means `--all`.
 async fn delete_many(prefix: Bytes, context: &Context) -> Result<Done, Failure> {
     let keys = if prefix.is_empty() { Keys::all() } else { Keys::prefix(prefix.clone()) };
     let outcome = context.client.delete_keys(keys).await;

@@ -1,7 +1,6 @@
-//! A small terminal for tests. It understands the control sequences that this program uses outside
-//! the full screen.
+//! A minimal terminal emulator for tests. It supports the control sequences used outside the TUI.
 
-/// The screen of a terminal with any number of lines.
+/// A terminal screen of unlimited height.
 #[derive(Debug)]
 pub(crate) struct Emulator {
     columns: usize,
@@ -69,7 +68,7 @@ impl Emulator {
                 self.lines[self.row + 1..].fill(Vec::new());
             }
             'm' => (), // A colour.
-            other => panic!("the emulator does not know {other}"),
+            other => panic!("unsupported control sequence {other}"),
         }
     }
 }

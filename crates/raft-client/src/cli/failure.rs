@@ -1,4 +1,4 @@
-//! The errors of commands, with their messages, hints and exit codes.
+//! Command errors, with their messages, hints and exit codes.
 
 use std::fmt;
 use std::path::Path;
@@ -12,40 +12,40 @@ use raft_sdk::{
 };
 use serde_json::{Value, json};
 
-/// The error of a command, with the further fields of its JSON.
+/// A command error, with the additional fields for JSON output.
 #[derive(Debug)]
 pub(crate) struct Failure {
     pub(crate) base: exit::Failure,
-    /// The kind of the error, for programs.
+    /// The machine-readable error kind.
     kind: &'static str,
-    /// Whether a write may have been done nevertheless.
+    /// Whether a write may have taken effect anyway.
     is_unknown: bool,
-    /// Whether to keep this hint if the user named no cluster. Otherwise [`no_cluster_hint`]
+    /// Whether to keep this hint if no cluster was specified. Otherwise [`no_cluster_hint`]
     /// replaces it.
     keeps_hint: bool,
-    /// The last answer or error of each node, if it explains the error.
+    /// The last response or error from each node, if relevant.
     reasons: Reasons,
 }
 
-/// The hint if there is none that fits better.
+/// The fallback hint.
 const SEE_HELP: &str = "see `--help`";
 
 /// The last line of the parser's messages.
 const HELP: &str = "For more information, try '--help'.";
 
-/// The hint about the limits of keys and values.
-const LIMITS: &str = "a key can have 1 to 4096 bytes, and a value up to 8 MiB. The setting \
-    `raft.command_max` of the servers limits the whole write: by default to 4 MiB";
+/// The hint about key and value size limits.
+const LIMITS: &str = "keys can be 1 to 4096 bytes, and values up to 8 MiB. The server setting `raft.command_max` \
+     limits the total write size (4 MiB by default)";
 
 /// The hint about the limit that applies to every state machine.
 pub(crate) const COMMAND_LIMIT: &str =
-    "the setting `raft.command_max` of the servers limits a write: by default to 4 MiB";
+    "the server setting `raft.command_max` limits the write size (4 MiB by default)";
 
-/// The hint if a command for the key-value store meets another state machine.
+/// The hint if a key-value command is run against a custom state machine.
 const OTHER_STATE_MACHINE: &str =
     "`raft-client propose --raw DATA` and `raft-client query DATA` work with any state machine";
 
-/// The hint if the user named no cluster and no node answered.
+/// The hint if no cluster was specified and no node responded.
 pub(crate) fn no_cluster_hint() -> String {
     no_cluster_hint_in(Path::new(""))
 }
@@ -59,7 +59,8 @@ fn no_cluster_hint_in(dir: &Path) -> String {
         format!("{tried}. `{SCRIPT} start` starts a cluster there")
     } else {
         format!(
-            "{tried}. Name the cluster with --endpoints or --config, or start `raft-server --dev`"
+            "{tried}. Specify the cluster with --endpoints or --config, or start `raft-server \
+             --dev`"
         )
     }
 }
@@ -77,7 +78,7 @@ impl Failure {
         Self::new(ProgramExit::Usage, message, hint.or(Some(SEE_HELP)))
     }
 
-    /// The parser's message for people. Its advice becomes the hint in the last line.
+    /// Formats a parser error as human-readable text. Its tips become the hint on the last line.
     pub(crate) fn misuse_in_words(error: &clap::Error) -> String {
         let message = error.to_string();
         let Some(message) = message.trim_end().strip_suffix(HELP) else { return message };
@@ -119,13 +120,13 @@ impl Failure {
         Self::usage(what.join(" "), variable.as_deref().or(other_command(error)).or(advice))
     }
 
-    /// Converts the error of a request for any state machine, to which the limits of keys do not apply.
+    /// Converts the error from a raw state machine request, to which key limits do not apply.
     pub(super) fn of_state_machine(error: ClientError) -> Self {
         let ClientError::Failed(Failed { kind, reasons, .. }) = &error else { return error.into() };
         let refusal = reasons.iter().find(|(_, fault)| fault.kind == FaultKind::Invalid);
         match (kind, refusal) {
             (FailedKind::Invalid, Some((_, fault))) => {
-                let message = format!("the state machine refused it: {}", fault.detail);
+                let message = format!("the state machine rejected it: {}", fault.detail);
                 Self { base: exit::Failure::new(ProgramExit::Refused, message), ..error.into() }
             }
             (FailedKind::TooLarge, _) => Self::from(error).with_hint(COMMAND_LIMIT.to_owned()),
@@ -133,23 +134,23 @@ impl Failure {
         }
     }
 
-    /// Marks the error as one after which the change may still take effect.
+    /// Marks the outcome as unknown: the change may still take effect.
     pub(super) fn of_unknown_outcome(self) -> Self {
         Self { is_unknown: true, ..self }
     }
 
     /// Marks the error as one that occurred after the command had changed something.
     pub(super) fn after_a_change(self) -> Self {
-        let hint = "the change was made, and only its result is missing: do not repeat the command";
+        let hint = "the change was made, and only its output was lost: do not retry the command";
         self.of_unknown_outcome().with_hint(hint.to_owned())
     }
 
-    /// Adds the last answer or error of each node.
+    /// Attaches the last response or error from each node.
     pub(crate) fn because(self, reasons: Reasons) -> Self {
         Self { reasons, ..self }
     }
 
-    /// The error as an object for programs.
+    /// The error as a JSON object.
     pub(crate) fn json(&self) -> Value {
         let node = |(addr, fault): (&str, &Fault)| json!({ "addr": addr, "kind": fault.kind.name(), "detail": fault.detail });
         json!({
@@ -164,7 +165,7 @@ impl Failure {
         })
     }
 
-    /// Replaces the hint, because the user named no cluster.
+    /// Replaces the hint, because no cluster was specified.
     pub(crate) fn without_a_target(self) -> Self {
         if self.base.code != ProgramExit::NotReady || self.keeps_hint {
             return self;
@@ -177,7 +178,7 @@ impl Failure {
         Self { base: self.base.hint(hint), ..self }
     }
 
-    /// Replaces the hint to `--help`, which is no command of the shell.
+    /// Replaces a hint to use `--help`, which is not a shell command.
     pub(crate) fn in_shell(self, command: &str) -> Self {
         if self.base.hint.as_deref() != Some(SEE_HELP) {
             return self;
@@ -185,7 +186,7 @@ impl Failure {
         self.with_hint(format!("`help {command}` explains the command"))
     }
 
-    /// Replaces the hint, and keeps it even if the user named no cluster.
+    /// Replaces the hint, and keeps it even if no cluster was specified.
     pub(crate) fn with_final_hint(self, hint: &str) -> Self {
         Self { keeps_hint: true, ..self.with_hint(hint.to_owned()) }
     }
@@ -210,8 +211,8 @@ impl From<exit::Failure> for Failure {
     }
 }
 
-const NOT_UNDERSTOOD: &str = "check that client and server have the same version. For your own state machine, use \
-    `raft-client propose --raw DATA` and `raft-client query DATA`";
+const NOT_UNDERSTOOD: &str = "check that the client and server versions match. For a custom state machine, use \
+     `raft-client propose --raw DATA` and `raft-client query DATA`";
 
 impl From<ClientError> for Failure {
     fn from(error: ClientError) -> Self {
@@ -225,56 +226,61 @@ impl From<ClientError> for Failure {
             ClientError::Failed(Failed { kind, after, reasons }) => match kind {
                 FailedKind::OutOfBounds => (ProgramExit::Usage, LIMITS),
                 FailedKind::TooLarge => (ProgramExit::Refused, LIMITS),
-                // The client has checked the limits. So the node has another version, or does not name its
-                // state machine.
+                // The client has checked the limits, so the node is running a different version, or
+                // does not report its state machine.
                 FailedKind::Invalid => (ProgramExit::Refused, NOT_UNDERSTOOD),
                 _ if meets_other_services(reasons) => (
                     ProgramExit::NotReady,
-                    "use the client port of the node. In a local cluster, node 1 has the peer port \
-                     7001 and the client port 7101",
+                    "use the node's client port. In a local cluster, node 1 has peer port 7001 \
+                     and client port 7101",
                 ),
                 FailedKind::NoCluster | FailedKind::NoLeader
                     if is_timeout_too_short(*after, reasons) =>
                 {
                     (
                         ProgramExit::NotReady,
-                        "the time was too short for an answer: use a longer --timeout",
+                        "the timeout was too short for a response: use a longer --timeout",
                     )
                 }
                 FailedKind::NoCluster | FailedKind::NoLeader if have_other_name(reasons) => (
                     ProgramExit::NotReady,
-                    "the nodes serve a cluster with another name. If it is the right cluster, use its cluster \
-                     file, or correct `cluster.name` in your file. Otherwise correct the addresses",
+                    "the nodes belong to a cluster with a different name. If it is the right \
+                     cluster, use its cluster file, or correct `cluster.name` in yours. Otherwise \
+                     correct the addresses",
                 ),
                 FailedKind::NoCluster => (
                     ProgramExit::NotReady,
-                    "start the cluster, for example with `scripts/local-cluster.sh start` or `chaos-ctl up`, or \
-                     give its addresses with --endpoints or --config. If all these nodes were replaced by others, name one of those with --endpoints",
+                    "start the cluster, for example with `scripts/local-cluster.sh start` or \
+                     `chaos-ctl up`, or specify its addresses with --endpoints or --config. If \
+                     all these nodes have been replaced, pass a new one with --endpoints",
                 ),
                 FailedKind::NoLeader if reasons.have_cause(FaultCause::FailedLeader) => (
                     ProgramExit::NotReady,
-                    "the nodes name a leader that does not answer this client. Either it has just failed, or this \
-                     machine cannot reach it: other nodes forward only reads and writes. `raft-client status` shows the nodes",
+                    "the nodes report a leader that is not responding to this client. Either it \
+                     has just failed, or it is unreachable from this machine: other nodes forward \
+                     only reads and writes. `raft-client status` shows the nodes",
                 ),
                 FailedKind::NoLeader => (
                     ProgramExit::NotReady,
-                    "a majority of the nodes must run, have their data, and reach each other. `raft-client status` \
-                     shows what is missing",
+                    "a quorum of nodes must be running, have their data, and be able to reach \
+                     each other. `raft-client status` shows what is missing",
                 ),
                 FailedKind::Unserved => (
                     ProgramExit::TimedOut,
-                    "nothing was done. `raft-client status` shows the nodes, and whether a disk or the quota is full",
+                    "the request had no effect. `raft-client status` shows the nodes, and whether \
+                     a disk or the quota is full",
                 ),
                 FailedKind::Rejected => (ProgramExit::Refused, hint_for_refusal(reasons)),
             },
             ClientError::Unknown(Unknown { session_lost: true, .. }) => (
                 ProgramExit::TimedOut,
-                "read the current value before you repeat the write: a repetition is a second write. A session \
-                 expires after an hour without a write. If this one was in use, a node's clock may be wrong",
+                "read the current value before retrying, or the write may be applied twice. A \
+                 session expires after an hour without a write. If this one was in use, a node's \
+                 clock may be wrong",
             ),
             ClientError::Unknown(_) => (
                 ProgramExit::TimedOut,
-                "read the current value before you repeat the write: a repetition is a second write. \
+                "read the current value before retrying, or the write may be applied twice. \
                  `raft-client status` shows the nodes, and whether a disk or the quota is full",
             ),
         };
@@ -297,7 +303,8 @@ impl From<StoreError> for Failure {
                 ProgramExit::Refused,
                 "compacted",
                 Some(
-                    "read the current keys instead, as `watch --initial` does. `storage.history` limits the history of a node",
+                    "read the current keys instead, as `watch --initial` does. `storage.history` \
+                     limits how much history a node retains",
                 ),
             ),
             StoreError::FutureRevision => (ProgramExit::Refused, "future_revision", None),
@@ -309,9 +316,7 @@ impl From<StoreError> for Failure {
             StoreError::LeaseLost => (
                 ProgramExit::Refused,
                 "lease_lost",
-                Some(
-                    "`raft-client status` shows the nodes. A longer time to live survives longer outages",
-                ),
+                Some("`raft-client status` shows the nodes. A longer TTL survives longer outages"),
             ),
             _ => (ProgramExit::Usage, "invalid", Some(SEE_HELP)),
         };
@@ -319,7 +324,8 @@ impl From<StoreError> for Failure {
     }
 }
 
-/// The failure if the client has sent nothing, because the cluster does not run the key-value store.
+/// The failure if the client has sent nothing, because the cluster does not run the key-value
+/// store.
 fn other_state_machine(error: &ClientError) -> Option<Failure> {
     let ClientError::Failed(Failed { reasons, .. }) = error else { return None };
     let is_other = |addr| reasons.cause(addr) == Some(FaultCause::OtherStateMachine);
@@ -329,18 +335,18 @@ fn other_state_machine(error: &ClientError) -> Option<Failure> {
     Some(Failure { kind: "other_state_machine", ..failure.because(reasons.clone()) })
 }
 
-/// Whether the client gave up before a node could have answered.
+/// Whether the client gave up before a node could have responded.
 fn is_timeout_too_short(after: Duration, reasons: &Reasons) -> bool {
     after < ANSWER_TIME_MIN && reasons.iter().all(|(_, fault)| fault.kind == FaultKind::TimedOut)
 }
 
-/// The hint for words that users of etcd type. The parser's advice would mislead them.
+/// The hint for `etcdctl` commands and flags, where the parser's suggestion would be misleading.
 fn other_command(error: &clap::Error) -> Option<&'static str> {
     let word = error.get(ContextKind::InvalidSubcommand).or(error.get(ContextKind::InvalidArg))?;
     match word.to_string().as_str() {
         "elect" => Some("`lock NAME --value VALUE -- COMMAND` runs a command as the leader"),
-        "--consistency" => Some("reads are linearizable, unless they have `--stale`"),
-        "compact" | "compaction" => Some("the nodes drop old history by themselves"),
+        "--consistency" => Some("reads are linearizable unless you pass `--stale`"),
+        "compact" | "compaction" => Some("the nodes compact their history automatically"),
         _ => None,
     }
 }
@@ -351,13 +357,13 @@ fn variable_hint(error: &clap::Error) -> Option<String> {
     let Some(ContextValue::String(value)) = error.get(ContextKind::InvalidValue) else {
         return None;
     };
-    let has_it = |name: &&str| std::env::var(name).is_ok_and(|it| it == *value);
+    let has_it = |name: &&str| std::env::var(name).is_ok_and(|actual| actual == *value);
     let variable = ["RAFT_TIMEOUT", "RAFT_OUTPUT", "RAFT_TRACE"].into_iter().find(has_it)?;
     let is_typed = std::env::args_os().any(|word| word.to_string_lossy().ends_with(value.as_str()));
     (!is_typed).then(|| format!("the value comes from the environment variable {variable}"))
 }
 
-/// Whether all nodes that answered serve a cluster with another name than the user's cluster.
+/// Whether all responding nodes report an unexpected cluster name.
 fn have_other_name(reasons: &Reasons) -> bool {
     let mut answers = reasons.iter().filter(|(_, fault)| fault.kind.is_answer()).peekable();
     answers.peek().is_some()
@@ -365,32 +371,35 @@ fn have_other_name(reasons: &Reasons) -> bool {
 }
 
 /// The hint if the nodes belong to different clusters.
-const SEVERAL_CLUSTERS: &str = "a node that is started without --join can form its own cluster with the same \
-    name. `raft-client status` shows the nodes of each cluster, and what to do. To choose a cluster, name only \
-    its nodes with --endpoints";
+const SEVERAL_CLUSTERS: &str = "a node started without --join can bootstrap a separate cluster with the same name. \
+     `raft-client status` shows the nodes in each cluster, and what to do. To choose a cluster, \
+     list only its nodes in --endpoints";
 
-/// A distant or busy cluster may need longer than this to answer.
+/// A cross-region or busy cluster may take longer than this to respond.
 const ANSWER_TIME_MIN: Duration = Duration::from_millis(100);
 
-/// The hint if the server refused the request.
+/// The hint if the server rejected the request.
 fn hint_for_refusal(reasons: &Reasons) -> &'static str {
     if reasons.have_cause(FaultCause::OverQuota) {
-        "delete data, or raise `storage.quota` and `storage.memory` in the cluster file and restart the nodes one at a time"
+        "delete data, or raise `storage.quota` and `storage.memory` in the cluster file and do a \
+         rolling restart"
     } else if reasons.have_cause(FaultCause::Denied) {
-        "the section `access` of the cluster file lists the rights of each client, and `etcdctl user get` the roles of a user. \
-         With authentication, a certificate that `access` does not list, also `admin`, is the user of its name"
+        "the cluster file's `access` section lists each client's permissions, and `etcdctl user \
+         get` shows a user's roles. With authentication enabled, a certificate not listed in \
+         `access`, even `admin`, maps to the user of the same name"
     } else if reasons.have_cause(FaultCause::Credentials) {
-        "give the right user with --user, and its password with --password-file or RAFT_PASSWORD"
+        "specify the correct user with --user, and the password with --password-file or \
+         RAFT_PASSWORD"
     } else if reasons.have_cause(FaultCause::PeerPort) {
-        "use the address for clients: `client` in the cluster file, by default with port 7100 + id"
+        "use the client address: `client` in the cluster file, by default on port 7100 + ID"
     } else if reasons.have_cause(FaultCause::UntrustedNode) {
-        "the node needs a valid certificate for this cluster, such as n1.crt for n1, and the file of \
-         --cert needs the client's certificate, its key and the authority of the node together"
+        "the node needs a valid certificate for this cluster, such as n1.crt for n1, and the \
+         --cert file must contain the client certificate, its key and the node's CA certificate"
     } else if reasons.have_cause(FaultCause::Certificate) {
-        "`raft-server certs NAME` creates the certificate of a client. If the client has one, copy its \
-         newest version. The log of the node has the exact reason"
+        "`raft-server certs NAME` creates a client certificate. If the client already has one, \
+         copy the latest version. The node's logs show the exact reason"
     } else {
-        "check that client and server have the same version"
+        "check that the client and server versions match"
     }
 }
 

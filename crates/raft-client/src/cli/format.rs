@@ -1,4 +1,4 @@
-//! The output formats, and which commands have which of them.
+//! Output formats, and which commands support them.
 
 use bytes::Bytes;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
@@ -11,12 +11,12 @@ use super::Failure;
 /// The output format of a command.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Format {
-    /// Text for people.
+    /// Human-readable text.
     #[default]
     Text,
     /// Columns with a header.
     Table,
-    /// A JSON object, or with --watch one on each line. Times are whole microseconds.
+    /// A JSON object, or one per line with --watch. Times are in whole microseconds.
     Json,
     /// Only the value, the index or the address.
     Raw,
@@ -79,7 +79,7 @@ impl Format {
 pub(crate) enum RequestedFormat {
     /// Requested on the command line.
     Explicit(Format),
-    /// Requested by the environment variable. Applies only if the command has this format.
+    /// Requested by the environment variable. Applies only if the command supports this format.
     FromEnvironment(Format),
     Nothing,
 }
@@ -88,8 +88,8 @@ fn formats(path: &str) -> Option<&'static [Format]> {
     FORMATS.iter().find(|(name, _)| *name == path).map(|(_, formats)| *formats)
 }
 
-/// Adds `--json` and `--output` to each command that has several formats. They are no global arguments,
-/// because the formats differ.
+/// Adds `--json` and `--output` to each command with several formats. They cannot be global
+/// arguments, because the formats differ.
 pub(crate) fn with_output(command: Command) -> Command {
     with_output_at(command, "")
 }
@@ -126,7 +126,7 @@ fn output(formats: &'static [Format]) -> Arg {
         .short('o')
         .long("output")
         .alias("write-out")
-        .value_name("FORM")
+        .value_name("FORMAT")
         .help("Output format")
         .long_help("Output format [default: text]")
         .help_heading(None)
@@ -137,9 +137,9 @@ fn output(formats: &'static [Format]) -> Arg {
         }))
 }
 
-/// The requested format. An option after the command has priority over the same option before it.
+/// The requested format. An option after the command overrides the same option before it.
 pub(crate) fn requested_format(matches: &ArgMatches) -> RequestedFormat {
-    // Some commands do not have these arguments. In a shell, they can only stand after the command.
+    // Some commands do not have these arguments. In the shell, they can only follow the command.
     let own = match (matches.try_get_one(JSON), matches.try_get_one::<Format>(ID)) {
         (Ok(Some(&true)), _) => RequestedFormat::Explicit(Format::Json),
         (_, Ok(Some(format))) if matches.value_source(ID) == Some(ValueSource::EnvVariable) => {
@@ -152,7 +152,7 @@ pub(crate) fn requested_format(matches: &ArgMatches) -> RequestedFormat {
     below.filter(|below| *below != RequestedFormat::Nothing).unwrap_or(own)
 }
 
-/// The format in which the command must answer.
+/// The output format to use.
 pub(crate) fn chosen(matches: &ArgMatches, otherwise: Format) -> Result<Format, Failure> {
     let mut path = String::new();
     let mut level = matches;
@@ -175,7 +175,7 @@ pub(crate) fn chosen(matches: &ArgMatches, otherwise: Format) -> Result<Format, 
             let hint = match formats(&path) {
                 Some(formats) => {
                     let names: Vec<_> = formats.iter().map(|format| format.name()).collect();
-                    format!("it supports the formats {}", names.join(", "))
+                    format!("supported formats: {}", names.join(", "))
                 }
                 None => format!("`raft-client {path} --help` shows its options"),
             };
@@ -187,8 +187,8 @@ pub(crate) fn chosen(matches: &ArgMatches, otherwise: Format) -> Result<Format, 
     }
 }
 
-/// Whether these arguments request JSON, although the parser rejects them. The parser cannot tell: it
-/// stops at the first mistake, and `--output` may follow later.
+/// Whether arguments that failed to parse request JSON. The parser cannot tell: it stops at the
+/// first error, and `--output` may come later.
 pub(crate) fn words_ask_for_json(words: &[std::ffi::OsString]) -> bool {
     let mut before = None;
     let mut asked = None;
@@ -258,7 +258,7 @@ pub(crate) fn receipt_json(receipt: &raft_sdk::Receipt) -> Value {
     })
 }
 
-/// The result of a write in the requested format. `text` is the result for people.
+/// The result of a write in the requested format. `text` is the human-readable version.
 pub(crate) fn written(
     format: Format,
     what: &str,

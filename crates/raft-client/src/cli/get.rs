@@ -1,4 +1,4 @@
-//! The command `get`.
+//! The `get` command.
 
 use std::ffi::OsString;
 
@@ -14,9 +14,9 @@ use super::{Context, Done, Failure, bytes_of, quoted, value_alone};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Get {
-    /// The key. Write `--` before a key that begins with a dash.
+    /// The key. Use `--` before a key that starts with a dash.
     key: OsString,
-    /// Print all keys that begin with KEY with their values, like `range`, but from one revision.
+    /// Print all keys that start with KEY and their values, like `range`, but at a single revision.
     #[arg(long)]
     prefix: bool,
     #[command(flatten)]

@@ -1,4 +1,4 @@
-//! The command `get-config`.
+//! The `get-config` command.
 
 use raft_console::exit::ProgramExit;
 use raft_console::table::table;
@@ -59,9 +59,8 @@ fn yaml(configuration: &Configuration, outdated_by: Option<u64>) -> Result<Done,
         ));
     }
     if configuration.is_joint {
-        let message =
-            "a change of the members is in progress, which a cluster file cannot describe";
-        let hint = Some("repeat the command when the change is finished");
+        let message = "a membership change is in progress, which a cluster file cannot describe";
+        let hint = Some("retry once the change is complete");
         return Err(Failure::new(ProgramExit::Refused, message.to_owned(), hint));
     }
     let (voters, others): (Vec<&Member>, Vec<&Member>) =
@@ -88,7 +87,7 @@ fn text(configuration: &Configuration) -> String {
     format!("{table}cluster {cluster}   term {term}{joint}\n")
 }
 
-/// `outdated_by` is the removed node that reported this configuration, if no member answered.
+/// `outdated_by` is the removed node that reported this configuration, if no member responded.
 fn json(configuration: &Configuration, outdated_by: Option<u64>) -> Value {
     let Configuration { cluster, members, is_joint, leader, term } = configuration;
     let members: Vec<_> = members.iter().map(member_json).collect();

@@ -1,4 +1,4 @@
-//! The command `get-leader`.
+//! The `get-leader` command.
 
 use std::time::{Duration, SystemTime};
 
@@ -11,19 +11,19 @@ use tokio::time::{Instant, sleep_until};
 use super::format::{Format, line};
 use super::{Context, Done, Failure, emit, time_to_wait};
 
-/// Interval at which `--watch` asks for the leader.
+/// Poll interval for `--watch`.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// If a leader does not answer for this time, `--watch` reports that there is no leader.
+/// `--watch` reports no leader once the leader has been unresponsive for this long.
 const SILENCE: Duration = Duration::from_millis(700);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct GetLeader {
-    /// Wait up to this long for a leader that answers itself [default: wait for --timeout, until any
-    /// node names the leader].
+    /// Wait up to this long for the leader itself to respond [default: wait up to --timeout for any
+    /// node to report a leader].
     #[arg(long, value_name = "TIME", value_parser = time_to_wait)]
     wait: Option<HumanDuration>,
-    /// Print a line with the time whenever the leader changes, or there is no leader any more.
+    /// Print a timestamped line whenever the leader changes or is lost.
     #[arg(long)]
     watch: bool,
 }
@@ -65,7 +65,7 @@ fn with_timeout(context: &Context, operation_timeout: Duration) -> Client {
     Client::with_certificate(options, context.target.certificate.clone())
 }
 
-/// The leader, if it confirms that it leads.
+/// The leader, if it confirms its leadership.
 async fn confirmed_leader(client: &Client) -> Result<LeaderInfo, ClientError> {
     let known = client.configuration().await?;
     let addr = match known.member(known.leader) {
@@ -75,7 +75,7 @@ async fn confirmed_leader(client: &Client) -> Result<LeaderInfo, ClientError> {
     Ok(LeaderInfo { node: known.leader, addr, term: known.term })
 }
 
-/// Prints every change of the leader, until the reader of standard output closes it.
+/// Prints every leader change until standard output is closed.
 async fn watch(context: &Context) -> Result<Done, Failure> {
     let client = with_timeout(context, SILENCE);
     // The last printed state. `Some(None)` means that there was no leader.

@@ -1,10 +1,10 @@
-//! Captures of the terminal views, in `tests/screens`. `UPDATE_GOLDENFILES=1` accepts new ones.
+//! Golden files for the terminal views, in `tests/screens`. `UPDATE_GOLDENFILES=1` updates them.
 
 use std::io::Write as _;
 
 use goldenfile::Mint;
 
-/// Compares a screen with the capture of this name.
+/// Compares a screen with the named golden file.
 pub(crate) fn check(name: &str, screen: &str) {
     let mut mint = Mint::new("tests/screens");
     let mut file = mint.new_goldenfile(format!("{name}.txt")).unwrap();

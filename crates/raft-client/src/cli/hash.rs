@@ -1,8 +1,8 @@
-//! The command `hash`: compares the states of all nodes.
+//! The `hash` command: compares the states of all nodes.
 //!
-//! A node reports the hash of its current state only. So the client asks all nodes repeatedly,
-//! until it has seen all of them at the same index. Without writes this happens soon, under load
-//! only by chance. If the state machine has a digest, the hash includes it.
+//! A node only reports the hash of its current state, so the client polls until it has seen all
+//! nodes at the same index. This is quick on an idle cluster, but a matter of luck under load. If
+//! the state machine has a digest, the hash includes it.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -35,9 +35,9 @@ struct SeenHashes {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum HashComparison {
-    /// No node answers.
+    /// No node responded.
     NoAnswer,
-    /// Only one node answers.
+    /// Only one node responded.
     OneAnswer,
     /// No node has applied an entry.
     NothingApplied,
@@ -59,12 +59,12 @@ impl SeenHashes {
     fn record(&mut self, report: &StatusResponse) {
         self.nodes.insert(report.node_id);
         let divergence = self.hashes.record(report);
-        self.differ_at = self.differ_at.or(divergence.map(|it| it.index));
+        self.differ_at = self.differ_at.or(divergence.map(|divergence| divergence.index));
     }
 
-    /// Whether the command judges by these hashes, which include digests, and not by the `plain`
-    /// hashes. Nodes with an older program may have no digest. These hashes then count only if they
-    /// show a difference among the other nodes.
+    /// Whether these hashes, which include digests, take precedence over the `plain` ones. Older
+    /// nodes may have no digest. In that case these hashes only count if they show that the other
+    /// nodes diverge.
     fn outranks(&self, plain: &Self) -> bool {
         let is_complete = !self.nodes.is_empty() && self.nodes == plain.nodes;
         plain.differ_at.is_none() && (is_complete || self.differ_at.is_some())
@@ -124,8 +124,8 @@ impl HashCommand {
         if !foreign_addrs.is_empty() {
             let foreign_addrs = foreign_addrs.join(", ");
             words = format!(
-                "{words}. Not compared, because of another cluster: {foreign_addrs}. `raft-client status` shows the \
-                 clusters"
+                "{words}. Not compared (different cluster): {foreign_addrs}. `raft-client status` \
+                 shows the clusters"
             );
         }
         let rows = rows(&survey, seen, finding);
@@ -141,8 +141,8 @@ impl HashCommand {
 const UNKNOWN_MEMBERS: &str =
     "inconclusive: no node listed the members in time, so some may be missing here";
 
-const NO_COMMON_INDEX: &str = "not compared: the nodes were never at the same index when they answered. `raft-client status` \
-                     shows whether a node lags. If none does, try again with less load, or with a longer --timeout";
+const NO_COMMON_INDEX: &str = "not compared: the nodes never responded at the same index. `raft-client status` shows \
+     whether a node is lagging. If not, retry under less load, or with a longer --timeout";
 
 fn judge(seen: &SeenHashes, finding: HashComparison, all: usize) -> (String, ProgramExit) {
     let answered = seen.nodes.len();
@@ -153,14 +153,14 @@ fn judge(seen: &SeenHashes, finding: HashComparison, all: usize) -> (String, Pro
             ("the cluster has only one node".to_owned(), ProgramExit::Done)
         }
         HashComparison::OneAnswer => {
-            (format!("not compared: only one of {all} nodes answers"), ProgramExit::Degraded)
+            (format!("not compared: only one of {all} nodes responded"), ProgramExit::Degraded)
         }
         HashComparison::NothingApplied => (
             "not compared: no node has applied an entry yet".to_owned(),
             if_all(ProgramExit::Inconclusive),
         ),
         HashComparison::Equal { index } => {
-            let some = || format!("the {answered} of {all} nodes that answer");
+            let some = || format!("the {answered} of {all} nodes that responded");
             let who = if answered == all { format!("all {all} nodes") } else { some() };
             let what = "applied the same entries with the same results";
             (format!("{who} {what} up to index {index}"), if_all(ProgramExit::Done))
@@ -178,7 +178,7 @@ struct NodeHash {
     addr: String,
     /// The index and the hash.
     state: Option<(u64, u64)>,
-    /// Why the node did not answer.
+    /// Why the node did not respond.
     why: Option<String>,
 }
 
@@ -194,7 +194,8 @@ fn rows(survey: &Survey, seen: &SeenHashes, finding: HashComparison) -> Vec<Node
             let (_, hash) = seen.hashes.at(index).find(|(node, _)| Some(*node) == id)?;
             Some((index, hash))
         });
-        let last = node.status.as_ref().ok().map(|it| (it.applied_index, it.state_hash));
+        let last =
+            node.status.as_ref().ok().map(|status| (status.applied_index, status.state_hash));
         let why = node.status.as_ref().err().map(ToString::to_string);
         NodeHash { id, addr: node.addr.clone(), state: at_compared.or(last), why }
     };
@@ -240,7 +241,7 @@ fn json(rows: &[NodeHash], finding: HashComparison, words: &str) -> Value {
 mod tests {
     use super::*;
 
-    /// Node id, index and hash.
+    /// Node ID, index and hash.
     type Sample = (u64, u64, u64);
 
     fn seen(looks: &[Sample]) -> SeenHashes {

@@ -1,4 +1,4 @@
-//! The command `health`.
+//! The `health` command.
 
 mod can_stop;
 
@@ -14,24 +14,24 @@ use super::{Context, Done, Failure};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct HealthCommand {
-    /// Wait until the cluster can spare this node, for a restart [default ID: `RAFT_ID`].
+    /// Wait until this node can be restarted without losing quorum [default ID: `RAFT_ID`].
     ///
-    /// Exits with 0 when the other voters are a healthy majority, or when waiting would not help. Stop the
-    /// node within 30 s: for this time, the same command for other nodes counts it as stopped.
+    /// Exits with 0 when the other voters form a healthy quorum, or when waiting would not help.
+    /// Stop the node within 30 s: that is how long --can-stop for other nodes treats it as stopped.
     #[arg(long, value_name = "ID", value_parser = node_id)]
     #[expect(clippy::option_option, reason = "the option and its value are both optional")]
     can_stop: Option<Option<u64>>,
 
-    /// With --can-stop, for a hook: do not hold up the shutdown of the whole cluster.
+    /// With --can-stop in a stop hook: do not block a full cluster shutdown.
     ///
-    /// The command also ends after 40 s in which all healthy voters wait to stop with this option. If it
-    /// cannot read its cluster file or its certificate, it tries again until its timeout.
+    /// Also exits once all healthy voters have been waiting with this option for 40 s. If the
+    /// cluster file or certificate is unreadable, retries until the timeout.
     #[arg(long, requires = "can_stop", hide_short_help = true)]
     allow_shutdown: bool,
 }
 
 impl HealthCommand {
-    /// Returns the request of `--can-stop`, if the command has this option.
+    /// Returns the `--can-stop` request, if any.
     pub(super) fn stop_request(&self) -> Result<Option<StopRequest>, Failure> {
         let Some(id) = self.can_stop else { return Ok(None) };
         let is_own = id.is_none();
@@ -59,12 +59,12 @@ impl HealthCommand {
     }
 }
 
-/// The node that runs in the same environment.
+/// The local node's ID, from the environment.
 fn own_id() -> Result<u64, Failure> {
-    let hint = Some("write --can-stop ID, or set RAFT_ID");
+    let hint = Some("use --can-stop ID, or set RAFT_ID");
     let id = std::env::var("RAFT_ID").unwrap_or_default();
     if id.is_empty() {
-        return Err(Failure::usage("--can-stop needs the id of a node".to_owned(), hint));
+        return Err(Failure::usage("--can-stop requires a node ID".to_owned(), hint));
     }
     node_id(&id).map_err(|why| Failure::usage(format!("RAFT_ID: {why}"), hint))
 }
@@ -96,9 +96,9 @@ fn health_of_nodes(survey: &Survey, verdict: &ClusterVerdict) -> Vec<NodeHealth>
                 let problems = verdict.problems.iter().filter(|problem| problem.node == id);
                 let mut why: Vec<&str> = problems.map(|problem| &*problem.text).collect();
                 if report.leader_id == 0 {
-                    why.push("it knows no leader");
+                    why.push("it has no leader");
                 } else if verdict.leader != Some((report.leader_id, report.term)) {
-                    why.push("it does not follow the leader of the latest term");
+                    why.push("it is not following the leader of the latest term");
                 }
                 (if why.is_empty() { "ready" } else { "degraded" }, why.join("; "))
             }
@@ -110,7 +110,7 @@ fn health_of_nodes(survey: &Survey, verdict: &ClusterVerdict) -> Vec<NodeHealth>
 
 fn nodes(survey: &Survey, verdict: &ClusterVerdict) -> String {
     let rows = health_of_nodes(survey, verdict).into_iter();
-    let rows = rows.map(|it| [name(it.id), it.addr, it.word.to_owned(), it.why]);
+    let rows = rows.map(|node| [name(node.id), node.addr, node.word.to_owned(), node.why]);
     table(["NODE", "ADDRESS", "HEALTH", ""], rows)
 }
 

@@ -1,4 +1,4 @@
-//! The command `lease`.
+//! The `lease` command.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -13,9 +13,9 @@ use super::{Context, Done, Failure, time_to_wait};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum LeaseCommand {
-    /// Create a lease, and print its id for `put --lease`.
+    /// Create a lease, and print its ID for `put --lease`.
     Grant {
-        /// How long the lease lasts after its grant and after each renewal, such as 30s or 1h.
+        /// The TTL, counted from the grant and from each renewal, such as 30s or 1h.
         #[arg(value_parser = time_to_live)]
         ttl: Duration,
     },
@@ -23,36 +23,36 @@ pub(crate) enum LeaseCommand {
     ///
     /// Exits with 4 if the lease is revoked, or if the cluster does not renew it in time.
     KeepAlive {
-        /// The id of the lease.
+        /// The lease ID.
         #[arg(value_parser = lease_id)]
         id: LeaseId,
         /// Renew the lease once, and exit.
         #[arg(long)]
         once: bool,
     },
-    /// End a lease, and delete its keys.
+    /// Revoke a lease and delete its keys.
     Revoke {
-        /// The id of the lease.
+        /// The lease ID.
         #[arg(value_parser = lease_id)]
         id: LeaseId,
     },
-    /// Print the remaining time of a lease, and its keys.
+    /// Print a lease's remaining TTL and its keys.
     #[command(alias = "timetolive")]
     Ttl {
-        /// The id of the lease.
+        /// The lease ID.
         #[arg(value_parser = lease_id)]
         id: LeaseId,
     },
-    /// Print the ids of all leases.
+    /// Print the IDs of all leases.
     List,
 }
 
-/// Parses the id of a lease.
+/// Parses a lease ID.
 pub(crate) fn lease_id(text: &str) -> Result<LeaseId, &'static str> {
-    text.parse().or(Err("write the hexadecimal id that `lease grant` has printed"))
+    text.parse().or(Err("expected the hexadecimal ID printed by `lease grant`"))
 }
 
-/// Parses a time to live. A plain number means seconds, as in `etcdctl`.
+/// Parses a TTL. A plain number means seconds, as in `etcdctl`.
 pub(crate) fn time_to_live(text: &str) -> Result<Duration, String> {
     let unit = if text.parse::<u64>().is_ok() { "s" } else { "" };
     time_to_wait(&format!("{text}{unit}")).map(|HumanDuration(ttl)| ttl)
@@ -104,7 +104,7 @@ impl LeaseCommand {
                 let ttl = status.ttl;
                 let mut text = format!("{}s of {}s left\n", remaining.as_secs(), ttl.as_secs());
                 for key in &status.keys {
-                    writeln!(text, "{}", cell(key)).expect("a string takes any text");
+                    writeln!(text, "{}", cell(key)).expect("writing to a string cannot fail");
                 }
                 let keys: Vec<Value> = status.keys.iter().map(|key| bytes_json(key)).collect();
                 let more = json!({ "ttl_us": micros(ttl), "remaining_us": micros(remaining), "keys": keys });

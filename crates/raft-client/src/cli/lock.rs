@@ -1,4 +1,4 @@
-//! The command `lock`.
+//! The `lock` command.
 
 mod job;
 
@@ -19,7 +19,7 @@ use super::format::{Format, line, object, pair_json};
 use super::lease::time_to_live;
 use super::{Context, Done, Failure, bytes_of, quoted, say, time_to_wait, value_alone, value_of};
 
-/// After this time, a user at a terminal learns that the command waits.
+/// Delay before a waiting notice is shown on a terminal.
 const QUIET: Duration = Duration::from_secs(1);
 
 #[derive(Debug, clap::Args)]
@@ -27,21 +27,21 @@ const QUIET: Duration = Duration::from_secs(1);
     override_usage = "raft-client lock [OPTIONS] <NAME> -- <COMMAND>...\n       raft-client lock <NAME> --holder"
 )]
 #[command(after_long_help = "\
-The command gets the fencing token in RAFT_LOCK_REVISION, and the lock's key in RAFT_LOCK_KEY. If the lock \
-is lost or the command exits, all its processes get SIGTERM, and soon afterwards SIGKILL. If raft-client \
-itself gets SIGKILL, only the command's main process ends with it.
+The command receives the fencing token in RAFT_LOCK_REVISION, and the lock's key in RAFT_LOCK_KEY. If the lock \
+is lost or the command exits, all its processes receive SIGTERM, shortly followed by SIGKILL. If raft-client \
+itself receives SIGKILL, only the command's main process is killed with it.
 
 Examples:
   raft-client lock backup -- tar czf /backup/home.tgz /home
   raft-client lock scheduler --value \"$HOSTNAME\" -- ./scheduler
   raft-client lock scheduler --holder")]
 pub(crate) struct LockCommand {
-    /// The name of the lock. Its keys begin with NAME/, and no other key may begin so.
+    /// The lock name. No other keys may use the prefix NAME/.
     name: OsString,
     /// How long the lock outlasts a dead holder.
     #[arg(long, default_value = "10s", value_name = "TIME", value_parser = time_to_live)]
     ttl: Duration,
-    /// Exit with 124 if the lock is not free in this time.
+    /// Exit with 124 if the lock is not acquired in time.
     #[arg(long, value_name = "TIME", value_parser = time_to_wait)]
     wait: Option<HumanDuration>,
     /// Publish this value while holding the lock.
@@ -50,7 +50,7 @@ pub(crate) struct LockCommand {
     /// Only print the holder's value, or exit with 7 if none.
     #[arg(long, conflicts_with_all = ["ttl", "wait", "value", "command"])]
     holder: bool,
-    /// The program and its arguments.
+    /// The command and its arguments.
     #[arg(last = true, required_unless_present = "holder")]
     command: Vec<OsString>,
 }
@@ -70,7 +70,7 @@ impl LockCommand {
         // A client that has given up must not stay in the queue.
         context.client.finish_releases().await;
         let Some(lock) = acquired? else {
-            let note = Some("interrupted before the command began".to_owned());
+            let note = Some("interrupted before the command started".to_owned());
             return Ok(Done { note, code: ProgramExit::Interrupted, ..Done::default() });
         };
 
@@ -78,7 +78,7 @@ impl LockCommand {
         if let Err(error) = lock.unlock().await
             && ended.is_ok()
         {
-            let line = format!("warning: the lock stays taken until its lease expires: {error}");
+            let line = format!("warning: the lock remains held until its lease expires: {error}");
             say(context.format, "warning", &line);
         }
         Ok(Done { exit_code: Some(ended?), ..Done::default() })
@@ -100,7 +100,7 @@ impl LockCommand {
             }
             lock.await
         };
-        let what = format!("could not get the lock {}", quoted(name));
+        let what = format!("could not acquire the lock {}", quoted(name));
         tokio::select! {
             lock = acquiring => lock.map_err(|error| Failure::from(error).during(&what)),
             () = sleep(self.wait.map_or(Duration::MAX, |wait| wait.0)) => {
@@ -110,7 +110,7 @@ impl LockCommand {
         }
     }
 
-    /// Runs the command, and returns its exit code when none of its processes is left.
+    /// Runs the command, and returns its exit code once all its processes have exited.
     async fn supervise(
         &self,
         name: &[u8],
@@ -126,13 +126,13 @@ impl LockCommand {
                 signal = signals.next() => job.forward(signal),
             }
         };
-        // The processes must end before the lease expires, and within a fifth of its time to live.
-        // Half of this time is left for SIGKILL, and for clocks that run at different rates.
+        // The processes must exit before the lease expires, and within a fifth of its TTL. Half of
+        // this time is reserved for SIGKILL and clock drift.
         let now = Instant::now();
         let left = Instant::from_std(lock.keep_alive().expires_at()).saturating_duration_since(now);
         job.end(left.min(self.ttl / 5) / 2).await;
         exit_code.ok_or_else(|| {
-            let what = format!("lost the lock {}, and ended the command", quoted(name));
+            let what = format!("lost the lock {}, and terminated the command", quoted(name));
             Failure::from(StoreError::LeaseLost).during(&what).of_unknown_outcome()
         })
     }

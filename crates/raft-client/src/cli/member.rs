@@ -1,4 +1,4 @@
-//! The commands `member` and `config`: other names for `get-config` and `set-config`.
+//! The `member` and `config` commands: aliases for `get-config` and `set-config`.
 
 use super::address::{Newcomer, node_id};
 use super::get_config::GetConfig;
@@ -21,8 +21,8 @@ pub(crate) enum MemberCommand {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Add {
-    /// Nodes to add as voters, or with --learner as learners. ADDR is the peer address HOST:PORT, or
-    /// PEER/CLIENT/HTTP. Without ADDR, the addresses come from cluster.yaml.
+    /// Nodes to add as voters, or with --learner as learners. ADDR is the peer address HOST:PORT,
+    /// or PEER/CLIENT/HTTP. Without ADDR, the addresses come from cluster.yaml.
     #[arg(
         required = true,
         value_delimiter = ',',
@@ -41,7 +41,7 @@ pub(crate) struct Add {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Nodes {
-    /// Ids of the members, for example 2 or n2.
+    /// Member IDs, for example 2 or n2.
     #[arg(required = true, value_delimiter = ',', value_name = "ID", value_parser = node_id)]
     nodes: Vec<u64>,
 
@@ -58,7 +58,7 @@ pub(crate) enum ConfigCommand {
 }
 
 impl MemberCommand {
-    /// Whether the command changes the members.
+    /// Whether the command changes the membership.
     pub(super) fn writes(&self) -> bool {
         match self {
             Self::List(_) => false,
@@ -91,7 +91,7 @@ impl MemberCommand {
 }
 
 impl ConfigCommand {
-    /// Whether the command changes the members.
+    /// Whether the command changes the membership.
     pub(super) fn writes(&self) -> bool {
         match self {
             Self::Get(_) => false,

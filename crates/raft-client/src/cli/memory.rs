@@ -1,5 +1,4 @@
-//! The memory of the nodes: the command `status --memory`, and a remark if the quota is nearly used
-//! up.
+//! Node memory usage: `status --memory`, and a note if the quota is nearly exhausted.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +12,7 @@ use super::format::{Format, line};
 use super::survey::{Survey, name};
 use super::{Context, Done, Failure};
 
-/// The used part of the quota, in percent, from which on `status` mentions it.
+/// The quota usage, in percent, at which `status` starts to mention it.
 const NOTABLE: u64 = 90;
 
 const REMEDY: &str = "delete data, or raise `storage.quota` and `storage.memory` in the cluster file and restart the nodes";
@@ -21,12 +20,12 @@ const REMEDY: &str = "delete data, or raise `storage.quota` and `storage.memory`
 const COLUMNS: [&str; 9] =
     ["NODE", "PROCESS", "STATE", "HISTORY", "LOG", "SNAPSHOT", "BUDGET", "REQUESTS", "QUOTA"];
 
-/// The memory of the nodes that report it, by address.
+/// Memory usage by address, for the nodes that report it.
 #[derive(Default)]
 pub(super) struct Memory(BTreeMap<String, NodeMemory>);
 
 impl Memory {
-    /// Asks the nodes that have answered.
+    /// Queries the nodes that have responded.
     pub(super) async fn of(client: &Client, nodes: &[NodeStatus]) -> Self {
         let answered = nodes.iter().filter(|node| node.status.is_ok());
         let memory = answered.map(async |node| {
@@ -36,22 +35,26 @@ impl Memory {
         Self(join_all(memory).await.into_iter().flatten().collect())
     }
 
-    /// The remark if the state needs most of the quota. A state above the quota is a problem instead.
+    /// A note if the state is close to the quota. Exceeding the quota is reported as a problem
+    /// instead.
     pub(super) fn note(&self) -> Option<String> {
-        let within = self.0.values().filter(|it| it.state <= it.quota);
-        let fullest = within.max_by_key(|it| percent(it.state, it.quota))?;
+        let within = self.0.values().filter(|memory| memory.state <= memory.quota);
+        let fullest = within.max_by_key(|memory| percent(memory.state, memory.quota))?;
         (percent(fullest.state, fullest.quota) >= NOTABLE).then(|| {
             let used = used_quota(fullest);
-            format!("the state needs {used}. The cluster refuses writes that would exceed the quota: {REMEDY}\n")
+            format!(
+                "the state uses {used}. The cluster rejects writes that would exceed the quota: \
+                 {REMEDY}\n"
+            )
         })
     }
 
-    /// The problem if the node at this address has more state than its own quota. Only the quota of
-    /// the leader limits the writes.
+    /// A problem if the node at this address exceeds its quota. This can happen because only the
+    /// leader's quota limits writes.
     pub(super) fn over_quota(&self, id: u64, addr: &str) -> Option<String> {
-        let memory = self.0.get(addr).filter(|it| it.quota < it.state)?;
+        let memory = self.0.get(addr).filter(|memory| memory.quota < memory.state)?;
         let used = used_quota(memory);
-        Some(format!("n{id} may run out of memory: the state needs {used}; {REMEDY}"))
+        Some(format!("n{id} may run out of memory: the state uses {used}; {REMEDY}"))
     }
 
     /// Whether the node at this address has no space for its next snapshot.
@@ -92,21 +95,21 @@ impl Memory {
     }
 }
 
-/// A size without a space, so that the table fits into 80 columns.
+/// A size without a space, so that the table fits in 80 columns.
 fn short_size(bytes: u64) -> String {
     binary_size(bytes).replace(' ', "")
 }
 
 fn used_quota(&NodeMemory { state, quota, .. }: &NodeMemory) -> String {
     let used = percent(state, quota);
-    format!("{}, {used} % of the quota of {}", binary_size(state), binary_size(quota))
+    format!("{}, {used} % of the {} quota", binary_size(state), binary_size(quota))
 }
 
 fn percent(part: u64, whole: u64) -> u64 {
     part.saturating_mul(100) / whole.max(1)
 }
 
-/// Shows the parts of the memory of each node.
+/// Shows a breakdown of each node's memory usage.
 pub(super) async fn run(context: &Context) -> Result<Done, Failure> {
     let mut survey = Survey::prepare(context).await;
     survey.sort();
@@ -153,7 +156,7 @@ mod tests {
         assert_eq!(note(89, 100), None);
         let message = note(94 << 20, 100 << 20).unwrap();
         assert!(
-            message.starts_with("the state needs 94.0 MiB, 94 % of the quota of 100 MiB."),
+            message.starts_with("the state uses 94.0 MiB, 94 % of the 100 MiB quota."),
             "{message}"
         );
         assert_eq!(Memory::default().note(), None);

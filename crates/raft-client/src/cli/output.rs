@@ -1,4 +1,4 @@
-//! Output of the commands: data on standard output, messages on standard error.
+//! Command output: data on standard output, messages on standard error.
 
 use std::io::{self, Write};
 use std::sync::OnceLock;
@@ -20,7 +20,7 @@ pub(crate) struct Done {
     /// A message for standard error.
     pub(crate) note: Option<String>,
     pub(crate) code: ProgramExit,
-    /// The exit code of another program, which replaces that of `code`.
+    /// Another command's exit code, which overrides `code`.
     pub(crate) exit_code: Option<u8>,
     /// Whether the command may have changed data, members or the leader.
     pub(crate) may_have_changed: bool,
@@ -35,7 +35,7 @@ impl Done {
 /// Writes to standard output. Returns `false` if the reader has closed it, which is not an error.
 pub(crate) fn emit(data: &[u8]) -> Result<bool, Failure> {
     Stderr::finish();
-    // Another thread may hold standard output while it waits for a reader that stalls.
+    // Another thread may be holding the standard output lock, blocked on a stalled reader.
     if data.is_empty() {
         return Ok(true);
     }
@@ -49,11 +49,11 @@ pub(crate) fn emit(data: &[u8]) -> Result<bool, Failure> {
     }
 }
 
-/// Standard error. A separate thread writes it, so that the load continues and signals work even if
-/// the reader stalls.
+/// Non-blocking standard error. A separate thread does the writing, so that a stalled reader blocks
+/// neither the workload nor signal handling.
 pub(crate) struct Stderr;
 
-/// How long the program waits until the reader has read the messages.
+/// How long to wait for the reader to drain the messages.
 const READ_MAX: Duration = Duration::from_secs(1);
 
 /// The thread that writes standard error. It starts with the first message. `None` if the system
@@ -65,13 +65,13 @@ impl Stderr {
         STDERR.get_or_init(|| QueuedWriter::start(io::stderr(), |_dropped| ()).ok()).as_ref()
     }
 
-    /// Whether all messages have been written. Messages that soon become outdated, such as the
-    /// progress, should be sent only then.
+    /// Whether all messages have been written. Short-lived messages, such as progress updates,
+    /// should only be sent when idle.
     pub(crate) fn is_idle() -> bool {
         Self::writer().is_none_or(QueuedWriter::is_idle)
     }
 
-    /// Waits until all messages have been written, but at most [`READ_MAX`].
+    /// Waits up to [`READ_MAX`] for all messages to be written.
     pub(crate) fn finish() {
         if let Some(Some(writer)) = STDERR.get() {
             writer.flush(READ_MAX);

@@ -1,4 +1,4 @@
-//! The commands `propose` and `query`, which also reach a state machine other than the store.
+//! The `propose` and `query` commands, which also work with custom state machines.
 
 use std::ffi::OsString;
 
@@ -17,7 +17,7 @@ use super::{Context, Done, Failure, value_alone, value_of};
 pub(crate) struct Propose {
     /// The data. `-` reads it from standard input, `@FILE` from a file.
     ///
-    /// `@@` stands for a single @ at its beginning. Write `--` before data that begin with a dash.
+    /// `@@` escapes a leading @. Use `--` before data that starts with a dash.
     data: OsString,
     /// Send DATA unchanged to any state machine, and print its result.
     #[arg(long)]
@@ -47,9 +47,9 @@ impl Propose {
 pub(crate) struct Query {
     /// The query. `-` reads it from standard input, `@FILE` from a file.
     ///
-    /// `@@` stands for a single @ at its beginning. Write `--` before a query that begins with a dash.
+    /// `@@` escapes a leading @. Use `--` before a query that starts with a dash.
     data: OsString,
-    /// Read the state of any node, without asking the leader. It may be out of date.
+    /// Read from any node without contacting the leader. The result may be stale.
     #[arg(long)]
     stale: bool,
 }
@@ -63,7 +63,7 @@ impl Query {
     }
 }
 
-/// Converts the error of a command or of a query.
+/// Converts a command or query error.
 fn failed(what: &str) -> impl Fn(ClientError) -> Failure {
     move |error| Failure::of_state_machine(error).during(&format!("could not run the {what}"))
 }

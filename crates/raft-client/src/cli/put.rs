@@ -1,4 +1,4 @@
-//! The command `put`.
+//! The `put` command.
 
 use std::ffi::OsString;
 
@@ -13,10 +13,10 @@ use super::{Context, Done, Failure, bytes_of, quoted, value_of};
 pub(crate) struct Put {
     /// The key.
     key: OsString,
-    /// The value. `-` reads it from standard input, `@FILE` from a file; `@@` stands for a single @
-    /// at its beginning. Write `--` before a value that begins with a dash.
+    /// The value. `-` reads standard input, `@FILE` reads a file, and `@@` escapes a leading @. Use
+    /// `--` before a value that starts with a dash.
     value: OsString,
-    /// Delete the key when this lease ends. `lease grant` creates a lease.
+    /// Attach the key to this lease from `lease grant`. The key is deleted with the lease.
     #[arg(long, value_name = "ID", value_parser = lease_id)]
     lease: Option<LeaseId>,
 }

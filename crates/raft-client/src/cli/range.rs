@@ -1,4 +1,4 @@
-//! The command `range`, and the reads of many keys that it shares with `get`.
+//! The `range` command, and the multi-key reads that it shares with `get`.
 
 use std::ffi::OsString;
 
@@ -13,9 +13,9 @@ use super::{Context, Done, Failure, bytes_of, emit};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Range {
-    /// First key [default: the first key of the store].
+    /// First key [default: the first key in the store].
     start: Option<OsString>,
-    /// End of the range. This key is not part of it [default: the end of the store].
+    /// End of the range, exclusive [default: the end of the store].
     end: Option<OsString>,
     /// Print all keys with this prefix.
     #[arg(long, value_name = "KEY", conflicts_with_all = ["start", "end"])]
@@ -24,7 +24,7 @@ pub(crate) struct Range {
     selection: Selection,
 }
 
-/// The options of all reads.
+/// Options shared by all reads.
 #[derive(Debug, clap::Args)]
 pub(super) struct Selection {
     /// Maximum number of keys.
@@ -36,12 +36,11 @@ pub(super) struct Selection {
     /// Print only the number of keys.
     #[arg(long, alias = "count-only", conflicts_with_all = ["limit", "keys_only"])]
     pub(super) count: bool,
-    /// Read the store as it was at this revision; 0 is the current one. JSON then has the revisions of
-    /// each key.
+    /// Read at this revision; 0 is the current one. JSON output then includes each key's revisions.
     #[arg(long, alias = "rev", value_name = "N", value_parser = clap::value_parser!(i64).range(0..))]
     #[arg(hide_short_help = true)]
     pub(super) revision: Option<i64>,
-    /// Read the state of any node, without asking the leader. It may be out of date.
+    /// Read from any node without contacting the leader. The result may be stale.
     #[arg(long)]
     stale: bool,
 }
@@ -104,8 +103,8 @@ impl Selection {
 }
 
 impl Range {
-    /// Reads the keys page by page. Without an option that needs revisions, the command works with all
-    /// servers. Each page is then consistent, but writes may happen between two pages.
+    /// Reads the keys page by page. Without an option that needs revisions, the command works with
+    /// all servers. Each page is then consistent, but writes may happen between two pages.
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
         let Selection { limit, keys_only, count, revision, .. } = self.selection;
         let consistency = self.selection.consistency();
@@ -135,7 +134,7 @@ impl Range {
         let mut printer = Printer::begin(context.format);
         let mut complete = false;
         while left > 0 {
-            // 0 asks for as many keys as the store returns at once.
+            // 0 requests the store's maximum page size.
             let bound = if limit.is_some() { left } else { 0 };
             let page = context.client.range(start, end.clone(), bound, consistency).await;
             let page = match page {
@@ -167,7 +166,7 @@ struct Printer {
     rows: Vec<[String; 2]>,
     is_first: bool,
     has_values: bool,
-    /// The revision of all keys, if they have the same.
+    /// The revision at which all keys were read, if there is a single one.
     revision: Option<i64>,
 }
 
@@ -212,8 +211,10 @@ impl Printer {
             Format::Table => table(["KEY"], rows.into_iter().map(|[key, _]| [key])).into_bytes(),
             Format::Json => {
                 let head = if self.is_first { HEAD } else { "" };
-                let revision =
-                    self.revision.map(|it| format!(",\"revision\":{it}")).unwrap_or_default();
+                let revision = self
+                    .revision
+                    .map(|revision| format!(",\"revision\":{revision}"))
+                    .unwrap_or_default();
                 format!("{head}],\"complete\":{complete}{revision}}}\n").into_bytes()
             }
             Format::Text | Format::Raw => Vec::new(),

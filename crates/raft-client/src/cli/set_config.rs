@@ -1,4 +1,4 @@
-//! The command `set-config`.
+//! The `set-config` command.
 
 mod failed;
 mod history;
@@ -33,41 +33,41 @@ use reconcile::{ReconcileOptions, Reconciler};
 pub(super) use report::member_json;
 use report::{Report, describe, move_warning};
 
-/// Default of `--timeout`. New voters need this time to catch up.
+/// Default for `--timeout`, long enough for new voters to catch up.
 pub(crate) const TIMEOUT: Duration = Duration::from_mins(1);
 
-/// If all nodes refuse the connection for this time, the command prints a warning.
+/// The command warns once all nodes have refused connections for this long.
 const REFUSED_MAX: Duration = Duration::from_secs(5);
 
 const WOULD_BE_REFUSED: &str =
-    "warning: all nodes refuse the connection. The command waits for them, up to a minute";
+    "warning: all nodes refused the connection. Waiting up to a minute for them";
 
-/// If the leader has removed itself, the other members get this much time to elect a new leader.
+/// How long to wait for an election after the leader has removed itself.
 const ELECTION_WAIT: Duration = Duration::from_secs(2);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// With `--wait`, the members get at least this much time, even if the change took long.
+/// The minimum timeout for `--wait`, even if the change itself was slow.
 const WAIT_MIN: Duration = Duration::from_secs(1);
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
-  Replace n2 by n4 in a single step:
+  Replace n2 with n4 in a single step:
     raft-client set-config --add 4=10.0.0.4:7001 --remove 2
   Add two learners, with the addresses from cluster.yaml:
     raft-client set-config --add 4,5 --learner
-  Make a learner a voter:
+  Promote a learner to voter:
     raft-client set-config --promote 4
-  Show the changes that would make the nodes of a file the members:
+  Show the changes needed to match a cluster file:
     raft-client set-config --file five.yaml --dry-run
-  Make them the members, and replace each member that has lost its disk:
+  Apply them, and replace any member that has lost its disk:
     raft-client set-config --file five.yaml --reconcile
 
-Start a new node before you add it. The leader first sends it the log, and makes it a voter when \
+Start a new node before you add it. The leader first sends it the log, and promotes it to voter once \
 it has caught up. A node that does not catch up in time stays a learner. If this command is \
 interrupted, the cluster may still finish the change: `raft-client get-config` shows the members.";
 
-/// The line that the parser would derive is too long for a terminal.
+/// The generated usage line is too long for a terminal.
 const USAGE_LINE: &str = "raft-client set-config <--add|--remove|--promote|--demote|--file> ...";
 
 #[derive(Debug, Default, clap::Args)]
@@ -76,11 +76,11 @@ const USAGE_LINE: &str = "raft-client set-config <--add|--remove|--promote|--dem
         .args(["add", "remove", "promote", "demote", "file"])
 ))]
 pub(crate) struct SetConfig {
-    /// Add a voter, or with --learner a learner.
+    /// Add a voter, or a learner with --learner.
     ///
-    /// ADDR is its peer address HOST:PORT. The node then serves clients at PORT + 100 and health checks
-    /// at PORT + 200. To choose all three addresses, write PEER/CLIENT/HTTP. Without ADDR, they come
-    /// from cluster.yaml.
+    /// ADDR is its peer address, HOST:PORT. The node then serves clients on PORT + 100 and health
+    /// checks on PORT + 200. To set all three addresses, use PEER/CLIENT/HTTP. Without ADDR, they
+    /// come from cluster.yaml.
     #[arg(long, value_delimiter = ',', value_name = "ID[=ADDR]", value_parser = Newcomer::parse)]
     pub(super) add: Vec<Newcomer>,
 
@@ -94,17 +94,17 @@ pub(crate) struct SetConfig {
     #[arg(long, value_delimiter = ',', value_name = "ID", value_parser = node_id)]
     pub(super) remove: Vec<u64>,
 
-    /// Make learners voters.
+    /// Promote learners to voters.
     #[arg(long, value_delimiter = ',', value_name = "ID", value_parser = node_id)]
     pub(super) promote: Vec<u64>,
 
-    /// Make voters learners.
+    /// Demote voters to learners.
     #[arg(long, value_delimiter = ',', value_name = "ID", value_parser = node_id)]
     pub(super) demote: Vec<u64>,
 
-    /// Make the nodes of this cluster file the only members.
+    /// Make the membership match this cluster file.
     ///
-    /// They all become voters.
+    /// All its nodes become voters.
     #[arg(long, conflicts_with_all = ["add", "remove", "promote", "demote"], value_name = "FILE")]
     pub(super) file: Option<PathBuf>,
 
@@ -118,7 +118,7 @@ pub(crate) struct SetConfig {
 /// How a change is made.
 #[derive(Debug, Default, clap::Args)]
 pub(crate) struct ChangeOptions {
-    /// Print the differences, and change nothing.
+    /// Print the diff without changing anything.
     #[arg(long)]
     dry_run: bool,
 
@@ -126,22 +126,22 @@ pub(crate) struct ChangeOptions {
     #[arg(long, hide_short_help = true)]
     wait: bool,
 
-    /// Skip the safety checks: that new voters have caught up, that a majority of the new voters
-    /// answers, and that a removed node has no data that the other nodes lack. The cluster may be
-    /// unavailable afterwards. Each new voter must still have answered once.
+    /// Skip the safety checks: that new voters have caught up, that a quorum of the new voters
+    /// responds, and that a removed node does not hold the only copy of any data. The cluster may
+    /// become unavailable. Each new voter must still have responded once.
     #[arg(long, hide_short_help = true)]
     force: bool,
 }
 
 impl ChangeOptions {
-    /// Whether the command changes the members.
+    /// Whether the command changes the membership.
     pub(super) fn writes(&self) -> bool {
         !self.dry_run
     }
 }
 
 impl SetConfig {
-    /// The file of --reconcile and its variants.
+    /// The file used by --reconcile and its variants.
     pub(super) fn reconciled_file(&self) -> Option<&Path> {
         if self.reconcile_options.is_chosen() { self.file.as_deref() } else { None }
     }
@@ -231,8 +231,8 @@ impl SetConfig {
     }
 }
 
-/// The members before the change. If all nodes refuse the connection, a warning tells the user why
-/// the command waits: scripts may start the cluster at the same time.
+/// The membership before the change. If all nodes refuse the connection, warns and keeps waiting,
+/// because a script may be starting the cluster concurrently.
 async fn base(
     client: &Client,
     timeout: Option<Duration>,
@@ -252,7 +252,7 @@ async fn base(
     }
 }
 
-/// Whether no process listens at any address.
+/// Whether every address refused the connection.
 fn is_refused_by_all(error: &ClientError) -> bool {
     let ClientError::Failed(Failed { reasons, .. }) = error else { return false };
     let mut kinds = reasons.iter().map(|(_, fault)| fault.kind).peekable();
@@ -315,7 +315,7 @@ fn members_to_await(configuration: &Configuration, differences: &[Difference]) -
 async fn wait(client: &Client, members: &[Member], deadline: Instant) -> Result<u64, Failure> {
     let left = deadline.saturating_duration_since(Instant::now()).max(WAIT_MIN);
     client.wait_until_applied(members, left).await.map_err(|lagging| {
-        let message = format!("the members are changed, but {lagging}");
+        let message = format!("the membership has changed, but {lagging}");
         let hint = "`raft-client status` shows their progress";
         Failure::new(ProgramExit::TimedOut, message, Some(hint)).because(lagging.reasons)
     })
@@ -323,7 +323,7 @@ async fn wait(client: &Client, members: &[Member], deadline: Instant) -> Result<
 
 /// The nodes of a cluster file as voters, if the file describes this cluster.
 fn members_of(file: &ClusterSpec, base: &Configuration) -> Result<Vec<Member>, Failure> {
-    // If a file names no cluster, its name is `default`.
+    // A file without a cluster name uses `default`.
     if file.name != base.cluster && file.name != "default" {
         let path = file.path.display();
         let message =
@@ -352,7 +352,7 @@ impl ClusterTarget {
     fn contact(&self, id: u64) -> Result<Contact, Failure> {
         let Some(config) = self.cluster_file()? else {
             let message = format!("the address of n{id} is unknown: there is no cluster.yaml");
-            let hint = format!("write --add {id}=HOST:PORT, with the peer port of n{id}");
+            let hint = format!("use --add {id}=HOST:PORT, with the peer port of n{id}");
             return Err(Failure::usage(message, Some(&hint)));
         };
         let node = match config.node(NodeId(id)) {
@@ -362,7 +362,7 @@ impl ClusterTarget {
                 let why = format!("--add {id}: n{id} is not in {path}, and {}", error.reason());
                 Failure::usage(
                     why,
-                    Some(&format!("write --add {id}=HOST:PORT, with the peer port of n{id}")),
+                    Some(&format!("use --add {id}=HOST:PORT, with the peer port of n{id}")),
                 )
             })?,
         };
@@ -370,8 +370,8 @@ impl ClusterTarget {
         Ok(Contact { peer, client, http, is_derived: false })
     }
 
-    /// The file that contains the nodes' addresses: the file by which the client found the cluster,
-    /// or else the usual file.
+    /// The file with the node addresses: the one used to find the cluster, or else the default
+    /// file.
     fn cluster_file(&self) -> Result<Option<ClusterSpec>, ConfigError> {
         if self.spec.is_some() {
             return Ok(self.spec.clone());

@@ -1,4 +1,4 @@
-//! The command `shell`: reads commands line by line and uses the same client for all of them.
+//! The `shell` command: a REPL that shares one client between all commands.
 
 use std::ffi::OsString;
 use std::io::{self, IsTerminal as _};
@@ -24,18 +24,17 @@ const HISTORY_MAX: usize = 1000;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "The shell splits lines as `sh` does: quotes keep spaces, and # begins a comment. \
-    `exit` or Ctrl-D ends the shell, and Ctrl-C ends the current command. If the commands come from a \
-    file or pipe, the exit code is that of the last command."
+    after_help = "Lines are split as in `sh`: quotes preserve spaces, and # starts a comment. `exit` or \
+         Ctrl-D exits the shell, and Ctrl-C interrupts the current command. When reading from a \
+         file or pipe, the exit code is that of the last command."
 )]
 pub(crate) struct ShellCommand {
-    /// File for the history of the lines [default: raft-client/history in `$XDG_STATE_HOME` or
-    /// ~/.local/state].
+    /// Command history file [default: raft-client/history in `$XDG_STATE_HOME` or ~/.local/state].
     #[arg(long, value_name = "FILE", env = "RAFT_HISTORY", hide_env_values = true)]
     history: Option<PathBuf>,
 }
 
-/// A line of the shell.
+/// A parsed input line.
 #[derive(Debug, Parser)]
 #[command(name = "", no_binary_name = true, disable_version_flag = true)]
 struct ShellLine {
@@ -43,9 +42,9 @@ struct ShellLine {
     command: Command,
 }
 
-/// The parser of a line. The shell itself executes `exit`, which is here for the list of commands.
+/// The line parser. The shell handles `exit` itself; it is only added so that help lists it.
 fn parser() -> clap::Command {
-    let exit = clap::Command::new("exit").about("End the shell");
+    let exit = clap::Command::new("exit").about("Exit the shell");
     format::with_output(ShellLine::command()).subcommand(exit)
 }
 
@@ -77,7 +76,7 @@ impl ShellCommand {
                 Err(ReadlineError::Interrupted) => (),
                 Err(ReadlineError::Eof) => break,
                 Err(ReadlineError::Io(error)) if error.kind() == io::ErrorKind::InvalidData => {
-                    let hint = "`put KEY @FILE` stores any bytes";
+                    let hint = "use `put KEY @FILE` to store binary data";
                     let failure =
                         Failure::usage("the line is not valid UTF-8".to_owned(), Some(hint));
                     code = finish(Err(failure), context.format);
@@ -102,7 +101,7 @@ fn editor(history: Option<&Path>) -> Result<LineEditor, Failure> {
     let mut editor = Editor::with_config(config.auto_add_history(false).build()).map_err(failed)?;
     editor.set_helper(Some(CommandCompleter(names())));
     if let Some(path) = history {
-        // If there is no readable history, a new one begins.
+        // Start a new history if the old one is unreadable.
         drop(editor.load_history(path));
     }
     Ok(editor)
@@ -123,7 +122,7 @@ fn save_history(editor: &mut LineEditor, path: &Path) {
     }
 }
 
-/// Reads a line in another thread, because the runtime has to keep the connections alive meanwhile.
+/// Reads a line on a blocking thread, so that the runtime can keep the connections alive.
 async fn read(
     mut editor: LineEditor,
 ) -> Result<(LineEditor, Result<String, ReadlineError>), Failure> {
@@ -131,7 +130,7 @@ async fn read(
         let line = editor.readline("raft> ");
         (editor, line)
     });
-    reading.await.map_err(|error| Failure::internal(format!("the line editor ended: {error}")))
+    reading.await.map_err(|error| Failure::internal(format!("the line editor failed: {error}")))
 }
 
 /// Executes a line. Returns the exit code that the command would have.
@@ -159,7 +158,7 @@ async fn execute(words: &[String], context: &Context) -> Result<u8, Failure> {
     let format = match chosen {
         Ok(_) if matches!(command, Command::Shell(_)) => {
             let why = "the shell cannot start another shell".to_owned();
-            let failure = Failure::usage(why, Some("`exit` ends this shell"));
+            let failure = Failure::usage(why, Some("use `exit` to leave this shell"));
             return Ok(finish(Err(failure), context.format));
         }
         Ok(format) => format,
@@ -175,7 +174,7 @@ async fn execute(words: &[String], context: &Context) -> Result<u8, Failure> {
     };
     let mut interrupts = signal(SignalKind::interrupt())
         .map_err(|error| Failure::internal(format!("could not listen for signals: {error}")))?;
-    // After a signal, a benchmark still prints its report, and `lock` still ends its command.
+    // After a signal, a benchmark still prints its report, and `lock` still terminates its command.
     let handles_signals = matches!(command, Command::Bench(_) | Command::Lock(_));
     let writes = command.writes();
     let running = Box::pin(command.run(&context));
@@ -185,14 +184,14 @@ async fn execute(words: &[String], context: &Context) -> Result<u8, Failure> {
     tokio::select! {
         outcome = running => Ok(finish(outcome, format)),
         _ = interrupts.recv() => {
-            let doubt = if writes { ": the change may have been done" } else { "" };
+            let doubt = if writes { ": the change may have taken effect" } else { "" };
             let note = Some(format!("interrupted{doubt}"));
             Ok(finish(Ok(Done { note, code: ProgramExit::Interrupted, ..Done::default() }), format))
         }
     }
 }
 
-/// The hint if a command, or a command below it, does not exist.
+/// The hint for an unknown command or subcommand.
 fn advice(parser: &clap::Command, first: &str, error: ErrorKind) -> Option<String> {
     if parser.find_subcommand(first).is_none() {
         Some("`help` lists the commands".to_owned())
@@ -220,13 +219,13 @@ struct SplitError {
 
 const UNCLOSED: SplitError = SplitError {
     why: "a closing quote is missing",
-    hint: "close the quote. For a quote in a value, write a backslash before it, or put the value into quotes of \
-           the other kind",
+    hint: "close the quote. To use a quote in a value, escape it with a backslash, or wrap the \
+         value in the other kind of quotes",
 };
 
 const UNFINISHED: SplitError = SplitError {
     why: "the line ends with a backslash",
-    hint: "write the whole command in one line. For a backslash in a value, write two",
+    hint: "put the whole command on one line. To use a backslash in a value, double it",
 };
 
 /// Splits a line into words as `sh` does, but without expanding variables and patterns.

@@ -1,6 +1,7 @@
-//! The command `status --stages`: shows the steps of a write and their durations.
+//! `status --stages`: a breakdown of write latency by stage.
 //!
-//! The nodes count from their start. The client asks them twice and shows the difference.
+//! The histograms are cumulative since startup, so the client samples them twice and shows the
+//! difference.
 
 use std::time::Duration;
 
@@ -22,10 +23,10 @@ use super::{Context, Done, Failure};
 /// Number of empty requests. Their median is the round-trip time.
 const PINGS: usize = 200;
 
-/// The steps of a write at the leader, in their order.
+/// The stages of a write on the leader, in order.
 const LEADER_STAGES: [&str; 4] = ["queue", "commit", "apply", "reply"];
 
-/// Steps within `commit`: the leader writes to its disk while the followers do the same.
+/// Stages within `commit`: the leader writes to disk in parallel with the followers.
 const DISK: [&str; 3] = ["wal wait", "wal write", "fsync"];
 const FOLLOW: &str = "follow";
 
@@ -36,7 +37,7 @@ struct NodeStages {
     stages: Vec<(String, Histogram<u64>)>,
 }
 
-/// The steps of a write at the leader, with their medians in nanoseconds.
+/// The stages of a write on the leader, with their medians in nanoseconds.
 struct StageMedians {
     leader: u64,
     /// The round-trip time of an empty request.
@@ -60,7 +61,7 @@ pub(super) async fn run(context: &Context, window: Duration) -> Result<Done, Fai
             stages: between(before.status.as_ref().ok(), now.status.as_ref().ok()),
         })
         .collect();
-    all.sort_by_key(|it| it.id.unwrap_or(u64::MAX));
+    all.sort_by_key(|node| node.id.unwrap_or(u64::MAX));
     survey.sort();
     let medians = medians(client, &all).await;
     let data = match context.format {
@@ -78,8 +79,9 @@ fn between(
     now: Option<&StatusResponse>,
 ) -> Vec<(String, Histogram<u64>)> {
     let Some(now) = now else { return Vec::new() };
-    let before = before.filter(|it| it.pid == now.pid && it.uptime_ms <= now.uptime_ms);
-    let earlier = |name: &str| before?.stages.iter().find(|it| it.name == name).and_then(times);
+    let before = before.filter(|before| before.pid == now.pid && before.uptime_ms <= now.uptime_ms);
+    let earlier =
+        |name: &str| before?.stages.iter().find(|stage| stage.name == name).and_then(times);
     let stages = now.stages.iter().filter_map(|stage| {
         let now = times(stage)?;
         let mut since = now.clone();
@@ -109,9 +111,9 @@ impl NodeStages {
     }
 }
 
-/// The steps of a write, if there is a leader and clients wrote meanwhile.
+/// The stage medians, if there is a leader and it handled writes during the window.
 async fn medians(client: &Client, all: &[NodeStages]) -> Option<StageMedians> {
-    let leader = all.iter().filter(|it| it.leads()).max_by_key(|it| it.term())?;
+    let leader = all.iter().filter(|node| node.leads()).max_by_key(|node| node.term())?;
     let stages = LEADER_STAGES.iter().map(|stage| Some((*stage, leader.median(stage)?)));
     let stages = stages.collect::<Option<Vec<_>>>()?;
     let mut round_trips = Vec::with_capacity(PINGS);
@@ -128,17 +130,17 @@ impl StageMedians {
         self.stages
             .iter()
             .map(|(_, nanos)| nanos)
-            .fold(self.round_trip, |sum, it| sum.saturating_add(*it))
+            .fold(self.round_trip, |sum, nanos| sum.saturating_add(*nanos))
     }
 }
 
 fn text(all: &[NodeStages], medians: Option<&StageMedians>) -> String {
     let rows = rows(all);
     let Some(medians) = medians else {
-        return format!("{rows}no leader executed a write in this time\n");
+        return format!("{rows}no leader executed a write during the measurement\n");
     };
     let (leading, following): (Vec<&NodeStages>, Vec<&NodeStages>) =
-        all.iter().partition(|it| it.id == Some(medians.leader));
+        all.iter().partition(|node| node.id == Some(medians.leader));
     let stages: Vec<String> = medians
         .stages
         .iter()
@@ -147,30 +149,32 @@ fn text(all: &[NodeStages], medians: Option<&StageMedians>) -> String {
     let disk: u64 = DISK.iter().filter_map(|stage| leading.first()?.median(stage)).sum();
     let followers: Vec<String> = following
         .iter()
-        .filter_map(|it| Some(format!("{} {}", name(it.id), tenths_of_micros(it.median(FOLLOW)?))))
+        .filter_map(|node| {
+            Some(format!("{} {}", name(node.id), tenths_of_micros(node.median(FOLLOW)?)))
+        })
         .collect();
     format!(
-        "{rows}medians of a write at {} in \u{b5}s: network and client {}{} = {}\n\
-         commit includes, at the same time: {} of the leader {}; {FOLLOW} {}, and the network time\n",
+        "{rows}median write stages on {} in \u{b5}s: network and client {}{} = {}\n\
+         commit includes, in parallel: {} on the leader {}; {FOLLOW} {}, and the network time\n",
         name(Some(medians.leader)),
         tenths_of_micros(medians.round_trip),
         stages.concat(),
         tenths_of_micros(medians.sum()),
         DISK.join(" + "),
         tenths_of_micros(disk),
-        if followers.is_empty() { "of no node".to_owned() } else { followers.join(", ") },
+        if followers.is_empty() { "not measured".to_owned() } else { followers.join(", ") },
     )
 }
 
-/// A row for each step that a node measured.
+/// A row for each stage that a node measured.
 fn rows(all: &[NodeStages]) -> String {
-    let rows = all.iter().flat_map(|it| {
-        let what = match &it.node.status {
+    let rows = all.iter().flat_map(|sample| {
+        let what = match &sample.node.status {
             Ok(report) => role(report).to_owned(),
             Err(fault) => format!("DOWN: {fault}"),
         };
-        let node = [name(it.id), what];
-        let measured = it.stages.iter().filter(|(_, times)| !times.is_empty());
+        let node = [name(sample.id), what];
+        let measured = sample.stages.iter().filter(|(_, times)| !times.is_empty());
         let mut rows: Vec<[String; 7]> = measured
             .map(|(stage, times)| {
                 let [node, what] = node.clone();
@@ -190,10 +194,10 @@ fn rows(all: &[NodeStages]) -> String {
 }
 
 fn json(all: &[NodeStages], medians: Option<&StageMedians>, window: Duration) -> Value {
-    let nodes = all.iter().map(|it| {
-        let report = it.node.status.as_ref().ok();
-        let fault = it.node.status.as_ref().err();
-        let stages = it.stages.iter().map(|(stage, times)| {
+    let nodes = all.iter().map(|sample| {
+        let report = sample.node.status.as_ref().ok();
+        let fault = sample.node.status.as_ref().err();
+        let stages = sample.stages.iter().map(|(stage, times)| {
             let at = |quantile| (!times.is_empty()).then(|| times.value_at_quantile(quantile));
             json!({
                 "name": stage,
@@ -204,10 +208,10 @@ fn json(all: &[NodeStages], medians: Option<&StageMedians>, window: Duration) ->
             })
         });
         json!({
-            "id": it.id,
-            "addr": it.node.addr,
-            "error": fault.map(|it| json!({ "kind": it.kind.name(), "message": it.to_string() })),
-            "role": report.map(|it| role(it).to_ascii_lowercase()),
+            "id": sample.id,
+            "addr": sample.node.addr,
+            "error": fault.map(|fault| json!({ "kind": fault.kind.name(), "message": fault.to_string() })),
+            "role": report.map(|report| role(report).to_ascii_lowercase()),
             "stages": stages.collect::<Vec<_>>(),
         })
     });

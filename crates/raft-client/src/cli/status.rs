@@ -1,4 +1,4 @@
-//! The command `status`.
+//! The `status` command.
 
 mod nodes;
 mod page;
@@ -29,7 +29,7 @@ const CLEAR: &str = "\x1b[H\x1b[2J\x1b[3J";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct StatusCommand {
-    /// Repeat the report at this interval, until interrupted.
+    /// Refresh the report at this interval, until interrupted.
     #[arg(
         long,
         value_name = "EVERY",
@@ -39,10 +39,10 @@ pub(crate) struct StatusCommand {
         value_parser = time_to_wait
     )]
     watch: Option<HumanDuration>,
-    /// Instead, measure the stages of writes on all nodes, and show how long each stage takes.
+    /// Instead, measure how long each stage of a write takes on all nodes.
     #[arg(long, conflicts_with = "watch")]
     stages: bool,
-    /// Instead, show the memory that each node uses, and its limits.
+    /// Instead, show each node's memory usage and limits.
     #[arg(long, conflicts_with_all = ["watch", "stages"])]
     memory: bool,
     /// Duration of the measurement [default: 5s].
@@ -141,7 +141,7 @@ fn remarks(survey: &Survey, verdict: &ClusterVerdict) -> String {
     text
 }
 
-/// If the nodes belong to several clusters, a line with the random id and the nodes of each
+/// If the nodes belong to several clusters, a line with the random ID and the nodes of each
 /// cluster. Two clusters can have the same name.
 fn cluster_ids(survey: &Survey) -> String {
     let mut clusters: BTreeMap<u64, Vec<String>> = BTreeMap::new();
@@ -154,7 +154,7 @@ fn cluster_ids(survey: &Survey) -> String {
         return String::new();
     }
     let line =
-        |(id, nodes): (&u64, &Vec<String>)| format!("{}: cluster id {id:016x}\n", nodes.join(", "));
+        |(id, nodes): (&u64, &Vec<String>)| format!("{}: cluster ID {id:016x}\n", nodes.join(", "));
     clusters.iter().map(line).collect()
 }
 
@@ -181,7 +181,7 @@ fn json(survey: &Survey, verdict: &ClusterVerdict) -> Value {
     })
 }
 
-/// The fields are the same for each node. If a node did not answer, all but three of them are null.
+/// Every node has the same fields. If it did not respond, all but three are null.
 fn node_json(node: &NodeStatus, survey: &Survey, commit: u64) -> Value {
     let report = node.status.as_ref().ok();
     let fault = node.status.as_ref().err();
@@ -189,25 +189,25 @@ fn node_json(node: &NodeStatus, survey: &Survey, commit: u64) -> Value {
         "id": survey.id(node),
         "addr": node.addr,
         "error": fault.map(|fault| json!({ "kind": fault.kind.name(), "message": fault.to_string() })),
-        "role": report.map(|it| role(it).to_ascii_lowercase()),
-        "term": report.map(|it| it.term),
-        "leader": report.map(|it| it.leader_id),
-        "commit": report.map(|it| it.commit_index),
-        "applied": report.map(|it| it.applied_index),
-        "lag": report.map(|it| commit.saturating_sub(it.applied_index)),
-        "last": report.map(|it| it.last_index),
-        "durable": report.map(|it| it.durable_index),
-        "snapshot": report.map(|it| it.snapshot_index),
+        "role": report.map(|status| role(status).to_ascii_lowercase()),
+        "term": report.map(|status| status.term),
+        "leader": report.map(|status| status.leader_id),
+        "commit": report.map(|status| status.commit_index),
+        "applied": report.map(|status| status.applied_index),
+        "lag": report.map(|status| commit.saturating_sub(status.applied_index)),
+        "last": report.map(|status| status.last_index),
+        "durable": report.map(|status| status.durable_index),
+        "snapshot": report.map(|status| status.snapshot_index),
         // A string, because a double cannot hold all 64 bits.
-        "state_hash": report.map(|it| format!("{:016x}", it.state_hash)),
-        "keys": report.map(|it| it.keys),
-        "sessions": report.map(|it| it.sessions),
+        "state_hash": report.map(|status| format!("{:016x}", status.state_hash)),
+        "keys": report.map(|status| status.keys),
+        "sessions": report.map(|status| status.sessions),
         "round_trip_us": report.map(|_| micros(node.round_trip)),
-        "uptime_ms": report.map(|it| it.uptime_ms),
-        "pid": report.map(|it| it.pid),
-        "version": report.map(|it| &it.version),
-        "debug_build": report.map(|it| it.debug_build),
-        "data_dir": report.map(|it| &it.data_dir),
+        "uptime_ms": report.map(|status| status.uptime_ms),
+        "pid": report.map(|status| status.pid),
+        "version": report.map(|status| &status.version),
+        "debug_build": report.map(|status| status.debug_build),
+        "data_dir": report.map(|status| &status.data_dir),
         "memory": survey.memory.json(&node.addr),
         "cluster_id": survey.cluster_id(node).map(|id| format!("{id:016x}")),
     })

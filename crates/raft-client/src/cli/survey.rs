@@ -1,4 +1,4 @@
-//! Asks all nodes for their status and judges the result.
+//! Collects the status of all nodes and assesses cluster health.
 
 mod clocks;
 mod clusters;
@@ -25,30 +25,30 @@ pub(super) use digests::with_digests;
 use rows::Identities;
 pub(super) use verdict::{ClusterVerdict, Health};
 
-/// The latest status of all nodes, and the status before.
+/// The latest and the previous status of all nodes.
 pub(super) struct Survey {
     client: Client,
-    /// Sorted by node id. Nodes without a known id come last.
+    /// Sorted by node ID. Nodes without a known ID come last.
     pub(super) nodes: Vec<NodeStatus>,
     pub(super) earlier: Vec<NodeStatus>,
     /// See [`with_digests`].
     digests: Vec<NodeStatus>,
-    /// The ids of the nodes at these addresses, according to the cluster file and the
+    /// The IDs of the nodes at these addresses, according to the cluster file and the
     /// configuration.
     ids: BTreeMap<String, u64>,
-    /// The members. Empty if only a removed node named them.
+    /// The members. Empty if only a removed node reported them.
     members: BTreeMap<u64, pb::Member>,
-    /// The cluster that the user asked for.
+    /// The cluster that the user specified.
     target: ClusterTarget,
     /// The differences between the members and the cluster file, with a line for each.
     pub(super) differences: Vec<String>,
-    /// The identities of the nodes that answered.
+    /// The identities of the nodes that responded.
     identities: Identities,
     /// The memory of the nodes that report it.
     pub(super) memory: Memory,
     /// Remarks that do not make the cluster degraded, with a line for each.
     pub(super) notes: Vec<String>,
-    /// If no member answered: the removed node that named the members.
+    /// The removed node that reported the members, if no member responded.
     pub(super) outdated_by: Option<u64>,
 }
 
@@ -70,19 +70,19 @@ impl Survey {
         survey
     }
 
-    /// Sorts the nodes by id. Nodes without a known id come last.
+    /// Sorts the nodes by ID. Nodes without a known ID come last.
     pub(super) fn sort(&mut self) {
         let ids = &self.ids;
         self.nodes.sort_by_key(|node| id_of(node, ids).unwrap_or(u64::MAX));
     }
 
-    /// Asks all nodes for the first time.
+    /// Polls all nodes for the first time.
     pub(super) async fn prepare(context: &Context) -> Self {
         let Context { target, client, .. } = context;
         let mut ids: BTreeMap<String, u64> =
             target.nodes.iter().filter_map(|(id, addr)| Some((addr.clone(), (*id)?))).collect();
         let configuration = survey::members(client).await;
-        // A removed node names former members. The client uses them only if no other node answers.
+        // A removed node reports a stale membership, which is only used if no other node responds.
         let members = configuration.members;
         let outdated = configuration.removed;
         let is_non_member = |id: u64| {
@@ -112,8 +112,8 @@ impl Survey {
         }
         let differences = if outdated { Vec::new() } else { target.differences(&member_ids) };
 
-        // A node of the cluster file that is no member gets a row only if it belongs to another
-        // cluster with the same name.
+        // A non-member from the cluster file is only shown if it belongs to another cluster with
+        // the same name.
         let other_addrs =
             non_members.into_iter().map(|(_, addr)| addr).filter(|addr| !addrs.contains(addr));
         let polls =
@@ -160,7 +160,7 @@ impl Survey {
         clusters.iter().skip(1).flatten().map(|&at| self.nodes[at].addr.clone()).collect()
     }
 
-    /// The random id of the node's cluster, which also distinguishes clusters with the same
+    /// The random ID of the node's cluster, which also distinguishes clusters with the same
     /// name. `None` if the node does not know it.
     pub(super) fn cluster_id(&self, node: &NodeStatus) -> Option<u64> {
         let identity = self.identities.at(&node.addr)?;
@@ -172,24 +172,25 @@ impl Survey {
         self.nodes.iter().map(|node| node.addr.clone()).collect()
     }
 
-    /// Whether this client refuses the certificate of the node.
+    /// Whether this client rejects the node's certificate.
     pub(super) fn is_untrusted(&self, node: &NodeStatus) -> bool {
         self.client.distrusts(&node.addr)
     }
 
-    /// A node's id, if possible from its own report.
+    /// A node's ID, if possible from its own report.
     pub(super) fn id(&self, node: &NodeStatus) -> Option<u64> {
         id_of(node, &self.ids)
     }
 
-    /// Whether a member has listed the members. Otherwise the survey may lack some of them.
+    /// Whether a member has reported the membership. Otherwise the survey may be incomplete.
     pub(super) fn knows_members(&self) -> bool {
         !self.members.is_empty()
     }
 
-    /// The nodes that can vote. Empty if only a removed node named the members.
+    /// The voters. Empty if only a removed node reported the members.
     fn voters(&self) -> BTreeSet<u64> {
-        let voters = self.members.iter().filter(|(_, it)| it.role() == pb::MemberRole::Voter);
+        let voters =
+            self.members.iter().filter(|(_, member)| member.role() == pb::MemberRole::Voter);
         voters.map(|(id, _)| *id).collect()
     }
 
@@ -209,7 +210,7 @@ fn id_of(node: &NodeStatus, ids: &BTreeMap<String, u64>) -> Option<u64> {
     }
 }
 
-/// Whether a node answers and belongs to a cluster that has a leader.
+/// Whether a node responded and belongs to a cluster with a leader.
 fn follows_somebody(node: &NodeStatus) -> bool {
     node.status.as_ref().is_ok_and(|report| report.leader_id != 0 && !report.removed)
 }
@@ -226,17 +227,18 @@ fn unstarted_notes(
     ids: &BTreeMap<String, u64>,
 ) -> Vec<String> {
     let has_row = |id: u64| nodes.iter().any(|node| id_of(node, ids) == Some(id));
-    let unstarted = members.values().filter(|it| it.client_addr.is_empty() && !has_row(it.id));
+    let unstarted =
+        members.values().filter(|member| member.client_addr.is_empty() && !has_row(member.id));
     let note = |pb::Member { id, peer_addr, .. }: &pb::Member| {
         format!("n{id} at {peer_addr} is a member, but has not started: it has no client address\n")
     };
     unstarted.map(note).collect()
 }
 
-/// The remark about members that only a removed node has named.
+/// The note for a membership that only a removed node has reported.
 pub(super) fn outdated_note(node: u64) -> String {
     format!(
-        "no member answers. The list shows the members that n{node} knew when it was removed. If the cluster has \
-         other members now, name one with --endpoints\n"
+        "no member is responding. The list shows the membership at the time n{node} was removed. \
+         If it has changed since, specify a current member with --endpoints\n"
     )
 }

@@ -13,19 +13,19 @@ use super::failure::Failure;
 /// Client addresses of a local cluster with the default ports.
 const DEFAULT_ENDPOINTS: [&str; 3] = ["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"];
 
-/// The environment variable that names the certificate of the client.
+/// The environment variable for the client certificate.
 const CERTIFICATE: &str = "RAFT_CERT";
 
 /// The configured nodes of the cluster.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ClusterTarget {
-    /// Each node's id, if it is known, and its client address.
+    /// Each node's ID, if it is known, and its client address.
     pub(crate) nodes: Vec<(Option<u64>, String)>,
     /// Whether the user configured no cluster, so that the client tries the default addresses.
     pub(crate) is_assumed: bool,
     /// Whether an endpoint is an `https://` URL.
     pub(super) requires_tls: bool,
-    /// The cluster file that the user named. The nodes may come from elsewhere.
+    /// The cluster file that the user specified. The nodes may come from elsewhere.
     pub(crate) file: Option<PathBuf>,
     /// The cluster file that contains the nodes, if they come from a file.
     pub(super) source: Option<PathBuf>,
@@ -37,9 +37,9 @@ pub(crate) struct ClusterTarget {
     pub(crate) events: Option<PathBuf>,
     /// Receives every step of the operations.
     pub(crate) tracer: Option<Tracer>,
-    /// The certificate of this client, if the cluster uses TLS.
+    /// The client certificate, if the cluster uses TLS.
     pub(crate) certificate: Option<ClientCertificate>,
-    /// The user of this client, if it has one.
+    /// The user credentials, if any.
     pub(crate) login: Option<Login>,
 }
 
@@ -48,10 +48,10 @@ impl ClusterTarget {
     /// from the default addresses, in this order.
     pub(crate) fn find(config: Option<&Path>, endpoints: &[String]) -> Result<Self, Failure> {
         let mut endpoints = trimmed(endpoints.iter().map(String::as_str));
-        // An empty value is an error. A script with an unset variable would otherwise use any
-        // cluster that runs here.
+        // An empty value is an error. Otherwise a script with an unset variable would use whichever
+        // cluster is running here.
         if !endpoints.is_empty() && endpoints.iter().all(String::is_empty) {
-            let hint = "write client addresses, for example 127.0.0.1:7101,127.0.0.1:7102";
+            let hint = "specify client addresses, for example 127.0.0.1:7101,127.0.0.1:7102";
             return Err(Failure::usage("--endpoints contains no address".to_owned(), Some(hint)));
         }
         let file = config.map(Path::to_owned);
@@ -63,9 +63,10 @@ impl ClusterTarget {
         }
         endpoints.retain(|endpoint| !endpoint.is_empty());
         let requires_tls = endpoints.iter().any(|endpoint| endpoint.starts_with("https://"));
-        let endpoints: Vec<String> = endpoints.iter().map(|it| address_of(it).to_owned()).collect();
-        if let Some(why) = endpoints.iter().find_map(|it| address::check(it).err()) {
-            let hint = "write client addresses, for example 127.0.0.1:7101,127.0.0.1:7102";
+        let endpoints: Vec<String> =
+            endpoints.iter().map(|endpoint| address_of(endpoint).to_owned()).collect();
+        if let Some(why) = endpoints.iter().find_map(|endpoint| address::check(endpoint).err()) {
+            let hint = "specify client addresses, for example 127.0.0.1:7101,127.0.0.1:7102";
             return Err(Failure::usage(format!("{origin}: {why}"), Some(hint)));
         }
 
@@ -95,7 +96,7 @@ impl ClusterTarget {
             Discovered::Several(configs) => {
                 let files: Vec<String> =
                     configs.iter().map(|config| config.path.display().to_string()).collect();
-                let what = format!("{} clusters run in this directory", files.len());
+                let what = format!("{} clusters are running in this directory", files.len());
                 let hint = format!("choose one with --config: {}", files.join(", "));
                 return Err(Failure::usage(what, Some(&hint)));
             }
@@ -120,7 +121,7 @@ impl ClusterTarget {
         })
     }
 
-    /// Reads the cluster file again, unless it is a pipe. After an error, the old content stays.
+    /// Reloads the cluster file, unless it is a pipe. Keeps the old content on error.
     pub(super) fn reload_spec(&mut self) {
         let file = self.source.as_ref().or(self.file.as_ref()).filter(|file| file.is_file());
         self.spec = file.and_then(|file| ClusterSpec::load(file).ok()).or(self.spec.take());
@@ -158,15 +159,15 @@ impl ClusterTarget {
         Client::with_certificate(options, self.certificate.clone()).with_login(self.login.clone())
     }
 
-    /// Reads the certificate of this client: the named file, or else `admin.pem` in the directory of
-    /// the cluster's certificates. Returns `None` if the cluster does not use TLS.
+    /// Reads the client certificate from the given file, or else from `admin.pem` in the cluster's
+    /// certificate directory. Returns `None` if the cluster does not use TLS.
     pub(super) fn find_certificate(
         &self,
         named: Option<&Path>,
     ) -> Result<Option<ClientCertificate>, Failure> {
         let mode = self.spec.as_ref().map(|spec| spec.tls.clone()).unwrap_or_default();
         let in_environment = std::env::var_os(CERTIFICATE).filter(|value| !value.is_empty());
-        // With `tls.dir`, a certificate without the name of a client is a mistake.
+        // With `tls.dir`, the certificate must contain a client name.
         let read = if matches!(mode, TlsMode::On(_)) {
             ClientCertificate::read
         } else {
@@ -180,7 +181,7 @@ impl ClusterTarget {
                 let usual = || files.dir.join("admin.pem");
                 (in_environment.map_or_else(usual, PathBuf::from), files.optional)
             }
-            // The cluster file knows that this cluster has no TLS.
+            // According to its file, this cluster does not use TLS.
             (None, _) if self.source.is_some() && !has_tls => return Ok(None),
             (None, _) => match in_environment {
                 Some(path) => (path.into(), false),
@@ -189,8 +190,9 @@ impl ClusterTarget {
         };
 
         let certificate = read(&path).map_err(|error| {
-            let hint = "name your certificate with --cert or RAFT_CERT; `raft-server certs NAME` creates it. \
-                        The file contains a certificate, its key and the authority, in this order";
+            let hint = "specify your certificate with --cert or RAFT_CERT; `raft-server certs NAME` \
+                 creates it. The file contains a certificate, its key and the CA certificate, in \
+                 that order";
             let text = match error {
                 CertificateError::Unreadable { .. } => error.to_string(),
                 _ => format!("{}: {error}", path.display()),
@@ -210,12 +212,13 @@ impl ClusterTarget {
     }
 }
 
-/// The user in the options, or else in the environment.
+/// The credentials from the options, or else from the environment.
 pub(super) fn find_login(
     user: Option<&str>,
     file: Option<&Path>,
 ) -> Result<Option<Login>, Failure> {
-    let hint = "name the user with --user, and its password with --password-file or RAFT_PASSWORD";
+    let hint =
+        "specify the user with --user, and the password with --password-file or RAFT_PASSWORD";
     Login::from_options(user, file).map_err(|error| Failure::usage(error.to_string(), Some(hint)))
 }
 
@@ -227,7 +230,7 @@ fn address_of(endpoint: &str) -> &str {
     }
 }
 
-/// Removes the spaces in a list of addresses.
+/// Trims whitespace from each address.
 fn trimmed<'a>(endpoints: impl Iterator<Item = &'a str>) -> Vec<String> {
     endpoints.map(|endpoint| endpoint.trim().to_owned()).collect()
 }

@@ -1,4 +1,4 @@
-//! The terminal that shows the output: its width and its colours.
+//! Terminal capabilities: width and colour support.
 
 use std::io::IsTerminal;
 use std::os::fd::AsFd;
@@ -9,7 +9,7 @@ use raft_console::width::terminal_columns;
 /// Width of a terminal that does not report its size.
 const COLUMNS: usize = 80;
 
-/// A terminal that shows the output of this program.
+/// An output terminal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Terminal {
     pub(crate) columns: usize,
@@ -34,7 +34,7 @@ impl Terminal {
         Some(Self { columns, has_colours: !is_plain })
     }
 
-    /// Colours a text that is at most one line long.
+    /// Colours a single line of text.
     pub(crate) fn paint(self, colour: Colour, text: &str) -> String {
         let code = match colour {
             Colour::Red => 31,
@@ -43,8 +43,7 @@ impl Terminal {
         if self.has_colours { format!("\x1b[{code}m{text}\x1b[0m") } else { text.to_owned() }
     }
 
-    /// Breaks a line without colours between words, so that it fits. The following lines begin with
-    /// `indent` spaces.
+    /// Word-wraps an uncoloured line. Continuation lines are indented by `indent` spaces.
     pub(crate) fn fold(self, line: &str, indent: usize) -> String {
         fold(line, self.columns, indent)
     }

@@ -1,4 +1,4 @@
-//! The option `--trace`: prints a line for each step of an operation.
+//! `--trace`: prints a line for each step of an operation.
 
 use std::time::Duration;
 
@@ -22,8 +22,8 @@ pub(crate) fn tracer(format: Format) -> Tracer {
     })
 }
 
-/// The client had another answer already, or no time left.
-const CANCELLED: &str = "cancelled before an answer came";
+/// The client already had another response, or ran out of time.
+const CANCELLED: &str = "cancelled before a response arrived";
 
 fn text(step: &Step<'_>, at: Duration) -> String {
     let printed = match step {
@@ -36,9 +36,9 @@ fn text(step: &Step<'_>, at: Duration) -> String {
             format!("{addr:<21}  {what}: {came} ({})", tenths_of_millis(*took))
         }
         Step::Pause(time) => {
-            format!("{:<21}  waits {} before the next attempt", "", tenths_of_millis(*time))
+            format!("{:<21}  backing off for {}", "", tenths_of_millis(*time))
         }
-        Step::Follow { node, addr } => format!("{:<21}  asks n{node} at {addr} next", ""),
+        Step::Follow { node, addr } => format!("{:<21}  trying n{node} at {addr} next", ""),
     };
     format!("trace {:>10}  {printed}", tenths_of_millis(at))
 }

@@ -1,4 +1,4 @@
-//! The command `transfer-leader`.
+//! The `transfer-leader` command.
 
 use raft_console::exit::ProgramExit;
 use raft_console::numbers::{micros, tenths_of_millis};
@@ -14,7 +14,7 @@ Examples:
   raft-client transfer-leader      to the node that the leader chooses
   raft-client transfer-leader n2   to n2
 
-Exit code 4: the node is not a voter, is too far behind, or does not answer.";
+Exit code 4: the node is not a voter, is too far behind, or does not respond.";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = EXAMPLES)]
@@ -35,7 +35,7 @@ impl TransferLeader {
         let LeaderInfo { node, addr, term } = &done.to;
         let text = match context.format {
             Format::Text if done.led_already() => {
-                format!("n{node} {addr} term {term} is the leader already\n")
+                format!("n{node} {addr} term {term} is already the leader\n")
             }
             Format::Text | Format::Table | Format::Raw => {
                 let took = tenths_of_millis(done.took);
@@ -62,8 +62,7 @@ impl TransferLeader {
 }
 
 impl TransferLeader {
-    /// Converts an error. If the requested node is no member, the leader's message says only that
-    /// the node is no voter.
+    /// Converts an error. For a non-member, the leader would only report that it is not a voter.
     async fn failed(&self, error: TransferError, client: &Client) -> Failure {
         if matches!(error, TransferError::Refused { .. })
             && let Some(to) = self.to

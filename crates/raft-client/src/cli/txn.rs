@@ -1,4 +1,4 @@
-//! The command `txn`.
+//! The `txn` command.
 
 use std::ffi::OsString;
 
@@ -22,14 +22,14 @@ Conditions:
   mod-revision KEY = N     The key was last put at this revision.
   create-revision KEY = N  The key was created at this revision.
 
-`!=`, `<` and `>` can take the place of `=`.
+`!=`, `<` and `>` can be used instead of `=`.
 
 Operations:
   put KEY VALUE [--lease ID]  Sets the key.
   get [--prefix] KEY          Reads the key, or all keys with this prefix.
   del [--prefix] KEY          Deletes them.
 
-Words are split as in `sh`, so quote a value with spaces again. @FILE reads a value from a file.
+Words are split as in `sh`, so a value with spaces needs inner quotes. @FILE reads a value from a file.
 
 Examples:
   raft-client txn --then 'put a 1' --then 'put b \"two words\"'
@@ -42,7 +42,7 @@ Example:
 `raft-client txn --help` lists all conditions and operations.")]
 #[command(arg_required_else_help = true)]
 pub(crate) struct TxnCommand {
-    /// A condition. Can be repeated, and then all conditions must hold.
+    /// A condition. If repeated, all conditions must hold.
     #[arg(long = "if", value_name = "CONDITION")]
     conditions: Vec<String>,
     /// An operation that runs if the conditions hold. Can be repeated.
@@ -76,11 +76,11 @@ struct Operand {
     prefix: bool,
 }
 
-const CONDITIONS: &str = "write `exists KEY`, `missing KEY`, or a comparison such as `value KEY = VALUE`, \
-    `version KEY > 3` or `mod-revision KEY = 17`";
+const CONDITIONS: &str = "use `exists KEY`, `missing KEY`, or a comparison such as `value KEY = VALUE`, `version KEY > \
+     3` or `mod-revision KEY = 17`";
 
-const OPERATIONS: &str = "write `put KEY VALUE [--lease ID]`, `get [--prefix] KEY` or `del [--prefix] KEY`, \
-    and quote a value with spaces again: 'put KEY \"two words\"'";
+const OPERATIONS: &str = "use `put KEY VALUE [--lease ID]`, `get [--prefix] KEY` or `del [--prefix] KEY`, with inner \
+     quotes around a value with spaces: 'put KEY \"two words\"'";
 
 impl TxnCommand {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
@@ -114,14 +114,17 @@ impl TxnCommand {
             let fields = json!({ "succeeded": result.succeeded, "revision": result.revision, "results": results });
             line(&object("raft-txn/1", fields, receipt_json(&done.receipt)))
         } else {
-            let ran = if self.otherwise.is_empty() { "nothing was done" } else { "--else has run" };
+            let ran =
+                if self.otherwise.is_empty() { "nothing was done" } else { "--else was executed" };
             note = (!result.succeeded).then(|| format!("a condition does not hold, so {ran}"));
             let pairs = result.results.iter().flat_map(|result| match result {
                 OpResult::Read(pairs) => &pairs[..],
                 _ => &[],
             });
             pairs
-                .flat_map(|it| format!("{}\t{}\n", cell(&it.key), cell(&it.value)).into_bytes())
+                .flat_map(|pair| {
+                    format!("{}\t{}\n", cell(&pair.key), cell(&pair.value)).into_bytes()
+                })
                 .collect()
         };
         let code = if result.succeeded { ProgramExit::Done } else { ProgramExit::NotFound };

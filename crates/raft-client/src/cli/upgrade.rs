@@ -1,4 +1,4 @@
-//! `upgrade`
+//! The `upgrade` command.
 
 use futures_util::future::join_all;
 use raft_console::exit::ProgramExit;
@@ -9,14 +9,14 @@ use super::format::{Format, line};
 use super::{Context, Done, Failure};
 
 const DETAILS: &str = "\
-While you update the nodes one after the other, the cluster keeps its old formats of log and snapshots, so \
-that the old and the new version work together. Run this command after all nodes run the new version. The \
-cluster then uses the new formats, and its nodes can no longer run the old version. The cluster also uses the \
-newest rules of its state machine. The key-value store then has revisions, transactions, watches and leases.
+During a rolling upgrade, the cluster keeps its old WAL and snapshot formats, so \
+that old and new versions work together. Run this command once all nodes are running the new version. The \
+cluster then uses the new formats, and its nodes can no longer be rolled back. The cluster also uses the \
+latest state machine version, which gives the key-value store revisions, transactions, watches and leases.
 
-If the cluster is upgraded already, the command changes nothing.
+If the cluster is already upgraded, the command changes nothing.
 
-Exit code 4: not all members run the new program.";
+Exit code 4: not all members are running the new version.";
 
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = DETAILS)]
@@ -43,27 +43,29 @@ impl Upgrade {
             }))));
         }
         let raised = (level_before < level).then(|| {
-            format!("the cluster is upgraded from level {level_before} to level {level}\n")
+            format!("upgraded the cluster from format version {level_before} to {level}\n")
         });
         let changed_rules = has_new_rules.then(|| {
             format!("the state machine now uses version {rules} instead of {rules_before}\n")
         });
         let text: String = raised.into_iter().chain(changed_rules).collect();
-        let nothing = || format!("nothing to do: the cluster is at level {level} already\n");
+        let nothing =
+            || format!("nothing to do: the cluster is already at format version {level}\n");
         Ok(Done::with(if changed { text } else { nothing() }))
     }
 }
 
-/// Fails if a member supports more than the cluster uses. A leader with the old program cannot notice
-/// this, and reports that nothing is to do.
+/// Fails if a member supports a newer version than the cluster uses. A leader running the old
+/// binary cannot detect this, and reports that there is nothing to do.
 async fn check_leader_is_newest(client: &Client, level: u32, rules: u32) -> Result<(), Failure> {
     let members = client.get_configuration().await.unwrap_or_default().members;
-    let identities = join_all(members.iter().map(|it| client.identity(&it.client_addr))).await;
+    let identities =
+        join_all(members.iter().map(|member| client.identity(&member.client_addr))).await;
     let leader_reports_rules = rules > 0;
-    let has_newer_rules = |it: &NodeIdentity| leader_reports_rules && rules < it.rules_max;
-    let is_newer = |it: &NodeIdentity| level < it.level_max || has_newer_rules(it);
+    let has_newer_rules = |node: &NodeIdentity| leader_reports_rules && rules < node.rules_max;
+    let is_newer = |node: &NodeIdentity| level < node.level_max || has_newer_rules(node);
     let Some(newer) = identities.into_iter().flatten().find(is_newer) else { return Ok(()) };
-    let message = format!("the leader runs an older program than n{}", newer.node);
+    let message = format!("the leader is running an older version than n{}", newer.node);
     Err(failed(UpgradeError::Refused { message }))
 }
 
@@ -71,19 +73,19 @@ fn failed(error: UpgradeError) -> Failure {
     match error {
         UpgradeError::Refused { message } => Failure::new(
             ProgramExit::Refused,
-            format!("not all members run the new program: {message}"),
-            Some("start these nodes with the new program, or remove them, and repeat the command"),
+            format!("not all members are running the new version: {message}"),
+            Some("upgrade or remove these nodes, then retry"),
         ),
         UpgradeError::OldLeader { .. } => Failure::new(
             ProgramExit::Refused,
             error.to_string(),
-            Some("restart every node with the new program first, one after the other"),
+            Some("do a rolling upgrade of all nodes first"),
         ),
         UpgradeError::Client(ClientError::Unknown(unknown)) => Failure::new(
             ProgramExit::TimedOut,
-            "the leader did not answer in time, so it is unknown whether the cluster was upgraded"
+            "the leader did not respond in time, so it is unknown whether the cluster was upgraded"
                 .to_owned(),
-            Some("repeat the command. If the cluster is upgraded already, it changes nothing"),
+            Some("retry: the command changes nothing if the cluster is already upgraded"),
         )
         .of_unknown_outcome()
         .because(unknown.reasons),

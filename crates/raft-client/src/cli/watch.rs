@@ -1,4 +1,4 @@
-//! The command `watch`.
+//! The `watch` command.
 
 use std::ffi::OsString;
 
@@ -11,19 +11,19 @@ use super::{Context, Done, Failure, bytes_of, emit, quoted, say};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct WatchCommand {
-    /// The key. Write `--` before a key that begins with a dash.
+    /// The key. Use `--` before a key that starts with a dash.
     key: OsString,
-    /// Watch all keys that begin with KEY.
+    /// Watch all keys that start with KEY.
     #[arg(long)]
     prefix: bool,
-    /// First print the current keys, as puts. No change between them and the watch is lost.
+    /// First print the current keys as puts, then watch from there without a gap.
     #[arg(long)]
     initial: bool,
-    /// Begin with the changes of this revision [default: the next revision].
+    /// Start at this revision [default: the next revision].
     #[arg(long, alias = "rev", value_name = "REVISION", conflicts_with = "initial",
         value_parser = clap::value_parser!(i64).range(1..))]
     from: Option<i64>,
-    /// End after this many lines.
+    /// Exit after this many lines.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     limit: Option<u64>,
 }
@@ -36,7 +36,7 @@ impl WatchCommand {
         let client = &context.client;
         let keys = keys_to_read(key, self.prefix);
         let mut left = self.limit.unwrap_or(u64::MAX);
-        // Returns whether the watch goes on.
+        // Returns whether to keep watching.
         let mut print = |events: Vec<Event>| {
             let mut data = Vec::new();
             for event in events.iter().take(usize::try_from(left).unwrap_or(usize::MAX)) {
@@ -73,7 +73,7 @@ impl WatchCommand {
                 Err(error) if !error.is_transient() => return Err(failed(error)),
                 Err(error) if warned_at != Some(watch.revision()) => {
                     warned_at = Some(watch.revision());
-                    let line = format!("warning: the watch waits for the cluster: {error}");
+                    let line = format!("warning: the watch is waiting for the cluster: {error}");
                     say(context.format, "warning", &line);
                 }
                 Err(_) => (),

@@ -1,6 +1,7 @@
-//! A directory of backups. Their names are made of the cluster's name, a part of its random id, and
-//! the time: `prod-7f4074b4-20260101T000000Z.backup`. Here, the first two parts together are the
-//! `cluster`.
+//! Naming and retention in a backup directory.
+//!
+//! A file name consists of the cluster name, a prefix of the cluster ID, and a timestamp:
+//! `prod-7f4074b4-20260101T000000Z.backup`. In this module, `cluster` means the first two together.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _};
@@ -11,18 +12,17 @@ use super::unfinished::UnfinishedFile;
 
 const SUFFIX: &str = ".backup";
 
-/// The beginning of a backup, as docs/dev/storage-formats.md describes it for snapshots: 8 bytes that all
-/// snapshots have, the format version and the header's length, and 8 bytes with the hash of the
-/// cluster's name.
+/// The start of the snapshot header (see docs/dev/storage-formats.md): 8 magic bytes, the format
+/// version, the header length, and an 8-byte hash of the cluster name.
 const HEAD_BYTES: usize = 24;
 
-/// The name of a backup before it is complete. So only one backup of a cluster is written to a
-/// directory at a time.
+/// The name of a backup in progress. It is fixed, so only one backup per cluster can be written to
+/// a directory at a time.
 pub(super) fn unfinished_name(cluster: &str) -> String {
     format!("{}{SUFFIX}", sanitized(cluster))
 }
 
-/// Gives a complete backup a name in `dir`.
+/// Renames a complete backup to its final name in `dir`.
 pub(super) fn publish(file: UnfinishedFile, dir: &Path, cluster: &str) -> io::Result<PathBuf> {
     let mut at = SystemTime::now();
     loop {
@@ -35,8 +35,8 @@ pub(super) fn publish(file: UnfinishedFile, dir: &Path, cluster: &str) -> io::Re
     }
 }
 
-/// Deletes all but the `keep` newest backups of the cluster beside `newest`, and returns their paths.
-/// A file counts only if it has the name and the beginning of a backup of this cluster.
+/// Deletes all but the `keep` newest backups in the directory of `newest`, and returns the deleted
+/// paths. Only files whose name and header match this cluster are considered.
 pub(super) fn delete_old(newest: &Path, cluster: &str, keep: u64) -> io::Result<Vec<PathBuf>> {
     let dir = newest.parent().unwrap_or(Path::new("."));
     let head = head(newest)?;
@@ -44,12 +44,14 @@ pub(super) fn delete_old(newest: &Path, cluster: &str, keep: u64) -> io::Result<
     for entry in fs::read_dir(dir)? {
         let path = entry?.path();
         let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-        if path != newest && is_name(name, cluster) && self::head(&path).is_ok_and(|it| it == head)
+        if path != newest
+            && is_name(name, cluster)
+            && self::head(&path).is_ok_and(|other| other == head)
         {
             others.push(path);
         }
     }
-    // The names contain the time.
+    // The names sort by timestamp.
     others.sort_unstable();
     let excess = others.len().saturating_sub(usize::try_from(keep - 1).unwrap_or(usize::MAX));
     others.truncate(excess);
@@ -62,11 +64,11 @@ fn name(cluster: &str, at: SystemTime) -> String {
     format!("{}-{time}{SUFFIX}", sanitized(cluster))
 }
 
-/// Whether [`name`] makes such a name for the cluster.
+/// Whether [`name`] could have generated this name for the cluster.
 fn is_name(name: &str, cluster: &str) -> bool {
     let time = name.strip_prefix(&sanitized(cluster)).and_then(|rest| rest.strip_prefix('-'));
     let Some(time) = time.and_then(|rest| rest.strip_suffix(SUFFIX)) else { return false };
-    // The time has the form `20260101T000000Z`.
+    // The timestamp format is `20260101T000000Z`.
     let form = |(at, symbol): (usize, char)| match at {
         8 => symbol == 'T',
         15 => symbol == 'Z',
@@ -75,13 +77,13 @@ fn is_name(name: &str, cluster: &str) -> bool {
     time.len() == 16 && time.chars().enumerate().all(form)
 }
 
-/// The cluster's name with only those characters that are usual in the names of files.
+/// The cluster name, restricted to characters that are safe in file names.
 fn sanitized(cluster: &str) -> String {
     let is_usual = |symbol: char| symbol.is_alphanumeric() || ['-', '_'].contains(&symbol);
     cluster.chars().map(|symbol| if is_usual(symbol) { symbol } else { '_' }).collect()
 }
 
-/// Reads the parts of the beginning that are the same in all backups of a cluster.
+/// Reads the header fields shared by all backups of a cluster.
 fn head(path: &Path) -> io::Result<[[u8; 8]; 2]> {
     let mut head = [0; HEAD_BYTES];
     File::open(path)?.read_exact(&mut head)?;

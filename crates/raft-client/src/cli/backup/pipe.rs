@@ -16,20 +16,22 @@ use super::{Failure, TransferFault, write_failure};
 
 const ROOT_UID: u32 = 0;
 
-/// An output whose bytes cannot be taken back.
+/// An output that cannot be rewound.
 pub(super) struct BackupPipe {
     file: Arc<File>,
     /// The name of the output in messages.
     pub(super) name: PathBuf,
     pub(super) is_stdout: bool,
-    /// Whether the output has received a part of a backup.
+    /// Whether any backup data has been written.
     pub(super) is_used: bool,
 }
 
 impl BackupPipe {
-    /// Whether the path stands for such an output, and not for a new file or a directory.
+    /// Whether the path refers to such an output, rather than a new file or a directory.
     pub(super) fn is_pipe_path(path: &Path) -> bool {
-        let is_stream = |it: Metadata| it.file_type().is_fifo() || it.file_type().is_char_device();
+        let is_stream = |metadata: Metadata| {
+            metadata.file_type().is_fifo() || metadata.file_type().is_char_device()
+        };
         is_stdout(path) || path.metadata().is_ok_and(is_stream)
     }
 
@@ -44,7 +46,7 @@ impl BackupPipe {
         let (owner, file) = opened.map_err(|error| write_failure(&name, &error))?;
         if file.is_terminal() {
             let message = format!("{} is a terminal, and a backup is binary", name.display());
-            return Err(Failure::usage(message, Some("redirect the output, or name a file")));
+            return Err(Failure::usage(message, Some("redirect the output, or specify a file")));
         }
         // In a shared directory, any user can create a pipe with the name of the next backup.
         if !is_stdout && ![ROOT_UID, geteuid().as_raw()].contains(&owner) {
@@ -55,8 +57,9 @@ impl BackupPipe {
         Ok(Self { file: Arc::new(file), name, is_stdout, is_used: false })
     }
 
-    /// Writes the parts of a backup as they arrive. The last part waits until the whole backup is
-    /// verified, so the output of a failed transfer is always shorter than its header says.
+    /// Writes backup chunks as they arrive. The last chunk is held back until the backup is
+    /// verified, so a failed transfer always leaves output that is shorter than its header
+    /// declares.
     pub(super) async fn receive(&mut self, mut stream: BackupStream) -> Result<(), TransferFault> {
         let mut last_part = Bytes::new();
         while let Some(part) = stream.next().await.map_err(TransferFault::Node)? {
@@ -84,21 +87,23 @@ impl BackupPipe {
     }
 }
 
-/// Works on another thread, because a slow reader must not delay the answers to the node's pings.
+/// Runs `work` on a blocking thread, so that a slow reader cannot delay responses to the node's
+/// pings.
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
     spawn_blocking(work).await.map_err(io::Error::other)?
 }
 
-/// Standard output without its buffer.
+/// Unbuffered standard output.
 fn stdout() -> io::Result<File> {
     Ok(io::stdout().as_fd().try_clone_to_owned()?.into())
 }
 
 /// Whether the path is `-`, or a link to standard output such as `/dev/stdout`.
 fn is_stdout(path: &Path) -> bool {
-    let file = |it: Metadata| (it.dev(), it.ino());
-    let is_same = |it| stdout().and_then(|out| out.metadata()).is_ok_and(|out| file(out) == it);
+    let file = |metadata: Metadata| (metadata.dev(), metadata.ino());
+    let is_same =
+        |target| stdout().and_then(|out| out.metadata()).is_ok_and(|out| file(out) == target);
     path.as_os_str() == "-" || (path.is_symlink() && path.metadata().map(file).is_ok_and(is_same))
 }

@@ -1,4 +1,4 @@
-//! A file that gets its name only when it is complete.
+//! Atomic file creation: write to a temporary file, fsync, and rename.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, Write as _};
@@ -10,8 +10,7 @@ use rustix::fs::{CWD, Mode, OFlags, RenameFlags, renameat_with};
 use rustix::io::Errno;
 use tokio::task::spawn_blocking;
 
-/// A file that is not complete. Its name ends with `.unfinished`. It is deleted when this value is
-/// dropped.
+/// A temporary file with the suffix `.unfinished`, deleted on drop.
 #[derive(Debug)]
 pub(super) struct UnfinishedFile {
     file: File,
@@ -21,9 +20,9 @@ pub(super) struct UnfinishedFile {
 }
 
 impl UnfinishedFile {
-    /// Creates the file beside `target`. Replaces the file of a process that was interrupted, but not
-    /// the file of a running process. The file is always new, because an existing name may be a link, or
-    /// a file that others can read.
+    /// Creates the file next to `target`. Replaces a leftover from an interrupted process, but not
+    /// a file that is in use. Never reuses an existing file, which could be a link or readable by
+    /// others.
     pub(super) fn create(target: &Path) -> io::Result<Self> {
         let mut path = target.as_os_str().to_owned();
         path.push(".unfinished");
@@ -38,8 +37,8 @@ impl UnfinishedFile {
         Ok(Self { file, path, is_published: false })
     }
 
-    /// Appends data, on another thread: a full cache of a slow disk would delay the answers to the
-    /// node's pings.
+    /// Appends data on a blocking thread. Otherwise a slow disk with a full cache would delay
+    /// responses to the node's pings.
     pub(super) async fn write(self, data: Bytes) -> io::Result<Self> {
         self.work(move |mut file| file.write_all(&data)).await
     }
@@ -57,7 +56,7 @@ impl UnfinishedFile {
         working.await.map_err(io::Error::other)?
     }
 
-    /// Gives the durable file its final name. Returns `AlreadyExists` if another file has the name.
+    /// Renames the durable file into place. Returns `AlreadyExists` if the name is taken.
     pub(super) fn publish(mut self, path: &Path) -> io::Result<()> {
         if !has_name(&self.file, &self.path) {
             return Err(busy());
@@ -86,14 +85,15 @@ impl Drop for UnfinishedFile {
     }
 }
 
-/// Removes this name, unless a running process writes its backup there. Changes no content.
+/// Unlinks the path, unless a running process is writing its backup there. Never modifies the
+/// contents.
 fn remove_leftover(path: &Path) -> io::Result<()> {
     let Ok(found) = path.symlink_metadata() else { return Ok(()) };
     let remove = || {
         if !found.is_file() {
             return fs::remove_file(path);
         }
-        // The lock is held until the name is gone. Network file systems lock only writable files.
+        // Hold the lock until the file is unlinked. Network file systems only lock writable files.
         let flags = OFlags::WRONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
         let file = File::from(rustix::fs::open(path, flags, Mode::empty())?);
         lock(&file, path)?;
@@ -102,9 +102,9 @@ fn remove_leftover(path: &Path) -> io::Result<()> {
     remove().map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", path.display())))
 }
 
-/// Locks a file against other backups, and checks that none of them has renamed or removed it before.
+/// Locks a file against concurrent backups, and checks that none has already renamed or removed it.
 fn lock(file: &File, path: &Path) -> io::Result<()> {
-    // Some network file systems have no locks.
+    // Some network file systems do not support locks.
     let is_locked = matches!(file.try_lock(), Err(TryLockError::WouldBlock));
     if is_locked || !has_name(file, path) { Err(busy()) } else { Ok(()) }
 }
@@ -126,8 +126,8 @@ mod tests {
         names.map(|name| name.into_string().unwrap()).collect()
     }
 
-    /// An interrupted process leaves an unfinished file. The next one replaces it, but not while the
-    /// first process still runs.
+    /// An interrupted process leaves an unfinished file. The next one replaces it, unless the first
+    /// is still running.
     #[tokio::test]
     async fn a_file_is_complete_or_has_no_name() {
         let dir = tempfile::tempdir().unwrap();
@@ -148,7 +148,8 @@ mod tests {
         assert_eq!(fs::read_to_string(&path).unwrap(), "data");
     }
 
-    /// Whatever has the temporary name, the backup is a new file for its owner, and no other file changes.
+    /// Whatever occupies the temporary path, the backup is a new, owner-only file, and no other
+    /// file changes.
     #[tokio::test]
     async fn a_leftover_is_never_written() {
         type Leave = fn(&Path, &Path) -> io::Result<()>;

@@ -13,19 +13,19 @@ use raft_console::fold::fold;
 
 use super::super::Failure;
 
-/// The report of every run has at least this size.
+/// Minimum size of a report.
 const REPORT_BYTES: usize = 2 << 10;
 
-/// The files of every run need at least this space on the disk: four of their blocks.
+/// Minimum disk space for a run's files: four blocks.
 const FILES_BYTES: usize = 16 << 10;
 
-/// A history has a line of at least this size for each operation.
+/// Minimum size of a history line. There is one line per operation.
 const HISTORY_LINE_BYTES: usize = 128;
 
-/// A long history is checked only for the space of so many lines, so that the check is fast.
+/// The disk space check covers at most this many history lines, to keep it fast.
 const HISTORY_LINES_MAX: u64 = 1 << 16;
 
-/// The places for the files of a run, and the conditions that the run must meet.
+/// Where a run's files are stored, and the conditions that it must meet.
 pub(super) struct Baselines<'a> {
     /// The cluster's run directory, if the cluster file is known.
     pub(super) home: Option<PathBuf>,
@@ -39,7 +39,7 @@ pub(super) struct Baselines<'a> {
     pub(super) has_details: bool,
 }
 
-/// What is known only after the run: the remarks for the report, and their verdict.
+/// The post-run evaluation: remarks for the report, and their verdict.
 pub(super) struct Evaluation {
     pub(super) text: String,
     /// The worst result: an expectation that was not met or could not be checked, or a file that
@@ -55,16 +55,17 @@ impl Evaluation {
     }
 
     fn say(&mut self, line: std::fmt::Arguments<'_>) {
-        writeln!(self.text, "{}", fold(&line.to_string(), 80, 4)).expect("a string takes all");
+        writeln!(self.text, "{}", fold(&line.to_string(), 80, 4))
+            .expect("writing to a string cannot fail");
     }
 
-    /// Names a place in one line, so that it can be copied. A place in the current directory gets
-    /// its shorter, relative path.
+    /// Prints a path without wrapping, so that it can be copied. Paths under the current directory
+    /// are made relative.
     fn name_place(&mut self, words: &str, path: &Path) {
         let here = std::env::current_dir().unwrap_or_default();
         let near = path.strip_prefix(here).ok().filter(|near| near.file_name().is_some());
         writeln!(self.text, "{words} {}", near.unwrap_or(path).display())
-            .expect("a string takes all");
+            .expect("writing to a string cannot fail");
     }
 
     fn could_not_write(&mut self, path: &Path, error: &std::io::Error) {
@@ -75,8 +76,8 @@ impl Evaluation {
 }
 
 impl Baselines<'_> {
-    /// Checks before the run that its files can be written, and loads the baseline. After the run,
-    /// an error would cost the user its results.
+    /// Checks up front that the run's files can be written, and loads the baseline. Failing after
+    /// the run would lose its results.
     pub(super) fn prepare(
         &self,
         plan: &Plan,
@@ -114,8 +115,7 @@ impl Baselines<'_> {
             && self.local_home().is_some()
         {
             writable::check(&dir.join(name).join("bench.json"), FILES_BYTES).map_err(|why| {
-                let hint =
-                    "choose another directory with --out, or turn the files off with --no-files";
+                let hint = "choose another directory with --out, or pass --no-files";
                 let message = format!("could not write files in {}: {why}", dir.display());
                 Failure::usage(message, Some(hint))
             })?;
@@ -142,11 +142,11 @@ impl Baselines<'_> {
         }
         let names = self.names();
         let hint = if names.is_empty() {
-            "there are no saved runs yet: --save NAME saves a run".to_owned()
+            "there are no saved runs yet: use --save NAME to save one".to_owned()
         } else {
             format!("the saved runs are: {}", names.join(", "))
         };
-        Err(Failure::usage(format!("there is no run `{wanted}`"), Some(&hint)))
+        Err(Failure::usage(format!("run `{wanted}` not found"), Some(&hint)))
     }
 
     /// The directories of the last two runs on this cluster, the earlier one first.
@@ -155,7 +155,12 @@ impl Baselines<'_> {
             self.homes().map(Path::to_owned).collect()
         } else {
             // A stopped cluster without a cluster file is unknown, so search all run directories.
-            std::fs::read_dir(".raft").into_iter().flatten().flatten().map(|it| it.path()).collect()
+            std::fs::read_dir(".raft")
+                .into_iter()
+                .flatten()
+                .flatten()
+                .map(|entry| entry.path())
+                .collect()
         };
         let dirs = homes.iter().filter_map(|home| std::fs::read_dir(home.join("bench")).ok());
         let ended =
@@ -163,9 +168,9 @@ impl Baselines<'_> {
         let mut runs: Vec<_> = dirs.flatten().filter_map(|dir| ended(dir.ok()?.path())).collect();
         runs.sort_unstable();
         let Some(last) = runs.last_chunk::<2>() else {
-            let hint = "run the bench twice, or name two runs: `bench compare BEFORE AFTER`";
+            let hint = "run the benchmark twice, or specify two runs: `bench compare BEFORE AFTER`";
             return Err(Failure::usage(
-                "this cluster has no two runs to compare".to_owned(),
+                "this cluster has fewer than two runs to compare".to_owned(),
                 Some(hint),
             ));
         };
@@ -189,8 +194,8 @@ impl Baselines<'_> {
         baseline_in(self.home.as_deref().unwrap_or(FALLBACK_HOME.as_ref()), name)
     }
 
-    /// The directories that may have runs of this cluster. A run with `--endpoints` does not know the
-    /// cluster's own directory.
+    /// The directories that may contain this cluster's runs. With `--endpoints`, the cluster's run
+    /// directory is unknown.
     fn homes(&self) -> impl Iterator<Item = &Path> {
         self.home.as_deref().into_iter().chain([Path::new(FALLBACK_HOME)])
     }
@@ -231,13 +236,13 @@ impl Baselines<'_> {
 
         if let Some(baseline) = baseline {
             let run = as_run(summary).map_err(|error| Failure::internal(error.to_string()))?;
-            // The run is over. Show its results even if they cannot be compared.
+            // The run has finished. Show its results even if they cannot be compared.
             match Comparison::of(baseline, &run, self.noise) {
                 Ok(comparison) => {
                     match comparison.ending() {
                         Ending::NoWorse => (),
                         Ending::Worse => evaluation.worsen(ProgramExit::TooSlow),
-                        // The report of this run shows its own lost writes.
+                        // This run's lost writes already appear in its report.
                         Ending::Inconclusive | Ending::Unsafe => {
                             evaluation.worsen(ProgramExit::Inconclusive);
                         }
@@ -262,7 +267,7 @@ impl Baselines<'_> {
         Ok(evaluation)
     }
 
-    /// Writes the files of the run into the directory of `--out`, or else into a new directory.
+    /// Writes the run's files to the `--out` directory, or to a new one by default.
     fn write_files(&self, summary: &Summary, evaluation: &mut Evaluation) {
         let (wanted, made) = match (self.out, self.new_dir()) {
             (Some(out), _) => (out.to_owned(), Ok(out.to_owned())),
@@ -283,7 +288,7 @@ impl Baselines<'_> {
         }
     }
 
-    /// Saves the run as a baseline, if the user named one and the run was not interrupted.
+    /// Saves the run as a baseline if requested, unless it was interrupted.
     fn save_baseline(&self, summary: &Summary, evaluation: &mut Evaluation) {
         let Some(name) = self.save else { return };
         if summary.interrupted || summary.gave_up {
@@ -291,15 +296,15 @@ impl Baselines<'_> {
             evaluation.say(format_args!("NOT SAVED as {name}: the run ended early"));
         } else {
             let path = self.baseline_path(name);
-            let replacement_note = if path.exists() { " instead of an older run" } else { "" };
+            let replacement_note = if path.exists() { ", replacing an older run" } else { "" };
             match save(&path, summary) {
                 Ok(()) => {
                     evaluation.name_place(&format!("saved as {name}{replacement_note}:"), &path);
                     let unsuccessful = summary.failed + summary.unknown + summary.dropped;
                     if unsuccessful > 0 {
                         evaluation.say(format_args!(
-                            "  warning: {unsuccessful} operations of this run did not succeed. Every comparison with \
-                             it will say so"
+                            "  warning: {unsuccessful} operations in this run did not succeed. \
+                             Every comparison with it will say so"
                         ));
                     }
                 }
@@ -308,15 +313,15 @@ impl Baselines<'_> {
         }
     }
 
-    /// The directory in which a new directory for the files is created, and the new directory's
-    /// name: the time in UTC, such as `20261123-091502`. `None` if the user chose another directory
-    /// or no files.
+    /// The parent and name of a new output directory. The name is a UTC timestamp, such as
+    /// `20261123-091502`. `None` with `--out` or `--no-files`.
     fn new_dir(&self) -> Option<(PathBuf, String)> {
         if self.out.is_some() || self.no_files {
             return None;
         }
         let now = humantime::format_rfc3339_seconds(SystemTime::now()).to_string();
-        let stamp: String = now.chars().filter(|it| it.is_ascii_digit() || *it == 'T').collect();
+        let stamp: String =
+            now.chars().filter(|symbol| symbol.is_ascii_digit() || *symbol == 'T').collect();
         Some((self.runs_dir(), stamp.replace('T', "-")))
     }
 }
@@ -339,7 +344,7 @@ fn save(path: &Path, summary: &Summary) -> std::io::Result<()> {
     raft_bench::write_whole(path, &serde_json::to_vec_pretty(summary)?)
 }
 
-#[expect(clippy::needless_pass_by_value, reason = "as map_err hands it over")]
+#[expect(clippy::needless_pass_by_value, reason = "map_err passes the error by value")]
 pub(super) fn unusable(error: CompareError) -> Failure {
     Failure::usage(error.to_string(), None)
 }

@@ -1,4 +1,4 @@
-//! Reads the keyboard while the full screen shows a run.
+//! Keyboard input for the TUI.
 
 use std::fs::File;
 use std::io::Read as _;
@@ -30,10 +30,10 @@ impl Restore {
 }
 
 impl Keys {
-    /// `None` if no user can press a key: without a terminal, or in the background.
+    /// Returns `None` if there is no terminal, or the process is in the background.
     pub(super) fn open() -> Option<Self> {
-        // Open the terminal again. `O_NONBLOCK` belongs to the open file, and other processes share
-        // standard input.
+        // Reopen the terminal: `O_NONBLOCK` applies to the open file description, and standard
+        // input is shared with other processes.
         let flags = i32::try_from(OFlags::NONBLOCK.bits()).ok()?;
         let tty = File::options().read(true).custom_flags(flags).open("/dev/tty").ok()?;
         if tcgetpgrp(&tty).ok()? != rustix::process::getpgrp() {
@@ -41,12 +41,12 @@ impl Keys {
         }
         let before = tcgetattr(&tty).ok()?;
         let restore = Restore { tty: tty.try_clone().ok()?, before: before.clone() };
-        #[expect(deprecated, reason = "an owned descriptor stays what it is until it is dropped")]
+        #[expect(deprecated, reason = "an owned descriptor stays valid until it is dropped")]
         let keys = Self { tty: AsyncFd::new(tty).ok()?, restore };
         let mut silent = before;
         silent.local_modes -= LocalModes::ECHO | LocalModes::ICANON;
-        // Turn off the keys that suspend or quit the process, because the screen would remain. 0
-        // means no key.
+        // Disable the suspend and quit keys, which would leave the alternate screen active. 0 means
+        // no key.
         for code in [SpecialCodeIndex::VSUSP, SpecialCodeIndex::VQUIT] {
             silent.special_codes[code] = 0;
         }

@@ -1,5 +1,4 @@
-//! The first line of the live views. While the cluster acknowledges nothing, it asks the nodes for
-//! the reason.
+//! The headline of the live views. During an outage, polls the nodes to find the cause.
 
 use std::time::Duration;
 
@@ -9,20 +8,20 @@ use raft_sdk::Client;
 use raft_sdk::survey::Leadership;
 use tokio::task::JoinSet;
 
-/// After this time without an acknowledged operation, the last leader counts as lost.
+/// The leader is presumed lost after this long without an acknowledged operation.
 const SILENCE: Duration = Duration::from_millis(100);
 
-/// Time limit for reading the members.
+/// Timeout for fetching the membership.
 const MEMBERS_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// Finds out who leads the cluster.
+/// Tracks the current leader.
 #[derive(Debug, Default)]
 pub(super) struct LeaderPoller {
-    /// `None` if the nodes cannot be asked.
+    /// `None` if the nodes cannot be queried.
     client: Option<Client>,
-    /// The task that asks the nodes.
+    /// The task that queries the nodes.
     question: JoinSet<Leadership>,
-    /// The latest answer in the current outage.
+    /// The latest response during the current outage.
     answer: Option<Leadership>,
 }
 
@@ -30,7 +29,7 @@ pub(super) struct LeaderPoller {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Headline {
     pub(super) text: String,
-    /// Whether the cluster acknowledges nothing.
+    /// Whether the cluster has stopped acknowledging operations.
     pub(super) is_alarm: bool,
     /// The leader and its term, unless the leader may be lost.
     pub(super) leader: Option<(u64, u64)>,
@@ -41,7 +40,7 @@ impl LeaderPoller {
         Self { client, ..Self::default() }
     }
 
-    /// Returns at once. In an outage, a task asks the nodes meanwhile.
+    /// Returns immediately. During an outage, a background task queries the nodes.
     pub(super) fn headline(&mut self, now: &Progress) -> Headline {
         if now.silence < SILENCE || now.reading_back {
             self.question = JoinSet::new();
@@ -60,7 +59,7 @@ impl LeaderPoller {
     }
 }
 
-/// Asks all nodes for their state.
+/// Queries the status of all nodes.
 async fn ask(client: Client) -> Leadership {
     let members = client.get_configuration_within(MEMBERS_TIMEOUT);
     let (nodes, members) = tokio::join!(client.status_all(), members);
@@ -68,11 +67,11 @@ async fn ask(client: Client) -> Leadership {
     let members = members.iter().flatten();
     let voters = members.filter(|member| member.role() == pb::MemberRole::Voter);
     let reports: Vec<_> = nodes.iter().filter_map(|node| node.status.as_ref().ok()).collect();
-    Leadership::of(&reports, nodes.len() - reports.len(), &voters.map(|it| it.id).collect())
+    Leadership::of(&reports, nodes.len() - reports.len(), &voters.map(|member| member.id).collect())
 }
 
 impl Headline {
-    /// `answer` is what the nodes said in the current outage.
+    /// `response` is what the nodes reported during the current outage.
     pub(super) fn of(now: &Progress, answer: Option<&Leadership>) -> Self {
         if now.reading_back {
             return Self { text: "verifying the writes".to_owned(), ..Self::default() };
@@ -80,7 +79,7 @@ impl Headline {
         if now.silence < SILENCE {
             let text = match now.leader {
                 Some((node, _)) => format!("node n{node} is the leader"),
-                None if now.ok > 0 => "the answers name no leader".to_owned(),
+                None if now.ok > 0 => "the responses report no leader".to_owned(),
                 None => "the leader is not known yet".to_owned(),
             };
             return Self { text, is_alarm: false, leader: now.leader };

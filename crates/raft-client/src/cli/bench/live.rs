@@ -1,5 +1,5 @@
-//! Shows the progress of a run: some lines that are updated in place on a terminal, or a new line
-//! for each interval in a file or pipe.
+//! The progress display. It is redrawn in place on a terminal, and prints one line per interval to
+//! a file or pipe.
 
 use std::cell::Cell;
 use std::convert::Infallible;
@@ -67,7 +67,7 @@ pub(super) async fn show(
         }
         let now = watch();
         let headline = leader_poller.headline(&now);
-        // The user may have changed the size of the terminal.
+        // The terminal may have been resized.
         if let Some(terminal) = Terminal::of(&io::stderr()) {
             let drawn = region.draw(&picture(&now, &before, goal, &headline), terminal, &headline);
             drop(io::Write::write_all(&mut Stderr, drawn.as_bytes()));
@@ -85,7 +85,7 @@ pub(super) fn rate(now: &Progress, before: &Progress) -> u128 {
     u128::from(now.ok - before.ok) * 1000 / millis
 }
 
-/// The requests so far. Other outcomes than success appear only if they have occurred.
+/// Request totals so far. Unsuccessful outcomes are omitted if there are none.
 fn totals(now: &Progress) -> String {
     let mut text = format!("{} done", counted(now.ok, "request"));
     let others = [
@@ -99,7 +99,7 @@ fn totals(now: &Progress) -> String {
     text
 }
 
-/// The rate since the last update, and the latencies of the last interval.
+/// The throughput since the last update, and the latencies in the last interval.
 fn speed(now: &Progress, before: &Progress) -> String {
     let rate = grouped(u64::try_from(rate(now, before)).unwrap_or(u64::MAX));
     let mut text = format!("now {rate} per second");
@@ -110,8 +110,8 @@ fn speed(now: &Progress, before: &Progress) -> String {
     text
 }
 
-/// The progress as a line, for a file or a pipe. The line includes the headline only during an
-/// outage or the verification, and after a change of the leader.
+/// The progress as one line, for a file or pipe. Includes the headline only during an outage or
+/// verification, and after a leader change.
 fn line(now: &Progress, before: &Progress, headline: &Headline) -> String {
     let seconds = now.elapsed.as_secs_f64();
     let mut line = format!("after {seconds:.0} s: {}; {}", totals(now), speed(now, before));
@@ -122,7 +122,7 @@ fn line(now: &Progress, before: &Progress, headline: &Headline) -> String {
     line
 }
 
-/// The progress as JSON, for programs.
+/// The progress as JSON.
 fn object(now: &Progress, before: &Progress, headline: &Headline) -> String {
     let [p50, p99, max] = match now.recent {
         Some(recent) => recent.map(|nanos| Some(nanos / 1000)),
@@ -164,9 +164,9 @@ fn picture(now: &Progress, before: &Progress, goal: Goal, headline: &Headline) -
     lines.join("\n")
 }
 
-/// The latest half seconds of the run, and the position of the first. Each has the number of
-/// successful operations in each tenth of a second. The time in which the run reads its writes back
-/// is left out, because it has no operations.
+/// Returns the index of the first bucket, and the latest half-second buckets. Each holds the
+/// successful operations per tenth of a second. The read-back phase is excluded, because it has no
+/// operations.
 pub(super) fn cells(now: &Progress, count_max: usize) -> (usize, Vec<Vec<u32>>) {
     let tenths = if now.reading_back { 0 } else { now.elapsed.as_millis() / 100 };
     let tenths = usize::try_from(tenths).unwrap_or(0);
@@ -178,10 +178,10 @@ pub(super) fn cells(now: &Progress, count_max: usize) -> (usize, Vec<Vec<u32>>) 
 }
 
 fn push(text: &mut String, more: std::fmt::Arguments<'_>) {
-    text.write_fmt(more).expect("a string takes all");
+    text.write_fmt(more).expect("writing to a string cannot fail");
 }
 
-/// The completed part of the run, from 0 to 1.
+/// The completed fraction of the run, from 0 to 1.
 #[expect(clippy::cast_precision_loss, reason = "it is drawn in a few columns")]
 pub(super) fn part(now: &Progress, goal: Goal) -> f64 {
     let ended = (now.ok + now.failed + now.unknown) as f64;
@@ -202,8 +202,7 @@ fn bar(part: f64) -> String {
 }
 
 impl Region {
-    /// Replaces the lines on the terminal. Cuts lines that are too long, because a folded line would
-    /// take two rows.
+    /// Redraws the lines. Truncates long lines, because a wrapped line would take two rows.
     fn draw(&self, text: &str, terminal: Terminal, headline: &Headline) -> String {
         let mut drawn = cursor_up(self.lines.replace(text.lines().count()));
         for (row, line) in text.lines().enumerate() {
@@ -216,7 +215,7 @@ impl Region {
         drawn + ERASE_BELOW
     }
 
-    /// The output that shows a message in the place of the lines. The next lines appear below it.
+    /// Returns output that replaces the lines with a message. Subsequent lines appear below it.
     pub(super) fn replace_with(&self, message: &str) -> String {
         match self.lines.take() {
             0 => format!("\n{message}"), // The terminal may have printed `^C`.
@@ -225,7 +224,7 @@ impl Region {
     }
 }
 
-/// Erases the terminal from the cursor to its end.
+/// Erases from the cursor to the end of the screen.
 const ERASE_BELOW: &str = "\x1b[J";
 
 /// Moves the cursor up by this number of lines, to the first column.
@@ -277,7 +276,7 @@ mod tests {
 
     const DOWN: Leadership = Leadership::Nobody(VoterCount { up: 1, all: 3 });
 
-    /// Draws these moments one after the other on a terminal, and returns its screen.
+    /// Draws these states in order on a terminal, and returns the final screen.
     fn drawn(moments: &[Progress], columns: usize) -> String {
         let terminal = Terminal { columns, has_colours: true };
         let region = Region::default();
@@ -294,7 +293,7 @@ mod tests {
         emulator.text()
     }
 
-    /// After an outage, nothing on the screen speaks of it except the bars.
+    /// After an outage, only the bars still show it.
     #[test]
     fn the_lines_show_the_present_state() {
         let mut slots = outage().slots;
@@ -333,7 +332,7 @@ mod tests {
         assert_eq!(emulator.text().trim_end(), "interrupted\nnew\nnew");
     }
 
-    /// A folded line would move the region by one line with each update.
+    /// A wrapped line would shift the region by one line on each update.
     #[test]
     fn a_narrow_terminal_has_the_same_lines() {
         let screen = drawn(&[progress(), outage(), progress()], 30);

@@ -1,9 +1,9 @@
-//! Tells the user if `chaos-ctl` injects random faults, but the run had no failover. The figures of
-//! such a run look like those of a cluster that faults do not harm.
+//! Warns if `chaos-ctl` is injecting random faults, but the run saw no failover. The results would
+//! wrongly suggest that faults have no impact.
 
 use raft_bench::{Plan, Summary};
 
-/// The remark for a run that missed the failovers. `None` if it had one, or if no fault is planned.
+/// A note for a run that missed the failovers. `None` if it had one, or if no fault is planned.
 pub(super) fn remark(plan: &Plan, summary: &Summary) -> Option<String> {
     if !summary.failovers.is_empty() || plan.faults.is_some() {
         return None;
@@ -11,20 +11,20 @@ pub(super) fn remark(plan: &Plan, summary: &Summary) -> Option<String> {
     let home = plan.events.as_ref()?.parent()?;
     let will_kill_leader = raft_api::discovery::will_kill_leader(home)?;
     let what = if summary.events.is_empty() {
-        "no fault fell into this run, although chaos-ctl injects random faults"
+        "no fault occurred during this run, although chaos-ctl is injecting random faults"
     } else {
-        "the faults of this run caused no failover"
+        "the faults during this run caused no failover"
     };
     let hint = if will_kill_leader {
         "this command runs until chaos-ctl has killed a leader"
     } else {
-        "start this command, and then `chaos-ctl kill leader` in another terminal"
+        "start this command, then run `chaos-ctl kill leader` in another terminal"
     };
     let words = std::env::args_os().map(|word| word.to_string_lossy().into_owned());
     Some(format!("{what}\nhint: {hint}:\n  {}\n", until_failover(words)))
 }
 
-/// The user's command line, with a failover as its only end, and without a password.
+/// The user's command line, with a failover as the only stop condition, and any password removed.
 fn until_failover(words: impl Iterator<Item = String>) -> String {
     let mut words = words.flat_map(split_option).peekable();
     let mut kept: Vec<String> = Vec::new();
@@ -35,7 +35,7 @@ fn until_failover(words: impl Iterator<Item = String>) -> String {
                 let user = words.next().unwrap_or_default();
                 kept.extend([word, user.split(':').next().unwrap_or_default().to_owned()]);
             }
-            // `bench 10 10000` names the clients and the requests.
+            // `bench 10 10000` specifies the concurrency and the request count.
             "bench" if words.peek().is_some_and(|next| next.parse::<u16>().is_ok()) => {
                 kept.extend([word, "-c".to_owned()].into_iter().chain(words.next()));
                 words.next();
@@ -46,7 +46,7 @@ fn until_failover(words: impl Iterator<Item = String>) -> String {
     shell_words::join(kept) + " --until-faults 1"
 }
 
-/// Separates one of the options above from a value that stands in the same word.
+/// Splits one of the options above from its attached value.
 fn split_option(word: String) -> Vec<String> {
     let starts = ["--requests=", "--duration=", "--user=", "-n", "-z"];
     let split = |start: &&str| {

@@ -18,23 +18,23 @@ use super::super::{Failure, time_to_wait};
 use super::baselines::Baselines;
 use super::explain::Topic;
 
-/// Default for the connections to each node if the values are large. More do not increase the throughput.
+/// Default connections per node for large values. More do not increase throughput.
 const LARGE_VALUE_CONNECTIONS: usize = 4;
 
 /// etcd's default client address.
 const ETCD: &str = "127.0.0.1:2379";
 
 /// The headings of `--help`. `-h` shows only the options without a heading.
-const LOAD: &str = "Load";
+const LOAD: &str = "Workload";
 const DATA: &str = "Requests, keys and values";
-const LIMITS: &str = "Time limits";
+const LIMITS: &str = "Timeouts";
 const CHECKS: &str = "Checks and comparisons";
 const REPORT: &str = "Report and files";
 
 #[derive(Debug, clap::Args)]
 #[command(args_conflicts_with_subcommands = true)]
 #[command(override_usage = "raft-client bench [CONCURRENCY REQUESTS] [OPTIONS] | COMMAND")]
-#[expect(clippy::struct_excessive_bools, reason = "each is a flag of the command line")]
+#[expect(clippy::struct_excessive_bools, reason = "each is a command-line flag")]
 pub(crate) struct BenchArguments {
     #[command(subcommand)]
     pub(super) command: Option<BenchCommand>,
@@ -50,8 +50,8 @@ pub(crate) struct BenchArguments {
 
     /// Number of concurrent clients [default: 10]
     ///
-    /// Each client has one open request. With --rate, the default is as many clients as the rate
-    /// needs: up to 1000, whose values may fill 256 MiB, or up to 100 processes of --client.
+    /// Each client has one request in flight. With --rate, the default is as many clients as the
+    /// rate requires: up to 1000, with at most 256 MiB of values, or up to 100 --client processes.
     #[arg(short, long, value_name = "N")]
     concurrency: Option<u16>,
 
@@ -61,83 +61,83 @@ pub(crate) struct BenchArguments {
     #[arg(short = 'n', long, value_name = "N")]
     requests: Option<Count>,
 
-    /// Run for this time, such as 30s or 2m
+    /// Run for this long, such as 30s or 2m
     ///
-    /// Open and overdue requests then get 2 s, or more on a slow cluster. With --requests, the run ends at the limit
-    /// that it reaches first.
+    /// In-flight and overdue requests then have 2 s to finish, or more on a slow cluster. With
+    /// --requests, the run stops at whichever limit it reaches first.
     #[arg(short = 'z', long, value_name = "TIME", value_parser = time_to_wait)]
     duration: Option<HumanDuration>,
 
     /// Requests per second [default: as many as possible]
     ///
-    /// The bench keeps this rate however slow the cluster is: an open loop. Latencies then begin
-    /// when a request is due. If the clients cannot keep up, the bench drops requests, and counts
-    /// them. Without --rate, each client waits for an answer before it sends the next request.
+    /// The benchmark sustains this rate however slow the cluster is (open loop), and measures
+    /// latency from when a request is due. If the clients cannot keep up, requests are dropped and
+    /// counted. Without --rate, each client waits for a response before sending its next request.
     #[arg(short, long, value_name = "N")]
     rate: Option<Count>,
 
-    /// Kinds of requests, such as put=8,get=2 [default: put]
+    /// Request mix, such as put=8,get=2 [default: put]
     ///
-    /// The kinds are put, get, cas, append and propose. Each kind can have a weight.
-    #[arg(long, value_name = "KINDS", group = "workload")]
+    /// The request types are put, get, cas, append and propose, each with an optional weight.
+    #[arg(long, value_name = "TYPES", group = "workload")]
     mix: Option<Mix>,
 
     /// Read all writes back, and report lost writes
     ///
-    /// The bench also reports repeated writes, and checks each get when its answer arrives. Each
-    /// client then uses its own equal share of --keys. Without --mix, the requests are appends, which reveal the
-    /// most errors.
+    /// Also reports duplicate writes, and checks each get as it returns. The --keys are split
+    /// evenly between the clients. Without --mix, the requests are appends, which reveal the most
+    /// errors.
     #[arg(long)]
     verify: bool,
 
-    /// Print the whole report: failovers, percentiles, charts
+    /// Print the full report: failovers, percentiles, charts
     #[arg(long)]
     details: bool,
 
-    /// The system to load. For etcd, --endpoints has the addresses [default: 127.0.0.1:2379], and
-    /// --cert and --user give access.
+    /// The system to benchmark. For etcd, pass the addresses with --endpoints [default:
+    /// 127.0.0.1:2379], and credentials with --cert and --user.
     #[arg(long, alias = "target", default_value = "raft", value_name = "SYSTEM")]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     system: System,
 
-    /// Load any system through this shell command, which answers requests in lines of JSON. Repeat
-    /// it for each node. Each client runs its own process, with the commands in turn.
+    /// Benchmark any system through this shell command, which serves requests as JSON lines. Repeat
+    /// it for each node. Each client runs one process, and the commands are assigned round-robin.
     #[arg(long, value_name = "COMMAND", conflicts_with_all = ["system", "pipeline", "connections",
         "until_faults", "propose", "clean", "consistency", "read_from", "attempt_timeout",
         "calibrate", "save"])]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     client: Vec<String>,
 
-    /// Append the standard error of the clients to this file.
+    /// Append the clients' standard error to this file.
     #[arg(long, value_name = "FILE", requires = "client", conflicts_with = "system")]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     client_log: Option<PathBuf>,
 
-    /// Number of clients that only read, out of -c or else 10. They keep their share of --rate while
-    /// writes hang.
+    /// Number of read-only clients, out of -c (10 by default). They keep their share of --rate
+    /// while writes are stalled.
     #[arg(long, default_value_t = 0, value_name = "N", conflicts_with = "verify")]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     readers: u16,
 
-    /// For chaos-ctl: from time to time, only the readers work.
+    /// For chaos-ctl: periodically pause all clients except the readers.
     #[arg(long, hide = true, requires = "rate")]
     rests: bool,
 
-    /// Open operations of each client. With more than one, writes of more than 4 KiB share
-    /// streams, as smaller writes always do.
+    /// In-flight operations per client. With more than one, writes above 4 KiB share streams, as
+    /// smaller writes always do.
     #[arg(long, default_value_t = 1, value_name = "N",
         value_parser = clap::value_parser!(u16).range(1..=4096))]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     pipeline: u16,
 
-    /// Spread the clients evenly over this many connections to each node. With as many as -c, each
-    /// client has its own [default: 1, or 4 for values above 16 KiB].
+    /// Spread the clients evenly over this many connections per node. If equal to -c, each client
+    /// has its own [default: 1, or 4 for values above 16 KiB].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1000))]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     connections: Option<u16>,
 
-    /// Intervals between the operations of --rate.
-    #[arg(long, default_value = "constant", value_name = "HOW", requires = "rate")]
+    /// Distribution of arrival times for --rate.
+    #[arg(long, default_value = "constant", value_name = "MODE", requires = "rate")]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     arrivals: Arrivals,
 
@@ -146,13 +146,13 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = LOAD, hide_short_help = true)]
     until_faults: Option<u64>,
 
-    /// Run the load for this long before the measurement [default: 2% of --duration, at
-    /// most 2 s; without --duration none].
+    /// Warm up for this long before measuring [default: 2% of --duration, at most 2 s; none without
+    /// --duration].
     #[arg(short, long, value_name = "TIME")]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     warmup: Option<HumanDuration>,
 
-    /// Seed for the kinds, keys and values [default: random; --details shows it].
+    /// Seed for request types, keys and values [default: random, shown by --details].
     #[arg(long, value_name = "N")]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     seed: Option<u64>,
@@ -184,70 +184,70 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = DATA, hide_short_help = true)]
     key_size: u16,
 
-    /// Number of different keys.
+    /// Number of distinct keys.
     #[arg(long, default_value = "10k", value_name = "N")]
     #[arg(help_heading = DATA, hide_short_help = true)]
     keys: Count,
 
-    /// Distribution of the keys: uniform, zipf, zipf:EXPONENT, or seq for one after the other.
-    #[arg(long, default_value = "uniform", value_name = "HOW")]
+    /// Key distribution: uniform, zipf, zipf:EXPONENT, or seq for sequential.
+    #[arg(long, default_value = "uniform", value_name = "MODE")]
     #[arg(help_heading = DATA, hide_short_help = true)]
     key_dist: KeyChoice,
 
-    /// Afterwards, delete the keys that this run has written, also if it is interrupted.
+    /// Delete the keys written by this run afterwards, even if it is interrupted.
     #[arg(long)]
     #[arg(help_heading = DATA, hide_short_help = true)]
     clean: bool,
 
-    /// Required consistency of gets.
-    #[arg(long, default_value = "linearizable", value_name = "HOW")]
+    /// Consistency level for gets.
+    #[arg(long, default_value = "linearizable", value_name = "MODE")]
     #[arg(help_heading = DATA, hide_short_help = true)]
     consistency: Freshness,
 
-    /// Nodes that answer gets. Every node can give linearizable answers.
+    /// Nodes that serve gets. Any node can serve linearizable reads.
     #[arg(long, default_value = "leader", value_name = "NODES")]
     #[arg(help_heading = DATA, hide_short_help = true)]
     read_from: Readers,
 
-    /// Time after which an attempt without an answer counts as timed out.
+    /// Timeout for each attempt.
     #[arg(short = 't', long, default_value = "1s", value_name = "TIME", value_parser = time_to_wait)]
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     attempt_timeout: HumanDuration,
 
-    /// Time limit of an operation, with all its attempts. With --rate, an operation that no client
-    /// could send within this time after it was due is dropped, and counted.
+    /// Deadline for an operation, including retries. With --rate, an operation still unsent this
+    /// long after it was due is dropped and counted.
     #[arg(long, default_value = "30s", value_name = "TIME", value_parser = time_to_wait)]
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     op_deadline: HumanDuration,
 
-    /// End the run if the cluster has acknowledged nothing for this long.
+    /// Abort the run if the cluster has acknowledged nothing for this long.
     #[arg(long, default_value = "1m", value_name = "TIME", value_parser = time_to_wait)]
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     give_up: HumanDuration,
 
-    /// Time limit for finding the cluster before the run, and for each read after it.
+    /// Timeout for finding the cluster before the run, and for each read after it.
     #[arg(long, default_value = "10s", value_name = "TIME", value_parser = time_to_wait)]
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     wait: HumanDuration,
 
     /// Exit with 6 if the run misses this expectation, for example p95<50ms, get.p99.9<=5ms,
     /// unavail<2s, errors<0.1%, lost=0 or ops>5000. Can be repeated.
-    #[arg(long = "expect", value_name = "WHAT")]
+    #[arg(long = "expect", value_name = "EXPR")]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     expectations: Vec<Expectation>,
 
-    /// Save the figures of the run under this name, for --against.
+    /// Save the results as a named baseline, for --against.
     #[arg(long, value_name = "NAME", value_parser = baseline_name)]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     save: Option<String>,
 
-    /// Compare the run with a saved run, or with the run in a directory. Exits with 6 if a figure
-    /// is worse by more than --noise.
+    /// Compare with a saved baseline, or with the run in a directory. Exits with 6 if a metric
+    /// regresses by more than --noise.
     #[arg(long, value_name = "NAME|FILE")]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     against: Option<String>,
 
-    /// Ignore a change unless the higher figure exceeds the lower one by this percentage.
+    /// Ignore a change unless the higher value exceeds the lower one by this percentage.
     #[arg(long, default_value = "50%", value_name = "PERCENT", value_parser = percent)]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     noise: f64,
@@ -269,24 +269,24 @@ pub(crate) struct BenchArguments {
     history: Option<PathBuf>,
 
     /// With --history: read every key once more at the end, so that the history shows the effect of
-    /// the last writes. With --write-once: ask every node, and count each miss as a wrong read.
+    /// the last writes. With --write-once: query every node, and count each miss as a wrong read.
     #[arg(long, requires = "read_back")]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     final_reads: bool,
 
-    /// Show live figures on the whole screen.
+    /// Show live results in a full-screen view.
     #[arg(long)]
     #[arg(help_heading = REPORT, hide_short_help = true)]
     tui: bool,
 
-    /// Minimum length of an outage. An outage is also 20 times longer than the usual interval
-    /// between two writes.
+    /// Minimum outage duration. An outage must also last 20 times the typical interval between
+    /// writes.
     #[arg(long, alias = "gaps-from", default_value = "100ms", value_name = "TIME", value_parser = time_to_wait)]
     #[arg(help_heading = REPORT, hide_short_help = true)]
     outages_from: HumanDuration,
 
-    /// Before the run, send empty requests to the leader for this long. --details shows their
-    /// latency, which is the part of the network [default: 1s, if the option has no value].
+    /// Before the run, send empty requests to the leader for this long to measure network latency,
+    /// shown by --details [default: 1s, if given without a value].
     #[arg(long, value_name = "TIME", num_args = 0..=1, default_missing_value = "1s",
         value_parser = time_to_wait)]
     #[arg(help_heading = REPORT, hide_short_help = true)]
@@ -297,23 +297,23 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = REPORT, hide_short_help = true)]
     interval: HumanDuration,
 
-    /// Directory for the files of the run: bench.json, intervals.csv, events.jsonl, and for each
-    /// kind of operation an .hlog and an .hgrm file. They replace the files of an older run
-    /// [default: a new directory in .raft/NAME/bench, or else in .raft/other-clusters/bench].
+    /// Output directory for bench.json, intervals.csv, events.jsonl, and an .hlog and an .hgrm file
+    /// per operation type. Files from an older run are overwritten [default: a new directory in
+    /// .raft/NAME/bench, or else in .raft/other-clusters/bench].
     #[arg(long, value_name = "DIR", conflicts_with = "no_files")]
     #[arg(help_heading = REPORT, hide_short_help = true)]
     out: Option<PathBuf>,
 
-    /// Write no files.
+    /// Do not write any files.
     #[arg(long)]
     #[arg(help_heading = REPORT, hide_short_help = true)]
     no_files: bool,
 }
 
-/// What can be done with runs besides making one.
+/// Subcommands that do not run a benchmark.
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum BenchCommand {
-    /// Compare the last two runs, or two runs by their files
+    /// Compare two runs, by default the last two
     ///
     /// Exits with 6 if the second run is worse by more than --noise.
     Compare {
@@ -322,11 +322,11 @@ pub(super) enum BenchCommand {
         before: Option<String>,
         /// The second run.
         after: Option<String>,
-        /// Ignore a change unless the higher figure exceeds the lower one by this percentage.
+        /// Ignore a change unless the higher value exceeds the lower one by this percentage.
         #[arg(long, default_value = "50%", value_name = "PERCENT", value_parser = percent)]
         noise: f64,
     },
-    /// Explain the terms of the report.
+    /// Explain the terms used in the report.
     Explain {
         /// The topic [default: all topics].
         #[arg(value_enum)]
@@ -338,7 +338,8 @@ pub(super) enum BenchCommand {
 fn percent(text: &str) -> Result<f64, String> {
     let number = text.strip_suffix('%').unwrap_or(text).trim().parse().ok();
     let part = number.filter(|number: &f64| (0.0..=1000.0).contains(number));
-    part.map(|number| number / 100.0).ok_or_else(|| "write a percentage, for example 3%".to_owned())
+    part.map(|number| number / 100.0)
+        .ok_or_else(|| "expected a percentage, for example 3%".to_owned())
 }
 
 /// Accepts only names that are valid file names on every system.
@@ -346,7 +347,7 @@ fn baseline_name(text: &str) -> Result<String, String> {
     let plain = |letter: char| letter.is_ascii_alphanumeric() || "-_.".contains(letter);
     if text.is_empty() || text.starts_with('.') || !text.chars().all(plain) {
         return Err(
-            "use only letters, digits, -, _ and dots, and do not begin with a dot".to_owned()
+            "use only letters, digits, -, _ and dots, and do not start with a dot".to_owned()
         );
     }
     Ok(text.to_owned())
@@ -374,15 +375,17 @@ fn etcd_hint(failed: &Failed) -> &'static str {
     let has = |cause| failed.reasons.have_cause(cause);
     let is_refused = failed.reasons.iter().any(|(_, fault)| fault.kind == FaultKind::Rejected);
     if has(FaultCause::Certificate) || has(FaultCause::UntrustedNode) {
-        "--cert switches TLS on. Its file needs the content of etcdctl's --cert, --key and --cacert, in this order. \
-         If etcd asks clients for no certificate, the last is enough"
+        "--cert enables TLS. The file must contain etcdctl's --cert, --key and --cacert, in that \
+         order. If etcd does not require client certificates, the CA certificate is enough"
     } else if has(FaultCause::OtherName) {
-        "name only members of one cluster in --endpoints"
+        "all --endpoints must belong to the same cluster"
     } else if is_refused {
-        "give the right user with --user, and its password with --password-file or RAFT_PASSWORD"
+        "specify the correct user with --user, and the password with --password-file or \
+         RAFT_PASSWORD"
     } else {
-        "check that --endpoints has the addresses of etcd [default: 127.0.0.1:2379], that --cert is given only \
-         if etcd uses TLS, and that etcd has a leader: `etcdctl --endpoints HOST:PORT,... endpoint status`"
+        "check that --endpoints lists etcd's addresses [default: 127.0.0.1:2379], that --cert is \
+         given only if etcd uses TLS, and that etcd has a leader: `etcdctl --endpoints \
+         HOST:PORT,... endpoint status`"
     }
 }
 
@@ -392,11 +395,11 @@ fn lacks_descriptors(failed: &Failed) -> bool {
 }
 
 fn first_number(word: &str) -> Result<u16, &'static str> {
-    word.parse().or(Err("it is neither a command of `bench` nor a number up to 65535"))
+    word.parse().or(Err("expected a `bench` subcommand or a number up to 65535"))
 }
 
 impl BenchArguments {
-    /// The places for the files of this run and for the baselines.
+    /// Where this run's files and the baselines are stored.
     pub(super) fn baselines(&self, target: &ClusterTarget) -> Baselines<'_> {
         let of_run = self.events(target).and_then(|events| Some(events.parent()?.to_owned()));
         let home = of_run.or_else(|| target.spec.as_ref().map(discovery::home));
@@ -423,20 +426,19 @@ impl BenchArguments {
                 Failure::from(error).with_final_hint(hint)
             }
             ClientError::Failed(failed) if meets_other_services(&failed.reasons) => {
-                let hint =
-                    "use the client port of the node, such as 7101, or --system etcd for etcd";
+                let hint = "use the node's client port, such as 7101, or --system etcd for etcd";
                 Failure::from(error).with_final_hint(hint)
             }
             _ => error.into(),
         }
     }
 
-    /// Whether the load goes to etcd, for which the certificates of a cluster file do not count.
+    /// Whether the target is etcd, to which the cluster file's certificates do not apply.
     pub(crate) fn is_for_etcd(&self) -> bool {
         self.system == System::Etcd
     }
 
-    /// Whether client programs send the load, so that the bench needs no cluster.
+    /// Whether external client processes send the requests, so that no cluster is required.
     pub(crate) fn has_clients(&self) -> bool {
         !self.client.is_empty()
     }
@@ -445,7 +447,7 @@ impl BenchArguments {
         self.tui
     }
 
-    /// Length of the intervals whose latencies the bench computes.
+    /// Length of the intervals over which latencies are aggregated.
     pub(super) fn interval(&self) -> std::time::Duration {
         self.interval.0
     }
@@ -454,7 +456,7 @@ impl BenchArguments {
         self.wait.0
     }
 
-    /// The options of the client for this load.
+    /// The client options for this workload.
     pub(super) fn options(&self, target: &ClusterTarget, plan: &Plan) -> Options {
         let is_small = plan.shape.sizes.max <= SMALL_VALUE_BYTES_MAX;
         let usual = if is_small { 1 } else { LARGE_VALUE_CONNECTIONS };
@@ -469,7 +471,7 @@ impl BenchArguments {
         }
     }
 
-    /// The event log of a chaos run, if the load targets that run's cluster.
+    /// The event log of a chaos run, if the benchmark targets that run's cluster.
     fn events(&self, target: &ClusterTarget) -> Option<PathBuf> {
         match self.system {
             System::Raft if !self.has_clients() => target.events.clone(),
@@ -479,7 +481,7 @@ impl BenchArguments {
         }
     }
 
-    /// The addresses of the target. The cluster file does not name those of etcd.
+    /// The target's addresses. The cluster file does not list etcd's.
     fn endpoints(&self, target: &ClusterTarget) -> Vec<String> {
         let is_from_cluster_file = target.cluster.is_some();
         match self.system {

@@ -1,7 +1,7 @@
-//! Shows a run on the full screen: throughput, latencies and outages.
+//! The full-screen TUI: throughput, latencies and outages.
 //!
-//! A panic closes the full screen too, so that its message stays visible and the terminal works as
-//! before.
+//! A panic hook leaves the alternate screen, so that the message stays visible and the terminal is
+//! restored.
 
 mod charts;
 
@@ -28,7 +28,7 @@ use super::keys::Keys;
 use super::leader_poller::{Headline, LeaderPoller};
 use super::live::{Goal, part, rate};
 
-/// Interval between two updates.
+/// Refresh interval.
 const INTERVAL: Duration = Duration::from_millis(250);
 
 /// The terminal, switched to its alternate screen. Dropping it returns to the main screen.
@@ -37,7 +37,7 @@ pub(super) struct Screen {
     view: View,
 }
 
-/// Returns the faults of a chaos run since the start of the run.
+/// Returns the faults injected since the run started.
 type WatchFaults = Box<dyn FnMut() -> Vec<FaultEvent> + Send>;
 
 /// The data on the screen, except for the current progress.
@@ -50,7 +50,7 @@ pub(super) struct View {
     faults: Vec<FaultEvent>,
 }
 
-/// The latencies in an interval. Its bounds are counted from the start of the run.
+/// The latencies in an interval. Its bounds are relative to the start of the run.
 #[derive(Clone, Copy, Debug, PartialEq)]
 struct Latencies {
     from: Duration,
@@ -120,7 +120,7 @@ impl Screen {
 fn close() {
     if IS_OPEN.swap(false, Ordering::Relaxed) {
         drop(execute!(Stderr, Show, LeaveAlternateScreen));
-        // Write all output first: the keyboard's settings and a panic's message follow.
+        // Flush before the keyboard settings are restored or a panic message is printed.
         Stderr::finish();
     }
 }
@@ -141,7 +141,7 @@ struct Moment<'a> {
 }
 
 impl View {
-    /// `interval` is the length of the intervals whose latencies the bench computes.
+    /// Latencies are aggregated over intervals of length `interval`.
     pub(super) fn new(title: String, interval: Duration, watch_faults: WatchFaults) -> Self {
         Self {
             title,
@@ -198,7 +198,7 @@ impl View {
         format!("{}  {:.0} s  q quits", self.title, now.elapsed.as_secs_f64())
     }
 
-    /// The figures in 40 columns.
+    /// The statistics, laid out for 40 columns.
     fn narrow_figures(&self, Moment { now, before, .. }: &Moment<'_>) -> Vec<Line<'static>> {
         vec![
             self.title(now).into(),
@@ -210,7 +210,7 @@ impl View {
     }
 }
 
-/// The figures in 80 columns.
+/// The statistics, laid out for 80 columns.
 fn wide_figures(Moment { now, before, .. }: &Moment<'_>) -> Vec<Line<'static>> {
     let Progress { ok, failed, unknown, retries, in_flight, .. } = now;
     let speed = rate(now, before);
@@ -230,8 +230,8 @@ fn progress_bar(Moment { now, goal, .. }: &Moment<'_>) -> Gauge<'static> {
     let gauge = Gauge::default().ratio(part(now, *goal)).gauge_style(Style::new().fg(Color::Cyan));
     match (now.ending && !now.reading_back, now.in_flight) {
         (false, _) => gauge,
-        (true, 0) => gauge.label("ending"),
-        (true, left) => gauge.label(format!("ending: {left} open operations, q gives up")),
+        (true, 0) => gauge.label("stopping"),
+        (true, left) => gauge.label(format!("stopping: {left} in flight, q aborts")),
     }
 }
 
@@ -253,7 +253,7 @@ mod tests {
         FaultEvent { at, kind: "kill".to_owned(), node, role: "leader".to_owned() }
     }
 
-    /// Shows the end of a run whose latencies in each second are known.
+    /// Draws the end of a run with the given per-second latencies.
     fn drawn(now: &Progress, seconds: &[(u64, [u64; 3])], size: [u16; 2]) -> String {
         let faults = vec![fault(ms(7_300), 2), fault(ms(29_100), 3)];
         let mut view = View::new("demo".into(), ms(1_000), Box::new(move || faults.clone()));
@@ -312,7 +312,7 @@ mod tests {
         golden::check("bench-tui-small", &drawn(&now, &seconds, [40, 10]));
     }
 
-    /// A text without room is left out and never cut.
+    /// A label that does not fit is omitted, never truncated.
     #[test]
     fn close_marks_do_not_cut_their_texts() {
         let faults = [3_000, 3_500, 8_000, 34_000, 35_600].map(|at| fault(ms(at), 1));
@@ -334,7 +334,7 @@ mod tests {
         }
     }
 
-    /// A small window shows at least the figures.
+    /// Even a small window shows the statistics.
     #[test]
     fn a_small_window_has_the_figures() {
         let now = Progress {
@@ -370,11 +370,11 @@ mod tests {
         let ending = Progress { ending: true, ..now };
         for size in [[40, 10], [80, 24]] {
             let screen = drawn(&ending, &[], size);
-            assert!(screen.contains("ending: 4096 open operations, q gives up"), "{screen}");
+            assert!(screen.contains("stopping: 4096 in flight, q aborts"), "{screen}");
         }
     }
 
-    /// The view fits into a window of any size, even if there is no data.
+    /// The view fits in a window of any size, even if there is no data.
     #[test]
     fn screen_fits_any_window() {
         let (now, seconds) = two_kills();

@@ -1,8 +1,8 @@
-//! The option `health --can-stop`, which waits until the cluster can spare a node.
+//! `health --can-stop`: waits until a node can stop without losing quorum, for rolling restarts.
 //!
-//! The command polls the cluster until the other voters are a healthy majority. Commands for
-//! several nodes may run at the same time. So each command leaves a stop notice at its own node,
-//! and counts voters with a notice as stopped.
+//! The command polls until the other voters form a healthy quorum. It may be running for several
+//! nodes concurrently, so each invocation leaves a stop notice on its node, and treats voters with
+//! a notice as stopped.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -20,21 +20,20 @@ use super::super::format::{Format, line};
 use super::super::target::ClusterTarget;
 use super::super::{Done, Failure, say};
 
-/// Default of `--timeout`.
+/// Default for `--timeout`.
 const TIMEOUT: Duration = Duration::from_mins(1);
 
-/// An election, or a short failure of the network, is over after this time.
+/// The longest that an election or a transient network failure should take.
 const TRANSIENT_MAX: Duration = Duration::from_secs(5);
 
-/// Signs of a shutdown must last for this time. It exceeds the 30 s for which caches often keep the old
-/// address of a host name.
+/// How long signs of a shutdown must persist. This exceeds the common DNS cache TTL of 30 s.
 const SHUTDOWN_AFTER: Duration = Duration::from_secs(40);
 
-/// On a busy machine, a voter can miss a poll. The signs of a shutdown may pause for this time.
+/// The longest tolerated gap in the signs of a shutdown. On a busy machine, a voter can miss a
+/// poll.
 const SHUTDOWN_PAUSE_MAX: Duration = Duration::from_secs(15);
 
-/// The range of the pause between two polls. It is random, so that two commands do not keep
-/// noticing each other.
+/// The poll interval, with jitter so that two commands do not keep colliding.
 const PAUSE_MS: Range<u64> = 100..400;
 
 /// Whether a node can stop, with the reason.
@@ -42,28 +41,28 @@ const PAUSE_MS: Range<u64> = 100..400;
 enum StopAdvice {
     /// Waiting would not help the cluster.
     Now(String),
-    /// No member has this id, so the user may have mistyped it.
+    /// No member has this ID, so the user may have mistyped it.
     NoMember,
-    /// The other voters are a healthy majority.
+    /// The other voters form a healthy quorum.
     Spared,
-    /// The node answers, but no answering node knows a leader. An election may be in progress.
+    /// The node responds, but no node reports a leader. An election may be in progress.
     NoLeader,
-    /// The cluster needs the node, but no other voter will keep running: each is down, or has announced its stop.
+    /// The cluster needs the node, but no other voter will keep running: each is down, or has
+    /// announced its stop.
     Shutdown(&'static str),
     Wait(String),
 }
 
-/// The node that shall stop.
+/// The node to stop.
 pub(crate) struct StopRequest {
     pub(super) id: u64,
-    /// Whether the id comes from the environment of the node.
+    /// Whether the ID comes from the node's environment.
     pub(super) is_own: bool,
     pub(crate) allows_shutdown: bool,
 }
 
 impl StopRequest {
-    /// `connect` reads the cluster file and the certificate. After an error, the command calls
-    /// `connect` again.
+    /// `connect` reads the cluster file and the certificate, and is retried on error.
     pub(crate) async fn run(
         self,
         format: Format,
@@ -71,10 +70,10 @@ impl StopRequest {
         connect: impl Fn() -> Result<ClusterTarget, Failure>,
     ) -> Result<Done, Failure> {
         let id = self.id;
-        let mut obstacle = "the nodes did not answer in time".to_owned();
+        let mut obstacle = "the nodes did not respond in time".to_owned();
         let waiting = Box::pin(self.wait(format, connect, &mut obstacle));
         let Ok(reason) = timeout(limit.unwrap_or(TIMEOUT), waiting).await else {
-            let message = format!("the cluster cannot spare n{id}: {obstacle}");
+            let message = format!("n{id} cannot stop safely: {obstacle}");
             return Err(Failure::new(
                 ProgramExit::TimedOut,
                 message,
@@ -92,7 +91,7 @@ impl StopRequest {
         }))
     }
 
-    /// Returns the reason why the node can stop. Until then, `obstacle` has the reason why it cannot.
+    /// Returns why the node can stop. Until then, `obstacle` holds the reason why it cannot.
     async fn wait(
         &self,
         format: Format,
@@ -115,9 +114,9 @@ impl StopRequest {
                 StopAdvice::Now(reason) => return Ok(reason),
                 StopAdvice::NoMember => return self.without_member(&target?),
                 StopAdvice::Spared => {
-                    return Ok("the other voters are a healthy majority".to_owned());
+                    return Ok("the other voters form a healthy quorum".to_owned());
                 }
-                StopAdvice::NoLeader => "no node knows a leader".to_owned(),
+                StopAdvice::NoLeader => "no node reports a leader".to_owned(),
                 StopAdvice::Shutdown(reason) => {
                     let seen = shutdown.get_or_insert(now..now);
                     seen.end = now;
@@ -143,20 +142,20 @@ impl StopRequest {
         }
     }
 
-    /// A mistyped id must not permit the stop of a voter.
+    /// A mistyped ID must not allow a voter to be stopped.
     fn without_member(&self, target: &ClusterTarget) -> Result<String, Failure> {
         let mut listed = target.spec.iter().flat_map(|spec| &spec.nodes);
         if self.is_own || listed.any(|node| node.id.0 == self.id) {
-            return Ok("it is no member".to_owned());
+            return Ok("it is not a member".to_owned());
         }
         let message = format!("n{} is neither a member nor in the cluster file", self.id);
-        Err(Failure::usage(message, Some("`raft-client status` shows the ids")))
+        Err(Failure::usage(message, Some("`raft-client status` shows the IDs")))
     }
 
-    /// If the cluster can spare the node, announces its stop, and then looks for the announcements of other
-    /// voters. Of two commands that do this at the same time, at least one sees the other.
+    /// If the node can stop safely, sets its stop notice, and then checks for other voters'
+    /// notices. If two commands race, at least one sees the other.
     async fn poll(&self, format: Format, target: &ClusterTarget) -> StopAdvice {
-        // A new client has forgotten the former addresses of host names.
+        // A new client resolves host names again.
         let mut client = target.client(POLL_TIMEOUT);
         let listed = target.spec.as_ref().map_or(0, |spec| spec.nodes.len());
         let id = self.id;
@@ -164,7 +163,7 @@ impl StopRequest {
         let by_names = advice(&view, id, listed, &BTreeSet::new());
         let is_spared = match by_names {
             StopAdvice::Spared => true,
-            // Leave a notice anyway, so that the commands of other nodes can recognise a shutdown.
+            // Leave a notice anyway, so that commands for other nodes can detect a shutdown.
             StopAdvice::Wait(_) if self.allows_shutdown => false,
             advice => return advice,
         };
@@ -179,7 +178,8 @@ impl StopRequest {
         }
 
         let voters = view.leader.iter().flat_map(|leader| leader.voters());
-        let (own, mut others): (Vec<&Member>, Vec<&Member>) = voters.partition(|it| it.id == id);
+        let (own, mut others): (Vec<&Member>, Vec<&Member>) =
+            voters.partition(|voter| voter.id == id);
         others.retain(|voter| view.is_healthy(voter));
         let own = own.first().filter(|own| view.answer_of(own).is_ok());
         if let Some(own) = own
@@ -187,7 +187,7 @@ impl StopRequest {
             && is_spared
         {
             if !is_unsupported(&fault) {
-                return StopAdvice::Wait(format!("n{id} does not answer ({fault})"));
+                return StopAdvice::Wait(format!("n{id} is not responding ({fault})"));
             }
             let warning =
                 format!("warning: other commands cannot see that n{id} will stop: {fault}");
@@ -198,29 +198,31 @@ impl StopRequest {
             join_all(others.iter().map(|other| client.has_stop_notice(&other.client))).await;
         let stops =
             |notice: Result<bool, Fault>| notice.unwrap_or_else(|fault| !is_unsupported(&fault));
-        let stopping =
-            others.iter().zip(notices).filter_map(|(it, notice)| stops(notice).then_some(it.id));
+        let stopping = others
+            .iter()
+            .zip(notices)
+            .filter_map(|(voter, notice)| stops(notice).then_some(voter.id));
         let advice = advice(&view, id, listed, &stopping.collect());
         if let Some(own) = own
             && is_spared
             && advice != StopAdvice::Spared
         {
-            // If this fails, the node forgets the notice later.
+            // If this fails, the notice eventually expires.
             drop(client.set_stop_notice(&own.client, false).await);
         }
-        // Clients connect by host name, so a majority that answers only through detours does not
+        // Clients connect by host name, so a quorum that is only reachable through detours does not
         // count.
         if advice == StopAdvice::Spared { by_names } else { advice }
     }
 }
 
-/// Whether the node runs an older program, or the client lacks the right.
+/// Whether the node is running an older version, or permission was denied.
 fn is_unsupported(fault: &Fault) -> bool {
     matches!(fault.kind, FaultKind::Rejected | FaultKind::OtherService)
 }
 
-/// `listed` is the number of nodes in the cluster file, and `stopping` has the other voters that are about
-/// to stop.
+/// `listed` is the number of nodes in the cluster file, and `stopping` holds the other voters that
+/// are about to stop.
 fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) -> StopAdvice {
     let refusal = view.nodes.iter().find_map(|(addr, answer)| {
         let fault = answer.as_ref().err().filter(|fault| is_unsupported(fault))?;
@@ -228,46 +230,48 @@ fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) 
     });
     let Some(leader) = &view.leader else {
         return refusal.unwrap_or(if view.has_followers() {
-            StopAdvice::Wait("the leader does not answer".to_owned())
+            StopAdvice::Wait("the leader is not responding".to_owned())
         } else if view.answers().any(|node| node.status.node_id == id) {
             StopAdvice::NoLeader
         } else {
-            // The node may form a majority with other nodes that this command does not reach.
-            StopAdvice::Wait(format!("neither n{id} nor a leader answers"))
+            // The node may form a quorum with nodes that this command cannot reach.
+            StopAdvice::Wait(format!("neither n{id} nor a leader is responding"))
         });
     };
 
     let voters = leader.voters();
     if leader.configuration.is_joint {
-        return StopAdvice::Wait("a change of the members is in progress".to_owned());
+        return StopAdvice::Wait("a membership change is in progress".to_owned());
     }
     if leader.configuration.member(id).is_none() {
         return StopAdvice::NoMember;
     }
     if voters.iter().all(|voter| voter.id != id) {
-        return StopAdvice::Now("it is no voter".to_owned());
+        return StopAdvice::Now("it is not a voter".to_owned());
     }
 
     let others = voters.iter().filter(|voter| voter.id != id);
-    let missing = others.filter(|it| !view.is_healthy(it) || stopping.contains(&it.id));
+    let missing = others.filter(|voter| !view.is_healthy(voter) || stopping.contains(&voter.id));
     let missing: Vec<u64> = missing.map(|voter| voter.id).collect();
     let missing_after_stop = missing.len() + 1;
     if 2 * missing_after_stop < voters.len() {
         return StopAdvice::Spared;
     }
     if listed.max(leader.configuration.members.len()) <= 2 {
-        return StopAdvice::Now("a cluster of one or two nodes can never spare one".to_owned());
+        return StopAdvice::Now(
+            "a cluster of one or two nodes always loses quorum when one stops".to_owned(),
+        );
     }
     if !stopping.is_empty() && missing_after_stop == voters.len() {
         return StopAdvice::Shutdown("all other voters are down or about to stop");
     }
-    // After a recovery, the other nodes of the file may never have started.
+    // After disaster recovery, the other nodes in the file may never have started.
     if voters.len() == 1 && view.answers().all(|node| node.status.node_id == id) {
-        return StopAdvice::Shutdown("it is the only voter, and no other member answers");
+        return StopAdvice::Shutdown("it is the only voter, and no other member is responding");
     }
     refusal.unwrap_or_else(|| {
         StopAdvice::Wait(if missing.is_empty() {
-            "the cluster has fewer than three voters so far".to_owned()
+            "the cluster does not have three voters yet".to_owned()
         } else {
             format!("these voters are down, behind or about to stop: {}", names(missing))
         })
@@ -315,7 +319,9 @@ mod tests {
     #[test]
     fn refused_certificate_is_no_lost_majority() {
         let mut view = view("ddd");
-        view.nodes.values_mut().for_each(|it| *it = Err(Fault::new(FaultKind::Rejected, "")));
+        view.nodes
+            .values_mut()
+            .for_each(|response| *response = Err(Fault::new(FaultKind::Rejected, "")));
         assert!(matches!(advice(&view, 1, 3, &BTreeSet::new()), StopAdvice::Wait(_)));
     }
 }

@@ -1,7 +1,8 @@
-//! The processes of the command that runs under a lock.
+//! Supervises the process tree of a command running under a lock.
 //!
-//! They stay in the process group of this program, so the terminal and Ctrl-Z work as usual. This program
-//! adopts orphans, so it finds all of them among its descendants, even those that change their group.
+//! The processes stay in our process group, so the terminal and Ctrl-Z work as usual. As a child
+//! subreaper, this process adopts orphans, so all of them remain its descendants, even if they
+//! change their group.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
@@ -21,13 +22,13 @@ use tokio::time::{Instant, sleep};
 
 use crate::cli::Failure;
 
-/// The interval at which the program looks whether the processes have ended.
+/// How often to check whether the processes have exited.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// How long the program waits after SIGKILL. A process can hang in the kernel, or belong to another user.
+/// How long to wait after SIGKILL. A process can hang in the kernel, or belong to another user.
 const KILL_TIME_MAX: Duration = Duration::from_secs(5);
 
-/// The signals that this program passes on.
+/// The signals forwarded to the command.
 pub(super) struct JobSignals(Vec<(Signal, unix::Signal)>);
 
 fn listen(signal: Signal) -> Result<unix::Signal, Failure> {
@@ -45,26 +46,27 @@ impl JobSignals {
     pub(super) async fn next(&mut self) -> Signal {
         poll_fn(|context| {
             let mut all = self.0.iter_mut();
-            let arrived =
-                all.find_map(|(signal, it)| it.poll_recv(context).is_ready().then_some(*signal));
+            let arrived = all.find_map(|(signal, stream)| {
+                stream.poll_recv(context).is_ready().then_some(*signal)
+            });
             arrived.map_or(Poll::Pending, Poll::Ready)
         })
         .await
     }
 }
 
-/// A running command with all processes that it has started.
+/// A running command and all its descendants.
 pub(super) struct Job {
     main: Pid,
     exit_code: Option<u8>,
-    /// Descendants from before the command, such as that of a shell's `>(tee log)`.
+    /// Descendants that predate the command, such as a shell's `>(tee log)`.
     unrelated: Vec<Pid>,
     exits: unix::Signal,
 }
 
 impl Job {
     pub(super) fn start(words: &[OsString], lock: &Lock) -> Result<Self, Failure> {
-        let (program, arguments) = words.split_first().expect("the parser requires a program");
+        let (program, arguments) = words.split_first().expect("the parser requires a command");
         let exits = listen(Signal::CHILD)?;
         process::set_child_subreaper(Some(process::getpid())).map_err(|error| {
             Failure::internal(format!("could not adopt the command's processes: {error}"))
@@ -75,14 +77,15 @@ impl Job {
         command.env("RAFT_LOCK_KEY", OsStr::from_bytes(lock.key()));
         die_with_parent(&mut command);
         let child = command.spawn().map_err(|error| {
-            let hint = "write the program and its arguments as separate words after `--`. For a line of \
-                        shell code, write `-- sh -c 'LINE'`";
+            let hint = "pass the command and its arguments separately after `--`. For a line of shell \
+                 code, use `-- sh -c 'LINE'`";
             Failure::usage(format!("could not run `{}`: {error}", program.display()), Some(hint))
         })?;
         Ok(Self { main: Pid::from_child(&child), exit_code: None, unrelated, exits })
     }
 
-    /// Waits for the end of the main process. A signal gives the code 128 plus its number, as in a shell.
+    /// Waits for the main process to exit. As in a shell, death by signal yields 128 plus the
+    /// signal number.
     pub(super) async fn exit_code(&mut self) -> u8 {
         loop {
             self.reap();
@@ -93,7 +96,7 @@ impl Job {
         }
     }
 
-    /// Passes a request to stop on to all processes, and other signals to the main process.
+    /// Forwards termination signals to all processes, and other signals to the main process.
     pub(super) fn forward(&self, signal: Signal) {
         // After Ctrl-C or Ctrl-\, the terminal has already signalled the whole process group. Many
         // programs skip their cleanup after a second interrupt.
@@ -105,7 +108,7 @@ impl Job {
         send(&receivers, signal);
     }
 
-    /// Ends all remaining processes: with SIGTERM, and after `grace` with SIGKILL.
+    /// Terminates all remaining processes with SIGTERM, escalating to SIGKILL after `grace`.
     pub(super) async fn end(mut self, grace: Duration) {
         let kill_at = Instant::now() + grace;
         let mut signal = Some(Signal::TERM);
@@ -129,15 +132,16 @@ impl Job {
     fn reap(&mut self) {
         while let Ok(Some((pid, status))) = process::wait(WaitOptions::NOHANG) {
             if pid == self.main {
-                let code = status.exit_status().or(status.terminating_signal().map(|it| 128 + it));
+                let code =
+                    status.exit_status().or(status.terminating_signal().map(|signal| 128 + signal));
                 self.exit_code = Some(code.and_then(|code| code.try_into().ok()).unwrap_or(1));
             }
         }
     }
 }
 
-/// If this program is killed, nothing renews the lease, so the main process must not continue.
-#[expect(unsafe_code, reason = "only the child itself can ask for this signal")]
+/// If this process is killed, nothing renews the lease, so the child must not keep running.
+#[expect(unsafe_code, reason = "only the child itself can request this signal")]
 fn die_with_parent(command: &mut Command) {
     let ask = || Ok(process::set_parent_process_death_signal(Some(Signal::KILL))?);
     // SAFETY: the closure makes a single system call, and allocates nothing.
@@ -146,7 +150,7 @@ fn die_with_parent(command: &mut Command) {
 
 fn send(processes: &[Pid], signal: Signal) {
     for &pid in processes {
-        // The process may have ended meanwhile.
+        // The process may have exited already.
         process::kill_process(pid, signal).ok();
     }
 }
@@ -157,7 +161,8 @@ fn is_in_foreground() -> bool {
     foreground == Some(process::getpgrp())
 }
 
-/// The descendants of this process, parents first, without the `unrelated` ones and their descendants.
+/// The descendants of this process, parents first, without the `unrelated` ones and their
+/// descendants.
 fn descendants(unrelated: &[Pid]) -> Vec<Pid> {
     let mut children = BTreeMap::<i32, Vec<Pid>>::new();
     for entry in std::fs::read_dir("/proc").into_iter().flatten().flatten() {

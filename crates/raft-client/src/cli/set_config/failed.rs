@@ -1,4 +1,4 @@
-//! Explains why a change of the members failed, and gives advice.
+//! Error messages and hints for failed membership changes.
 
 use std::time::Duration;
 
@@ -15,23 +15,23 @@ pub(super) fn plan_failure(error: &PlanError) -> Failure {
         PlanError::AlreadyThat { id, .. } => {
             &format!("`raft-client get-config` shows the members. {}", rejoin_commands(*id))
         }
-        PlanError::NoId => "ids begin at 1",
-        PlanError::Twice(_) => "name each node only once",
-        PlanError::UnderWay => "wait until the other change is finished",
+        PlanError::NoId => "IDs start at 1",
+        PlanError::Twice(_) => "specify each node only once",
+        PlanError::UnderWay => "wait for the other change to complete",
         PlanError::NoVoter => "keep or add at least one voter",
         PlanError::TooMany { .. } => {
-            "each member costs the leader time and memory. Three to seven voters are usual"
+            "each member costs the leader time and memory. Three to seven voters are typical"
         }
-        PlanError::BadAddress { .. } => "write HOST:PORT, for example 10.0.0.4:7001",
+        PlanError::BadAddress { .. } => "use HOST:PORT, for example 10.0.0.4:7001",
         PlanError::SharedAddress { .. } => {
-            "each address can be used only once. Without other addresses, a node serves clients at its peer \
-             port + 100, and health checks at its peer port + 200"
+            "each address can be used only once. By default, a node serves clients on its peer \
+             port + 100, and health checks on its peer port + 200"
         }
     };
     Failure::usage(error.to_string(), Some(hint))
 }
 
-/// Explains how a node that has lost its disk can join again. Its id still belongs to the old data
+/// Explains how a node can rejoin after losing its disk. Its ID is still bound to the old data
 /// directory.
 fn rejoin_commands(id: u64) -> String {
     format!(
@@ -40,9 +40,8 @@ fn rejoin_commands(id: u64) -> String {
     )
 }
 
-/// A hint for learners that should become voters, but run with another data directory than the one
-/// they were added with. Such a node answers clients, but has no data, because the leader does not
-/// accept it.
+/// A hint for a learner that is being promoted, but whose data directory has changed since it was
+/// added. It responds to clients, but has no data, because the leader rejects it.
 pub(super) async fn lost_disk_hint(client: &Client, differences: &[Difference]) -> Option<String> {
     for difference in differences {
         let Difference::Altered { before, after } = difference else { continue };
@@ -52,7 +51,7 @@ pub(super) async fn lost_disk_hint(client: &Client, differences: &[Difference]) 
             if status.node_id == after.id && has_no_data {
                 let id = after.id;
                 let addr = &after.client;
-                let what = format!("n{id} answers at {addr}, but has no data.");
+                let what = format!("n{id} is responding at {addr}, but has no data.");
                 return Some(format!("{what} {}", rejoin_commands(id)));
             }
         }
@@ -68,9 +67,12 @@ pub(super) async fn lagging_learner_hint(
 ) -> Option<String> {
     let now = client.configuration().await.ok()?;
     let is_new = |id: u64| {
-        differences.iter().any(|it| matches!(it, Difference::Added(member) if member.id == id))
+        differences
+            .iter()
+            .any(|difference| matches!(difference, Difference::Added(member) if member.id == id))
     };
-    let left = now.members.iter().filter(|it| it.role == MemberRole::Learner && is_new(it.id));
+    let left =
+        now.members.iter().filter(|member| member.role == MemberRole::Learner && is_new(member.id));
     let left: Vec<u64> = left.map(|member| member.id).collect();
     let ids = |prefix: &str, between: &str| {
         left.iter().map(|id| format!("{prefix}{id}")).collect::<Vec<_>>().join(between)
@@ -79,14 +81,14 @@ pub(super) async fn lagging_learner_hint(
     let numbers = ids("", ",");
     (!left.is_empty()).then(|| {
         format!(
-            "{names} is a learner now, and does not vote. Start it with --join, check that it reaches the \
-             leader, and run the same command again to continue. `raft-client set-config --remove {numbers}` \
-             removes it"
+            "{names} is now a learner, and does not vote. Start it with --join, check that it can \
+             reach the leader, and run the same command again to continue. `raft-client \
+             set-config --remove {numbers}` removes it"
         )
     })
 }
 
-/// A hint for a new node or a new voter that does not answer, and so delays the change.
+/// A hint for an unresponsive new node or voter that is delaying the change.
 pub(super) async fn unreachable_node_hint(
     client: &Client,
     differences: &[Difference],
@@ -103,19 +105,20 @@ pub(super) async fn unreachable_node_hint(
             let id = member.id;
             let addr = &member.client;
             return Some(format!(
-                "n{id} does not answer at {addr} ({fault}): {way}. Then run the same command again to continue. \
-                 The cluster may also finish the change by itself: `raft-client get-config` shows the members"
+                "n{id} is not responding at {addr} ({fault}): {way}. Then run the same command \
+                 again to continue. The cluster may also finish the change by itself: \
+                 `raft-client get-config` shows the members"
             ));
         }
     }
     None
 }
 
-/// Time limit for reading the configuration again after the change has timed out.
+/// Timeout for re-reading the configuration after the change has timed out.
 const FINAL_READ_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Replaces the configuration in the error by the current configuration, from any member. A leader
-/// may have completed the change and lost its leadership by it.
+/// Refreshes the configuration in the error from any member. The leader may have completed the
+/// change and stepped down as a result.
 pub(super) async fn with_current_members(client: &Client, error: ChangeError) -> ChangeError {
     let ChangeError::Unfinished { after, found, obstacles } = error else { return error };
     let found = match client.get_configuration_within(FINAL_READ_TIMEOUT).await {
@@ -126,7 +129,7 @@ pub(super) async fn with_current_members(client: &Client, error: ChangeError) ->
 }
 
 pub(super) fn failed(error: ChangeError, differences: &[Difference]) -> Failure {
-    let adds = differences.iter().any(|it| matches!(it, Difference::Added(_)));
+    let adds = differences.iter().any(|difference| matches!(difference, Difference::Added(_)));
     let (code, message, hint) = match &error {
         ChangeError::Client(_) => return client_failure(error),
         ChangeError::Refused { why, .. } => {
@@ -138,19 +141,20 @@ pub(super) fn failed(error: ChangeError, differences: &[Difference]) -> Failure 
                     "start the new nodes first, or skip this check with --force"
                 }
                 Refused::Unreachable => {
-                    "`raft-client status` shows which nodes are down. Start the nodes that should stay members, or \
-                     remove the nodes that are lost. --force skips this check"
+                    "`raft-client status` shows which nodes are down. Start those that should \
+                     remain members, or remove the lost ones. --force skips this check"
                 }
                 Refused::Behind => {
-                    "check that the node runs with --join, and run the same command again to continue"
+                    "check that the node is running with --join, and run the same command again \
+                     to continue"
                 }
             };
-            (ProgramExit::Refused, format!("the leader refused the change: {error}"), hint)
+            (ProgramExit::Refused, format!("the leader rejected the change: {error}"), hint)
         }
         ChangeError::Interfered { found } => (
             ProgramExit::Refused,
             format!("{error}. The members are now: {}", summary(found)),
-            "repeat the command if the members should still change",
+            "retry if the change is still needed",
         ),
         ChangeError::Unfinished { found, .. } => (
             ProgramExit::TimedOut,

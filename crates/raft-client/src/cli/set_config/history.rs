@@ -1,4 +1,4 @@
-//! Keeps `set-config --watch` from undoing the changes of other clients. They may have a newer file.
+//! Keeps `set-config --watch` from reverting changes by other clients, which may have a newer file.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use super::super::cluster_view::ClusterView;
 
-/// What the command has seen of the members so far.
+/// The membership history observed so far.
 #[derive(Debug, Default)]
 pub(super) struct MemberHistory {
     /// When each node was last seen as a member.
@@ -21,8 +21,8 @@ pub(super) struct MemberHistory {
 }
 
 impl MemberHistory {
-    /// The goal for the listed nodes, without the parts that would undo a change. The members keep their
-    /// addresses.
+    /// The goal for the listed nodes, without the parts that would undo a change. The members keep
+    /// their addresses.
     pub(super) fn goal(
         &mut self,
         view: &ClusterView,
@@ -37,7 +37,7 @@ impl MemberHistory {
             self.added_by_others.extend(&unlisted - &known);
         }
         self.added_by_others.retain(|id| unlisted.contains(id));
-        // A file that is being written may lack nodes, so a removal needs two polls.
+        // A partially written file may be missing nodes, so a removal takes two polls.
         let unlisted_before = std::mem::replace(&mut self.unlisted, unlisted);
         let removable = &unlisted_before - &self.added_by_others;
         self.member_at.extend(members.members.iter().map(|member| (member.id, now)));
@@ -63,7 +63,7 @@ impl MemberHistory {
         answer.has_data() && (now - at).as_millis() <= answer.status.uptime_ms.into()
     }
 
-    /// Notes that this command removes these members itself.
+    /// Records that this command is removing these members itself.
     pub(super) fn forget(&mut self, ids: &[u64]) {
         self.member_at.retain(|id, _| !ids.contains(id));
     }
@@ -76,8 +76,8 @@ mod tests {
     use super::super::super::cluster_view::samples::{view, voter};
     use super::*;
 
-    /// The last goal after these polls, a minute apart. Each has the nodes, and how many of them
-    /// the file lists. All processes have this age.
+    /// The final goal after these polls, a minute apart. Each poll specifies the nodes, and how
+    /// many of them the file lists. All processes have the given uptime.
     fn goal_after(polls: &[(&str, u64)], uptime_ms: u64) -> Vec<u64> {
         let mut history = MemberHistory::default();
         let mut now = Instant::now();

@@ -1,9 +1,9 @@
-//! Checks whether a node that the user removes has data that no other member has.
+//! Guards against removing a node that holds the only copy of some data.
 //!
-//! If a majority of the nodes lose their data directories and start again, they found a new
-//! cluster. The node that kept its directory has the only copy of the old data, although it looks
-//! like a node that cannot keep up. If this node does not run, its data cannot be compared. But the
-//! new cluster knows that the node has never taken part in it.
+//! If a quorum of nodes lose their data directories and restart, they bootstrap a new cluster. A
+//! node that kept its directory then has the only copy of the old data, although it looks like a
+//! lagging follower. If it is down, its data cannot be compared, but the new cluster does know that
+//! it has never participated.
 
 use std::time::Duration;
 
@@ -15,13 +15,13 @@ use tokio::time::sleep;
 use super::super::format::Format;
 use super::super::{Failure, say};
 
-/// A node whose log differs from the leader's removes the differing entries within this time.
+/// A node whose log conflicts with the leader's truncates it within this time.
 const TIME_LIMIT: Duration = Duration::from_millis(500);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Refuses to remove a member that has a longer log than the leader and does not follow it. Warns if
-/// the member does not answer and may have such a log.
+/// Rejects the removal of a member that has a longer log than the leader and is not following it.
+/// Warns if an unresponsive member may have such a log.
 pub(super) async fn check(
     client: &Client,
     differences: &[Difference],
@@ -32,8 +32,9 @@ pub(super) async fn check(
         if has_never_taken_part(client, member).await {
             let id = member.id;
             let warning = format!(
-                "warning: n{id} does not answer, and has never taken part in this cluster. If the other members \
-                 have lost their data directories, n{id} has the only copy of the old data: keep its directory."
+                "warning: n{id} is not responding, and has never taken part in this cluster. If \
+                 the other members have lost their data directories, n{id} has the only copy of \
+                 the old data: keep its directory."
             );
             say(format, "warning", &warning);
         }
@@ -44,7 +45,8 @@ pub(super) async fn check(
                  have lost their data directories"
             );
             let hint = format!(
-                "`raft-server recover` makes a new cluster from the data of n{id}. --force removes n{id} anyway"
+                "`raft-server recover` creates a new cluster from the data on n{id}. --force \
+                 removes n{id} anyway"
             );
             return Err(Failure::new(ProgramExit::Refused, message, Some(&hint)));
         }
@@ -52,7 +54,7 @@ pub(super) async fn check(
     Ok(())
 }
 
-/// Whether the member is silent, and was an initial member of a cluster that has never heard of it.
+/// Whether this is an unresponsive initial member that the cluster has never heard from.
 async fn has_never_taken_part(client: &Client, member: &Member) -> bool {
     let Ok(leader) = client.get_leader().await else { return false };
     let Ok(of_leader) = client.identity(&leader.addr).await else { return false };
@@ -64,7 +66,7 @@ async fn has_never_taken_part(client: &Client, member: &Member) -> bool {
 async fn only_copy(client: &Client, member: &Member) -> Option<u64> {
     let mut waited = Duration::ZERO;
     loop {
-        // Ask the leader last. Under load, its log has grown meanwhile.
+        // Query the leader last, because its log keeps growing under load.
         let of_node = client.status(&member.client).await.status.ok()?;
         let leader = client.get_leader().await.ok()?;
         let leader = client.status(&leader.addr).await.status.ok()?;

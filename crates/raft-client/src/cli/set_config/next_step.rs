@@ -1,5 +1,5 @@
-//! Chooses the next step that brings the members closer to a goal. Each step depends only on the present
-//! state of the cluster, so any client can continue the work of another.
+//! Chooses the next reconciliation step towards the desired membership. Each step depends only on
+//! the current cluster state, so any client can resume another's work.
 
 use std::time::Duration;
 
@@ -14,14 +14,14 @@ const LEARNER_SILENCE_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum NextStep {
-    /// The members are those of the goal.
+    /// The membership matches the goal.
     Done,
     /// No step is safe now, for this reason.
     Wait(String),
     /// Remove members that have lost their data directories. Later steps add them again.
     RemoveEmpty(Vec<u64>),
     AddLearners(Vec<u64>),
-    /// Give these members the addresses of the goal.
+    /// Update these members' addresses to match the goal.
     Move(Vec<u64>),
     Promote(Vec<u64>),
     Remove(Vec<u64>),
@@ -34,16 +34,16 @@ impl NextStep {
         match self {
             Self::Done | Self::Wait(_) => (),
             Self::RemoveEmpty(ids) | Self::Remove(ids) => {
-                members.retain(|it| !ids.contains(&it.id));
+                members.retain(|member| !ids.contains(&member.id));
             }
             Self::AddLearners(ids) | Self::Move(ids) | Self::Promote(ids) => {
                 for node in goal.iter().filter(|node| ids.contains(&node.id)) {
-                    let before = members.iter().find(|it| it.id == node.id);
+                    let before = members.iter().find(|member| member.id == node.id);
                     let role = match self {
                         Self::Promote(_) => MemberRole::Voter,
-                        _ => before.map_or(MemberRole::Learner, |it| it.role),
+                        _ => before.map_or(MemberRole::Learner, |member| member.role),
                     };
-                    members.retain(|it| it.id != node.id);
+                    members.retain(|member| member.id != node.id);
                     members.push(Member { role, ..node.clone() });
                 }
             }
@@ -51,7 +51,7 @@ impl NextStep {
         members
     }
 
-    /// Describes the step after it was made.
+    /// Describes the completed step.
     pub(super) fn text(&self) -> String {
         let names = |ids: &[u64]| names(ids.iter().copied());
         match self {
@@ -59,15 +59,15 @@ impl NextStep {
             Self::RemoveEmpty(ids) => {
                 format!("removed {}, to replace a lost data directory", names(ids))
             }
-            Self::AddLearners(ids) => format!("added {} without a vote", names(ids)),
+            Self::AddLearners(ids) => format!("added {} as learner", names(ids)),
             Self::Move(ids) => format!("changed the addresses of {}", names(ids)),
-            Self::Promote(ids) => format!("gave {} a vote", names(ids)),
+            Self::Promote(ids) => format!("promoted {} to voter", names(ids)),
             Self::Remove(ids) => format!("removed {}", names(ids)),
         }
     }
 }
 
-/// Whether the node waits to join a cluster, and has never heard of one.
+/// Whether the node is waiting to join a cluster, and has never heard from one.
 pub(super) fn is_unused(node: &NodeAnswer) -> bool {
     !node.has_data() && node.status.term == 0 && node.identity.members.is_empty()
 }
@@ -76,11 +76,11 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
     let Some(leader) = &view.leader else { return NextStep::Wait(why_no_leader(view, goal)) };
     let members = &leader.configuration;
     if members.is_joint {
-        return NextStep::Wait("a change of the members is in progress".to_owned());
+        return NextStep::Wait("a membership change is in progress".to_owned());
     }
 
-    // The ids of the goal's nodes that answer and pass a test, if there are any. The test gets the
-    // node of the goal, the current member with the same id, and the node's answer.
+    // The IDs of the responding goal nodes that match a predicate, if any. The predicate receives
+    // the goal node, the current member with that ID, and the node's response.
     let nodes_where = |test: &dyn Fn(&Member, Option<&Member>, &NodeAnswer) -> bool| {
         let passes = |node: &&Member| {
             view.answer_of(node).is_ok_and(|answer| test(node, members.member(node.id), answer))
@@ -91,18 +91,19 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
 
     if let Some(ids) = nodes_where(&|_, _, answer| is_foreign(answer, leader)) {
         return NextStep::Wait(format!(
-            "the data of {} belongs to another cluster than the leader's, and may be the only copy. After a \
-             restore or a recovery, copy the cluster file there, and run `raft-server reset`",
+            "the data on {} belongs to a different cluster than the leader's, and may be the only \
+             copy. After a restore or a recovery, copy the cluster file there, and run \
+             `raft-server reset`",
             names(ids)
         ));
     }
-    if let Some(ids) =
-        nodes_where(&|_, member, answer| member.is_some_and(|it| is_lost(it, answer, leader)))
-    {
+    if let Some(ids) = nodes_where(&|_, member, answer| {
+        member.is_some_and(|member| is_lost(member, answer, leader))
+    }) {
         return obstacle_to_removal(view, leader, &ids).unwrap_or(NextStep::RemoveEmpty(ids));
     }
     if let Some(ids) = nodes_where(&|node, member, answer| {
-        answer.has_data() && member.is_some_and(|it| has_moved(it, node))
+        answer.has_data() && member.is_some_and(|member| has_moved(member, node))
     }) {
         // One at a time, because a wrong address cuts the member off.
         let first = &ids[..1];
@@ -116,8 +117,9 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
     if let Some(ids) = nodes_where(&|_, member, _| member.is_none()) {
         return NextStep::AddLearners(ids);
     }
-    let lacks_role =
-        |node: &Member, member: Option<&Member>| member.is_none_or(|it| it.role != node.role);
+    let lacks_role = |node: &Member, member: Option<&Member>| {
+        member.is_none_or(|member| member.role != node.role)
+    };
     if let Some(ids) = nodes_where(&|node, member, answer| {
         node.role == MemberRole::Voter && lacks_role(node, member) && leader.is_followed_by(answer)
     }) {
@@ -127,7 +129,8 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
     // The other members stay until all nodes of the goal have taken their place.
     for node in goal {
         let member = members.member(node.id);
-        let is_open = lacks_role(node, member) || member.is_some_and(|it| has_moved(it, node));
+        let is_open =
+            lacks_role(node, member) || member.is_some_and(|member| has_moved(member, node));
         match view.answer_of(node) {
             Err(why) if is_open => return NextStep::Wait(why),
             Ok(answer) if is_open || !answer.has_data() => {
@@ -152,8 +155,8 @@ fn has_moved(member: &Member, node: &Member) -> bool {
         .any(|(old, new)| old != new && !new.is_empty())
 }
 
-/// Whether the node has the data of another cluster. If a majority has lost its data and founded a new
-/// cluster, this is the only copy of the old data.
+/// Whether the node holds another cluster's data. If a quorum has lost its data and bootstrapped a
+/// new cluster, this is the only copy of the old data.
 fn is_foreign(node: &NodeAnswer, leader: &LeaderView) -> bool {
     let of_node = &node.identity;
     let of_leader = &leader.answer.identity;
@@ -173,24 +176,24 @@ fn is_foreign(node: &NodeAnswer, leader: &LeaderView) -> bool {
     has_other_name || has_foreign_data
 }
 
-/// Whether the member runs with an empty data directory that the leader does not accept. A member that
-/// receives its first snapshot is empty too, but the leader hears it.
+/// Whether the member is running with an empty data directory that the leader rejects. A member
+/// receiving its first snapshot is empty too, but the leader hears from it.
 fn is_lost(member: &Member, node: &NodeAnswer, leader: &LeaderView) -> bool {
     let limit = if member.role == MemberRole::Voter { SILENCE_MAX } else { LEARNER_SILENCE_MAX };
     !node.has_data() && limit < leader.silence(member.id)
 }
 
-/// A change needs a healthy majority of the old voters and of the new voters. Without them it would
-/// begin, and then stop the cluster.
+/// Joint consensus needs a healthy quorum of both the old and the new voters. Otherwise the change
+/// would start, and then stall the cluster.
 fn obstacle_to_removal(view: &ClusterView, leader: &LeaderView, ids: &[u64]) -> Option<NextStep> {
     let old = leader.voters();
-    let new: Vec<&Member> = old.iter().copied().filter(|it| !ids.contains(&it.id)).collect();
+    let new: Vec<&Member> = old.iter().copied().filter(|voter| !ids.contains(&voter.id)).collect();
     [old, new].into_iter().find_map(|voters| {
-        let unhealthy = voters.iter().filter(|it| !view.is_healthy(it));
-        let unhealthy: Vec<u64> = unhealthy.map(|it| it.id).collect();
+        let unhealthy = voters.iter().filter(|voter| !view.is_healthy(voter));
+        let unhealthy: Vec<u64> = unhealthy.map(|voter| voter.id).collect();
         (voters.len() <= 2 * unhealthy.len()).then(|| {
             NextStep::Wait(format!(
-                "the change of {} needs a healthy majority, but these voters are down or behind: {}",
+                "changing {} requires a healthy quorum, but these voters are down or behind: {}",
                 names(ids.iter().copied()),
                 names(unhealthy)
             ))
@@ -201,8 +204,8 @@ fn obstacle_to_removal(view: &ClusterView, leader: &LeaderView, ids: &[u64]) -> 
 fn why_no_leader(view: &ClusterView, goal: &[Member]) -> String {
     let answers: Vec<_> = goal.iter().map(|node| view.answer_of(node)).collect();
     if answers.iter().all(|answer| answer.as_ref().is_ok_and(|node| is_unused(node))) {
-        return "all nodes are empty, so there is no cluster. Restore a backup, or found an empty \
-                cluster with --found"
+        return "all nodes are empty, so there is no cluster. Restore a backup, or bootstrap an empty \
+             cluster with --found"
             .to_owned();
     }
     let reason = |answer: Result<&NodeAnswer, String>| match answer {
@@ -211,9 +214,9 @@ fn why_no_leader(view: &ClusterView, goal: &[Member]) -> String {
     };
     let reasons: Vec<String> = answers.into_iter().filter_map(reason).collect();
     if reasons.is_empty() {
-        return "the client finds no leader: `raft-client status` has the reason".to_owned();
+        return "found no leader: `raft-client status` shows why".to_owned();
     }
-    format!("the client finds no leader: {}", reasons.join("; "))
+    format!("found no leader: {}", reasons.join("; "))
 }
 
 #[cfg(test)]
@@ -239,12 +242,12 @@ mod tests {
     #[test]
     fn unsafe_steps_wait() {
         for (nodes, count, reason) in [
-            ("HEB", 3, "needs a healthy majority"),
-            ("HDDHH", 3, "needs a healthy majority"),
-            ("HBH", 2, "needs a healthy majority"),
-            ("HdH", 2, "n2 does not answer"),
-            ("HHHEF", 5, "the data of n5 belongs to another cluster"),
-            ("HHHf", 4, "the data of n4 belongs to another cluster"),
+            ("HEB", 3, "requires a healthy quorum"),
+            ("HDDHH", 3, "requires a healthy quorum"),
+            ("HBH", 2, "requires a healthy quorum"),
+            ("HdH", 2, "n2 is not responding"),
+            ("HHHEF", 5, "the data on n5 belongs to a different cluster"),
+            ("HHHf", 4, "the data on n4 belongs to a different cluster"),
             ("EEH", 3, "no leader: n1 is empty; n2 is empty"),
             ("eee", 3, "all nodes are empty"),
         ] {

@@ -1,4 +1,4 @@
-//! The options of `set-config` that repeat steps until the members are the nodes of a cluster file.
+//! The reconciliation loop of `set-config`, which runs until the membership matches a cluster file.
 
 use std::path::Path;
 use std::time::Duration;
@@ -20,25 +20,26 @@ use super::history::MemberHistory;
 use super::next_step::{NextStep, is_unused, next_step};
 use super::{TIMEOUT, last_copy, member_json, voters_of};
 
-/// The pause between two polls of the cluster, and the pause of `--watch` if it has changed
-/// nothing.
+/// The poll interval, and the longer one that `--watch` uses when idle.
 const PAUSE: Duration = Duration::from_millis(50);
 const WATCH_PAUSE: Duration = Duration::from_secs(1);
 
-/// The time limit of one step. The next poll continues it.
+/// Timeout for one step. The next poll resumes it.
 const STEP_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Default, clap::Args)]
 #[group(multiple = false, requires = "file", conflicts_with_all = ["dry_run", "force", "add", "remove", "promote", "demote"])]
-#[expect(clippy::struct_excessive_bools, reason = "each is an option of the command line")]
+#[expect(clippy::struct_excessive_bools, reason = "each is a command-line flag")]
 pub(crate) struct ReconcileOptions {
     /// With --file: also wait for new nodes, and replace members that have lost their data.
     ///
-    /// The command finds the cluster through this file. It can be interrupted and repeated at any time.
+    /// The cluster is discovered from this file. The command can be interrupted and rerun at any
+    /// time.
     #[arg(long)]
     reconcile: bool,
 
-    /// Like --reconcile, but first found a cluster if all nodes of the file answer and are empty.
+    /// Like --reconcile, but first bootstrap a cluster if all nodes in the file respond and are
+    /// empty.
     #[arg(long, hide_short_help = true)]
     found: bool,
 
@@ -46,9 +47,9 @@ pub(crate) struct ReconcileOptions {
     #[arg(long, hide_short_help = true)]
     shrink: bool,
 
-    /// Like --reconcile, but keep running and follow the file.
+    /// Like --reconcile, but keep running and watch the file.
     ///
-    /// The command changes no address, and undoes no addition or removal that it sees another client make.
+    /// Never changes addresses, or reverts an addition or removal that it sees another client make.
     #[arg(long, conflicts_with = "wait", hide_short_help = true)]
     watch: bool,
 }
@@ -73,16 +74,16 @@ pub(super) struct Reconciler<'a> {
     options: &'a ReconcileOptions,
     file: &'a Path,
     spec: ClusterSpec,
-    /// Whether the command ends only when all members are healthy.
+    /// Whether to wait until all members are healthy.
     waits: bool,
     /// Cleared at the first sign of a cluster, so that the command does not create an empty cluster
     /// after a later loss of all data.
     may_found: bool,
-    /// Whether the node refused the last request to found the cluster.
+    /// Whether the node rejected the last bootstrap request.
     was_refused: bool,
     has_changed: bool,
     history: MemberHistory,
-    /// Why the command waited last.
+    /// The latest reason for waiting.
     reason: String,
     notes: WaitNotes,
 }
@@ -109,14 +110,14 @@ impl<'a> Reconciler<'a> {
             was_refused: false,
             has_changed: false,
             history: MemberHistory::default(),
-            reason: "the nodes did not answer in time".to_owned(),
+            reason: "the nodes did not respond in time".to_owned(),
             notes: WaitNotes::default(),
         })
     }
 
     pub(super) async fn run(mut self) -> Result<Done, Failure> {
         if self.options.watch {
-            // The first process of a container ignores signals for which it has no handler.
+            // PID 1 in a container ignores signals that it has no handler for.
             let mut terminate = signal(SignalKind::terminate())
                 .map_err(|error| Failure::internal(format!("could not handle signals: {error}")))?;
             tokio::select! {
@@ -128,8 +129,9 @@ impl<'a> Reconciler<'a> {
         let limit = self.context.timeout.unwrap_or(TIMEOUT);
         let Ok(finished) = timeout(limit, self.until_finished()).await else {
             let message =
-                format!("the members are not those of {}: {}", self.file.display(), self.reason);
-            let hint = "`raft-client status` shows the nodes. If a majority is up, repeat the command to continue";
+                format!("the membership does not match {}: {}", self.file.display(), self.reason);
+            let hint = "`raft-client status` shows the nodes. If a quorum is up, rerun the command to \
+                 continue";
             return Err(
                 Failure::new(ProgramExit::TimedOut, message, Some(hint)).of_unknown_outcome()
             );
@@ -172,7 +174,7 @@ impl<'a> Reconciler<'a> {
         Ok(())
     }
 
-    /// A new client, which has forgotten the former cluster and the former addresses of host names.
+    /// A new client, with no cached cluster identity or DNS results.
     fn client(&self) -> Client {
         let mut target = self.context.target.clone();
         if target.source.is_some() && target.file.as_deref() == Some(self.file) {
@@ -185,7 +187,7 @@ impl<'a> Reconciler<'a> {
         target.client(POLL_TIMEOUT)
     }
 
-    /// Looks at the cluster, and makes at most one step.
+    /// Polls the cluster and takes at most one step.
     async fn poll(&mut self) -> Result<Progress, Failure> {
         let client = self.client();
         let listed = voters_of(&self.spec);
@@ -249,11 +251,11 @@ impl<'a> Reconciler<'a> {
         }
     }
 
-    /// Founds the cluster on the node with the lowest id, if all nodes are unused.
+    /// Bootstraps the cluster on the node with the lowest ID, if all nodes are unused.
     ///
-    /// The command reads the status of that node first. The node refuses to found if it has got
-    /// another data directory or a cluster since then. So an existing cluster could only stem from
-    /// an earlier directory of the node, and the later answers of the other nodes would show it.
+    /// That node's status is read first, and it rejects the request if it has since changed its
+    /// data directory or joined a cluster. An existing cluster could therefore only stem from an
+    /// earlier directory of that node, which the later responses from the other nodes would reveal.
     async fn found(&mut self, client: &Client, listed: &[Member]) -> Result<Progress, Failure> {
         let mut nodes: Vec<&Member> = listed.iter().collect();
         nodes.sort_by_key(|node| node.id);
@@ -264,7 +266,9 @@ impl<'a> Reconciler<'a> {
             let answer = match view.answer_of(node) {
                 Ok(answer) => answer,
                 Err(why) => {
-                    return Ok(Progress::Waiting(format!("founding needs all nodes, but {why}")));
+                    return Ok(Progress::Waiting(format!(
+                        "bootstrapping requires all nodes, but {why}"
+                    )));
                 }
             };
             if !is_unused(answer) {
@@ -275,34 +279,39 @@ impl<'a> Reconciler<'a> {
                     "n{} serves the cluster `{}`, not `{}`",
                     node.id, answer.status.cluster, self.spec.name
                 );
-                return Err(Failure::usage(message, Some("use the cluster file of the nodes")));
+                return Err(Failure::usage(
+                    message,
+                    Some("use the same cluster file as the nodes"),
+                ));
             }
             founder.get_or_insert((node, answer.status.incarnation));
         }
 
         let Some((first, incarnation)) = founder else {
-            return Err(Failure::usage("the file lists no node".to_owned(), None));
+            return Err(Failure::usage("the file lists no nodes".to_owned(), None));
         };
         let request =
-            FoundRequest { incarnation, empty_nodes: nodes.iter().map(|it| it.id).collect() };
+            FoundRequest { incarnation, empty_nodes: nodes.iter().map(|node| node.id).collect() };
         let Err(fault) = client.found(&first.client, request).await else {
             self.may_found = false;
-            return Ok(self.changed(&format!("founded the cluster on n{}", first.id)));
+            return Ok(self.changed(&format!("bootstrapped the cluster on n{}", first.id)));
         };
 
         let why = match fault.kind {
             FaultKind::OtherService => {
-                "its program is too old, or this client lacks the right".to_owned()
+                "its version is too old, or permission was denied".to_owned()
             }
             _ => fault.to_string(),
         };
-        let message = format!("n{} did not found the cluster: {why}", first.id);
-        // Another founder may have caused the first refusal. Then the next poll finds its cluster.
+        let message = format!("n{} did not bootstrap the cluster: {why}", first.id);
+        // A concurrent bootstrap may have caused the first rejection. If so, the next poll finds
+        // that cluster.
         let is_refusal = matches!(fault.kind, FaultKind::Rejected | FaultKind::OtherService);
         let is_second_refusal = is_refusal && self.was_refused;
         self.was_refused = is_refusal;
         if is_second_refusal {
-            let hint = "use the cluster file and the version of the nodes, and a certificate with all rights";
+            let hint = "use the same cluster file and version as the nodes, and a certificate with full \
+                 permissions";
             return Err(Failure::new(ProgramExit::Refused, message, Some(hint)));
         }
         Ok(Progress::Waiting(message))
@@ -328,23 +337,23 @@ impl<'a> Reconciler<'a> {
         }
         Done::with(match members {
             Some(members) if self.has_changed => {
-                format!("the members are {}\n", names(members.iter().map(|it| it.id)))
+                format!("the members are {}\n", names(members.iter().map(|member| member.id)))
             }
             _ => "nothing to do\n".to_owned(),
         })
     }
 }
 
-/// Refuses a file whose nodes the command cannot ask.
+/// Rejects a file whose nodes cannot be queried.
 fn checked(spec: ClusterSpec) -> Result<ClusterSpec, Failure> {
     let Some(node) = spec.nodes.iter().find(|node| node.client.is_empty()) else { return Ok(spec) };
     let message =
         format!("{} does not contain the client address of {}", spec.path.display(), node.id);
-    Err(Failure::usage(message, Some("replace `client: announced` by the address")))
+    Err(Failure::usage(message, Some("replace `client: announced` with the address")))
 }
 
-/// Whether the file lists all members. Without a leader, the nodes with data must agree on this, so that
-/// the command does not block the repair of a cluster.
+/// Whether the file lists all members. Without a leader, the nodes with data must agree on this, so
+/// that the command does not block the repair of a cluster.
 fn has_nothing_to_remove(view: &ClusterView, listed: &[Member]) -> bool {
     let is_listed = |id: u64| listed.iter().any(|node| node.id == id);
     if let Some(leader) = &view.leader {

@@ -1,4 +1,4 @@
-//! Prints a change of the members and its result.
+//! Prints a membership change and its result.
 
 use raft_console::numbers::micros;
 use raft_sdk::{Changed, Configuration, Difference, Member, MemberRole, MembershipChange};
@@ -27,7 +27,7 @@ pub(super) fn describe(differences: &[Difference]) -> String {
     differences.iter().map(line).collect()
 }
 
-/// A warning about voters that get a new peer address. No safeguard checks this address before the
+/// A warning about voters whose peer address changes. The new address is not checked before the
 /// other members use it.
 pub(super) fn move_warning(differences: &[Difference]) -> Option<String> {
     let moved = differences.iter().filter_map(|difference| match difference {
@@ -43,12 +43,12 @@ pub(super) fn move_warning(differences: &[Difference]) -> Option<String> {
     let all = moved.join(", ");
     let one_by_one = match rest {
         [] => String::new(),
-        _ => format!(". Move one voter at a time, beginning with {first}"),
+        _ => format!(". Move one voter at a time, starting with {first}"),
     };
     Some(format!(
-        "warning: the cluster does not check the new peer address of {all}. If the address is wrong, the \
-         leader cannot reach {all}, and `raft-client status` reports this. Then repeat the command with the \
-         correct address, which needs a majority{one_by_one}"
+        "warning: the cluster does not check the new peer address of {all}. If it is wrong, the \
+         leader cannot reach {all}, which `raft-client status` reports. In that case, rerun the \
+         command with the correct address; this requires a quorum{one_by_one}"
     ))
 }
 
@@ -89,7 +89,7 @@ impl Report<'_> {
                 let Configuration { leader, term, .. } = self.configuration;
                 let is_led = self.configuration.member(*leader).is_some();
                 let led = if is_led { "" } else { "   no leader yet" };
-                // A very short change takes 0.001 s, not 0.00 s.
+                // Show a very fast change as 0.001 s, not 0.00 s.
                 let took = match took {
                     ..0.1 => format!("{:.3}", took.max(0.001)),
                     _ => format!("{took:.2}"),

@@ -1,4 +1,4 @@
-//! The table of `status`, with a row for each node.
+//! The `status` table, with one row per node.
 
 use std::time::Duration;
 
@@ -14,18 +14,18 @@ use super::super::terminal::{Colour, Terminal};
 const COLUMNS: [&str; 10] =
     ["NODE", "ADDRESS", "ROLE", "TERM", "COMMIT", "APPLIED", "LAG", "SNAPSHOT", "RTT", "UP"];
 
-/// The columns that a narrow terminal does not show, in the order in which they are left out.
+/// The columns to drop on a narrow terminal, in order.
 const LEFT_OUT: [&str; 4] = ["SNAPSHOT", "COMMIT", "RTT", "UP"];
 
 /// A node in the table.
 pub(super) struct NodeRow<'a> {
     pub(super) id: Option<u64>,
     pub(super) node: &'a NodeStatus,
-    /// Whether this client refuses the certificate of the node.
+    /// Whether this client rejects the node's certificate.
     pub(super) is_untrusted: bool,
 }
 
-/// The table of these nodes. Every line has a line break.
+/// Renders the node table. Every line ends with a newline.
 pub(super) fn table(nodes: &[NodeRow<'_>], terminal: Option<Terminal>) -> String {
     let commits = nodes.iter().filter_map(|row| Some(row.node.status.as_ref().ok()?.commit_index));
     let commit = commits.max().unwrap_or(0);
@@ -40,7 +40,7 @@ pub(super) fn table(nodes: &[NodeRow<'_>], terminal: Option<Terminal>) -> String
     for (line, row) in lines[1..].iter_mut().zip(nodes) {
         *line = match &row.node.status {
             Ok(_) => paint(line, Colour::Green, LEADER),
-            // The reason takes the place of the other columns.
+            // The reason replaces the remaining columns.
             Err(fault) => {
                 let line = width.fold(&format!("{line:indent$}{fault}"), indent);
                 paint(&line, Colour::Red, fault_word(row, fault))
@@ -73,7 +73,7 @@ fn cells(row: &NodeRow<'_>, commit: u64) -> [String; COLUMNS.len()] {
     }
 }
 
-/// Stands in the place of the role if a node does not answer, or refuses this client.
+/// Shown instead of the role if a node does not respond, or rejects this client.
 fn fault_word(row: &NodeRow<'_>, fault: &Fault) -> &'static str {
     match fault.kind {
         _ if row.is_untrusted => "UNTRUSTED",
@@ -95,7 +95,7 @@ pub(in super::super) fn role(report: &StatusResponse) -> &'static str {
     }
 }
 
-/// The time since the node's start, in its two largest units.
+/// The node's uptime, in its two largest units.
 fn uptime(report: &StatusResponse) -> String {
     let up = humantime::format_duration(Duration::from_secs(report.uptime_ms / 1000)).to_string();
     up.split(' ').take(2).collect::<Vec<_>>().join(" ")

@@ -1,4 +1,4 @@
-//! The report of `status` on a terminal.
+//! The `status` report on a terminal.
 
 use raft_sdk::survey::Leadership;
 use std::time::Duration;
@@ -10,9 +10,9 @@ pub(super) struct StatusPage<'a> {
     pub(super) leadership: &'a Leadership,
     /// Time since a leader was last seen. `None` if none was seen.
     pub(super) leaderless: Option<Duration>,
-    /// The cluster's name. `None` if no node answers.
+    /// The cluster name, or `None` if no node responded.
     pub(super) cluster: Option<&'a str>,
-    /// How many nodes answer, for example `3/3 up`.
+    /// How many nodes responded, for example `3/3 up`.
     pub(super) nodes_up: &'a str,
     pub(super) nodes: Vec<NodeRow<'a>>,
     /// Which nodes have the same state.
@@ -22,7 +22,7 @@ pub(super) struct StatusPage<'a> {
 }
 
 impl StatusPage<'_> {
-    /// The first line names the leader, or says why there is none.
+    /// The first line shows the leader, or why there is none.
     pub(super) fn text(&self, terminal: Terminal) -> String {
         let colour = if self.leadership.has_leader() { Colour::Green } else { Colour::Red };
         let leadership = terminal.paint(colour, &self.leadership.text(self.leaderless));
@@ -103,9 +103,9 @@ mod tests {
         let states = "the 3 nodes at index 1234567 applied the same entries with the same results";
         golden::check("status", &page(&healthy, states, ""));
         let outage = [down(1), node(2, Role::PreCandidate, 0), down(3)];
-        let remark = "there is no leader: 2 of the 3 nodes must run with their data, and only n2 does. \
-                      Start n1, n3. If too many data directories are lost for that, make a new cluster \
-                      from the data of n2 with `raft-server recover`\n";
+        let remark = "there is no leader: 2 of the 3 nodes must be running with their data, and only n2 \
+             is. Start n1, n3. If too many data directories are lost, create a new cluster from \
+             the data on n2 with `raft-server recover`\n";
         golden::check("status-outage", &page(&outage, "", remark));
     }
 }

@@ -1,13 +1,12 @@
-//! Checks whether the clocks of the nodes agree.
+//! Detects clock skew between nodes.
 
 use std::time::{Duration, SystemTime};
 
-/// The largest difference that is not reported. Clocks that NTP synchronises differ by much less,
-/// and the time of an answer is shorter too.
+/// The largest skew that is not reported. This is well above both NTP error and response latency.
 const DIFFERENCE_MAX_MS: u64 = 10_000;
 
-/// The remark if the nodes' clocks differ. `nodes` contains each node's id, and by how many
-/// milliseconds its clock is ahead of this machine's clock.
+/// A note if the clocks are skewed. `nodes` holds each node's ID, and how many milliseconds it is
+/// ahead of the local clock.
 pub(super) fn note(mut nodes: Vec<(u64, i64)>, now: SystemTime) -> Option<String> {
     let first = nodes.iter().map(|(_, ahead)| *ahead).min()?;
     let last = nodes.iter().map(|(_, ahead)| *ahead).max()?;
@@ -22,8 +21,8 @@ pub(super) fn note(mut nodes: Vec<(u64, i64)>, now: SystemTime) -> Option<String
     };
     let clocks: Vec<String> = nodes.into_iter().filter_map(clock).collect();
     Some(format!(
-        "the clocks of the nodes differ: {}. Do not compare the times in their log messages. A leader of an older \
-         version ends sessions too early if its clock is ahead\n",
+        "clock skew between nodes: {}. Their log timestamps are not comparable. A leader running \
+         an older version expires sessions too early if its clock is ahead\n",
         clocks.join(", ")
     ))
 }

@@ -1,4 +1,4 @@
-//! Explains the situation if the nodes that answer belong to different clusters.
+//! Split-brain diagnosis, for when the responding nodes belong to different clusters.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use super::verdict::ProblemText;
 
 /// The nodes that belong to the same cluster.
 struct ClusterGroup<'a> {
-    /// Sorted by node id.
+    /// Sorted by node ID.
     reports: Vec<&'a StatusResponse>,
     identities: Vec<&'a NodeIdentity>,
     last_index: u64,
@@ -47,19 +47,19 @@ pub(super) fn split(
     std::iter::once(ProblemText { node: None, text: what }).chain(advice).collect()
 }
 
-/// Explains what to do about two clusters. The first has more nodes or, with equal numbers, the
-/// longer log.
+/// Explains what to do about two clusters. The first has more nodes or, in a tie, the longer log.
 fn advice(first: &ClusterGroup<'_>, other: &ClusterGroup<'_>) -> Option<String> {
     if first.knows(other) && other.knows(first) {
-        // Both were the same cluster before. Only a majority can found a new cluster, so the nodes
-        // without a majority have the older data.
+        // These used to be one cluster. Only a quorum can bootstrap a new cluster, so the minority
+        // holds the older data.
         let (new, old) = if first.is_majority() { (first, other) } else { (other, first) };
         let problem =
             Problem::NewDirectories { new: new.ids(), old: old.ids(), last_index: old.last_index };
         return Some(problem.to_string());
     }
-    // `raft-server recover` gives the new cluster another name. And the log of a node that founded a
-    // cluster by mistake is short. In all other cases, the node may have the data that the user needs.
+    // `raft-server recover` gives the new cluster a different name, and an accidentally
+    // bootstrapped node has a short log. In all other cases, the node may hold data that the user
+    // needs.
     let is_by_mistake = other.is_alone()
         && first.cluster() == other.cluster()
         && other.last_index <= first.last_index;
@@ -90,7 +90,7 @@ impl<'a> ClusterGroup<'a> {
         Self { reports, identities, last_index: last_index(nodes, cluster) }
     }
 
-    /// The report of the node with the lowest id.
+    /// The report of the node with the lowest ID.
     fn first_report(&self) -> &'a StatusResponse {
         self.reports[0]
     }
@@ -115,8 +115,8 @@ impl<'a> ClusterGroup<'a> {
         self.identities.iter().flat_map(|identity| identity.members.keys().copied()).collect()
     }
 
-    /// Whether a node of the other cluster is at the address of a member of this cluster. Two clusters
-    /// that have nothing to do with each other use the same ids at different addresses.
+    /// Whether a node of the other cluster has the address of one of our members. Unrelated
+    /// clusters use the same IDs at different addresses.
     fn knows(&self, other: &ClusterGroup<'_>) -> bool {
         let is_member = |node: &NodeIdentity| {
             let own = node.members.get(&node.node).filter(|addr| !addr.is_empty());

@@ -1,11 +1,12 @@
-//! Asks the nodes for the digests of their state machines.
+//! Fetches the nodes' state machine digests.
 
 use futures_util::future::join_all;
 use raft_api::pb::StatusResponse;
 use raft_sdk::{Client, NodeStatus};
 
-/// A new report of each of these nodes that has answered and has a digest. It contains only the node, its
-/// applied index, and a hash that includes the digest. So it can be compared only with other such reports.
+/// Fetches a new report from each responding node that has a digest. It contains only the node ID,
+/// the applied index, and a hash that includes the digest, so it is only comparable with other such
+/// reports.
 pub(in super::super) async fn with_digests(
     client: &Client,
     nodes: &[NodeStatus],

@@ -1,12 +1,12 @@
-//! Problems of the cluster that follow from full disks.
+//! Cluster problems caused by full disks.
 
 use std::collections::BTreeSet;
 
 use raft_api::pb::{DiskSpace, StatusResponse};
 use raft_sdk::health::names;
 
-/// The message if so many voters have full disks that the cluster cannot store anything. `None` if a
-/// majority has space, or if the voters are not known.
+/// The message if full disks have cost the cluster its quorum. `None` if a quorum has space, or the
+/// voters are unknown.
 pub(super) fn stopped(
     reports: &[&StatusResponse],
     voters: &BTreeSet<u64>,
@@ -15,7 +15,7 @@ pub(super) fn stopped(
     let is_full = |report: &&&StatusResponse| {
         report.disk_space() == DiskSpace::Out && voters.contains(&report.node_id)
     };
-    let full: BTreeSet<u64> = reports.iter().filter(is_full).map(|it| it.node_id).collect();
+    let full: BTreeSet<u64> = reports.iter().filter(is_full).map(|report| report.node_id).collect();
     let count = voters.len();
     let majority = voters.len() / 2 + 1;
     if full.is_empty() || majority <= count - full.len() {
@@ -25,13 +25,13 @@ pub(super) fn stopped(
     let effect = if has_leader {
         "no write can be committed"
     } else {
-        "no leader can be elected, because votes must be stored too"
+        "no leader can be elected, because votes must be persisted too"
     };
     let nodes = names(&full);
     let disks = if full.len() == 1 {
-        format!("the disk of {nodes} is")
+        format!("the disk on {nodes} is")
     } else {
-        format!("the disks of {nodes} are")
+        format!("the disks on {nodes} are")
     };
     Some(format!("{effect}: {disks} full, and {majority} of the {count} voters need free space"))
 }
@@ -41,8 +41,8 @@ pub(super) fn without_snapshots(report: &StatusResponse) -> Option<String> {
     let StatusResponse { node_id, data_dir, .. } = report;
     (report.disk_space() == DiskSpace::Enough && !report.removed).then(|| {
         format!(
-            "n{node_id} has no space for a snapshot. Without snapshots, its log fills the disk, and it may fall behind; \
-             free some space there, at {data_dir}, and it goes on"
+            "n{node_id} has no space for a snapshot. Without snapshots, its WAL fills the disk, \
+             and it may fall behind; free some space in {data_dir} so that it can continue"
         )
     })
 }
@@ -63,16 +63,16 @@ mod tests {
             let reports: Vec<_> = reports[range].iter().collect();
             stopped(&reports, &voters.iter().copied().collect(), has_leader)
         };
-        let why = "the disks of n2, n3 are full, and 2 of the 3 voters need free space";
+        let why = "the disks on n2, n3 are full, and 2 of the 3 voters need free space";
         assert_eq!(
             message(0..3, &[1, 2, 3], true),
             Some(format!("no write can be committed: {why}"))
         );
-        let elected = "no leader can be elected, because votes must be stored too";
+        let elected = "no leader can be elected, because votes must be persisted too";
         assert_eq!(message(1..3, &[1, 2, 3], false), Some(format!("{elected}: {why}")));
-        assert_eq!(message(0..2, &[1, 2, 3], true), None, "a majority has space");
+        assert_eq!(message(0..2, &[1, 2, 3], true), None, "a quorum has space");
         assert_eq!(
-            message(0..3, &[1, 2], true).unwrap().matches("the disk of n2 is full").count(),
+            message(0..3, &[1, 2], true).unwrap().matches("the disk on n2 is full").count(),
             1
         );
         assert_eq!(message(0..3, &[1], true), None, "the others are learners");

@@ -1,4 +1,4 @@
-//! Explains what a cluster without a leader needs, if some of its nodes do not answer.
+//! Diagnoses a leaderless cluster in which some nodes are not responding.
 
 use std::collections::BTreeMap;
 
@@ -8,43 +8,45 @@ use raft_sdk::health::{names, took_part};
 
 use super::Survey;
 
-/// The voters, by their answers.
+/// The voters, grouped by their responses.
 #[derive(Debug, Default)]
 struct Voters {
     /// Nodes that have log entries.
     with_data: Vec<u64>,
-    /// Nodes without log entries that can vote, because they may be initial members of a new cluster.
+    /// Nodes without log entries that can vote, because they may be initial members of a new
+    /// cluster.
     new: Vec<u64>,
     /// Nodes without log entries, although they took part in the cluster before.
     replaced: Vec<u64>,
-    /// Nodes that do not answer.
+    /// Unresponsive nodes.
     silent: Vec<u64>,
 }
 
-/// What is missing, and what to do. `None` if all voters answer, or if a node knows a leader.
+/// What is missing, and what to do. `None` if all voters respond, or any node reports a leader.
 pub(super) fn explanation(survey: &Survey) -> Option<String> {
     if survey.reports().iter().any(|report| report.leader_id != 0) {
         return None;
     }
-    // A node that refuses this client, or that this client distrusts, still runs. The advice for
-    // lost data would be dangerous for such a node.
+    // A node that rejects this client, or that this client distrusts, is still running. Disaster
+    // recovery advice would be dangerous in that case.
     let mut refusals: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for node in &survey.nodes {
         let what = match &node.status {
-            Err(_) if survey.is_untrusted(node) => "this client refuses its certificate",
-            Err(fault) if fault.kind == FaultKind::Rejected => "refuses this client",
+            Err(_) if survey.is_untrusted(node) => "this client rejects its certificate",
+            Err(fault) if fault.kind == FaultKind::Rejected => "rejects this client",
             _ => continue,
         };
         refusals.entry(what).or_default().push(&node.addr);
     }
     if !refusals.is_empty() {
-        let reported =
-            |(what, addrs): (_, Vec<_>)| format!("{}: the node runs, but {what}", addrs.join(", "));
+        let reported = |(what, addrs): (_, Vec<_>)| {
+            format!("{}: the node is running, but {what}", addrs.join(", "))
+        };
         let refusals = refusals.into_iter().map(reported).collect::<Vec<_>>().join("; ");
         let mut text = format!("{refusals}, so the client cannot tell whether there is a leader");
         if survey.nodes.iter().any(|node| survey.is_untrusted(node)) {
             text +=
-                ". The file of --cert needs the certificate, its key and the authority together";
+                ". The --cert file must contain the certificate, its key and the CA certificate";
         }
         return Some(text);
     }
@@ -59,7 +61,7 @@ impl Voters {
             Some((report, survey.identities.at(&node.addr)?))
         });
         let known: Vec<_> = known.collect();
-        // The node with the longest log knows the latest members.
+        // The node with the longest log has the latest membership.
         let (_, latest) = known.iter().max_by_key(|(report, _)| report.last_index)?;
         let is_learner = |id: &u64| {
             survey.members.get(id).is_some_and(|member| member.role() == MemberRole::Learner)
@@ -99,22 +101,22 @@ impl Voters {
         }
         if with_data.is_empty() {
             return format!(
-                "there is no leader: {majority} of the {count} nodes must run, and no voter that answers has data. \
-                 Start {down}"
+                "there is no leader: {majority} of the {count} nodes must be running, and no \
+                 responding voter has data. Start {down}"
             );
         }
         let data = names(with_data);
-        let do_so = if with_data.len() == 1 { "does" } else { "do" };
+        let do_so = if with_data.len() == 1 { "is" } else { "are" };
         let or_restore = if replaced.is_empty() {
             String::new()
         } else {
             let lost = names(replaced);
-            format!(", or put the earlier data directory of {lost} back: the present one is new")
+            format!(", or restore the previous data directory of {lost}: the current one is new")
         };
         format!(
-            "there is no leader: {majority} of the {count} nodes must run with their data, and only {data} {do_so}. \
-             Start {down}{or_restore}. If too many data directories are lost for that, make a new cluster from the \
-             data of {data} with `raft-server recover`"
+            "there is no leader: {majority} of the {count} nodes must be running with their data, \
+             and only {data} {do_so}. Start {down}{or_restore}. If too many data directories are \
+             lost, create a new cluster from the data on {data} with `raft-server recover`"
         )
     }
 }
@@ -129,7 +131,7 @@ mod tests {
             (
                 // A new cluster of which only one node was started.
                 Voters { new: vec![1], silent: vec![2, 3], ..Voters::default() },
-                "2 of the 3 nodes must run, and no voter that answers has data. Start n2, n3",
+                "2 of the 3 nodes must be running, and no responding voter has data. Start n2, n3",
             ),
             (
                 Voters { with_data: vec![1, 2], silent: vec![3], ..Voters::default() },
@@ -147,8 +149,8 @@ mod tests {
                     replaced: vec![5],
                     new: vec![],
                 },
-                "3 of the 5 nodes must run with their data, and only n1, n2 do. Start n3, n4, or put the earlier \
-                 data directory of n5 back",
+                "3 of the 5 nodes must be running with their data, and only n1, n2 are. Start n3, \
+                 n4, or restore the previous data directory of n5",
             ),
         ];
         for (voters, expected) in table {

@@ -1,4 +1,4 @@
-//! Says which versions the nodes run, and what a cluster lacks until `raft-client upgrade`.
+//! Reports version skew, and what a cluster is missing until `raft-client upgrade`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,56 +9,57 @@ use raft_sdk::health::names;
 
 use super::Survey;
 
-/// The first levels with random session ids, and with owners of sessions.
+/// The format versions that introduced random session IDs and session owners.
 const LEVEL_OF_RANDOM_IDS: u32 = 2;
 const LEVEL_OF_OWNERS: u32 = 4;
 
-/// The remark if the nodes and this client are not all of one version.
+/// A note if the nodes and this client are not all on the same version.
 pub(super) fn versions(reports: &[&StatusResponse]) -> Option<String> {
     const OWN: &str = env!("CARGO_PKG_VERSION");
     let mut nodes: BTreeMap<&str, BTreeSet<u64>> = BTreeMap::new();
     for report in reports.iter().filter(|report| !report.version.is_empty()) {
         nodes.entry(&report.version).or_default().insert(report.node_id);
     }
-    // The version of a program with its own state machine contains that of the library.
+    // The version string of a binary with a custom state machine includes the library version.
     let differs = nodes.len() > 1
-        || nodes.keys().any(|version| !version.split([' ', ')']).any(|it| it == OWN));
+        || nodes.keys().any(|version| !version.split([' ', ')']).any(|word| word == OWN));
     let versions: Vec<_> =
         nodes.iter().map(|(version, ids)| format!("{version} on {}", names(ids))).collect();
     differs.then(|| format!("versions: {}; this client is {OWN}\n", versions.join("; ")))
 }
 
-/// The remark if all nodes run a program that supports more than the cluster uses.
+/// A note if all nodes support a newer version than the cluster uses.
 pub(super) fn pending_upgrade(survey: &Survey) -> Option<String> {
     let leader = leader(survey)?;
     let nodes = survey.nodes.iter().map(|node| survey.identities.at(&node.addr));
     let nodes: Vec<&NodeIdentity> = nodes.collect::<Option<_>>()?;
     let level = nodes.iter().map(|node| node.level_max).min()?;
     let rules = nodes.iter().map(|node| node.rules_max).min()?;
-    // The leader refuses the upgrade unless all members support what its own program does.
+    // The leader rejects the upgrade unless all members support everything that it does.
     if level < leader.level_max || rules < leader.rules_max {
         return None;
     }
     let (used, supported, what) = if leader.level < level {
-        (leader.level, level, format!("level {}", leader.level))
+        (leader.level, level, format!("format version {}", leader.level))
     } else {
-        (leader.rules, rules, format!("version {} of its state machine's rules", leader.rules))
+        (leader.rules, rules, format!("state machine version {}", leader.rules))
     };
     (used < supported).then(|| {
         format!(
-            "the cluster uses {what}, and all nodes support {supported}: run `raft-client upgrade` when you \
-             no longer need to return to the old program\n"
+            "the cluster uses {what}, and all nodes support {supported}: run `raft-client \
+             upgrade` once you no longer need to roll back\n"
         )
     })
 }
 
-/// The problem if clients have different rights, and can guess the ids of each other's sessions.
+/// A problem if clients have different permissions, and can guess each other's session IDs.
 pub(super) fn guessable_sessions(survey: &Survey) -> Option<String> {
     let level = level_with_access(survey).filter(|&level| level < LEVEL_OF_RANDOM_IDS)?;
     Some(unprotected(level, "guesses"))
 }
 
-/// The remark if clients have different rights, and only the secrecy of its id protects a session.
+/// A note if clients have different permissions, and a session is protected only by the secrecy of
+/// its ID.
 pub(super) fn shared_sessions(survey: &Survey) -> Option<String> {
     let levels = LEVEL_OF_RANDOM_IDS..LEVEL_OF_OWNERS;
     let level = level_with_access(survey).filter(|level| levels.contains(level))?;
@@ -67,29 +68,33 @@ pub(super) fn shared_sessions(survey: &Survey) -> Option<String> {
 
 fn unprotected(level: u32, finds: &str) -> String {
     format!(
-        "`access` does not protect sessions at level {level}: a client can end the sessions of others, and use one \
-         if it {finds} its id. Update all nodes, and run `raft-client upgrade`"
+        "`access` does not protect sessions at format version {level}: a client can terminate \
+         other clients' sessions, and use one if it {finds} its ID. Upgrade all nodes, then run \
+         `raft-client upgrade`"
     )
 }
 
-/// The level of the cluster, if one of its nodes restricts the rights of clients.
+/// The cluster's format version, if any node restricts client permissions.
 fn level_with_access(survey: &Survey) -> Option<u32> {
     let leader = leader(survey)?;
     let nodes = survey.nodes.iter().filter_map(|node| survey.identities.at(&node.addr));
     let ours = nodes.filter(|node| node.shares_cluster_with(leader));
-    let has_access =
-        ours.filter_map(|node| node.rights_checksum).any(|it| it != UNRESTRICTED_CHECKSUM);
+    let has_access = ours
+        .filter_map(|node| node.rights_checksum)
+        .any(|checksum| checksum != UNRESTRICTED_CHECKSUM);
     let reports_level = leader.level != 0;
     (has_access && reports_level).then_some(leader.level)
 }
 
-/// The identity of the leader, if it has applied an entry of its log. Until then, the leader does
-/// not know the level.
+/// The leader's identity, once it has applied an entry. Until then, it does not know the format
+/// version.
 fn leader(survey: &Survey) -> Option<&NodeIdentity> {
     let reports = survey.reports();
-    let leader = raft_sdk::health::leader(&reports).filter(|it| it.applied_index > 0)?;
-    let node =
-        survey.nodes.iter().find(|node| node.status.as_ref().is_ok_and(|it| it == leader))?;
+    let leader = raft_sdk::health::leader(&reports).filter(|report| report.applied_index > 0)?;
+    let node = survey
+        .nodes
+        .iter()
+        .find(|node| node.status.as_ref().is_ok_and(|report| report == leader))?;
     survey.identities.at(&node.addr)
 }
 

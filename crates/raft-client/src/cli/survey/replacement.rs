@@ -1,12 +1,12 @@
-//! Tells how a node gets back into a healthy cluster after it lost its data directory.
+//! Explains how a node can rejoin a healthy cluster after losing its data directory.
 
 use raft_api::pb::{MemberRole, StatusResponse};
 use raft_sdk::health::{Cause, Problem};
 
 use super::Survey;
 
-/// The steps if the problem is that a member has another data directory than before. Only a cluster
-/// with a leader has such problems, so it can change its members.
+/// The recovery steps if a member's data directory has been replaced. This problem is only reported
+/// when there is a leader, so a membership change is possible.
 pub(super) fn steps(problem: &Problem, survey: &Survey) -> Option<String> {
     let node = match problem {
         Problem::LostEntries { node, .. }
@@ -14,7 +14,7 @@ pub(super) fn steps(problem: &Problem, survey: &Survey) -> Option<String> {
         | Problem::Stuck { node, cause: Cause::DirectoryReplaced, .. } => *node,
         _ => return None,
     };
-    // A learner is still receiving the data, and so is an initial member that starts for the first time.
+    // A learner is still receiving the data, and so is an initial member on its first start.
     let is_voter = survey.members.get(&node)?.role() == MemberRole::Voter;
     let mut identities = survey.nodes.iter().filter_map(|node| survey.identities.at(&node.addr));
     if !is_voter || identities.any(|identity| identity.unmet_members.contains(&node)) {
@@ -23,17 +23,17 @@ pub(super) fn steps(problem: &Problem, survey: &Survey) -> Option<String> {
     let reports = survey.reports();
     let report = reports.into_iter().find(|report| report.node_id == node)?;
     Some(format!(
-        ". Stop n{node}, and put its last data directory back. If that is lost, add n{node} again as a new \
-         member: {}",
+        ". Stop n{node}, and restore its previous data directory. If that is lost, add n{node} \
+         again as a new member: {}",
         commands(report, &survey.target.file_name())
     ))
 }
 
-/// The same advice as in the log of the node.
+/// The same advice that the node logs.
 fn commands(report: &StatusResponse, file: &str) -> String {
     let reconcile = format!("`raft-client set-config --file {file} --reconcile`");
     if report.last_index == 0 {
-        return format!("while it runs, run {reconcile}");
+        return format!("leave it running, and run {reconcile}");
     }
     format!("move {} away, start the node with --join, and run {reconcile}", report.data_dir)
 }

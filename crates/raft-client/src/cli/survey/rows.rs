@@ -1,5 +1,4 @@
-//! Finds a single address for each node, even if several addresses lead to it, and the cluster of
-//! each node.
+//! Deduplicates nodes that are reachable at several addresses, and groups them by cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,8 +7,7 @@ use raft_api::status_warnings::{REQUIRE_TLS, USE_TLS};
 use raft_sdk::health::names;
 use raft_sdk::{ClientCertificate, NodeIdentity, NodeStatus, by_cluster};
 
-/// Identifies a process by its node's id, its data directory's incarnation, and its own random
-/// number.
+/// Identifies a process by node ID, incarnation and a random per-process number.
 type ProcessKey = (u64, u64, u64);
 
 /// The identity of the node at each address.
@@ -21,15 +19,15 @@ impl Identities {
         self.0.get(addr)
     }
 
-    /// The nodes that reported their time, and by how many milliseconds their clocks are ahead of
-    /// this machine's clock.
+    /// The nodes that reported their time, and how many milliseconds they are ahead of the local
+    /// clock.
     pub(super) fn clocks(&self, nodes: &[NodeStatus]) -> Vec<(u64, i64)> {
         let identities = nodes.iter().filter_map(|node| self.at(&node.addr));
         identities.filter_map(|identity| Some((identity.node, identity.clock_ahead_ms?))).collect()
     }
 
-    /// The remark about nodes that run on copies of data directories. If the other nodes have a
-    /// majority and a leader, a new cluster from the copy would be a second one.
+    /// A note about nodes running on copied data directories. If the other nodes have a quorum and
+    /// a leader, recovering from the copy would cause a split brain.
     pub(super) fn copies(
         &self,
         nodes: &[NodeStatus],
@@ -49,11 +47,13 @@ impl Identities {
         let others_work = voters.len() < 2 * intact.count();
         let advice = if others_work {
             format!(
-                "stop {names}, and put the original back. If it is lost, remove {names} from the cluster, and add it \
-                 again with an empty data directory and --join"
+                "stop {names}, and restore the original. If it is lost, remove {names} from the \
+                 cluster, and add it again with an empty data directory and --join"
             )
         } else {
-            format!("stop {names}, and make a new cluster from the copy with `raft-server recover`")
+            format!(
+                "stop {names}, and create a new cluster from the copy with `raft-server recover`"
+            )
         };
         (!copies.is_empty()).then(|| {
             format!(
@@ -63,7 +63,7 @@ impl Identities {
         })
     }
 
-    /// The remark about nodes that accept connections from other machines without a certificate.
+    /// A note about nodes that accept connections from other machines without a certificate.
     pub(super) fn open(&self, nodes: &[NodeStatus]) -> Option<String> {
         let identities = nodes.iter().filter_map(|node| self.at(&node.addr));
         let open: Vec<_> = identities.filter(|identity| identity.is_open).collect();
@@ -77,23 +77,21 @@ impl Identities {
         })
     }
 
-    /// The remarks about certificates that expire soon, or have expired: those of the nodes, and that of
-    /// this client.
+    /// Notes about node and client certificates that have expired or will expire soon.
     pub(super) fn expiring(
         &self,
         nodes: &[NodeStatus],
         own: Option<&ClientCertificate>,
     ) -> Vec<String> {
         let identities = nodes.iter().filter_map(|node| self.at(&node.addr));
-        let of_nodes = identities.filter_map(|it| {
-            let file = it.expiring_file.as_ref().map(|file| format!(" in {file}"));
-            let what = format!("a certificate of n{}{}", it.node, file.unwrap_or_default());
-            Some((what, it.certificate_days_left?))
+        let of_nodes = identities.filter_map(|identity| {
+            let file = identity.expiring_file.as_ref().map(|file| format!(" in {file}"));
+            let what = format!("a certificate of n{}{}", identity.node, file.unwrap_or_default());
+            Some((what, identity.certificate_days_left?))
         });
         let own = own.and_then(ClientCertificate::expires_soon);
-        let own = own.map(|(file, days)| {
-            (format!("the certificate of this client in {}", file.display()), days)
-        });
+        let own = own
+            .map(|(file, days)| (format!("this client's certificate in {}", file.display()), days));
         let remark = |(what, days): (String, i64)| {
             let when = match days {
                 ..0 => "has expired".to_owned(),
@@ -101,12 +99,12 @@ impl Identities {
                 1 => "expires in 1 day".to_owned(),
                 _ => format!("expires in {days} days"),
             };
-            format!("{what} {when}: renew it with `raft-server certs`, or at its source\n")
+            format!("{what} {when}: renew it with `raft-server certs`, or with its issuer\n")
         };
         of_nodes.chain(own).map(remark).collect()
     }
 
-    /// The problem if the rights of a client depend on the node that it asks.
+    /// A problem if a client's permissions differ between nodes.
     pub(super) fn different_rights<'a>(
         &self,
         nodes: impl Iterator<Item = &'a NodeStatus>,
@@ -121,19 +119,19 @@ impl Identities {
         groups.sort();
         (groups.len() > 1).then(|| {
             format!(
-                "clients have other rights on {}: write the same section `access` into the cluster file of \
-                 every node",
+                "clients have different permissions on {}: use the same `access` section in every \
+                 node's cluster file",
                 groups.join(" than on ")
             )
         })
     }
 
-    /// The problem of a node that cannot use its changed certificates or rights.
+    /// A problem if a node failed to reload its certificates or permissions.
     pub(super) fn failed_reload(&self, node: &NodeStatus) -> Option<String> {
         let identity = self.at(&node.addr)?;
         let id = identity.node;
         let error = identity.reload_error.as_ref()?;
-        Some(format!("n{id} keeps its old certificates or rights: {error}"))
+        Some(format!("n{id} is still using its old certificates or permissions: {error}"))
     }
 
     /// Whether a node belongs to another cluster with the same name as the cluster of these
@@ -145,8 +143,8 @@ impl Identities {
             && !members.any(|member| member.shares_cluster_with(identity))
     }
 
-    /// The process at this address. Programs of older versions do not report the random number, so
-    /// their pid replaces it.
+    /// The process at this address. Older versions do not report the random number, so the PID is
+    /// used instead.
     fn process(&self, addr: &str, report: &StatusResponse) -> ProcessKey {
         let random_number = self.at(addr).map_or(0, |identity| identity.process);
         let is_reported = random_number != 0;
@@ -154,8 +152,8 @@ impl Identities {
         (report.node_id, report.incarnation, process)
     }
 
-    /// The clusters of these nodes, as positions in `nodes`. The cluster with the most nodes comes
-    /// first. Of two clusters with equally many nodes, the cluster with the longer log comes first.
+    /// Groups the nodes by cluster, as indexes into `nodes`. The largest cluster comes first, and
+    /// the longer log breaks ties.
     pub(super) fn clusters(&self, nodes: &[NodeStatus]) -> Vec<Vec<usize>> {
         let (positions, identities): (Vec<usize>, Vec<&NodeIdentity>) = nodes
             .iter()
@@ -188,7 +186,7 @@ pub(super) fn drop_removed(nodes: &mut Vec<NodeStatus>, members: &[u64]) -> Vec<
         if is_gone {
             let addr = &node.addr;
             remarks.push(format!(
-                "n{id} was removed from the cluster, but still runs at {addr}: stop it\n"
+                "n{id} was removed from the cluster, but is still running at {addr}: stop it\n"
             ));
         }
         !is_gone
@@ -198,7 +196,7 @@ pub(super) fn drop_removed(nodes: &mut Vec<NodeStatus>, members: &[u64]) -> Vec<
 
 /// Keeps a single address for each node. Returns remarks about the addresses that were removed.
 ///
-/// `ids` contains the expected node id at each address. `listed` contains the addresses in the
+/// `ids` contains the expected node ID at each address. `listed` contains the addresses in the
 /// cluster's configuration.
 pub(super) fn one_for_each_node(
     nodes: &mut Vec<NodeStatus>,
@@ -225,11 +223,11 @@ pub(super) fn one_for_each_node(
         let silent = &node.addr;
         remarks.push(if listed.contains(silent) {
             format!(
-                "n{id} answers at {addr}, but not at {silent}, its address in the configuration ({fault}). If that \
+                "n{id} responds at {addr}, but not at {silent}, its address in the configuration ({fault}). If that \
                  address is wrong, correct it with `raft-client set-config --file FILE`\n"
             )
         } else {
-            format!("n{id} answers at {addr}, but not at {silent} ({fault})\n")
+            format!("n{id} responds at {addr}, but not at {silent} ({fault})\n")
         });
         false
     });

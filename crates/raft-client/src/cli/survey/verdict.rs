@@ -1,4 +1,4 @@
-//! Judges the health of a cluster and describes its problems.
+//! Assesses cluster health and describes any problems.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +20,7 @@ pub(in super::super) enum Health {
     Ready,
     /// The cluster has a problem. It may still serve its clients.
     Degraded,
-    /// No node answers.
+    /// No node responded.
     Unreachable,
     /// Nodes have different states at the same index.
     Unsafe,
@@ -62,14 +62,14 @@ impl From<Problem> for ProblemText {
 /// The health of a cluster, with its problems.
 pub(in super::super) struct ClusterVerdict {
     pub(in super::super) leadership: Leadership,
-    /// The cluster's name. `None` if no node answers.
+    /// The cluster name, or `None` if no node responded.
     pub(in super::super) cluster: Option<String>,
-    /// How many nodes answer.
+    /// How many nodes responded.
     pub(in super::super) nodes_up: String,
     /// Which nodes have the same state, and whether they are debug builds. May be empty.
     pub(in super::super) states: String,
     pub(in super::super) problems: Vec<ProblemText>,
-    /// Problems that the table and the summary show, such as nodes that do not answer.
+    /// Problems already visible in the table and the summary, such as unresponsive nodes.
     shown_above: Vec<ProblemText>,
     pub(in super::super) health: Health,
     /// The leader and its term, according to the node with the latest term.
@@ -97,7 +97,7 @@ impl ClusterVerdict {
 
         let mut problems = split(nodes, &survey.identities, &clusters);
         let replication = health::replication_problems(&reports, &reports_of(&survey.earlier));
-        problems.extend(replication.into_iter().map(|it| with_advice(it, survey)));
+        problems.extend(replication.into_iter().map(|problem| with_advice(problem, survey)));
         let about = |node: Option<u64>, text: String| ProblemText { node, text };
         let foreign: Vec<ProblemText> = nodes
             .iter()
@@ -117,7 +117,8 @@ impl ClusterVerdict {
             if is_leaderless && stopped.is_none() { leaderless::explanation(survey) } else { None };
         let no_leader = if clusters.len() < 2 && missing.is_none() && stopped.is_none() {
             let problem = raft_sdk::survey::why_no_leader(nodes, &survey.identities.0);
-            // `NoLeader` says that all members answer, but a node of another cluster is no member.
+            // `NoLeader` implies that all members responded, but a node from another cluster is not
+            // a member.
             problem.filter(|problem| foreign.is_empty() || *problem != Problem::NoLeader)
         } else {
             None
@@ -141,43 +142,46 @@ impl ClusterVerdict {
 
         let has_problems = health == Health::Ready && !problems.is_empty();
         let health = if has_problems { Health::Degraded } else { health };
-        let leader = latest.map(|it| (it.leader_id, it.term)).filter(|(leader, _)| *leader != 0);
+        let leader =
+            latest.map(|status| (status.leader_id, status.term)).filter(|(leader, _)| *leader != 0);
         let shown_above = shown_above(survey, &reports, leader, &different);
         Self { leadership, cluster, nodes_up, states, problems, shown_above, health, leader }
     }
 
-    /// A summary in one line: cluster, nodes that answer, leader, states.
+    /// A one-line summary: cluster, responding nodes, leader, states.
     pub(in super::super) fn line(&self) -> String {
         let leadership = match &self.leadership {
             Leadership::Unreachable => String::new(),
             leadership => leadership.text(None),
         };
-        let cluster = self.cluster.as_ref().map_or_else(String::new, |it| format!("cluster {it}"));
+        let cluster =
+            self.cluster.as_ref().map_or_else(String::new, |name| format!("cluster {name}"));
         let parts = [&*cluster, &self.nodes_up, &leadership, &self.states];
         parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("   ")
     }
 
-    /// All problems, including those that the table and the summary show to people.
+    /// All problems, including those visible in the table and the summary.
     pub(in super::super) fn all_problems(&self) -> impl Iterator<Item = &ProblemText> {
         self.problems.iter().chain(&self.shown_above)
     }
 }
 
-/// The problems of a node that lacks space for a snapshot, and of a node that lacks memory.
+/// The problems if a node is short of snapshot space or memory.
 fn space_problems(
     survey: &Survey,
     nodes: &[NodeStatus],
     report: &StatusResponse,
 ) -> [Option<String>; 2] {
     let id = report.node_id;
-    let node = nodes.iter().find(|node| node.status.as_ref().is_ok_and(|it| it.node_id == id));
+    let node =
+        nodes.iter().find(|node| node.status.as_ref().is_ok_and(|status| status.node_id == id));
     let Some(NodeStatus { addr, .. }) = node else { return [None, None] };
     let needs_space = survey.memory.snapshot_needs_space(addr);
     let snapshots = if needs_space { disks::without_snapshots(report) } else { None };
     [snapshots, survey.memory.over_quota(id, addr)]
 }
 
-/// The problems of these nodes with their certificates and the rights of clients.
+/// Certificate and permission problems on these nodes.
 fn security_problems(survey: &Survey, nodes: &[&NodeStatus]) -> Vec<ProblemText> {
     let different = survey.identities.different_rights(nodes.iter().copied());
     let reloads = nodes.iter().filter_map(|node| {
@@ -187,8 +191,8 @@ fn security_problems(survey: &Survey, nodes: &[&NodeStatus]) -> Vec<ProblemText>
     general.map(|text| ProblemText { node: None, text }).chain(reloads).collect()
 }
 
-/// The problems that people see in the table and the summary. `different` contains the indexes at
-/// which the states of the nodes differ.
+/// The problems visible in the table and the summary. `different` holds the indexes at which the
+/// nodes diverge.
 fn shown_above(
     survey: &Survey,
     reports: &[&StatusResponse],
@@ -199,12 +203,12 @@ fn shown_above(
         let fault = node.status.as_ref().err()?;
         let id = survey.id(node);
         let who = id.map_or_else(|| node.addr.clone(), |id| format!("n{id}"));
-        Some(ProblemText { node: id, text: format!("{who} does not answer: {fault}") })
+        Some(ProblemText { node: id, text: format!("{who} is not responding: {fault}") })
     });
     let astray = reports.iter().filter_map(|report| {
-        let (leader, term) = leader.filter(|it| *it != (report.leader_id, report.term))?;
+        let (leader, term) = leader.filter(|known| *known != (report.leader_id, report.term))?;
         let id = report.node_id;
-        let text = format!("n{id} does not follow n{leader}, the leader of term {term}");
+        let text = format!("n{id} is not following n{leader}, the leader of term {term}");
         Some(ProblemText { node: Some(id), text })
     });
     let different = different.iter().map(|index| {
@@ -214,24 +218,24 @@ fn shown_above(
     silent.chain(astray).chain(different).collect()
 }
 
-/// The message if a node has entries in its log, but has applied none of them since its start. Only a
-/// leader can tell the node which entries are committed.
+/// The message if a node has log entries, but has applied none since startup. It can only learn the
+/// commit index from a leader.
 fn without_state(node: &StatusResponse, leader: Option<u64>) -> Option<String> {
     let waits = node.applied_index == 0 && node.last_index > 0 && node.leader_id == 0;
     let id = node.node_id;
     let until = match leader {
         Some(leader) => format!(
-            "it hears from the leader n{leader}. If n{id} has moved, write its new address into the cluster file of \
-             every node"
+            "it hears from the leader n{leader}. If n{id} has moved, update its address in every \
+             node's cluster file"
         ),
         None => "there is a leader".to_owned(),
     };
     (waits && !node.removed).then(|| {
-        format!("n{id} has applied nothing since its start, and answers no reads until {until}")
+        format!("n{id} has applied nothing since startup, and cannot serve reads until {until}")
     })
 }
 
-/// The message if a node serves another cluster than the user asked for.
+/// The message if a node belongs to a different cluster than the one requested.
 fn foreign(node: &NodeStatus, cluster: &str, file: &str) -> Option<String> {
     let served = &node.status.as_ref().ok()?.cluster;
     (served != cluster).then(|| {
@@ -243,8 +247,8 @@ fn foreign(node: &NodeStatus, cluster: &str, file: &str) -> Option<String> {
     })
 }
 
-/// Describes a problem. If the leader may be unable to connect to the node, the text has the address
-/// that the leader uses. If the node lost its data directory, the text has the steps.
+/// Describes a problem. Adds the peer address if the leader may be unable to connect, or the
+/// recovery steps if the node has lost its data directory.
 fn with_advice(problem: Problem, survey: &Survey) -> ProblemText {
     let member = match &problem {
         Problem::Unheard { node, cause: Cause::NoConnection, .. } => survey.members.get(node),
@@ -307,9 +311,8 @@ mod tests {
     fn a_node_without_state_needs_a_leader_that_reaches_it() {
         let node = StatusResponse { node_id: 3, last_index: 7, ..StatusResponse::default() };
         let message = |leader| without_state(&node, leader).unwrap();
-        assert!(message(None).ends_with("answers no reads until there is a leader"));
-        let moved =
-            "until it hears from the leader n1. If n3 has moved, write its new address into";
+        assert!(message(None).ends_with("cannot serve reads until there is a leader"));
+        let moved = "until it hears from the leader n1. If n3 has moved, update its address in";
         assert!(message(Some(1)).contains(moved), "{}", message(Some(1)));
     }
 }

@@ -1,4 +1,4 @@
-//! Checks before a run whether its files can be written.
+//! Preflight checks that a run's files can be written.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
@@ -6,20 +6,19 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-/// Limit for the length of the first line of a history.
+/// Maximum length of a history's first line.
 const LINE_BYTES_MAX: u64 = 64 << 20;
 
-/// File systems allow names of up to 255 bytes. A file that is being written has a slightly longer
-/// name.
+/// File systems allow names of up to 255 bytes, and temporary names are slightly longer than final
+/// ones.
 const NAME_BYTES_MAX: usize = 250;
 
-/// Checks whether a file can be written at this path, after creating missing directories. If the
-/// file is new, this function also checks whether the disk has space for so many bytes. Returns the
-/// reason if not.
+/// Checks that a file could be written at `path` once missing directories are created. For a new
+/// file, also checks that `bytes` fit on the disk. Returns the reason on failure.
 pub(super) fn check(path: &Path, bytes: usize) -> Result<(), String> {
     let words = |error: io::Error| error.to_string();
     if path.components().any(|part| part.as_os_str().len() > NAME_BYTES_MAX) {
-        return Err("a name in it is too long".to_owned());
+        return Err("file name too long".to_owned());
     }
     match fs::metadata(path) {
         Ok(metadata) if metadata.is_dir() => return Err("it is a directory".to_owned()),
@@ -57,14 +56,14 @@ pub(super) fn check(path: &Path, bytes: usize) -> Result<(), String> {
     Err("it has no parent directory".to_owned())
 }
 
-/// The reason, if this is a link to a missing file.
+/// Returns an error message if the path is a dangling symlink.
 fn dangling(path: &Path) -> Option<String> {
     let target = fs::read_link(path).ok()?;
     Some(format!("{} is a link to {}, which does not exist", path.display(), target.display()))
 }
 
-/// Creates a new directory, and missing parents. If a run that ended in the same second has taken
-/// the name, this function appends a number.
+/// Creates a new directory and any missing parents. Appends a number if a run that finished in the
+/// same second has taken the name.
 pub(super) fn make_new(dir: &Path, name: &str) -> io::Result<PathBuf> {
     fs::create_dir_all(dir)?;
     for number in 1_u64.. {
@@ -81,7 +80,7 @@ pub(super) fn make_new(dir: &Path, name: &str) -> io::Result<PathBuf> {
     unreachable!("there are more numbers than directories")
 }
 
-/// The reason why a history must not replace this file: the file contains other data.
+/// Returns an error message if the file contains other data, which a history must not overwrite.
 pub(super) fn is_no_history(path: &Path) -> Option<&'static str> {
     let metadata = fs::metadata(path).ok()?;
     if !metadata.is_file() || metadata.len() == 0 {
@@ -91,7 +90,8 @@ pub(super) fn is_no_history(path: &Path) -> Option<&'static str> {
     let read = File::open(path)
         .and_then(|file| BufReader::new(file.take(LINE_BYTES_MAX)).read_until(b'\n', &mut line));
     let entry: Value = serde_json::from_slice(&line).unwrap_or_default();
-    let is_entry = read.is_ok() && ["process", "called_ns"].iter().all(|it| entry[it].is_u64());
+    let is_entry =
+        read.is_ok() && ["process", "called_ns"].iter().all(|field| entry[field].is_u64());
     (!is_entry).then_some("the file exists, but is not a history")
 }
 

@@ -1,4 +1,4 @@
-//! Checks the options of `bench`, and turns them into the plan of a run.
+//! Validates the `bench` options and builds the run's plan.
 
 use raft_bench::{ArrivalRate, Extras, Kind, Mix, Plan, Reads, Shape, Sizes, WrittenKeys};
 use raft_console::units::{Count, HumanDuration};
@@ -11,28 +11,28 @@ use crate::cli::target::ClusterTarget;
 /// The largest payload. The store accepts 8 MiB, including the encoding of the command.
 const VALUE_BYTES_MAX: usize = (8 << 20) - 64;
 
-/// The values that clients append are short, because a single answer contains the whole list.
+/// Appended values are short, because a single response contains the whole list.
 const LIST_VALUES: Sizes = Sizes { min: 16, max: 16 };
 
-/// The most writes that a session can have under way.
+/// Maximum in-flight writes per session.
 const IN_FLIGHT_MAX: usize = 4096;
 
-/// Clients of a run without `--concurrency`.
+/// Default for `--concurrency`.
 const CLIENTS: usize = 10;
 
-/// The limits for the clients that a rate may need: their open operations, the size of their values, and their
-/// number if each is a process.
+/// Limits on scaling up clients for `--rate`: in-flight operations, total value size, and number of
+/// client processes.
 const RATE_OPERATIONS_MAX: usize = 1000;
 const RATE_BYTES_MAX: usize = 256 << 20;
 const RATE_PROCESSES_MAX: usize = 100;
 
-/// Operations of a run without `--requests` and `--duration`.
+/// Default request count without `--requests` or `--duration`.
 const REQUESTS: u64 = 10_000;
 
-/// Without `--warmup`, the warm-up takes the duration divided by this number: 2 %.
+/// The default warm-up is 2 % of the duration.
 const WARMUP_DIVISOR: u32 = 50;
 
-/// The longest warm-up without `--warmup`.
+/// Upper bound on the default warm-up.
 const WARMUP_MAX: std::time::Duration = std::time::Duration::from_secs(2);
 
 impl BenchArguments {
@@ -45,7 +45,7 @@ impl BenchArguments {
         }
         if self.pipeline > 1 && concurrency * usize::from(self.pipeline) > IN_FLIGHT_MAX {
             return usage(
-                "--concurrency times --pipeline must be at most 4096, the limit of a session",
+                "--concurrency times --pipeline must be at most 4096, the per-session limit",
             );
         }
         if requests.is_some_and(|Count(requests)| requests == 0) {
@@ -58,7 +58,7 @@ impl BenchArguments {
             return usage(&format!("--value-size must be at most {VALUE_BYTES_MAX} bytes"));
         }
         if self.rate.is_some_and(|Count(rate)| rate == 0 || rate > 10_000_000) {
-            return usage("--rate must be from 1 to 10 million");
+            return usage("--rate must be between 1 and 10 million");
         }
 
         let bounded = self.duration.is_some() || self.until_faults.is_some();
@@ -90,7 +90,7 @@ impl BenchArguments {
         self.extras(&plan).map(|extras| (plan, extras))
     }
 
-    /// Whether the rate decides the number of clients. The share of `--readers` needs a fixed number.
+    /// Whether the rate determines the number of clients. `--readers` requires a fixed number.
     fn has_clients_as_needed(&self) -> bool {
         self.rate.is_some() && self.first_number.or(self.concurrency).is_none() && self.readers == 0
     }
@@ -106,7 +106,7 @@ impl BenchArguments {
         CLIENTS.max(operations / usize::from(self.pipeline))
     }
 
-    /// The further settings, if they fit the plan.
+    /// Builds the additional settings and validates them against the plan.
     fn extras(&self, plan: &Plan) -> Result<Extras, Failure> {
         let extras = Extras {
             clients: self.client.clone(),
@@ -121,9 +121,12 @@ impl BenchArguments {
         };
         extras.check(plan).map_err(|error| Failure::usage(error, None))?;
         let is_verified = self.verify || self.write_once || extras.checks_lists(plan);
-        let unread = self.expectations.iter().find(|it| it.needs_verification() && !is_verified);
+        let unread = self
+            .expectations
+            .iter()
+            .find(|expectation| expectation.needs_verification() && !is_verified);
         if let Some(expectation) = unread {
-            let error = format!("--expect {expectation} needs --verify or --write-once");
+            let error = format!("--expect {expectation} requires --verify or --write-once");
             return Err(Failure::usage(error, None));
         }
         Ok(extras)
@@ -147,7 +150,7 @@ impl BenchArguments {
             keys: self.keys.0,
             choice: self.key_dist,
             key_size: usize::from(self.key_size),
-            // A short number is easier to type again.
+            // A short seed is easier to retype.
             seed: self.seed.unwrap_or_else(|| u64::from(rand::random::<u16>())),
         }
     }

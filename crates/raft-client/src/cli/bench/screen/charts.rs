@@ -1,4 +1,4 @@
-//! The charts of the full screen. They share one time axis: a column is half a second in all of them.
+//! The TUI charts. They share one time axis, with half a second per column.
 
 use std::time::Duration;
 
@@ -15,26 +15,26 @@ use ratatui::widgets::{Paragraph, Sparkline};
 use super::super::live::cells;
 use super::{Latencies, View};
 
-/// The time in a column.
+/// The time span of a column.
 const COLUMN: Duration = Duration::from_millis(500);
 
 /// Columns between two labels of the time axis.
 const TICK: usize = 20;
 
-/// Columns for the labels at the left.
+/// Width of the labels on the left.
 const LABELS: u16 = 8;
 
-/// Minimum height for the charts of the latencies, the faults and the leaders.
+/// Minimum height for showing the latency, fault and leader charts.
 const ALL_CHARTS_HEIGHT_MIN: u16 = 12;
 
-/// Minimum height for the throughput.
+/// Minimum height for showing the throughput chart.
 const THROUGHPUT_HEIGHT_MIN: u16 = 4;
 
 /// Dots of a Braille character.
 const DOTS_ACROSS: u16 = 2;
 const DOTS_DOWN: u16 = 4;
 
-/// The positions in `Latencies::nanos` and in [`COLOURS`].
+/// Indexes into `Latencies::nanos` and [`COLOURS`].
 const MEDIAN: usize = 0;
 const P99: usize = 1;
 const MAX: usize = 2;
@@ -42,11 +42,11 @@ const MAX: usize = 2;
 /// The colours of the median, the 99th percentile and the maximum.
 const COLOURS: [Color; 3] = [Color::Green, Color::Yellow, Color::Red];
 
-/// The part of the run that fits into the window.
+/// The part of the run that fits in the window.
 pub(super) struct Charts<'a> {
     /// The successful operations in each tenth of a second, for each column.
     cells: Vec<Vec<u32>>,
-    /// The number of columns of the run before the window.
+    /// The number of columns that have scrolled out of the window.
     begin: usize,
     view: &'a View,
 }
@@ -63,7 +63,7 @@ impl<'a> Charts<'a> {
         }
         let has_all_charts = area.height >= ALL_CHARTS_HEIGHT_MIN;
         let optional_row = u16::from(has_all_charts);
-        // Five parts have one row each. The latencies get two thirds of the other rows.
+        // Five sections take one row each. The latency chart takes two thirds of the rest.
         let latency_rows = if has_all_charts { area.height.saturating_sub(5) * 2 / 3 } else { 0 };
         let [speed, outages, latency_title, latency, faults, leaders, time] = Layout::vertical([
             Constraint::Fill(1),
@@ -89,8 +89,11 @@ impl<'a> Charts<'a> {
     }
 
     fn throughput(&self, frame: &mut Frame<'_>, area: Rect) {
-        let sums: Vec<u64> =
-            self.cells.iter().map(|cell| cell.iter().map(|it| u64::from(*it)).sum()).collect();
+        let sums: Vec<u64> = self
+            .cells
+            .iter()
+            .map(|cell| cell.iter().map(|count| u64::from(*count)).sum())
+            .collect();
         let most = sums.iter().max().copied().unwrap_or(0);
         let per_second = most * 1000 / u64::try_from(COLUMN.as_millis()).unwrap_or(u64::MAX);
         frame.render_widget(Sparkline::default().data(sums).style(Color::Green), plot(area));
@@ -99,7 +102,7 @@ impl<'a> Charts<'a> {
         label(frame, area, area.height - 1, if area.height < 3 { "op/s" } else { "0" });
     }
 
-    /// Whether the cluster completed operations all the time, for a part of it, or not at all.
+    /// Draws whether the cluster was fully available, partly available or down in each column.
     fn outages(&self, frame: &mut Frame<'_>, area: Rect) {
         let mark = |cell: &Vec<u32>| match cell.iter().filter(|count| **count == 0).count() {
             0 => Span::styled("#", Color::Green),
@@ -113,7 +116,7 @@ impl<'a> Charts<'a> {
     fn latencies(&self, frame: &mut Frame<'_>, title: Rect, area: Rect) {
         let names = ["p50", "p99", "max"].into_iter().zip(COLOURS);
         let names = names.flat_map(|(name, colour)| [Span::raw("  "), Span::styled(name, colour)]);
-        let key = std::iter::once(Span::raw("latency in ms, from below:")).chain(names);
+        let key = std::iter::once(Span::raw("latency in ms, bottom up:")).chain(names);
         let key: Line<'_> = key.collect();
         let marks = Line::from("up: # yes  . partly  X no");
         if key.width() + marks.width() < usize::from(title.width) {
@@ -163,8 +166,8 @@ impl<'a> Charts<'a> {
         dot(latencies.from)..dot(latencies.to)
     }
 
-    /// Marks moments on the time axis, with a text beside each mark. Leaves out the texts that have no
-    /// room between the other marks and texts. The latest moments come first.
+    /// Draws labelled marks on the time axis. Omits labels that would overlap other marks or
+    /// labels, giving priority to the latest.
     fn marks(
         &self,
         frame: &mut Frame<'_>,
@@ -176,7 +179,7 @@ impl<'a> Charts<'a> {
         let width = usize::from(plot(area).width);
         let place = |(at, text): (Duration, String)| {
             let column = usize::try_from(at.as_millis() / COLUMN.as_millis()).unwrap_or(usize::MAX);
-            let column = column.checked_sub(self.begin).filter(|it| *it < width)?;
+            let column = column.checked_sub(self.begin).filter(|column| *column < width)?;
             Some((column, text))
         };
         let moments: Vec<(usize, String)> = moments.filter_map(place).collect();
@@ -185,7 +188,7 @@ impl<'a> Charts<'a> {
             row[*column] = '^';
         }
         for (column, text) in moments.iter().rev() {
-            // At the right edge, the text is at the left of its mark.
+            // At the right edge, the label goes to the left of its mark.
             let length = text.chars().count();
             let (room, begin) = if column + length < width {
                 (column + 1..(column + length + 2).min(width), column + 1)
@@ -223,12 +226,14 @@ struct Scale {
 }
 
 impl Scale {
-    /// `None` without any latency.
+    /// Returns `None` if there are no latencies.
     #[expect(clippy::cast_possible_truncation, reason = "an hour has 10^7 milliseconds")]
     fn of(shown: &[&Latencies]) -> Option<Self> {
         let power = |nanos: u64| (as_float(nanos.max(1)) / 1e6).log10();
-        let low = shown.iter().map(|it| power(it.nanos[MEDIAN])).reduce(f64::min)?.floor() as i32;
-        let high = shown.iter().map(|it| power(it.nanos[MAX])).reduce(f64::max)?.ceil() as i32;
+        let low =
+            shown.iter().map(|sample| power(sample.nanos[MEDIAN])).reduce(f64::min)?.floor() as i32;
+        let high =
+            shown.iter().map(|sample| power(sample.nanos[MAX])).reduce(f64::max)?.ceil() as i32;
         Some(Self { low, high: high.max(low + 1) })
     }
 
@@ -259,7 +264,7 @@ fn plot(area: Rect) -> Rect {
     Rect { x: area.x + labels, width: area.width - labels, ..area }
 }
 
-/// Writes a label at the left of a chart.
+/// Draws a label to the left of a chart.
 fn label(frame: &mut Frame<'_>, area: Rect, row: u16, text: &str) {
     if row < area.height {
         let width = usize::from(LABELS) - 1;
