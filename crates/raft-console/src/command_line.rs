@@ -1,4 +1,4 @@
-//! The parts that the command lines of all programs share. This module is internal to the project.
+//! Command-line parsing shared by all binaries. This module is internal to the project.
 
 use std::ffi::OsString;
 use std::fmt::Write as _;
@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgMatches, Command, Parser};
 
-/// The choice between text and JSON, for a command that has no further formats.
+/// The choice between text and JSON, for commands with no other formats.
 #[derive(Clone, Debug, clap::Args)]
 pub struct JsonFlag {
     /// Print JSON instead of text
@@ -24,8 +24,8 @@ impl JsonFlag {
     }
 }
 
-/// A heading in the list of a program's commands. The group below it reaches to the next heading, in
-/// the order in which the program declares its commands. So a new command always has a group.
+/// A heading in the command list. Its group extends to the next heading in declaration order, so a
+/// new command always has a group.
 #[derive(Clone, Copy, Debug)]
 pub struct Heading {
     /// The text of the heading.
@@ -44,16 +44,16 @@ pub fn parse<P: Parser>(headings: &[Heading]) -> P {
     parsed.unwrap_or_else(|error| error.exit())
 }
 
-/// Parses a command line. The main help page lists the commands under the headings: `-h` their
-/// names, and `--help` also their descriptions.
+/// Parses a command line. The main help page groups the commands under the headings: `-h` shows
+/// their names, and `--help` adds descriptions.
 pub fn matches(
     program: impl Fn() -> Command,
     headings: &[Heading],
     words: &[OsString],
 ) -> Result<ArgMatches, clap::Error> {
     program().try_get_matches_from(words).or_else(|error| match error.kind() {
-        // `with_groups` hides the commands from clap, so it serves only for help pages. Error
-        // messages must still be able to name commands.
+        // `with_groups` hides the commands from clap, so it is only used for help pages. Error
+        // messages must still be able to suggest commands.
         ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
             with_groups(program(), headings).try_get_matches_from(words)
         }
@@ -61,7 +61,7 @@ pub fn matches(
     })
 }
 
-/// Hides an unexpected word that follows `--user NAME`, because it is probably the password.
+/// Redacts an unexpected argument after `--user NAME`, because it is probably the password.
 fn without_password(mut error: clap::Error, words: &[OsString]) -> clap::Error {
     let words: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();
     let mut parts: Vec<&str> = Vec::new();
@@ -79,8 +79,8 @@ fn without_password(mut error: clap::Error, words: &[OsString]) -> clap::Error {
         return error;
     };
     for kind in [ContextKind::InvalidArg, ContextKind::InvalidSubcommand] {
-        if error.get(kind).is_some_and(|it| it.to_string() == word) {
-            let tip = "write a password as --user NAME:PASSWORD, or use --password-file";
+        if error.get(kind).is_some_and(|value| value.to_string() == word) {
+            let tip = "pass a password as --user NAME:PASSWORD, or use --password-file";
             error.insert(kind, ContextValue::String("***".to_owned()));
             error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
         }
@@ -88,17 +88,17 @@ fn without_password(mut error: clap::Error, words: &[OsString]) -> clap::Error {
     error
 }
 
-/// Commands and options that new users guess, each with a tip that names the real way.
+/// Commands and options that new users tend to guess, each with a tip showing what to use instead.
 const GUESSES: [(&str, &str); 6] = [
     ("--cacert", "--cert takes one file: 'cat client.crt client.key ca.crt > client.pem'"),
     ("--chaos", "'chaos-ctl up --kill-interval 15-30s' runs a cluster, and kills random nodes"),
     ("bench", "'raft-client bench -c 10 -n 10000' measures a running cluster"),
     ("dashboard", "'chaos-ctl up --dashboard' runs a cluster, and shows it in a browser"),
-    ("demo", "'chaos-ctl run kill-leader --against-calm' shows what kills of the leader cost"),
+    ("demo", "'chaos-ctl run kill-leader --against-calm' shows the cost of killing the leader"),
     ("set", "'raft-client put KEY VALUE' writes a key"),
 ];
 
-/// Replaces clap's search for similar words, if the unknown word is a common guess.
+/// Replaces clap's suggestions if the unknown argument is a common guess.
 fn with_next_step(mut error: clap::Error) -> clap::Error {
     let word = error.get(ContextKind::InvalidArg).or(error.get(ContextKind::InvalidSubcommand));
     let word = word.map(ToString::to_string).unwrap_or_default();
@@ -110,7 +110,7 @@ fn with_next_step(mut error: clap::Error) -> clap::Error {
     error
 }
 
-/// Replaces the list of commands, for which clap has only one heading, by a text with groups.
+/// Replaces the command list with a grouped one, because clap supports only one heading.
 fn with_groups(program: Command, headings: &[Heading]) -> Command {
     let style = *program.get_styles().get_header();
     let mut summary = Vec::new();
@@ -119,7 +119,7 @@ fn with_groups(program: Command, headings: &[Heading]) -> Command {
         let names: Vec<&str> = commands.iter().map(Command::get_name).collect();
         summary.push(Command::new(title).about(names.join(", ")));
         write!(details, "{style}{title}:{style:#}\n{}\n", list(&program, commands))
-            .expect("a string takes any text");
+            .expect("writing to a string cannot fail");
     }
     let summary = format!("{style}Commands:{style:#}\n{}", list(&program, summary));
     program
@@ -137,17 +137,17 @@ fn with_groups(program: Command, headings: &[Heading]) -> Command {
 fn groups(program: &Command, headings: &[Heading]) -> Vec<(&'static str, Vec<Command>)> {
     let mut groups: Vec<(&str, Vec<Command>)> = Vec::new();
     for command in program.get_subcommands().filter(|command| !command.is_hide_set()) {
-        if let Some(heading) = headings.iter().find(|it| it.first == command.get_name()) {
+        if let Some(heading) = headings.iter().find(|heading| heading.first == command.get_name()) {
             groups.push((heading.title, Vec::new()));
         }
         let (_, commands) = groups.last_mut().expect("the first command has a heading");
         commands.push(command.clone());
     }
-    assert_eq!(groups.len(), headings.len(), "each heading names a visible command");
+    assert_eq!(groups.len(), headings.len(), "each heading refers to a visible command");
     groups
 }
 
-/// Lets clap lay out the names and descriptions of these commands for the terminal.
+/// Uses clap to lay out the command names and descriptions for the terminal.
 fn list(program: &Command, commands: Vec<Command>) -> String {
     let mut list = Command::new("list")
         .styles(program.get_styles().clone())

@@ -1,60 +1,59 @@
-//! How a program ends: with a verdict and its exit code, or with an error and a hint.
+//! How a process exits: with a verdict and its exit code, or with an error and a hint.
 //!
-//! `chaos-ctl` and `raft-client bench` check several aspects of a run, and each check has its own
-//! verdict. The most severe of them is the verdict on the run. So the order of the variants below
-//! determines the exit code that a script sees. A proven fault of the cluster outranks a run that
-//! could not start or finish, which outranks an inconclusive run, which outranks a slow cluster. An
-//! inconclusive run never passes.
+//! `chaos-ctl` and `raft-client bench` check several aspects of a run, each with a separate
+//! verdict. The most severe one wins, so the order of the variants below determines the exit code.
+//! A proven cluster failure outranks a run that could not start or finish, which outranks an
+//! inconclusive run, which outranks a slow cluster. An inconclusive run never passes.
 
 use std::fmt::Display;
 use std::process::ExitCode;
 
-/// The verdict on a run. The variants are in ascending order of severity, and of two verdicts the
-/// more severe one applies.
+/// The verdict on a run. The variants are in ascending order of severity, and the most severe one
+/// wins.
 ///
-/// Programs that check nothing use the same exit codes. They end with [`Done`](Self::Done) if they
-/// did their work.
+/// Commands that run no checks use the same exit codes, and exit with [`Done`](Self::Done) on
+/// success.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum ProgramExit {
-    /// The run did everything, and all checks passed.
+    /// The run completed, and all checks passed.
     #[default]
     Done,
-    /// The key does not exist, or has another value than expected.
+    /// The key does not exist, or has an unexpected value.
     NotFound,
-    /// The server refused the request.
+    /// The server rejected the request.
     Refused,
-    /// Some operations were refused, were never sent, or have an unknown outcome.
+    /// Some operations were rejected, were never sent, or have an unknown outcome.
     NotAllDone,
     /// A node is missing or has not caught up.
     Degraded,
     /// The cluster works, but is slower than expected.
     TooSlow,
-    /// The run allows no conclusion.
+    /// The run proves neither success nor failure.
     Inconclusive,
-    /// A file of a saved run is damaged or missing. The other files show no fault.
+    /// A file from a saved run is corrupt or missing. The other files show no failure.
     Damaged,
-    /// The time limit was reached. A write may have been done.
+    /// The command timed out. A write may have taken effect.
     TimedOut,
     /// The run was interrupted before its work was done.
     Interrupted,
-    /// There is no cluster, or it does not serve requests.
+    /// There is no cluster, or it is not serving requests.
     NotReady,
-    /// The command line, the configuration or the place of a file does not allow the run.
+    /// The command line, the configuration or a file location is unusable.
     Usage,
-    /// The program itself failed.
+    /// An internal error occurred.
     Internal,
     /// The cluster did not recover within the given time.
     NotRecovered,
-    /// A node ended without an order to do so.
+    /// A node exited unexpectedly.
     Crashed,
-    /// The cluster broke a guarantee: a write is lost or was applied twice, an answer is wrong, or
-    /// nodes have different data.
+    /// The cluster violated a guarantee: a write was lost or applied twice, a response was wrong,
+    /// or nodes diverged.
     Unsafe,
 }
 
 impl ProgramExit {
-    /// The exit code of the program. `docs/reference/programs.md` explains the codes.
+    /// The process exit code. `docs/reference/programs.md` explains the codes.
     pub fn exit_code(self) -> u8 {
         match self {
             Self::Done => 0,
@@ -73,7 +72,7 @@ impl ProgramExit {
         }
     }
 
-    /// The verdict as a word, for people and for scripts that read the output.
+    /// The verdict as a word, for both users and scripts.
     pub fn word(self) -> &'static str {
         match self {
             Self::Done => "PASS",
@@ -91,10 +90,10 @@ impl ProgramExit {
     }
 
     /// Returns the most severe verdict with its value, or `None` if all verdicts are
-    /// [`Done`](Self::Done). Of equal verdicts, it returns the first.
+    /// [`Done`](Self::Done). In a tie, the first wins.
     pub fn gravest<T>(verdicts: impl IntoIterator<Item = (Self, T)>) -> Option<(Self, T)> {
         let grave = verdicts.into_iter().filter(|(verdict, _)| *verdict != Self::Done);
-        // `max_by_key` would return the last of equal verdicts.
+        // `max_by_key` would return the last one in a tie.
         grave.min_by_key(|(verdict, _)| std::cmp::Reverse(*verdict))
     }
 }
@@ -105,26 +104,27 @@ impl From<ProgramExit> for ExitCode {
     }
 }
 
-/// The exit codes of all programs, with their meanings.
+/// The exit codes shared by all binaries, with their meanings.
 const MEANINGS: [(u8, &str); 13] = [
     (0, "success"),
     (1, "internal error"),
-    (2, "wrong usage or configuration"),
+    (2, "invalid usage or configuration"),
     (3, "no cluster or no leader"),
-    (4, "the server refused the request"),
-    (5, "a write is lost or applied twice, an answer is wrong, or nodes differ"),
+    (4, "the server rejected the request"),
+    (5, "a lost or duplicate write, a wrong response, or diverged nodes"),
     (6, "too slow, or not recovered"),
     (7, "the key does not exist, or does not have the expected value"),
     (8, "the cluster is degraded"),
-    (9, "a node exited by itself"),
+    (9, "a node exited unexpectedly"),
     (10, "inconclusive"),
-    (124, "time limit reached: a write may have been done"),
+    (124, "timed out: a write may have taken effect"),
     (130, "interrupted"),
 ];
 
-/// The list of exit codes for a help page, without those that the program never returns.
+/// The list of exit codes for a help page, omitting those that the binary never returns.
 pub fn help(unused: &[ProgramExit]) -> String {
-    let used = MEANINGS.iter().filter(|(code, _)| unused.iter().all(|it| it.exit_code() != *code));
+    let used =
+        MEANINGS.iter().filter(|(code, _)| unused.iter().all(|exit| exit.exit_code() != *code));
     let lines: Vec<String> =
         used.map(|(code, meaning)| format!("  {code:>3}  {meaning}")).collect();
     format!("Exit codes:\n{}", lines.join("\n"))
@@ -133,9 +133,9 @@ pub fn help(unused: &[ProgramExit]) -> String {
 /// Why a command failed.
 #[derive(Debug)]
 pub struct Failure {
-    /// Determines the exit code of the program.
+    /// Determines the process exit code.
     pub code: ProgramExit,
-    /// The error that the program prints.
+    /// The error message.
     pub error: String,
     /// How the user can correct the error.
     pub hint: Option<String>,
@@ -188,27 +188,27 @@ mod tests {
 
     /// Events with their verdicts and exit codes, in ascending order of severity.
     const TABLE: [(&str, ProgramExit, u8, &str); 16] = [
-        ("every promise was kept under load", Done, 0, "PASS"),
+        ("every guarantee held under load", Done, 0, "PASS"),
         ("`get` found no value", NotFound, 7, "INCONCLUSIVE"),
         ("`put` exceeds the quota", Refused, 4, "INCONCLUSIVE"),
-        ("a write was refused", NotAllDone, 4, "INCONCLUSIVE"),
+        ("a write was rejected", NotAllDone, 4, "INCONCLUSIVE"),
         ("a node had not caught up at the end", Degraded, 8, "INCONCLUSIVE"),
         ("writes stopped for longer than the scenario expects", TooSlow, 6, "FAIL"),
         ("there was no load", Inconclusive, 10, "INCONCLUSIVE"),
         ("half of certificate.json is missing", Damaged, 10, "INCONCLUSIVE"),
-        ("`put` got no answer", TimedOut, 124, "INCONCLUSIVE"),
+        ("`put` got no response", TimedOut, 124, "INCONCLUSIVE"),
         ("somebody pressed Ctrl-C", Interrupted, 130, "INCONCLUSIVE"),
-        ("no node answers", NotReady, 3, "HARNESS ERROR"),
+        ("no node responds", NotReady, 3, "HARNESS ERROR"),
         ("the disk for the results is full", Usage, 2, "HARNESS ERROR"),
-        ("a process could not be ended", Internal, 1, "HARNESS ERROR"),
+        ("a process could not be terminated", Internal, 1, "HARNESS ERROR"),
         ("no leader was elected after the last fault", NotRecovered, 6, "FAIL"),
-        ("a node ended with a panic", Crashed, 9, "FAIL"),
+        ("a node panicked", Crashed, 9, "FAIL"),
         ("an acknowledged write is gone", Unsafe, 5, "FAIL"),
     ];
 
     #[test]
     fn exit_codes_match_help_and_manual() {
-        let codes = Vec::from_iter(BTreeSet::from(TABLE.map(|(_, it, ..)| it.exit_code())));
+        let codes = Vec::from_iter(BTreeSet::from(TABLE.map(|(_, exit, ..)| exit.exit_code())));
         assert_eq!(codes, MEANINGS.map(|(code, _)| code));
         let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/programs.md");
         let page = std::fs::read_to_string(page).unwrap();

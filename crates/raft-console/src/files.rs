@@ -1,11 +1,11 @@
-//! Replaces files, so that no reader sees half of one.
+//! Atomic file replacement, so that readers never see a partial write.
 
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
 
-/// Writes a file completely or not at all, also if the disk is full. If two programs write the same
-/// file at the same time, the last write wins. A symbolic link is replaced, and nothing is synced.
+/// Writes a file atomically, even if the disk is full. With concurrent writers, the last write
+/// wins. Replaces a symbolic link rather than following it, and does not fsync.
 pub fn write_whole(path: &Path, content: &[u8]) -> io::Result<()> {
     write_whole_with(path, |file| file.write_all(content))
 }

@@ -1,12 +1,13 @@
-//! Folds lines for terminals.
+//! Word wrapping for terminals.
 
 use textwrap::{Options, WordSeparator, WordSplitter};
 
 const NO_BREAK_SPACE: char = '\u{a0}';
 
-/// Breaks a line between words, so that it fits into this number of columns. Numbers such as `1 204`, and
-/// a number and its unit, stay on one line. The following lines begin with `indent` spaces. A word that
-/// does not fit, such as a path, stays whole.
+/// Word-wraps a line to `columns`, indenting continuation lines by `indent` spaces.
+///
+/// Never breaks inside a number such as `1 204`, between a number and its unit, or inside an
+/// overlong word such as a path.
 pub fn fold(line: &str, columns: usize, indent: usize) -> String {
     let indent = " ".repeat(indent);
     let options = Options::new(columns)
@@ -17,12 +18,13 @@ pub fn fold(line: &str, columns: usize, indent: usize) -> String {
     textwrap::fill(&keep_numbers(line), options).replace(NO_BREAK_SPACE, " ")
 }
 
-/// Replaces the blanks inside numbers, and between a number and the word after it, by no-break
-/// spaces.
+/// Replaces the spaces inside and directly after numbers with no-break spaces.
 fn keep_numbers(line: &str) -> String {
     let is_number = |word: &str| {
         word.ends_with(|last: char| last.is_ascii_digit())
-            && word.chars().all(|it| it.is_ascii_digit() || it == '.' || it == NO_BREAK_SPACE)
+            && word
+                .chars()
+                .all(|symbol| symbol.is_ascii_digit() || symbol == '.' || symbol == NO_BREAK_SPACE)
     };
     let mut kept = String::with_capacity(line.len());
     for character in line.chars() {

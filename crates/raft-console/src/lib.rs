@@ -1,6 +1,6 @@
-//! What people type and read: YAML files, units, numbers, command lines, exit codes and signals.
+//! User-facing input and output: YAML files, units, numbers, command lines, exit codes and signals.
 //!
-//! This crate is internal to the project. It knows nothing of Raft or of the store.
+//! This crate is internal to the project, and independent of Raft and the store.
 
 #![doc(hidden)]
 

@@ -1,9 +1,9 @@
-//! Formats numbers and times for people.
+//! Human-readable numbers and durations.
 
 use std::fmt;
 use std::time::Duration;
 
-/// Groups the digits of a number by three.
+/// Formats a number with spaces as thousands separators.
 pub fn grouped(number: u64) -> String {
     let digits = number.to_string();
     let mut out = String::new();
@@ -34,7 +34,7 @@ impl fmt::Display for HumanMicros {
 }
 
 impl HumanMicros {
-    /// The same for times that are not precise: `3.1 s`.
+    /// Formats an approximate duration: `3.1 s`.
     pub fn rounded(self) -> String {
         match self.0 {
             1_000_000..120_000_000 => {
@@ -44,7 +44,7 @@ impl HumanMicros {
         }
     }
 
-    /// The same with three significant digits: `812 µs`, `21.4 ms`.
+    /// Formats with three significant digits: `812 µs`, `21.4 ms`.
     pub fn precise(self) -> String {
         match self.0 {
             0..1_000 => format!("{} µs", self.0),
@@ -94,7 +94,7 @@ pub fn three_digits(micros: u64) -> String {
     }
 }
 
-/// Formats a time in milliseconds with three significant digits.
+/// Formats a duration in milliseconds with three significant digits.
 pub fn milliseconds(duration: Duration) -> String {
     format!("{} ms", three_digits(micros(duration)))
 }
@@ -104,13 +104,13 @@ pub fn span(duration: Duration) -> String {
     if duration < Duration::from_secs(1) { milliseconds(duration) } else { seconds(duration) }
 }
 
-/// Formats a time in seconds.
+/// Formats a duration in seconds.
 pub fn seconds(duration: Duration) -> String {
     let seconds = duration.as_secs_f64();
     if seconds < 9.995 { format!("{seconds:.2} s") } else { format!("{seconds:.1} s") }
 }
 
-/// Formats a time in milliseconds with one decimal place.
+/// Formats a duration in milliseconds with one decimal place.
 pub fn tenths_of_millis(duration: Duration) -> String {
     format!("{:.1} ms", duration.as_secs_f64() * 1000.0)
 }
@@ -121,7 +121,7 @@ pub fn tenths_of_micros(nanos: u64) -> String {
     format!("{}.{}", tenths / 10, tenths % 10)
 }
 
-/// Formats nanoseconds as milliseconds for a line that changes all the time, without the unit.
+/// Formats nanoseconds as milliseconds for a live display, without the unit.
 pub fn short_millis(nanos: u64) -> String {
     let millis = as_float(nanos) / 1e6;
     if millis < 10.0 { format!("{millis:.2}") } else { format!("{millis:.0}") }
@@ -191,10 +191,10 @@ mod tests {
         assert_eq!([61_000, 3_140_000].map(|us| HumanMicros(us).rounded()), ["61 ms", "3.1 s"]);
         assert_eq!([812, 61_000].map(|us| HumanMicros(us).precise()), ["812 µs", "61.0 ms"]);
         assert_eq!(
-            [0, 1, 1204].map(|it| counted(it, "fault")),
+            [0, 1, 1204].map(|count| counted(count, "fault")),
             ["0 faults", "1 fault", "1 204 faults"]
         );
-        assert_eq!([1, 2].map(|it| counted(it, "retry")), ["1 retry", "2 retries"]);
+        assert_eq!([1, 2].map(|count| counted(count, "retry")), ["1 retry", "2 retries"]);
         assert_eq!(counted(2_usize, "key"), "2 keys");
     }
 }

@@ -1,12 +1,12 @@
-//! Names the owner of a file that a program may not use.
+//! Adds file ownership details to permission errors.
 
 use std::io;
 use std::path::Path;
 #[cfg(unix)]
 use std::{fs, os::unix::fs::MetadataExt as _, path::absolute};
 
-/// Adds the owner and the mode of `path` to an error about permissions. If the file is missing or
-/// inaccessible, the error names the nearest directory above it that the process can see.
+/// Adds the owner and mode of `path` to a permission error. If the file is missing or inaccessible,
+/// reports its nearest visible ancestor instead.
 #[cfg(unix)]
 pub fn name_owner(path: &Path, error: io::Error) -> io::Error {
     // An error that does not come from the operating system has its own explanation.
@@ -14,7 +14,8 @@ pub fn name_owner(path: &Path, error: io::Error) -> io::Error {
         return error;
     }
     let Ok(path) = absolute(path) else { return error };
-    let visible = path.ancestors().find_map(|it| Some((it, fs::metadata(it).ok()?)));
+    let visible =
+        path.ancestors().find_map(|ancestor| Some((ancestor, fs::metadata(ancestor).ok()?)));
     let Some((file, metadata)) = visible else { return error };
     let owner = user_name(metadata.uid()).unwrap_or_else(|| format!("user {}", metadata.uid()));
     let mode = metadata.mode() & 0o777;
@@ -28,13 +29,13 @@ pub fn name_owner(_path: &Path, error: io::Error) -> io::Error {
     error
 }
 
-/// Looks the user up in `/etc/passwd` directly, because a statically linked program cannot load the
-/// plugins with which the C library finds users.
+/// Looks the user up in `/etc/passwd` directly, because a statically linked binary cannot load NSS
+/// modules.
 #[cfg(unix)]
 fn user_name(uid: u32) -> Option<String> {
     let users = fs::read_to_string("/etc/passwd").ok()?;
     users.lines().find_map(|line| {
-        // A line begins with `name:password:uid`.
+        // Each line starts with `name:password:uid`.
         let mut fields = line.split(':');
         let name = fields.next()?;
         (fields.nth(1)?.parse() == Ok(uid)).then(|| name.to_owned())

@@ -1,4 +1,5 @@
-//! The commands `completions` and `man` of every program. Both return the data for standard output.
+//! The `completions` and `man` commands, shared by all binaries. Both return the data for standard
+//! output.
 
 use std::path::PathBuf;
 
@@ -16,7 +17,7 @@ pub struct Completions {
 }
 
 impl Completions {
-    /// Returns the script for this program.
+    /// Returns the completion script for this binary.
     pub fn run(&self, mut program: Command) -> String {
         let name = program.get_name().to_owned();
         let mut script = Vec::new();
@@ -25,7 +26,7 @@ impl Completions {
     }
 }
 
-/// Print the manual page, or write the pages of all commands
+/// Print the man page, or write the pages for all commands
 #[derive(Debug, clap::Args)]
 pub struct ManPages {
     /// Write a page for each command into this directory, which is created if necessary [default:
@@ -34,17 +35,19 @@ pub struct ManPages {
 }
 
 impl ManPages {
-    /// Writes the pages of this program, or returns its main page.
+    /// Writes all man pages, or returns the main one.
     pub fn run(&self, program: Command) -> Result<String, Failure> {
         let Some(dir) = &self.dir else {
             let mut page = Vec::new();
-            clap_mangen::Man::new(program).render(&mut page).expect("memory takes any text");
+            clap_mangen::Man::new(program)
+                .render(&mut page)
+                .expect("writing to memory cannot fail");
             return Ok(String::from_utf8_lossy(&page).into_owned());
         };
         let written = std::fs::create_dir_all(dir);
         written.and_then(|()| clap_mangen::generate_to(program, dir)).map_err(|error| {
             Failure::usage(format!("could not write the pages to {}: {error}", dir.display()))
-                .hint("choose a directory in which you can write")
+                .hint("choose a writable directory")
         })?;
         Ok(String::new())
     }

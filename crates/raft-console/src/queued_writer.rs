@@ -1,9 +1,8 @@
-//! Output that does not wait for its reader.
+//! Non-blocking output through a bounded, lossy queue.
 //!
-//! A terminal stops after Ctrl-S, a pipe is full when its reader hangs, and a file may be on a disk
-//! that hangs. A program that writes there must wait, and then serves no client, measures nothing
-//! and handles no signal. A [`QueuedWriter`] queues the text for a thread of its own, so that only
-//! this thread waits.
+//! A write can block on a terminal paused with Ctrl-S, a full pipe, or a hung disk. A blocked
+//! process cannot serve clients, take measurements or handle signals. A [`QueuedWriter`] hands
+//! messages to a dedicated thread, so that only this thread blocks.
 
 use std::collections::VecDeque;
 use std::io::{self, Write};
@@ -15,8 +14,7 @@ use std::time::Duration;
 #[deprecated(note = "renamed to `QueuedWriter`")]
 pub use self::QueuedWriter as Outlet;
 
-/// A queue of texts, and the thread that writes them. If the queue is full, the oldest texts are
-/// dropped.
+/// A message queue and its writer thread. When the queue is full, the oldest messages are dropped.
 #[derive(Debug)]
 pub struct QueuedWriter {
     shared: Arc<Shared>,
@@ -25,33 +23,32 @@ pub struct QueuedWriter {
 #[derive(Debug, Default)]
 struct Shared {
     state: Mutex<QueueState>,
-    /// Notified when there is something to do for the thread, and when it has written a text.
+    /// Notified when the thread has work to do, and when it has written a message.
     changed: Condvar,
 }
 
 #[derive(Debug, Default)]
 struct QueueState {
     texts: VecDeque<Box<[u8]>>,
-    /// The memory that `texts` take.
+    /// The memory used by `messages`.
     bytes: usize,
-    /// Number of dropped texts that the thread has not reported yet.
+    /// Number of dropped messages not yet reported.
     dropped: u64,
-    /// Whether the thread is writing a text that is no longer in `texts`.
+    /// Whether the thread is writing a message that it has already dequeued.
     writing: bool,
-    /// Whether there will be no more texts.
+    /// Whether the queue is closed.
     closed: bool,
 }
 
-/// The maximum memory of the queue, which is enough for about ten thousand lines. A single text may
-/// be larger.
+/// The queue's memory budget, enough for about ten thousand lines. A single message may exceed it.
 const BYTES_MAX: usize = 4 << 20;
 
-/// The additional memory of each text.
+/// Per-message memory overhead.
 const OVERHEAD: usize = 32;
 
 impl QueuedWriter {
-    /// Starts the thread. Each text reaches the sink in one piece. If texts were dropped, the
-    /// thread calls `report` with their number before it writes the next text.
+    /// Starts the thread. Each message reaches the sink whole. If messages were dropped, the thread
+    /// calls `report` with the count before writing the next one.
     pub fn start(
         sink: impl Write + Send + 'static,
         report: impl FnMut(u64) + Send + 'static,
@@ -63,12 +60,12 @@ impl QueuedWriter {
         Ok(Self { shared })
     }
 
-    /// Queues a text. Never waits.
+    /// Queues a message without blocking.
     pub fn push(&self, text: &[u8]) {
         let mut state = self.shared.lock();
         state.bytes += text.len() + OVERHEAD;
         state.texts.push_back(text.into());
-        // The latest texts are the most useful.
+        // The latest messages are the most useful.
         while state.bytes > BYTES_MAX && state.texts.len() > 1 {
             state.take_oldest();
             state.dropped += 1;
@@ -77,13 +74,12 @@ impl QueuedWriter {
         self.shared.changed.notify_all();
     }
 
-    /// Whether everything is written.
+    /// Whether everything has been written.
     pub fn is_idle(&self) -> bool {
         !self.shared.lock().is_busy()
     }
 
-    /// Waits until everything is written, but not longer than `timeout`. Returns whether
-    /// everything is written.
+    /// Waits up to `timeout` for the queue to drain. Returns whether everything has been written.
     pub fn flush(&self, timeout: Duration) -> bool {
         let busy = |state: &mut QueueState| state.is_busy();
         let waited = self.shared.changed.wait_timeout_while(self.shared.lock(), timeout, busy);
@@ -92,7 +88,7 @@ impl QueuedWriter {
     }
 }
 
-/// The thread writes what is still queued, and ends.
+/// The thread drains the queue and exits.
 impl Drop for QueuedWriter {
     fn drop(&mut self) {
         self.shared.lock().closed = true;
@@ -129,8 +125,7 @@ impl Shared {
             if dropped > 0 {
                 report(dropped);
             }
-            // An error is ignored, and the text is lost. A sink that can report an error does so
-            // itself.
+            // On error, the message is lost. A sink that can report errors does so itself.
             drop(sink.write_all(&text).and_then(|()| sink.flush()));
             self.lock().writing = false;
             self.changed.notify_all();
@@ -144,7 +139,7 @@ mod tests {
 
     use super::*;
 
-    /// A reader that takes a text only when it is asked to.
+    /// A reader that only accepts a message on demand.
     struct Reader(SyncSender<Vec<u8>>);
 
     impl Write for Reader {
@@ -165,9 +160,8 @@ mod tests {
         (writer.unwrap(), texts, reports)
     }
 
-    /// While the reader does not read, the queued texts use a limited amount of memory, and no
-    /// thread waits. A reader that continues gets the latest texts, and the number of dropped texts
-    /// is reported.
+    /// While the reader is stalled, memory stays bounded and no caller blocks. When it resumes, it
+    /// receives the latest messages, and the drop count is reported.
     #[test]
     fn stalled_reader_does_not_block_the_writer() {
         let (writer, texts, reports) = writer();
@@ -184,7 +178,7 @@ mod tests {
         let waiting = state.texts.len();
         let dropped = usize::try_from(state.dropped).unwrap();
         drop(state);
-        // The reader thread holds another text, which is no longer in the queue.
+        // The thread holds one more message, which it has already dequeued.
         assert_eq!(1 + waiting + dropped, count);
         let read: Vec<_> = texts.iter().take(1 + waiting).collect();
         assert_eq!((&read[0], read.last()), (&line(0), Some(&line(count - 1))));
@@ -193,7 +187,7 @@ mod tests {
         assert_eq!(writer.shared.lock().bytes, 0);
     }
 
-    /// A slow reader gets everything, also a text that is longer than the queue.
+    /// A slow reader receives everything, even a message larger than the queue.
     #[test]
     fn active_reader_gets_all_lines() {
         let (writer, texts, reports) = writer();

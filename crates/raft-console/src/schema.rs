@@ -1,4 +1,4 @@
-//! Derives the JSON Schemas in `docs/` from the types that the programs read and write. Only tests
+//! Derives the JSON Schemas in `docs/` from the types that the binaries read and write. Only tests
 //! use this module.
 
 use std::borrow::Cow;
@@ -34,9 +34,8 @@ quantity!(DurationRange, { "type": "string", "examples": ["15-30s", "20s"] });
 quantity!(ByteSize, { "type": ["string", "integer"], "minimum": 0, "examples": ["64MiB", "4k"] });
 quantity!(Count, { "type": ["string", "integer"], "minimum": 0, "examples": ["10k", 500] });
 
-/// Checks that the published schema is that of the type. The contract says whether the programs read
-/// or write the type. With the environment variable `UPDATE_GOLDENFILES=1`, this function writes the
-/// file anew.
+/// Checks that the published schema matches the type. `contract` specifies whether the type is read
+/// or written. With `UPDATE_GOLDENFILES=1`, regenerates the file.
 pub fn assert_published<T: JsonSchema>(file: &str, contract: Contract) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs").join(file);
     let is_input = contract.is_deserialize();
@@ -58,8 +57,8 @@ pub fn assert_published<T: JsonSchema>(file: &str, contract: Contract) {
     );
 }
 
-/// Allows no other fields than those of the type. Removes formats such as `uint64`, which are not in
-/// the standard, and the line breaks of comments.
+/// Forbids unknown fields. Removes non-standard formats such as `uint64`, and line breaks in
+/// descriptions.
 fn close(schema: &mut Schema) {
     schema.remove("format");
     if let Some(Value::String(text)) = schema.get_mut("description") {
@@ -70,7 +69,7 @@ fn close(schema: &mut Schema) {
     }
 }
 
-/// In a file for the programs, only sections and lists may be empty.
+/// In input files, only sections and lists may be empty.
 fn remove_null(schema: &mut Schema) {
     let Some(kind) = schema.get_mut("type") else { return };
     if let Value::Array(types) = kind

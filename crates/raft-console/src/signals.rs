@@ -1,4 +1,4 @@
-//! How the programs handle the signals that ask them to stop.
+//! Shutdown signal handling, with debouncing.
 
 use std::time::{Duration, Instant};
 
@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 /// child, and then the child's process group.
 const SAME_REQUEST: Duration = Duration::from_millis(300);
 
-/// Counts requests to stop. `T` identifies the signal, or another way to ask.
+/// Debounces shutdown requests. `T` identifies the signal or other source.
 #[derive(Clone, Copy, Debug)]
 pub struct StopRequests<T> {
     /// The last request that counted, and when it arrived.
@@ -20,7 +20,7 @@ impl<T> Default for StopRequests<T> {
 }
 
 impl<T: PartialEq> StopRequests<T> {
-    /// Whether a signal that has just arrived is a new request, and not a copy of the last one.
+    /// Whether a signal is a new request, rather than a duplicate of the last one.
     pub fn is_new(&mut self, signal: T) -> bool {
         self.is_new_at(signal, Instant::now())
     }

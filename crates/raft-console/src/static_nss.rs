@@ -1,10 +1,10 @@
-//! Host names in statically linked programs.
+//! Host name resolution in statically linked binaries.
 
-/// Lets a statically linked program resolve host names by `/etc/hosts` and DNS only. Call this function
-/// at the beginning of `main`. Other programs do not need it, and it does nothing there.
+/// Restricts host name resolution to `/etc/hosts` and DNS in a statically linked binary. Call this
+/// at the start of `main`. It is a no-op in other builds.
 ///
-/// The GNU C library would otherwise load the plugins that `/etc/nsswitch.conf` names, with the C library
-/// of the system. If that has another version, the program crashes.
+/// Otherwise glibc would load the NSS modules listed in `/etc/nsswitch.conf`, along with the
+/// system's C library. A version mismatch would crash the process.
 pub fn resolve_without_plugins() {
     #[cfg(all(target_env = "gnu", target_feature = "crt-static"))]
     configure();
@@ -17,7 +17,7 @@ fn configure() {
     unsafe extern "C" {
         fn __nss_configure_lookup(database: *const c_char, services: *const c_char) -> c_int;
     }
-    // SAFETY: both arguments are constant strings that end with a null character.
+    // SAFETY: both arguments are constant, null-terminated strings.
     let failed = unsafe { __nss_configure_lookup(c"hosts".as_ptr(), c"files dns".as_ptr()) };
     assert_eq!(failed, 0, "the C library knows these names");
 }

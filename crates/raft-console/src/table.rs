@@ -1,11 +1,11 @@
-//! Formats tables without borders. Each column is as wide as its longest cell. Columns of numbers are
-//! aligned on the right, except the first one.
+//! Formats borderless tables. Each column is as wide as its longest cell. Numeric columns are
+//! right-aligned, except the first column.
 
 use textwrap::core::display_width;
 
 use crate::width::TextWidth;
 
-/// The header and the rows, each with a line break.
+/// Renders the header and the rows, each ending with a newline.
 pub fn table<const N: usize>(
     header: [&str; N],
     rows: impl IntoIterator<Item = [String; N]>,
@@ -13,8 +13,7 @@ pub fn table<const N: usize>(
     table_within(header, rows, TextWidth::default(), &[]).join("\n") + "\n"
 }
 
-/// The lines of a table. If it does not fit the width, the optional columns are left out, in this
-/// order, until it fits.
+/// Renders the lines of a table, dropping `optional` columns in order until it fits the width.
 pub fn table_within<const N: usize>(
     header: [&str; N],
     rows: impl IntoIterator<Item = [String; N]>,
@@ -47,7 +46,7 @@ pub fn table_within<const N: usize>(
 /// Whether a cell has a number, milliseconds, a size, or no value.
 fn is_number(cell: &str) -> bool {
     let number = cell.trim_end_matches(" ms").trim_end_matches(['K', 'M', 'G', 'T', 'i', 'B']);
-    number.chars().all(|it| it.is_ascii_digit() || matches!(it, '.' | ' ' | '-'))
+    number.chars().all(|symbol| symbol.is_ascii_digit() || matches!(symbol, '.' | ' ' | '-'))
 }
 
 #[cfg(test)]

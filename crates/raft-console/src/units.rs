@@ -1,6 +1,7 @@
-//! Quantities in the form in which people write them: durations and ranges of durations, sizes in
-//! bytes, and counts. `cluster.yaml`, scenarios and all command lines use the same forms. Every
-//! quantity is displayed in a form that can be parsed again.
+//! Human-readable quantities: durations, duration ranges, byte sizes and counts.
+//!
+//! `cluster.yaml`, scenarios and all command lines use the same formats. Every quantity round-trips
+//! through its display format.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -31,7 +32,7 @@ pub struct ByteSize(pub u64);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Count(pub u64);
 
-/// Why a text is not a valid quantity. The message contains the text and the reason.
+/// An error from parsing a quantity. The message contains the input and the reason.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("`{text}` is not {noun}: {reason}")]
 pub struct UnitError {
@@ -97,7 +98,7 @@ impl FromStr for HumanDuration {
         let text = text.trim();
         let fail = |reason: String| UnitError::new(text, "a duration", reason);
         if text.is_empty() {
-            return Err(fail("it is empty; write 15s or 500ms".to_owned()));
+            return Err(fail("it is empty; try 15s or 500ms".to_owned()));
         }
         if text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.') {
             return Err(fail(format!("it needs a unit, as in {text}s or {text}ms")));
@@ -105,12 +106,12 @@ impl FromStr for HumanDuration {
         match humantime::parse_duration(text) {
             Ok(duration) => Ok(Self(duration)),
             Err(humantime::DurationError::UnknownUnit { unit, .. }) if !unit.is_empty() => {
-                Err(fail(format!("unknown unit `{unit}`; known are ns, us, ms, s, m, h, d")))
+                Err(fail(format!("unknown unit `{unit}`; valid units are ns, us, ms, s, m, h, d")))
             }
             Err(humantime::DurationError::NumberOverflow) => {
-                Err(fail("the number is too large or too fine".to_owned()))
+                Err(fail("the number is too large or too precise".to_owned()))
             }
-            Err(_) => Err(fail("write 15s, 500ms or 1m 30s".to_owned())),
+            Err(_) => Err(fail("try 15s, 500ms or 1m 30s".to_owned())),
         }
     }
 }
@@ -121,14 +122,14 @@ impl FromStr for DurationRange {
     fn from_str(text: &str) -> Result<Self, UnitError> {
         let text = text.trim();
         let fail = |reason: String| UnitError::new(text, "a range of durations", reason);
-        // Word processors make a dash of the hyphen.
+        // Word processors turn the hyphen into a dash.
         let Some((low, high)) = text.split_once(['-', '–']) else {
             return text.parse::<HumanDuration>().map(|only| Self::exactly(only.0));
         };
         let low = low.trim();
         let high = high.trim();
         if low.is_empty() || high.is_empty() {
-            return Err(fail("a bound is missing; write 15-30s or 500ms-2s".to_owned()));
+            return Err(fail("a bound is missing; try 15-30s or 500ms-2s".to_owned()));
         }
         let max: HumanDuration = high.parse()?;
         let bare = low.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
@@ -143,7 +144,7 @@ impl FromStr for DurationRange {
             low.parse()?
         };
         Self::new(min.0, max.0)
-            .ok_or_else(|| fail("the first bound is longer than the second".to_owned()))
+            .ok_or_else(|| fail("the lower bound exceeds the upper bound".to_owned()))
     }
 }
 
@@ -165,9 +166,9 @@ impl FromStr for ByteSize {
                 _ => return None,
             })
         };
-        scaled(text, scale).map(Self).map_err(|reason| {
-            UnitError::new(text, "a size", format!("{reason}; write 64MiB or 4k"))
-        })
+        scaled(text, scale)
+            .map(Self)
+            .map_err(|reason| UnitError::new(text, "a size", format!("{reason}; try 64MiB or 4k")))
     }
 }
 
@@ -179,9 +180,9 @@ impl FromStr for Count {
             "" => Some(1),
             unit => COUNT_UNITS.iter().find(|(name, _)| *name == unit).map(|(_, scale)| *scale),
         };
-        scaled(text, scale).map(Self).map_err(|reason| {
-            UnitError::new(text, "a count", format!("{reason}; write 10k or 500"))
-        })
+        scaled(text, scale)
+            .map(Self)
+            .map_err(|reason| UnitError::new(text, "a count", format!("{reason}; try 10k or 500")))
     }
 }
 
@@ -202,11 +203,11 @@ fn scaled(text: &str, scale: impl Fn(&str) -> Option<u64>) -> Result<u64, String
     let number = number.replace('_', "");
     let (whole, fraction) = number.split_once('.').unwrap_or((&number, ""));
     if whole.is_empty() || fraction.contains('.') {
-        return Err("it does not begin with a number".to_owned());
+        return Err("it does not start with a number".to_owned());
     }
-    // The number is `digits / divisor`. With 19 digits and any scale, the product fits into 128
+    // The number is `digits / divisor`. With 19 digits and any scale, the product fits in 128
     // bits.
-    let too_large = || "the number is too large or too fine".to_owned();
+    let too_large = || "the number is too large or too precise".to_owned();
     let digits: u64 = format!("{whole}{fraction}").parse().ok().ok_or_else(too_large)?;
     let divisor = u32::try_from(fraction.len()).ok().and_then(|len| 10_u128.checked_pow(len));
     let divisor = divisor.ok_or_else(too_large)?;
@@ -316,7 +317,7 @@ impl<T: FromStr<Err = UnitError>> Visitor<'_> for TextVisitor<T> {
     }
 }
 
-/// Implements serde's traits with the text form of the quantity.
+/// Implements serde's traits using the quantity's string representation.
 macro_rules! text_in_serde {
     ($type:ty, $expecting:literal, $plain:expr) => {
         impl<'de> Deserialize<'de> for $type {

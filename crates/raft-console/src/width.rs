@@ -1,4 +1,4 @@
-//! Folds text for people at word boundaries, so that it fits the terminal.
+//! Word-wraps human-readable output to the terminal width.
 
 use std::io;
 use std::os::fd::AsFd;
@@ -7,14 +7,14 @@ use textwrap::core::display_width;
 
 use crate::fold::fold;
 
-/// The width of text for people.
+/// The width to wrap text to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TextWidth {
-    /// `None` for text that is not folded.
+    /// `None` disables wrapping.
     columns: Option<usize>,
 }
 
-/// If an indent leaves less space than this for the text, the text gets a smaller indent.
+/// The indent is reduced if it would leave fewer columns than this for the text.
 const TEXT_MIN: usize = 24;
 
 /// The width of the terminal that shows this output, if it reports one.
@@ -24,19 +24,19 @@ pub fn terminal_columns(output: impl AsFd) -> Option<usize> {
 }
 
 impl TextWidth {
-    /// The width of the terminal. Text for a pipe or a file is folded only if the variable `COLUMNS`
-    /// contains a width.
+    /// The terminal width. Output to a pipe or file is only wrapped if `COLUMNS` specifies a width.
     pub fn of_stdout() -> Self {
         Self::of_output(io::stdout())
     }
 
-    /// The same for the terminal of the standard error.
+    /// The same for standard error.
     pub fn of_stderr() -> Self {
         Self::of_output(io::stderr())
     }
 
     fn of_output(output: impl AsFd) -> Self {
-        let variable = || std::env::var("COLUMNS").ok()?.parse().ok().filter(|it| *it > 0);
+        let variable =
+            || std::env::var("COLUMNS").ok()?.parse().ok().filter(|columns| *columns > 0);
         Self { columns: terminal_columns(output).or_else(variable) }
     }
 
@@ -50,7 +50,7 @@ impl TextWidth {
         self.columns.is_none_or(|columns| display_width(line) <= columns)
     }
 
-    /// Folds a line. The lines after the first are indented by this number of columns.
+    /// Wraps a line, indenting continuation lines by `indent` columns.
     pub fn fold(self, line: &str, indent: usize) -> String {
         let columns = match self.columns {
             Some(columns) if !self.fits(line) => columns,
@@ -60,8 +60,8 @@ impl TextWidth {
         fold(line, columns, indent)
     }
 
-    /// A claim with its evidence. The evidence begins at this column if it fits there. Otherwise it
-    /// stands below the claim, with an indent.
+    /// Lays out a claim and its evidence. The evidence starts at `column` if it fits, and is
+    /// otherwise indented below the claim.
     pub fn pair(self, claim: &str, evidence: &str, column: usize, indent: usize) -> String {
         if evidence.is_empty() {
             return self.fold(claim.trim_end(), indent);

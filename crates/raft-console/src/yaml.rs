@@ -1,9 +1,9 @@
-//! Reads YAML files that people write: `cluster.yaml` and the scenarios of chaos runs.
+//! Reads hand-written YAML files: `cluster.yaml` and chaos scenarios.
 //!
-//! A file may have any usual encoding and any line endings. Every error names the line, the cause
-//! and, if possible, the remedy. The parser reports the position of an error, but does not store
-//! the positions of values. To find the position of a value, this module reads the text again with
-//! a visitor that returns an error on purpose when it reaches the value.
+//! All common encodings and line endings are accepted. Every error reports the line, the cause and,
+//! if possible, a fix. The parser reports error positions, but does not keep spans for values. To
+//! locate a value, this module parses the text again with a visitor that deliberately fails on
+//! reaching it.
 
 mod common_mistakes;
 mod error;
@@ -27,8 +27,8 @@ use nesting::NESTING_MAX;
 use text::EncodingError;
 use visitors::{Complaint, PositionFinder, Reviewer};
 
-/// The maximum size of a file. No file that a person wrote comes close, and a device such as
-/// `/dev/zero` has no end.
+/// The maximum file size. No hand-written file comes close, but a device such as `/dev/zero` is
+/// endless.
 const MIB_MAX: u64 = 16;
 
 /// The text of a YAML file.
@@ -43,7 +43,7 @@ pub struct Source {
 pub enum Step {
     /// The value of this key.
     Key(&'static str),
-    /// The element at this position, from 0.
+    /// The element at this zero-based index.
     Item(usize),
 }
 
@@ -77,7 +77,7 @@ impl Source {
         Self::of_bytes(path, &bytes)
     }
 
-    /// Uses the content of a file that was read in another way. Errors contain this path.
+    /// Uses file contents that have already been read. Errors refer to `path`.
     pub fn of_bytes(path: &Path, bytes: &[u8]) -> Result<Self, ConfigError> {
         let text = text::decode(bytes).map_err(|EncodingError { before, what, hint }| {
             let shown = before.rsplit('\n').next().unwrap_or_default();
@@ -133,17 +133,17 @@ impl Source {
         if let Some(quote) =
             first_character.filter(|symbol| common_mistakes::QUOTES.contains(symbol))
         {
-            what = format!("{what}; `{quote}` is no quotation mark in YAML, but `\"` is");
+            what = format!("{what}; `{quote}` is not a quotation mark in YAML, use `\"`");
         }
         ConfigError::new(&self.path, place, &what)
     }
 
-    /// Returns the line of a value, from 1.
+    /// Returns the one-based line of a value.
     pub fn line(&self, at: &[Step]) -> Option<usize> {
         self.find(&parts(at)).map(|place| place.line)
     }
 
-    /// Whether a value begins with a quotation mark.
+    /// Whether a value starts with a quotation mark.
     #[doc(hidden)]
     pub fn is_quoted(&self, at: &[Part<'_>]) -> bool {
         let first = self.find(at).and_then(|place| place.text.chars().nth(place.column - 1));

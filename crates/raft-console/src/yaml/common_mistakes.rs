@@ -1,18 +1,17 @@
 //! Finds common mistakes in YAML files: text that looks right, but that YAML reads differently.
 //!
-//! After such a mistake, the parser often reports an error only on a later line, in terms of its
-//! own grammar. So if a text cannot be parsed, this module searches the lines up to the reported
-//! position for common mistakes.
+//! The parser often reports such a mistake on a later line, in terms of its grammar. When parsing
+//! fails, this module therefore searches the lines leading up to the reported position.
 
 use std::cmp::Ordering;
 use std::net::Ipv6Addr;
 
-/// A text that YAML reads differently than people do.
+/// Text that YAML reads differently than its author intended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Mistake {
-    /// The line, from 1.
+    /// The one-based line.
     pub(super) line: usize,
-    /// The column, from 1, in characters.
+    /// The one-based column, in characters.
     pub(super) column: usize,
     pub(super) what: String,
     pub(super) hint: String,
@@ -28,8 +27,7 @@ pub(super) const QUOTES: [char; 7] = ['“', '”', '„', '‘', '’', '«', '
 /// The typographic characters that word processors insert for the hyphen before a list item.
 const DASHES: [char; 5] = ['–', '—', '−', '•', '·'];
 
-/// Finds the mistake that makes the parser fail in this line. It is the nearest mistake in this
-/// line or before it.
+/// Finds the cause of a parse error on this line: the nearest mistake on or before it.
 pub(super) fn before(lines: &[&str], line: usize) -> Option<Mistake> {
     let lines = lines.iter().enumerate().take(line).rev();
     let lines = lines.map(|(index, text)| (index + 1, syntax_only(text)));
@@ -41,12 +39,12 @@ pub(super) fn before(lines: &[&str], line: usize) -> Option<Mistake> {
 
 fn comment(line: usize, text: &str) -> Option<Mistake> {
     let begin = text.len() - text.trim_start().len();
-    let hint = "begin a comment with `#`".to_owned();
+    let hint = "start a comment with `#`".to_owned();
     let is_foreign = text[begin..].starts_with("//") || text[begin..].starts_with("/*");
-    is_foreign.then(|| mistake(line, text, begin, "this begins no comment in YAML", hint))
+    is_foreign.then(|| mistake(line, text, begin, "this does not start a comment in YAML", hint))
 }
 
-/// Finds the mistake because of which a value in this line does not have the expected type.
+/// Finds the mistake that gives a value on this line an unexpected type.
 pub(super) fn within(lines: &[&str], line: usize) -> Option<Mistake> {
     let text = syntax_only(lines.get(line.checked_sub(1)?)?);
     misread(line, &text).or_else(|| wrong_first_character(line, &text))
@@ -62,8 +60,8 @@ fn wrong_first_character(line: usize, text: &str) -> Option<Mistake> {
         |what: String, hint: &str| Some(mistake(line, text, begin, &what, hint.to_owned()));
     if DASHES.contains(&first) {
         return reported(
-            format!("`{first}` begins no list item"),
-            "begin it with a hyphen and a space",
+            format!("`{first}` does not start a list item"),
+            "start it with a hyphen and a space",
         );
     }
     if first == '-' && second.is_alphabetic() {
@@ -79,14 +77,16 @@ fn syntax_only(line: &str) -> String {
     let mut quote = None;
     let mut symbols = line.chars().peekable();
     while let Some(symbol) = symbols.next() {
-        let is_word_start =
-            bare.chars().next_back().is_none_or(|it| it.is_whitespace() || "[{,".contains(it));
+        let is_word_start = bare
+            .chars()
+            .next_back()
+            .is_none_or(|last| last.is_whitespace() || "[{,".contains(last));
         match quote {
             Some('"') if symbol == '\\' => {
                 bare.push('x');
                 bare.extend(symbols.next().map(|_| 'x'));
             }
-            // Between single quotes, two single quotes stand for one quote character.
+            // In a single-quoted string, a quote is escaped by doubling it.
             Some('\'') if symbol == '\'' && symbols.peek() == Some(&'\'') => {
                 symbols.next();
                 bare.push_str("xx");
@@ -108,7 +108,7 @@ fn syntax_only(line: &str) -> String {
     bare
 }
 
-/// Returns a mistake at the byte offset `place` of this line.
+/// Returns a mistake at byte `offset` in this line.
 fn mistake(line: usize, text: &str, place: usize, what: &str, hint: String) -> Mistake {
     let column = text[..place].chars().count() + 1;
     Mistake { line, column, what: what.to_owned(), hint }
@@ -116,20 +116,20 @@ fn mistake(line: usize, text: &str, place: usize, what: &str, hint: String) -> M
 
 fn tab(line: usize, text: &str) -> Option<Mistake> {
     let indent = text.find(|symbol| symbol != ' ').filter(|at| text[*at..].starts_with('\t'))?;
-    let hint = "replace the tabs at the beginning of lines by spaces".to_owned();
-    Some(mistake(line, text, indent, "a tab: YAML is indented by spaces", hint))
+    let hint = "replace leading tabs with spaces".to_owned();
+    Some(mistake(line, text, indent, "a tab: YAML must be indented with spaces", hint))
 }
 
 fn misread(line: usize, text: &str) -> Option<Mistake> {
     if let Some((place, name)) = strange_space(text) {
-        let what = format!("{name}: it looks like a space, and is none to YAML");
-        return Some(mistake(line, text, place, &what, "replace it by a space".to_owned()));
+        let what = format!("{name}: it looks like a space, but YAML does not treat it as one");
+        return Some(mistake(line, text, place, &what, "replace it with a space".to_owned()));
     }
     let mut place = 0;
     for word in text.split_inclusive(char::is_whitespace) {
         let (skipped, value) = strip_brackets(word.trim_end());
         if let Some(what) = misread_value(&text[..place + skipped], value) {
-            // Between double quotes, a backslash begins an escape sequence.
+            // In double quotes, a backslash starts an escape sequence.
             let quote = if value.contains('\\') { '\'' } else { '"' };
             let hint = format!("put it in quotes: {quote}{value}{quote}");
             return Some(mistake(line, text, place + skipped, what, hint));
@@ -139,8 +139,8 @@ fn misread(line: usize, text: &str) -> Option<Mistake> {
     None
 }
 
-/// Describes the mistake in a word that follows `before` on its line. Within a plain text and
-/// outside brackets, YAML's special characters have no meaning.
+/// Describes the mistake in a word that follows `before` on its line. YAML's special characters
+/// have no meaning within a plain scalar outside brackets.
 fn misread_value(before: &str, value: &str) -> Option<&'static str> {
     let count = |signs: [char; 2]| before.matches(signs).count();
     let is_in_brackets = count(CLOSE) < count(OPEN);
@@ -183,9 +183,8 @@ fn is_ipv6(value: &str) -> bool {
     parts.is_some_and(|(host, _port)| host.parse::<Ipv6Addr>().is_ok())
 }
 
-/// Returns the first character that looks like a space where YAML needs a real space: next to one
-/// of YAML's special characters, or at the beginning or the end of the line. Within a text it is an
-/// ordinary character.
+/// Returns the first space lookalike where YAML needs a real space: next to a special character, or
+/// at either end of the line. Within a scalar, it is an ordinary character.
 fn strange_space(line: &str) -> Option<(usize, &'static str)> {
     line.char_indices().find_map(|(place, symbol)| {
         let name = name_of_space(symbol)?;
@@ -244,7 +243,7 @@ mod tests {
             (&["- {id: 1, peer: [fe80::1:2]:70}"], (1, 17), "an IPv6 address"),
             (&["dir: {name}/n{id}"], (1, 6), "a placeholder"),
             (&["storage: {dir: data/n{id}}"], (1, 16), "a placeholder"),
-            (&["// all", "a: 1"], (1, 1), "this begins no comment"),
+            (&["// all", "a: 1"], (1, 1), "this does not start a comment"),
         ] {
             let mistake = before(lines, lines.len()).unwrap_or_else(|| panic!("{lines:?}"));
             assert_eq!((mistake.line, mistake.column), place, "{lines:?}");

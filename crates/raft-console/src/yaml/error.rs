@@ -7,9 +7,10 @@ use std::path::{Path, PathBuf};
 
 use super::{MIB_MAX, links};
 
-/// A file that cannot be used. The message has a line such as `cluster.yaml:4:14: the cause`. If
-/// the position is known, the lines below it show that part of the file. [`ConfigError::hint`] says
-/// what to do about the error.
+/// An error in a configuration file.
+///
+/// The message looks like `cluster.yaml:4:14: the cause`, followed by a source snippet if the
+/// position is known. [`ConfigError::hint`] suggests a fix.
 pub struct ConfigError {
     /// The path of the file, as given by the user.
     path: PathBuf,
@@ -30,18 +31,18 @@ impl fmt::Debug for ConfigError {
     }
 }
 
-/// A position in a text.
+/// A position in the source.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Position {
-    /// The line, from 1.
+    /// The one-based line.
     pub(crate) line: usize,
-    /// The column, from 1, in characters.
+    /// The one-based column, in characters.
     pub(crate) column: usize,
     /// The text of the whole line.
     pub(crate) text: String,
 }
 
-/// The maximum number of characters that the error shows of a line.
+/// Maximum length of the source snippet, in characters.
 const SHOWN_MAX: usize = 100;
 
 impl ConfigError {
@@ -75,8 +76,9 @@ impl ConfigError {
         Self { source: Some(source), ..Self::new(path, None, &what) }
     }
 
-    /// Returns the error for a cluster file that was not found at any of the tried paths. `variable` is the
-    /// environment variable that contained the path, if it did not come from the command line.
+    /// Returns the error for a cluster file that was not found at any of the tried paths.
+    /// `variable` is the environment variable that contained the path, if it did not come from the
+    /// command line.
     #[doc(hidden)]
     pub fn not_found(path: &Path, variable: Option<&str>, tried: &[PathBuf]) -> Self {
         let link = tried.iter().find(|path| links::describe_broken(path).is_some());
@@ -98,7 +100,7 @@ impl ConfigError {
     pub fn directory(path: &Path, variable: Option<&str>) -> Self {
         let file = path.join("cluster.yaml");
         Self::new(path, None, &format!("is a directory, not a file{}", origin(variable)))
-            .with_hint(format!("name the file itself, such as {}", file.display()))
+            .with_hint(format!("specify the file itself, such as {}", file.display()))
     }
 
     /// Returns the cause without the file and the position, for values that do not come from the
@@ -117,7 +119,7 @@ impl ConfigError {
         self.source.as_ref().is_some_and(|source| source.kind() == io::ErrorKind::NotFound)
     }
 
-    /// Returns the line and the column, both from 1.
+    /// Returns the one-based line and column.
     pub fn position(&self) -> Option<(usize, usize)> {
         self.place.as_ref().map(|place| (place.line, place.column))
     }

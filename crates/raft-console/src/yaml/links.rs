@@ -1,12 +1,12 @@
-//! Describes broken symbolic links. `ls` shows such a link, so an error that only says
-//! that there is no such file would confuse its reader.
+//! Describes broken symbolic links. `ls` lists them, so a plain "no such file" error would be
+//! confusing.
 
 use std::path::Path;
 
 /// The maximum number of links that the operating system follows.
 const FOLLOWED_MAX: usize = 40;
 
-/// Says where a broken symbolic link leads. Returns `None` for anything else.
+/// Describes the target of a broken symbolic link. Returns `None` for anything else.
 pub(super) fn describe_broken(path: &Path) -> Option<String> {
     let target_of = |link: &Path| {
         let target = std::fs::read_link(link).ok()?;
@@ -25,5 +25,5 @@ pub(super) fn describe_broken(path: &Path) -> Option<String> {
             }
         }
     }
-    Some(format!("is a symbolic link to {}, and the links form a circle", first.display()))
+    Some(format!("is a symbolic link to {}, and the links form a loop", first.display()))
 }

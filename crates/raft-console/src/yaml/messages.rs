@@ -1,4 +1,4 @@
-//! Translates the parser's errors into terms that the authors of a file know.
+//! Translates parser errors into user-friendly messages.
 
 use super::error::Position;
 
@@ -11,7 +11,7 @@ pub(super) fn without_place(error: &serde_yaml::Error) -> String {
     }
 }
 
-/// Returns where an unfinished element begins. The parser reports the error at a later position.
+/// Returns where an unterminated element starts. The parser reports the error at a later position.
 pub(super) fn start_of_unfinished(what: &str) -> Option<(usize, usize)> {
     let (_, begun) = what.split_once("while scanning a ")?;
     let (kind, place) = begun.split_once(" at line ")?;
@@ -22,17 +22,17 @@ pub(super) fn start_of_unfinished(what: &str) -> Option<(usize, usize)> {
     Some((line.parse().ok()?, column.parse().ok()?))
 }
 
-/// The beginnings of the parser's messages about invalid YAML, with our own messages and hints.
+/// Prefixes of the parser's syntax errors, with our replacement messages and hints.
 const SYNTAX: [(&str, &str, &str); 9] = [
     (
         "unknown anchor",
-        "`*` refers to another value, and that is not there",
+        "`*` refers to an anchor that does not exist",
         "if it is text, put it in quotes",
     ),
     (
         "mapping values are not allowed",
-        "a `:` where no key can be",
-        "put each key on a line of its own, and a value with `: ` in it in quotes",
+        "unexpected `:` where no key is allowed",
+        "put each key on its own line, and quote values that contain `: `",
     ),
     (
         "could not find expected ':'",
@@ -41,18 +41,18 @@ const SYNTAX: [(&str, &str, &str); 9] = [
     ),
     (
         "found unexpected end of stream, while scanning a quoted scalar",
-        "the end of the file comes before the closing quotation mark",
+        "the file ends before the closing quotation mark",
         "put the same mark at both ends of the value",
     ),
     (
         "did not find expected '-' indicator",
         "this is not the next item of the list above",
-        "begin all items of a list in the same column",
+        "start all items of a list in the same column",
     ),
     (
         "did not find expected key",
         "this is not the next key of the mapping above",
-        "begin all keys of a mapping in the same column, and put quotes around whole values only",
+        "start all keys of a mapping in the same column, and only quote whole values",
     ),
     (
         "did not find expected ',' or",
@@ -71,12 +71,12 @@ const SYNTAX: [(&str, &str, &str); 9] = [
 /// position explains the error.
 pub(super) fn syntax(what: &str, place: Option<&Position>) -> Option<(String, &'static str)> {
     if place.is_some_and(|place| place.text.trim_start().starts_with("```")) {
-        let what = "a Markdown fence, which is no part of the file".to_owned();
-        return Some((what, "remove the lines that begin with ```"));
+        let what = "a Markdown fence, which does not belong in the file".to_owned();
+        return Some((what, "remove the lines that start with ```"));
     }
     if what.starts_with("found character that cannot start any token") {
         let symbol = place.and_then(|place| place.text.chars().nth(place.column - 1))?;
-        return Some((format!("`{symbol}` cannot begin a value"), "put the value in quotes"));
+        return Some((format!("a value cannot start with `{symbol}`"), "put the value in quotes"));
     }
     let (_, ours, hint) = SYNTAX.iter().find(|(theirs, ..)| what.starts_with(theirs))?;
     Some(((*ours).to_owned(), *hint))
@@ -106,7 +106,7 @@ pub(super) fn unknown_key(what: &str) -> Option<(String, String)> {
     let known: Vec<&str> = rest.split('`').skip(1).step_by(2).collect();
     let hint = match nearest(unknown, &known) {
         Some(near) => format!("did you mean `{near}`?"),
-        None => format!("known here: {}", known.join(", ")),
+        None => format!("valid keys: {}", known.join(", ")),
     };
     Some((format!("{section}unknown key `{unknown}`"), hint))
 }
@@ -146,7 +146,7 @@ const WHOLE: [(&str, &str, &str); 10] = [
     ("isize", "-9223372036854775808", "9223372036854775807"),
 ];
 
-/// Rewrites the message about a value of the wrong type without names from the program's source.
+/// Rewrites a type mismatch error without Rust type names.
 pub(super) fn plain(what: &str) -> String {
     let (found, expected) = match what.rsplit_once(", expected ") {
         Some((found, expected)) => (found, Some(expected)),
@@ -164,8 +164,9 @@ pub(super) fn plain(what: &str) -> String {
     let kind = KINDS.iter().find(|(name, _)| *name == expected).map(|(_, kind)| *kind);
     // All other types are mappings with certain keys.
     let kind = kind.or_else(|| {
-        let is_named =
-            ["struct ", "enum ", "tuple ", "variant "].iter().any(|it| expected.starts_with(it));
+        let is_named = ["struct ", "enum ", "tuple ", "variant "]
+            .iter()
+            .any(|prefix| expected.starts_with(prefix));
         is_named.then_some("a mapping")
     });
     format!("{found}, expected {}", kind.unwrap_or(expected))
@@ -175,7 +176,7 @@ fn plain_found(found: &str) -> String {
     found
         .replace(" as u128", "")
         .replace(" as i128", "")
-        .replace("invalid type: unit value", "nothing is given")
+        .replace("invalid type: unit value", "the value is empty")
         .replace("invalid type: map", "this is a mapping")
         .replace("invalid type: sequence", "this is a list")
         .replace("invalid type: ", "this is the ")
@@ -210,7 +211,7 @@ mod tests {
             ("invalid type: sequence, expected a string", "this is a list, expected text"),
             (
                 "invalid type: unit value, expected struct Step",
-                "nothing is given, expected a mapping",
+                "the value is empty, expected a mapping",
             ),
             ("missing field `id`", "missing key `id`"),
             (

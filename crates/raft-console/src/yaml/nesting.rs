@@ -1,8 +1,8 @@
-//! Refuses deep nesting before a file is deserialized.
+//! Rejects deep nesting before a file is deserialized.
 //!
-//! The time for parsing a whole text grows with the square of its depth, and `serde_yaml` checks the
-//! depth only afterwards. So this module runs the same parser step by step. It therefore counts the
-//! levels of every notation, and nothing in quotes or comments.
+//! Parsing takes time quadratic in the depth, and `serde_yaml` only checks the depth afterwards.
+//! This module drives the same parser event by event, so it counts nesting in every notation, and
+//! ignores quotes and comments.
 
 use std::mem::MaybeUninit;
 
@@ -11,9 +11,9 @@ use libyaml_rs as yaml;
 /// The maximum depth of lists and maps. No real file comes close.
 pub(super) const NESTING_MAX: usize = 200;
 
-/// Returns the line and the column, both from 1, of the first list or map that is nested too deeply.
-/// The search ends at a syntax error, as the deserializer does.
-#[expect(unsafe_code, reason = "the single steps of the parser have no safe interface")]
+/// Returns the one-based line and column of the first list or map that is nested too deeply. Like
+/// the deserializer, stops at a syntax error.
+#[expect(unsafe_code, reason = "the event parser has no safe interface")]
 pub(super) fn find_excess(text: &str) -> Option<(usize, usize)> {
     let mut parser = MaybeUninit::<yaml::yaml_parser_t>::uninit();
     let mut event = MaybeUninit::<yaml::yaml_event_t>::uninit();
@@ -24,7 +24,7 @@ pub(super) fn find_excess(text: &str) -> Option<(usize, usize)> {
     // SAFETY: the parser is initialized before its first use, does not move, and is deleted before
     // `text` is released. An event is read only after a successful step, and is deleted once.
     unsafe {
-        assert!(yaml::yaml_parser_initialize(parser).ok, "only a lack of memory makes this fail");
+        assert!(yaml::yaml_parser_initialize(parser).ok, "this only fails when out of memory");
         yaml::yaml_parser_set_encoding(parser, yaml::YAML_UTF8_ENCODING);
         yaml::yaml_parser_set_input_string(parser, text.as_ptr(), text.len() as u64);
         while excess.is_none() && yaml::yaml_parser_parse(parser, event).ok {

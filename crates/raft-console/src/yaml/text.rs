@@ -1,4 +1,4 @@
-//! Decodes the bytes of a file to text, for the encodings of all usual editors and shells.
+//! Detects and decodes the text encodings used by common editors and shells.
 
 /// An error in the encoding of a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,7 +15,7 @@ pub(super) struct EncodingError {
 pub(super) fn decode(bytes: &[u8]) -> Result<String, EncodingError> {
     let text = match bytes {
         [0xef, 0xbb, 0xbf, rest @ ..] => utf8(rest)?,
-        [0, 0, 0, 0, ..] => return Err(unreadable("begins with null bytes: it holds no text")),
+        [0, 0, 0, 0, ..] => return Err(unreadable("starts with null bytes: not a text file")),
         [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] | [_, 0, 0, 0, ..] | [0, 0, 0, ..] => {
             return Err(unreadable("is in UTF-32"));
         }
@@ -60,7 +60,7 @@ fn utf8(bytes: &[u8]) -> Result<String, EncodingError> {
         hint.push(char::from(byte));
         hint.push('`');
     }
-    Err(EncodingError { before, what: format!("the byte {byte:#04x} is no UTF-8 text"), hint })
+    Err(EncodingError { before, what: format!("the byte {byte:#04x} is not valid UTF-8"), hint })
 }
 
 fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, EncodingError> {
@@ -70,7 +70,7 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, EncodingError
         match character {
             Ok(character) => text.push(character),
             Err(error) => {
-                let what = format!("{:#06x} is no UTF-16 text", error.unpaired_surrogate());
+                let what = format!("{:#06x} is not valid UTF-16", error.unpaired_surrogate());
                 return Err(EncodingError { before: text, ..unreadable(&what) });
             }
         }
@@ -116,19 +116,20 @@ mod tests {
             let EncodingError { before, what, hint } = decode(bytes).unwrap_err();
             format!("{before}|{what}|{hint}")
         };
-        let latin = "a: |the byte 0xe9 is no UTF-8 text|save the file in UTF-8; it may be in \
+        let latin = "a: |the byte 0xe9 is not valid UTF-8|save the file in UTF-8; it may be in \
                      Latin-1 or Windows-1252, where this is `é`";
         assert_eq!(reported(b"a: \xe9\n"), latin);
         assert_eq!(
             reported(&[0; 100]),
-            "|begins with null bytes: it holds no text|save the file in UTF-8"
+            "|starts with null bytes: not a text file|save the file in UTF-8"
         );
-        let utf32: Vec<u8> = TEXT.chars().flat_map(|it| u32::from(it).to_le_bytes()).collect();
+        let utf32: Vec<u8> =
+            TEXT.chars().flat_map(|symbol| u32::from(symbol).to_le_bytes()).collect();
         assert_eq!(reported(&utf32), "|is in UTF-32|save the file in UTF-8");
         assert_eq!(reported(b"a: b\0\n"), "a: b|an invisible control character (0x00)|remove it");
         let half = [&utf16_of("ab", u16::to_le_bytes)[..], b"c"].concat();
         assert!(reported(&half).starts_with("ab|the file ends in the middle"));
         let lone = [&utf16_of("ab", u16::to_le_bytes)[..], &[0, 0xd8]].concat();
-        assert!(reported(&lone).starts_with("ab|0xd800 is no UTF-16 text"));
+        assert!(reported(&lone).starts_with("ab|0xd800 is not valid UTF-16"));
     }
 }

@@ -33,7 +33,7 @@ pub(super) struct PositionFinder<'a> {
     pub(super) arrived: &'a Cell<bool>,
 }
 
-/// Implements the methods for scalars. All of them do the same, except the method for texts.
+/// Implements the scalar methods. All share one body, except `visit_str`.
 macro_rules! visit_scalars {
     ($self:ident, $E:ident => $body:expr, $text:ident => $of_text:expr) => {
         fn visit_bool<$E: serde::de::Error>($self, _: bool) -> Result<(), $E> {
@@ -77,13 +77,14 @@ impl Reviewer<'_> {
         Err(error)
     }
 
-    /// Checks that a text does not begin or end with a character that only looks like a space.
+    /// Checks that a string does not start or end with a space lookalike.
     fn check_ends<E: serde::de::Error>(self, text: &str) -> Result<(), E> {
         let inner = text.trim_matches(is_space);
         let (before, after) = text.split_once(inner).unwrap_or_default();
         match before.chars().chain(after.chars()).find_map(name_of_space) {
             Some(name) => {
-                let what = format!("`{inner}` has {name} beside it, which belongs to the text");
+                let what =
+                    format!("`{inner}` has {name} next to it, which becomes part of the text");
                 self.complain(what, "remove it")
             }
             None => Ok(()),
@@ -140,14 +141,14 @@ impl Visitor<'_> for NewKey<'_> {
     fn visit_str<E: serde::de::Error>(self, key: &str) -> Result<(), E> {
         if key == "<<" {
             let what = "merge keys (`<<`) are not supported".to_owned();
-            let hint = "write out what it stands for; `key: *name` repeats a whole value";
+            let hint = "write out the merged keys; `key: *name` reuses a whole value";
             return self.reviewer.complain(what, hint);
         }
         self.reviewer.check_ends(key)?;
         if self.seen.insert(key.to_owned()) {
             return Ok(());
         }
-        self.reviewer.complain(format!("the key `{key}` is here twice"), "keep one of them")
+        self.reviewer.complain(format!("duplicate key `{key}`"), "keep one of them")
     }
 }
 
