@@ -176,21 +176,21 @@ impl Auth {
             Identity::Node => Ok(Rights::All),
             Identity::Invalid => Err(StoreError::InvalidToken),
             Identity::Listed(rights) => Ok(rights.clone()),
-            Identity::Anonymous => self.rights_of_unknown(None),
-            Identity::Certificate(name) => self.rights_of_unknown(Some(name)),
-            Identity::User { name, serial } => self.rights_of_user(name, *serial),
+            Identity::Anonymous => self.rights_without_token(None),
+            Identity::Certificate(name) => self.rights_without_token(Some(name)),
+            Identity::User { name, serial } => self.user_rights(name, *serial),
         }
     }
 
     /// The permissions of a client that has no token and is not restricted by the cluster file.
-    fn rights_of_unknown(&self, name: Option<&str>) -> Result<Rights, StoreError> {
+    fn rights_without_token(&self, name: Option<&str>) -> Result<Rights, StoreError> {
         if !self.is_enabled {
             return Ok(Rights::All);
         }
-        self.rights_of_user(name.ok_or(StoreError::NoCredentials)?, None)
+        self.user_rights(name.ok_or(StoreError::NoCredentials)?, None)
     }
 
-    fn rights_of_user(&self, name: &str, serial: Option<u64>) -> Result<Rights, StoreError> {
+    fn user_rights(&self, name: &str, serial: Option<u64>) -> Result<Rights, StoreError> {
         let user = self.user(name);
         let has_token = serial.is_some();
         if has_token && serial != user.map(|user| user.serial) {
@@ -233,7 +233,7 @@ impl Auth {
             (is_full, AuthError::TooManyRoles),
         ])?;
         self.remove_role(name);
-        let (bytes, items) = size_of_role(name, &permissions);
+        let (bytes, items) = role_size(name, &permissions);
         self.bytes += bytes;
         self.items += items;
         self.roles.insert(name.to_owned(), Arc::new(Grants::new(permissions)));
@@ -248,7 +248,7 @@ impl Auth {
     }
 
     fn remove_role(&mut self, name: &str) -> Option<()> {
-        let (bytes, items) = size_of_role(name, self.roles.remove(name)?.permissions());
+        let (bytes, items) = role_size(name, self.roles.remove(name)?.permissions());
         self.bytes -= bytes;
         self.items -= items;
         Some(())
@@ -263,7 +263,7 @@ impl User {
     }
 }
 
-fn size_of_role(name: &str, permissions: &[Permission]) -> (u64, usize) {
+fn role_size(name: &str, permissions: &[Permission]) -> (u64, usize) {
     let keys =
         permissions.iter().map(|range| range.key.len() + range.range_end.len()).sum::<usize>();
     ((name.len() + keys) as u64, 1 + permissions.len())

@@ -89,7 +89,7 @@ impl LeaseClock {
         now: Duration,
         store: &Store,
         leader_term: Option<u64>,
-        room: usize,
+        capacity: usize,
     ) -> Vec<Revoke> {
         if let Some(term) = leader_term
             && self.election.is_none_or(|(known, _)| known < term)
@@ -102,7 +102,7 @@ impl LeaseClock {
         }
         self.start_timers(now, store);
         self.sweep(store);
-        self.expire(nanos(now), store, room)
+        self.expire(nanos(now), store, capacity)
     }
 
     /// Whether the last tick left a backlog of serial numbers, so that the next one should run
@@ -153,7 +153,7 @@ impl LeaseClock {
         }
     }
 
-    fn expire(&mut self, now: Nanos, store: &Store, room: usize) -> Vec<Revoke> {
+    fn expire(&mut self, now: Nanos, store: &Store, capacity: usize) -> Vec<Revoke> {
         let mut expiries = Vec::new();
         for _ in 0..EXPIRIES_MAX {
             let Some(&((due, id), ())) = self.queue.iter().next() else { break };
@@ -169,10 +169,10 @@ impl LeaseClock {
             let deadline = self.extended_deadline(&timer, lease);
             if now < deadline {
                 timer = Timer { deadline, due: deadline, outages: self.outages, ..timer };
-            } else if room == 0 {
+            } else if capacity == 0 {
                 // The node may be the leader at the next tick, if only briefly.
                 timer.due = now + 1;
-            } else if expiries.len() < room {
+            } else if expiries.len() < capacity {
                 expiries.push(Revoke::expiry(id, timer.serial));
                 timer.due = now + nanos(RETRY);
             } else {

@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn lock_passes_in_order_of_arrival_and_skips_an_ended_lease() {
+    fn lock_is_fifo_and_skips_a_revoked_lease() {
         let store = &mut store_with_leases();
         let [first, second, third] = [3, 1, 2].map(|lease| enter(store, lease, None));
         assert_eq!([first.1, second.1, third.1], [true, false, false]);
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn old_claim_has_no_power_over_a_new_key_of_the_same_lease() {
+    fn stale_claim_cannot_modify_a_new_key_with_the_same_lease() {
         let store = &mut store_with_leases();
         let (old, _) = enter(store, 1, None);
         run(store, old.release());

@@ -253,7 +253,7 @@ impl Request {
             Self::Put(put) => leases.push(put.lease),
             Self::Renew(renew) => leases.push(renew.id),
             Self::Revoke(revoke) => leases.push(revoke.id),
-            Self::Txn(txn) => leases_of_txn(txn, &mut leases),
+            Self::Txn(txn) => txn_leases(txn, &mut leases),
             Self::DeleteRange(_) | Self::Compact(_) | Self::Grant(_) => (),
         }
         leases.retain(|&id| id != NO_LEASE);
@@ -263,11 +263,11 @@ impl Request {
     }
 }
 
-fn leases_of_txn(txn: &TxnRequest, leases: &mut Vec<i64>) {
+fn txn_leases(txn: &TxnRequest, leases: &mut Vec<i64>) {
     for op in txn.success.iter().chain(&txn.failure).filter_map(|op| op.request.as_ref()) {
         match op {
             Op::RequestPut(put) => leases.push(put.lease),
-            Op::RequestTxn(nested) => leases_of_txn(nested, leases),
+            Op::RequestTxn(nested) => txn_leases(nested, leases),
             Op::RequestRange(_) | Op::RequestDeleteRange(_) => (),
         }
     }

@@ -201,7 +201,7 @@ impl Store {
         }
         if self.is_request(command) {
             let request = Request::decode(&Bytes::copy_from_slice(command));
-            return request.map_or(0, |request| self.growth_of_request(&request, overhead));
+            return request.map_or(0, |request| self.request_growth(&request, overhead));
         }
         let Ok(command) = CommandRef::parse_valid(command) else { return 0 };
         let (key, len) = match command {
@@ -335,7 +335,7 @@ impl Store {
         };
         self.bytes -= (key.len() + entry.value.len()) as u64;
         let value =
-            shared_value.unwrap_or_else(|| copied_over(std::mem::take(&mut entry.value), value));
+            shared_value.unwrap_or_else(|| copy_reusing(std::mem::take(&mut entry.value), value));
         let former_lease = std::mem::replace(entry, Entry { value, info }).info.lease;
         self.leases.reattach(stored_key, former_lease, info.lease);
         true
@@ -402,7 +402,7 @@ fn shared(value: &[u8], memory: &Bytes) -> Option<Bytes> {
 }
 
 /// Copies a value, reusing the old value's buffer unless an image or a response shares it.
-fn copied_over(old: Bytes, value: &[u8]) -> Bytes {
+fn copy_reusing(old: Bytes, value: &[u8]) -> Bytes {
     match old.try_into_mut() {
         Ok(mut old) if old.len() == value.len() => {
             old.copy_from_slice(value);
@@ -476,7 +476,7 @@ mod tests {
     /// A new value reuses the buffer of an old value of the same length, unless an image or a
     /// response still references it.
     #[test]
-    fn an_overwritten_value_stays_in_images_and_answers() {
+    fn overwritten_value_survives_in_images_and_responses() {
         let key = Bytes::from_static(b"key");
         let mut store = Store::new();
         let put = |store: &mut Store, value: u8| {
@@ -487,16 +487,16 @@ mod tests {
         let first = put(&mut store, 1);
         assert_eq!(put(&mut store, 2), first);
         let image = store.image();
-        let answer = store.get(b"key").unwrap().clone();
+        let response = store.get(b"key").unwrap().clone();
         assert_ne!(put(&mut store, 3), first);
-        assert_eq!(answer, [2; 100][..]);
-        assert_eq!(image.0.get(b"key"), Some(&answer));
+        assert_eq!(response, [2; 100][..]);
+        assert_eq!(image.0.get(b"key"), Some(&response));
         assert_eq!(store.get(b"key").unwrap(), &[3; 100][..]);
     }
 
     /// Only a large value shares its command's buffer, and only if the caller allows it.
     #[test]
-    fn a_large_value_keeps_its_memory() {
+    fn large_value_shares_the_command_buffer() {
         for (len, allowed, is_kept) in [(1000, true, true), (10, true, false), (1000, false, false)]
         {
             let key = Bytes::from_static(b"12345");
@@ -521,14 +521,14 @@ mod tests {
     /// The value shows that the data was appended twice. Appending nothing still sets the key. If
     /// the value would exceed the limit, it does not change.
     #[test]
-    fn append_adds_to_what_is_there() {
+    fn append_extends_the_value() {
         let mut store = Store::new();
         assert_eq!(append(&mut store, b""), Reply::Appended { len: 0 });
         assert_eq!(append(&mut store, b"ab"), Reply::Appended { len: 2 });
         assert_eq!(append(&mut store, b"ab"), Reply::Appended { len: 4 });
         assert_eq!(store.get(b"list").map(|value| &value[..]), Some(&b"abab"[..]));
-        let refused = append(&mut store, &vec![0; VALUE_BYTES_MAX - 3]);
-        assert!(matches!(refused, Reply::Invalid(_)), "{refused:?}");
+        let rejected = append(&mut store, &vec![0; VALUE_BYTES_MAX - 3]);
+        assert!(matches!(rejected, Reply::Invalid(_)), "{rejected:?}");
         assert_eq!(store.get(b"list").map(Bytes::len), Some(4));
     }
 }

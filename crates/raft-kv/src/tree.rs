@@ -78,7 +78,7 @@ impl<K, V> Tree<K, V> {
     {
         let mut branches = Vec::new();
         let leaf = self.leaf_of(first, |children, at| branches.push(children[at + 1..].iter()));
-        Iter { branches, leaf: leaf[place_in(leaf, first)..].iter() }
+        Iter { branches, leaf: leaf[lower_bound(leaf, first)..].iter() }
     }
 
     /// The number of keys before this key.
@@ -88,7 +88,7 @@ impl<K, V> Tree<K, V> {
     {
         let mut before = 0;
         let leaf = self.leaf_of(key, |children, at| before += count_of(&children[..at]));
-        before + place_in(leaf, key)
+        before + lower_bound(leaf, key)
     }
 
     /// The key in the tree, and its value.
@@ -152,13 +152,13 @@ impl<K: Ord + Clone, V: Clone> Tree<K, V> {
 
     /// Returns the previous value.
     pub(crate) fn insert(&mut self, key: K, value: V) -> Option<V> {
-        let (former, right) = self.0.insert(key, value, true);
+        let (previous, right) = self.0.insert(key, value, true);
         if let Some((bound, right)) = right {
             let Self(left) = std::mem::take(self);
             // At the left edge of the tree, any bound will do.
-            self.0 = Subtree::of_children(vec![(bound.clone(), left), (bound, right)]);
+            self.0 = Subtree::from_children(vec![(bound.clone(), left), (bound, right)]);
         }
-        former
+        previous
     }
 
     pub(crate) fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<(K, V)>
@@ -176,11 +176,11 @@ impl<K: Ord + Clone, V: Clone> Tree<K, V> {
 }
 
 impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
-    fn of_items(items: Vec<(K, V)>) -> Self {
+    fn from_items(items: Vec<(K, V)>) -> Self {
         Self { count: items.len(), node: Node::Leaf(Arc::new(items)) }
     }
 
-    fn of_children(children: Vec<Child<K, V>>) -> Self {
+    fn from_children(children: Vec<Child<K, V>>) -> Self {
         Self { count: count_of(&children), node: Node::Branch(Arc::new(children)) }
     }
 
@@ -212,7 +212,7 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
                 let is_last = is_last && at + 1 == children.len();
                 let (_, child) = &mut children[at];
                 match child.insert(key, value, is_last) {
-                    (Some(former), _) => return (Some(former), None),
+                    (Some(previous), _) => return (Some(previous), None),
                     (None, Some(right)) => insert_at(children, at + 1, right),
                     (None, None) => false,
                 }
@@ -232,8 +232,8 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
         // Each branch needs two children, so that an underfull child has a sibling.
         let at = if keeps_most { len - 2 } else { len / 2 };
         let (bound, right) = match &mut self.node {
-            Node::Leaf(items) => split(Arc::make_mut(items), at, Self::of_items),
-            Node::Branch(children) => split(Arc::make_mut(children), at, Self::of_children),
+            Node::Leaf(items) => split(Arc::make_mut(items), at, Self::from_items),
+            Node::Branch(children) => split(Arc::make_mut(children), at, Self::from_children),
         };
         self.count -= right.count;
         Some((bound, right))
@@ -300,7 +300,7 @@ fn search<K: Borrow<Q>, Q: Ord + ?Sized, T>(items: &[(K, T)], key: &Q) -> Result
 }
 
 /// The number of items before this key.
-fn place_in<K: Borrow<Q>, Q: Ord + ?Sized, T>(items: &[(K, T)], key: &Q) -> usize {
+fn lower_bound<K: Borrow<Q>, Q: Ord + ?Sized, T>(items: &[(K, T)], key: &Q) -> usize {
     search(items, key).unwrap_or_else(|at| at)
 }
 

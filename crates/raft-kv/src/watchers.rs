@@ -396,7 +396,7 @@ impl Watchers {
             let (id, job) = self.jobs.pop_front().expect("the round has counted the jobs");
             self.run(id, job, store);
         } else if std::mem::take(&mut self.round.may_catch_up) {
-            self.pass = self.catching_up.pop_front().and_then(|id| self.begin_catch_up(id, store));
+            self.pass = self.catching_up.pop_front().and_then(|id| self.start_catch_up(id, store));
         } else if self.position < end || self.has_work() {
             let jobs = self.jobs.len().min(ROUND_JOBS_MAX);
             self.round = Round { revision: store.revision(), jobs, may_catch_up: true };

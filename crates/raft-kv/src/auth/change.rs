@@ -292,13 +292,13 @@ impl Auth {
         if is_empty || Type::try_from(new.perm_type).is_err() {
             return Err(AuthError::Invalid);
         }
-        let mut permissions = self.permissions_besides(role, &new)?;
+        let mut permissions = self.permissions_except(role, &new)?;
         permissions.insert(permissions.partition_point(|other| other.key <= new.key), new);
         self.put_role(role, permissions)
     }
 
     fn revoke(&mut self, role: &str, range: &Permission) -> Result<(), AuthError> {
-        let others = self.permissions_besides(role, range)?;
+        let others = self.permissions_except(role, range)?;
         if self.role(role).is_some_and(|all| all.len() == others.len()) {
             return Err(AuthError::PermissionNotGranted);
         }
@@ -306,7 +306,7 @@ impl Auth {
     }
 
     /// A role's permissions, except the one for `range`.
-    fn permissions_besides(
+    fn permissions_except(
         &self,
         role: &str,
         range: &Permission,

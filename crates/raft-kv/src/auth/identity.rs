@@ -2,9 +2,10 @@
 //!
 //! ```text
 //! 23 · 0 · command                                a sender with full access
-//! 23 · 1 · role bytes · command                   a client in the cluster file, with its permissions
-//! 23 · 2 · name bytes · command                   the name in a certificate, if the cluster file has no `access`
-//! 23 · 3 · name bytes · serial u64 · command      a user; the serial number is 0 for a certificate
+//! 23 · 1 · role bytes · command                   a listed client, with its permissions
+//! 23 · 2 · name bytes · command                   a certificate name, if the cluster file has
+//!                                                 no `access`
+//! 23 · 3 · name bytes · serial u64 · command      a user; serial is 0 for a certificate
 //! ```
 //!
 //! A command without this prefix is anonymous.
@@ -106,14 +107,14 @@ impl Identity {
 
     /// Prepares a query for the store. For a listed client, the node has already authorized it.
     pub fn query(&self, query: Bytes) -> Result<Bytes, StoreError> {
-        refuse_internal(&query)?;
+        reject_internal(&query)?;
         let sender = if self.is_listed() { &Self::Node } else { self };
         Ok(sender.prefix(query))
     }
 }
 
 /// A client must not choose its own identity, or send a change that no node has prepared.
-fn refuse_internal(command: &[u8]) -> Result<(), StoreError> {
+fn reject_internal(command: &[u8]) -> Result<(), StoreError> {
     let is_internal = command.first() == Some(&IDENTIFIED) || AuthChange::has_tag(command);
     if is_internal { Err(StoreError::PermissionDenied) } else { Ok(()) }
 }
@@ -156,7 +157,7 @@ impl Auth {
     /// that the store will check the command against. For a listed client, the node has already
     /// authorized the command, except for the keys attached to its leases.
     pub fn command_for(&self, identity: &Identity, command: Bytes) -> Result<Bytes, StoreError> {
-        refuse_internal(&command)?;
+        reject_internal(&command)?;
         if let Identity::Listed(rights @ Rights::Limited(_)) = identity
             && let Ok(request) = Request::decode(&command)
             && !request.leases().is_empty()
@@ -200,14 +201,14 @@ impl Auth {
         let (sender, rest) = split(command).ok_or(StoreError::Malformed)?;
         let text = |name| str::from_utf8(name).or(Err(StoreError::Malformed));
         let rights = match sender {
-            Sender::Anonymous => self.rights_of_unknown(None)?,
+            Sender::Anonymous => self.rights_without_token(None)?,
             Sender::All => Rights::All,
             Sender::Listed(role) => {
                 Rights::of(Role::decode(role).or(Err(StoreError::Malformed))?.key_permission)
             }
-            Sender::Certificate(name) => self.rights_of_unknown(Some(text(name)?))?,
+            Sender::Certificate(name) => self.rights_without_token(Some(text(name)?))?,
             Sender::User(name, serial) => {
-                self.rights_of_user(text(name)?, (serial != NO_SERIAL).then_some(serial))?
+                self.user_rights(text(name)?, (serial != NO_SERIAL).then_some(serial))?
             }
         };
         Ok((rights, rest))

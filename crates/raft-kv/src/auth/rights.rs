@@ -113,14 +113,14 @@ impl End {
 impl Rights {
     /// Permissions for the given key prefixes.
     pub fn limited(read: &[impl AsRef<[u8]>], write: &[impl AsRef<[u8]>]) -> Self {
-        let of_prefix = |kind: Type, prefix: &[u8]| Permission {
+        let for_prefix = |kind: Type, prefix: &[u8]| Permission {
             perm_type: kind.into(),
             key: Bytes::copy_from_slice(prefix),
             range_end: prefix_end(prefix),
         };
-        let read = read.iter().map(|prefix| of_prefix(Type::Read, prefix.as_ref()));
+        let read = read.iter().map(|prefix| for_prefix(Type::Read, prefix.as_ref()));
         Self::of(
-            read.chain(write.iter().map(|prefix| of_prefix(Type::Write, prefix.as_ref())))
+            read.chain(write.iter().map(|prefix| for_prefix(Type::Write, prefix.as_ref())))
                 .collect(),
         )
     }

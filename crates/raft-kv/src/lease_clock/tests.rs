@@ -42,7 +42,7 @@ fn one_lease(ttl: i64) -> (Store, LeaseClock) {
 }
 
 #[test]
-fn expiry_comes_at_the_deadline_and_is_repeated() {
+fn expiry_fires_at_the_deadline_and_is_retried() {
     let (store, mut clock) = one_lease(5);
     assert_eq!(clock.remaining(ms(1500), store.lease(1).unwrap()), ms(3500));
     for (now, count) in [(4999, 0), (5000, 1), (5999, 0), (6000, 1)] {
@@ -51,7 +51,7 @@ fn expiry_comes_at_the_deadline_and_is_repeated() {
 }
 
 #[test]
-fn late_expiry_ends_neither_a_renewed_lease_nor_a_new_one_with_its_id() {
+fn late_expiry_spares_a_renewed_or_regranted_lease() {
     for later in [vec![renew(1)], vec![Request::Revoke(Revoke::new(1)), grant(1, 5)]] {
         let (mut store, mut clock) = one_lease(5);
         let expiry = clock.tick(ms(5000), &store, Some(1), 1).remove(0);
@@ -106,9 +106,9 @@ fn flood_of_leases_expires_in_limited_steps() {
         clock.tick(ms(0), &store, Some(1), 0);
         assert_eq!((clock.timers.len(), clock.is_behind()), (timers, timers < 2500));
     }
-    for (room, count) in [(7, 7), (9999, 1000), (0, 0), (9999, 1000), (9999, 493), (9999, 0)] {
-        let now = ms(if store.lease_count() < 1500 && room > 0 { 1100 } else { 1000 });
-        let expiries = clock.tick(now, &store, Some(1), room);
+    for (capacity, count) in [(7, 7), (9999, 1000), (0, 0), (9999, 1000), (9999, 493), (9999, 0)] {
+        let now = ms(if store.lease_count() < 1500 && capacity > 0 { 1100 } else { 1000 });
+        let expiries = clock.tick(now, &store, Some(1), capacity);
         assert_eq!(expiries.len(), count);
         assert!(expiries.into_iter().all(|expiry| apply(&mut store, &Request::Revoke(expiry))));
     }
@@ -220,7 +220,7 @@ impl Cluster {
 }
 
 #[test]
-fn random_faults_end_no_lease_early_and_every_abandoned_lease() {
+fn leases_expire_eventually_but_never_early_under_random_faults() {
     let mut expired_under_faults = 0;
     for seed in 0..60 {
         let mut cluster = Cluster {

@@ -36,12 +36,12 @@ impl Outline {
         let simple = Self { items_written_max: 1, may_take_long: false };
         let outline = match command.split_first() {
             Some((&PUT, put)) => {
-                items_of_put(put).map(|items| Self { items_written_max: items, ..simple })
+                put_items(put).map(|items| Self { items_written_max: items, ..simple })
             }
             Some((&DELETE_RANGE, delete)) => {
                 has_any(delete, &[RANGE_END]).map(|may_take_long| Self { may_take_long, ..simple })
             }
-            Some((&TXN, txn)) => Self::of_txn(txn, 0),
+            Some((&TXN, txn)) => Self::for_txn(txn, 0),
             Some((&REVOKE, _)) => Ok(Self { may_take_long: true, ..simple }),
             _ => Ok(simple),
         };
@@ -49,7 +49,7 @@ impl Outline {
         outline.unwrap_or(simple)
     }
 
-    fn of_txn(txn: &[u8], depth: usize) -> Result<Self, StoreError> {
+    fn for_txn(txn: &[u8], depth: usize) -> Result<Self, StoreError> {
         if depth > DEPTH_MAX + 1 {
             return Err(StoreError::TooManyOperations);
         }
@@ -74,10 +74,10 @@ impl Outline {
         fields(operation, |number, request| {
             match number {
                 OP_RANGE => self.may_take_long |= has_any(request, &[RANGE_END, RANGE_REVISION])?,
-                OP_PUT => self.items_written_max += items_of_put(request)?,
+                OP_PUT => self.items_written_max += put_items(request)?,
                 OP_DELETE_RANGE => self.may_take_long |= has_any(request, &[RANGE_END])?,
                 OP_TXN => {
-                    let nested = Self::of_txn(request, depth + 1)?;
+                    let nested = Self::for_txn(request, depth + 1)?;
                     self.items_written_max += nested.items_written_max;
                     self.may_take_long |= nested.may_take_long;
                 }
@@ -89,7 +89,7 @@ impl Outline {
 }
 
 /// A put writes a key and its lease attachment, if any.
-fn items_of_put(put: &[u8]) -> Result<u64, StoreError> {
+fn put_items(put: &[u8]) -> Result<u64, StoreError> {
     has_any(put, &[PUT_LEASE]).map(|has_lease| 1 + u64::from(has_lease))
 }
 

@@ -26,7 +26,7 @@ pub(super) struct Execution {
 
 impl Execution {
     /// Checks a request against the store, and evaluates its comparisons.
-    pub(super) fn begin(store: &Store, request: Request) -> Result<Self, StoreError> {
+    pub(super) fn start(store: &Store, request: Request) -> Result<Self, StoreError> {
         request.check(OPERATIONS_MAX)?;
         let mut budget = ReadBudget::COMMAND;
         let mut outcomes = Vec::new();
@@ -55,7 +55,7 @@ impl Execution {
         // An operation fails before it changes anything, but earlier operations need a rollback.
         let before = self.ops.iter().skip(1).any(can_fail).then(|| Box::new(store.clone()));
         loop {
-            match self.run_part(store, memory, usize::MAX) {
+            match self.run_batch(store, memory, usize::MAX) {
                 Ok(None) => (),
                 Ok(Some(response)) => return Ok(response),
                 Err(error) => {
@@ -70,7 +70,7 @@ impl Execution {
 
     /// Runs the next batch, which deletes at most `keys_max` keys. Returns the response after the
     /// last batch. On error, earlier batches are not rolled back.
-    pub(super) fn run_part(
+    pub(super) fn run_batch(
         &mut self,
         store: &mut Store,
         memory: Option<&Bytes>,

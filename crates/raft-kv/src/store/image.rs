@@ -3,11 +3,14 @@
 //! ```text
 //! version 1  "raftkv1\n" · proposals u64 · their hash u64 · pairs u64 · (key bytes · value bytes)…
 //! version 2  "raftkv2\n" · proposals u64 · their hash u64 · pairs u64 ·
-//!            revision · compacted revision · last serial number · leases · (id · ttl · serial number)… ·
+//!            revision · compacted revision · last serial number · leases ·
+//!            (id · ttl · serial number)… ·
 //!            (key bytes · version)… ·
-//!            first revision of the history · changes · (revision · key bytes · old version · new version)…
+//!            first revision of the history · changes ·
+//!            (revision · key bytes · old version · new version)…
 //! version 3  "raftkv3\n" · the fields of version 2 · auth revision · auth enabled ·
-//!            users · (Protobuf bytes)… · roles · (Protobuf bytes)… · token keys · (Protobuf bytes)…
+//!            users · (Protobuf bytes)… · roles · (Protobuf bytes)… ·
+//!            token keys · (Protobuf bytes)…
 //! version    value bytes · create revision · mod revision · version · lease
 //! ```
 //!
@@ -69,9 +72,9 @@ impl Store {
             b"raftkv2\n" => 2,
             b"raftkv3\n" => 3,
             [b'r', b'a', b'f', b't', b'k', b'v', version, b'\n'] => {
-                return Err(of_version(*version));
+                return Err(unsupported_version(*version));
             }
-            _ => return Err(damaged("bad magic number")),
+            _ => return Err(corrupt("bad magic number")),
         };
         let proposals = read_u64(input)?;
         let proposals_hash = read_u64(input)?;
@@ -88,11 +91,11 @@ impl Store {
         for _ in 0..count {
             let key = read_bytes(input, KEY_BYTES_MAX)?;
             if key <= previous {
-                return Err(damaged("keys out of order"));
+                return Err(corrupt("keys out of order"));
             }
             let entry = read_entry(input, rules)?;
             if entry.info.lease != NO_LEASE && store.lease(entry.info.lease).is_none() {
-                return Err(damaged("a key is attached to an unknown lease"));
+                return Err(corrupt("a key is attached to an unknown lease"));
             }
             store.bytes += (key.len() + entry.value.len()) as u64;
             store.insert(Key::from_slice(&key), entry);
@@ -116,7 +119,7 @@ impl Store {
             let ttl = read_number(input)?;
             let serial = read_varint(input)?;
             if serial <= previous || self.leases.serial < serial || self.lease(id).is_some() {
-                return Err(damaged("leases out of order"));
+                return Err(corrupt("leases out of order"));
             }
             self.leases.insert(Lease { id, ttl, serial });
             previous = serial;
@@ -132,13 +135,13 @@ impl Store {
             let revision = read_number(input)?;
             let key = read_bytes(input, KEY_BYTES_MAX)?;
             if !(previous..=self.revision).contains(&revision) {
-                return Err(damaged("changes out of order"));
+                return Err(corrupt("changes out of order"));
             }
             let mut version = || match read_array(input)? {
                 [ABSENT] => Ok(None),
                 [PRESENT] => read_entry(input, self.rules).map(Some),
-                [REPEATED] => latest.remove(&key).ok_or_else(|| damaged("a version is missing")),
-                _ => Err(damaged("a version has an unknown flag")),
+                [REPEATED] => latest.remove(&key).ok_or_else(|| corrupt("a version is missing")),
+                _ => Err(corrupt("a version has an unknown flag")),
             };
             let old = version()?;
             let new = version()?;
@@ -249,7 +252,7 @@ fn read_messages<M: Message + Default>(
 ) -> io::Result<()> {
     for _ in 0..read_varint(input)? {
         let message = M::decode(&*read_bytes(input, usize::MAX)?).ok();
-        message.and_then(&mut add).ok_or_else(|| damaged("invalid user, role or key"))?;
+        message.and_then(&mut add).ok_or_else(|| corrupt("invalid user, role or key"))?;
     }
     Ok(())
 }
@@ -314,7 +317,7 @@ fn read_varint(input: &mut dyn Read) -> io::Result<u64> {
             return Ok(number);
         }
     }
-    Err(damaged("varint too long"))
+    Err(corrupt("varint too long"))
 }
 
 fn write_bytes(out: &mut impl Write, bytes: &[u8]) -> io::Result<()> {
@@ -326,13 +329,13 @@ fn write_bytes(out: &mut impl Write, bytes: &[u8]) -> io::Result<()> {
 fn read_bytes(input: &mut dyn Read, len_max: usize) -> io::Result<Bytes> {
     let len = u32::from_le_bytes(read_array(input)?);
     if usize::try_from(len).map_or(true, |len| len_max < len) {
-        return Err(damaged("key or value too long"));
+        return Err(corrupt("key or value too long"));
     }
     // The buffer grows with the actual data, so a wrong length wastes no memory.
     let mut bytes = Vec::with_capacity(usize::try_from(len).unwrap_or(0).min(WRITE_BYTES));
     input.take(u64::from(len)).read_to_end(&mut bytes)?;
     if bytes.len() as u64 != u64::from(len) {
-        return Err(cut_short());
+        return Err(truncated());
     }
     // Drops the unused capacity, because the store may have a million values.
     Ok(bytes.into_boxed_slice().into())
@@ -346,18 +349,18 @@ fn read_array<const LEN: usize>(input: &mut dyn Read) -> io::Result<[u8; LEN]> {
     let mut array = [0; LEN];
     match input.read_exact(&mut array) {
         Ok(()) => Ok(array),
-        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Err(cut_short()),
+        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Err(truncated()),
         Err(error) => Err(error),
     }
 }
 
-fn cut_short() -> io::Error {
+fn truncated() -> io::Error {
     let message = "the store image is truncated";
     io::Error::new(io::ErrorKind::UnexpectedEof, message)
 }
 
 /// The image may be intact, but it has an unknown format version.
-fn of_version(version: u8) -> io::Error {
+fn unsupported_version(version: u8) -> io::Error {
     let text = format!(
         "the store image has format version {}, but this binary only reads up to {RULES_MAX}",
         version.escape_ascii()
@@ -365,6 +368,6 @@ fn of_version(version: u8) -> io::Error {
     io::Error::new(io::ErrorKind::Unsupported, text)
 }
 
-fn damaged(how: &str) -> io::Error {
+fn corrupt(how: &str) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, format!("invalid store image: {how}"))
 }

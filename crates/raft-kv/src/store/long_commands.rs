@@ -18,7 +18,7 @@ use crate::request::{Outline, Request, Response, StoreError};
 use crate::tree::Tree;
 
 /// The cost per batch and per deleted key, in [`ReadBudget`] steps.
-const PART_STEPS: u64 = 128;
+const BATCH_STEPS: u64 = 128;
 const DELETION_STEPS: u64 = 16;
 
 /// Building and encoding this many bytes of a response costs a step.
@@ -31,7 +31,7 @@ const FREED_MAX: usize = 16;
 #[derive(Debug, Default)]
 pub struct LongCommands {
     running: Option<Box<LongCommand>>,
-    unused: VecDeque<Maps>,
+    garbage: VecDeque<Maps>,
 }
 
 #[derive(Debug)]
@@ -50,7 +50,7 @@ type Maps = (Tree<Key, Entry>, Leases);
 #[derive(Debug)]
 enum Progress {
     Running(Execution),
-    Ended(Result<Response, StoreError>),
+    Finished(Result<Response, StoreError>),
 }
 
 impl LongCommands {
@@ -61,12 +61,12 @@ impl LongCommands {
     #[inline]
     pub fn prepare(&mut self, store: &Store, command: &Bytes, keys_max: usize) -> u64 {
         match &mut self.running {
-            Some(running) if running.is_for(command) => running.run_part(keys_max),
+            Some(running) if running.is_for(command) => running.run_batch(keys_max),
             _ if store.rules >= RULES_WITH_REVISIONS
                 && Outline::of(store.bare(command)).may_take_long =>
             {
-                self.running = LongCommand::begin(store, command);
-                self.running.as_ref().map_or(0, |running| PART_STEPS + running.steps())
+                self.running = LongCommand::start(store, command);
+                self.running.as_ref().map_or(0, |running| BATCH_STEPS + running.steps())
             }
             _ => 0,
         }
@@ -77,16 +77,16 @@ impl LongCommands {
     #[inline]
     pub fn finish(&mut self, store: &mut Store, command: &Bytes) -> Option<Bytes> {
         let running = self.running.take().filter(|running| running.is_for(command))?;
-        let LongCommand { store: mut changed, progress: Progress::Ended(result), maps, .. } =
+        let LongCommand { store: mut changed, progress: Progress::Finished(result), maps, .. } =
             *running
         else {
             return None;
         };
         if result.is_ok() {
             changed.history.limits = store.history.limits;
-            changed.end_command(store.history.bytes().min(changed.history.bytes()));
+            changed.finish_command(store.history.bytes().min(changed.history.bytes()));
             *store = changed;
-            self.unused.extend(maps);
+            self.garbage.extend(maps);
         }
         Some(Response::encode(&result))
     }
@@ -98,7 +98,7 @@ impl LongCommands {
 
     /// Frees some of the keys that long commands have deleted.
     pub fn free_some(&mut self) {
-        self.unused.drain(..FREED_MAX.min(self.unused.len()));
+        self.garbage.drain(..FREED_MAX.min(self.garbage.len()));
     }
 
     /// The memory used by the store's history, plus what the running command has added to its
@@ -110,15 +110,15 @@ impl LongCommands {
 }
 
 impl LongCommand {
-    fn begin(store: &Store, command: &Bytes) -> Option<Box<Self>> {
+    fn start(store: &Store, command: &Bytes) -> Option<Box<Self>> {
         let bare = command.slice_ref(store.bare(command));
         let request = Request::decode(&bare).ok()?;
         if store.is_guarded(command) {
             store.authorize(command).ok()?;
         }
-        let progress = match Execution::begin(store, request) {
+        let progress = match Execution::start(store, request) {
             Ok(execution) => Progress::Running(execution),
-            Err(error) => Progress::Ended(Err(error)),
+            Err(error) => Progress::Finished(Err(error)),
         };
         let command = command.clone();
         let store = store.clone();
@@ -134,31 +134,31 @@ impl LongCommand {
     /// The cost of all reads so far. A command that has failed may have used its whole budget.
     fn steps(&self) -> u64 {
         match &self.progress {
-            Progress::Running(execution) => cost_of_reads(execution.budget),
-            Progress::Ended(Err(StoreError::ReadsTooMuch)) => ReadBudget::COMMAND.steps,
-            Progress::Ended(_) => 0,
+            Progress::Running(execution) => read_cost(execution.budget),
+            Progress::Finished(Err(StoreError::ReadsTooMuch)) => ReadBudget::COMMAND.steps,
+            Progress::Finished(_) => 0,
         }
     }
 
-    fn run_part(&mut self, keys_max: usize) -> u64 {
+    fn run_batch(&mut self, keys_max: usize) -> u64 {
         let keys_before = self.store.len();
         let steps_before = self.steps();
         let Progress::Running(execution) = &mut self.progress else { return 0 };
-        let ended = execution.run_part(&mut self.store, None, keys_max).transpose();
+        let outcome = execution.run_batch(&mut self.store, None, keys_max).transpose();
         let deleted = keys_before.saturating_sub(self.store.len());
         let steps = self.steps();
-        match ended {
-            Some(result) => self.progress = Progress::Ended(result),
+        match outcome {
+            Some(result) => self.progress = Progress::Finished(result),
             None if deleted > 0 => {
                 self.maps.push((self.store.pairs.clone(), self.store.leases.clone()));
             }
             None => (),
         }
-        PART_STEPS + steps.max(self.steps()) - steps_before + DELETION_STEPS * deleted as u64
+        BATCH_STEPS + steps.max(self.steps()) - steps_before + DELETION_STEPS * deleted as u64
     }
 }
 
-fn cost_of_reads(left: ReadBudget) -> u64 {
+fn read_cost(left: ReadBudget) -> u64 {
     let all = ReadBudget::COMMAND;
     all.steps - left.steps + (all.bytes - left.bytes) / STEP_BYTES
 }

@@ -22,7 +22,7 @@ pub struct ReadBudget {
     /// The response size, including a per-key overhead.
     pub bytes: u64,
     /// A command must take the same steps on all nodes, so it never skips changes or keys.
-    is_of_command: bool,
+    is_command: bool,
 }
 
 /// The per-key memory overhead of a response until it is encoded. State machine behaviour depends
@@ -46,11 +46,11 @@ impl ReadBudget {
     pub const SHORT: Self = Self::new(1000, 256 << 10);
 
     /// For a command's reads and response. State machine behaviour depends on these values.
-    pub(super) const COMMAND: Self = Self { is_of_command: true, ..Self::new(250_000, 15 << 20) };
+    pub(super) const COMMAND: Self = Self { is_command: true, ..Self::new(250_000, 15 << 20) };
 
     /// Creates a budget for a read that bypasses the log.
     pub const fn new(steps: u64, bytes: u64) -> Self {
-        Self { steps, bytes, is_of_command: false }
+        Self { steps, bytes, is_command: false }
     }
 
     pub(super) fn take_steps(&mut self, steps: u64) -> Result<(), StoreError> {
@@ -160,7 +160,7 @@ impl Store {
             if selection.found.len() as u64 / 2 > keys_max {
                 return Err(StoreError::ReadsTooMuch);
             }
-            let must_visit_all = budget.is_of_command || range.is_single();
+            let must_visit_all = budget.is_command || range.is_single();
             Ok(must_visit_all || !selection.is_complete())
         })?;
         if !is_whole {
@@ -230,7 +230,7 @@ impl Store {
         budget: &mut ReadBudget,
     ) -> Result<FormerVersions<'_>, StoreError> {
         let mut former = FormerVersions::default();
-        let may_skip = !budget.is_of_command;
+        let may_skip = !budget.is_command;
         let needs_one_change = may_skip && range.is_single();
         let is_unchanged =
             || self.entry(range.key).is_some_and(|entry| entry.info.mod_revision <= revision);

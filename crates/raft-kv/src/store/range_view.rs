@@ -119,7 +119,7 @@ mod tests {
     use crate::store::version::Value;
 
     #[test]
-    fn encoding_is_that_of_the_message() {
+    fn encoding_matches_the_message() {
         let data = vec![7; 20_000];
         let numbers = [0, 1, 127, 128, 1 << 40, i64::MAX, -1, i64::MIN];
         let lengths = [0, 1, 100, 127, 128, 16_383, 20_000];

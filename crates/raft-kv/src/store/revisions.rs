@@ -195,13 +195,13 @@ impl Store {
     pub(super) fn run<R>(&mut self, command: impl FnOnce(&mut Self) -> R) -> R {
         let before = self.history.bytes();
         let result = command(self);
-        self.end_command(before);
+        self.finish_command(before);
         result
     }
 
     /// Completes a command. `history_before` is the size of the history before it ran.
     #[inline]
-    pub(super) fn end_command(&mut self, history_before: u64) {
+    pub(super) fn finish_command(&mut self, history_before: u64) {
         self.base_revision = self.revision;
         self.trim_history(self.history.bytes() - history_before);
     }
@@ -217,7 +217,7 @@ impl Store {
         command: &Bytes,
         memory: Option<&Bytes>,
     ) -> Result<Response, StoreError> {
-        Execution::begin(self, Request::decode(command)?)?.run(self, memory)
+        Execution::start(self, Request::decode(command)?)?.run(self, memory)
     }
 
     pub(super) fn compact(&mut self, revision: i64) -> Result<CompactionResponse, StoreError> {
@@ -232,10 +232,10 @@ impl Store {
     }
 
     /// An upper bound on the bytes that a request adds to the store, ignoring its deletions.
-    pub(super) fn growth_of_request(&self, request: &Request, overhead: u64) -> u64 {
+    pub(super) fn request_growth(&self, request: &Request, overhead: u64) -> u64 {
         match request {
-            Request::Put(put) => self.growth_of_put(put, overhead),
-            Request::Txn(txn) => self.growth_of_txn(txn, overhead),
+            Request::Put(put) => self.put_growth(put, overhead),
+            Request::Txn(txn) => self.txn_growth(txn, overhead),
             Request::Grant(_) => overhead,
             Request::DeleteRange(_)
             | Request::Compact(_)
@@ -244,11 +244,11 @@ impl Store {
         }
     }
 
-    fn growth_of_txn(&self, txn: &TxnRequest, overhead: u64) -> u64 {
+    fn txn_growth(&self, txn: &TxnRequest, overhead: u64) -> u64 {
         let [success, failure] = [&txn.success, &txn.failure].map(|branch| {
             let growth = branch.iter().map(|op| match &op.request {
-                Some(Op::RequestPut(put)) => self.growth_of_put(put, overhead),
-                Some(Op::RequestTxn(nested)) => self.growth_of_txn(nested, overhead),
+                Some(Op::RequestPut(put)) => self.put_growth(put, overhead),
+                Some(Op::RequestTxn(nested)) => self.txn_growth(nested, overhead),
                 Some(Op::RequestRange(_) | Op::RequestDeleteRange(_)) | None => 0,
             });
             growth.sum::<u64>()
@@ -256,7 +256,7 @@ impl Store {
         success.max(failure)
     }
 
-    fn growth_of_put(&self, put: &PutRequest, overhead: u64) -> u64 {
+    fn put_growth(&self, put: &PutRequest, overhead: u64) -> u64 {
         let old = self.entry(&put.key);
         let adds_lease_link =
             put.lease != NO_LEASE && old.is_none_or(|old| old.info.lease == NO_LEASE);

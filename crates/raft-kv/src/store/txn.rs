@@ -178,8 +178,8 @@ impl Store {
         if !is_empty {
             return Ok(true);
         }
-        let is_of_value = compare.target == i32::from(CompareTarget::Value);
-        Ok(!is_of_value && holds_for(compare, KeyInfo::default(), &[]))
+        let compares_value = compare.target == i32::from(CompareTarget::Value);
+        Ok(!compares_value && holds_for(compare, KeyInfo::default(), &[]))
     }
 
     pub(super) fn txn_response(

@@ -67,10 +67,10 @@ fn tree_and_its_clones_agree_with_a_model() {
                 } else if random.random_bool(0.9) || round % 2 == 0 {
                     assert_eq!(tree.remove(&key), model.remove_entry(&key));
                 } else {
-                    let former =
+                    let previous =
                         tree.get_mut(&key).map(|(_, stored)| std::mem::replace(stored, value));
                     assert_eq!(
-                        former,
+                        previous,
                         model.get_mut(&key).map(|stored| std::mem::replace(stored, value))
                     );
                 }

@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 
 use super::response::{
-    ENCODED_AT_ONCE, EncodedResponse, RESPONSE_BYTES, cost_of_event, encode_event,
+    ENCODE_CHUNK_BYTES, EncodedResponse, RESPONSE_BYTES, encode_event, event_cost,
 };
 use super::{
     Memory, Stream, StreamId, WATCHERS_PER_WORK, WatchOptions, Watcher, WatcherId, WatcherState,
@@ -99,7 +99,7 @@ impl Batch {
 
 impl Watchers {
     /// Cancels the stream's watchers whose history is gone, and starts a pass for the others.
-    pub(super) fn begin_catch_up(&mut self, id: StreamId, store: &Store) -> Option<Pass> {
+    pub(super) fn start_catch_up(&mut self, id: StreamId, store: &Store) -> Option<Pass> {
         let stream = self.streams.get_mut(&id)?;
         stream.is_queued = false;
         stream.bytes_needed = 0;
@@ -153,7 +153,7 @@ impl Watchers {
             return Some(pass);
         }
         match pass.stream {
-            Some(id) => self.end_catch_up(id, pass.revision),
+            Some(id) => self.finish_catch_up(id, pass.revision),
             None => self.position = pass.revision,
         }
         None
@@ -232,7 +232,7 @@ impl Watchers {
             batch.event_len_max = 0;
             let is_first =
                 watcher.is_new && (1..FIRST_RESPONSE_EVENTS).contains(&batch.events.len());
-            fits = *unsent <= memory.limit_of_stream(is_first);
+            fits = *unsent <= memory.stream_limit(is_first);
         }
 
         let mut state = WatcherState::Stopped;
@@ -246,7 +246,7 @@ impl Watchers {
             });
             batch.revision_len += event.len();
             batch.event_len_max = batch.event_len_max.max(event.len());
-            let cost = cost_of_event(event) + if batch.cost == 0 { RESPONSE_BYTES } else { 0 };
+            let cost = event_cost(event) + if batch.cost == 0 { RESPONSE_BYTES } else { 0 };
             let revision_cost = batch.cost - batch.cost_before + cost;
             if watcher.state != served_state || revision_cost > memory.limits.unsent_bytes_max / 2 {
                 state = WatcherState::Oversized;
@@ -317,10 +317,10 @@ impl Watchers {
                 self.cancel((id, watch_id), WatchResponse { cancel_reason, ..head });
                 return;
             }
-            let cost = self.memory.cost_of_large_revision(batch.event_len_max, fragment);
+            let cost = self.memory.large_revision_cost(batch.event_len_max, fragment);
             if cost <= self.memory.free() {
                 let head = WatchResponse { watch_id, ..WatchResponse::at(next) };
-                let response = EncodedResponse::of_large_revision(head, store, watcher, len, cost);
+                let response = EncodedResponse::for_large_revision(head, store, watcher, len, cost);
                 stream.responses.push_back((response, fragment));
                 stream.unsent += cost;
                 self.memory.unsent += cost;
@@ -344,7 +344,7 @@ impl Watchers {
     }
 
     /// Records that the pass has delivered everything before `revision`.
-    fn end_catch_up(&mut self, id: StreamId, revision: i64) {
+    fn finish_catch_up(&mut self, id: StreamId, revision: i64) {
         let Some(stream) = self.streams.get_mut(&id) else { return };
         stream.is_behind = false;
         for watcher in stream.watchers.values_mut() {
@@ -360,18 +360,18 @@ impl Watchers {
         stream.queue_if_due(id, &self.memory, &mut self.catching_up);
         let work = stream.watchers.len() / WATCHERS_PER_WORK;
         self.spend(work);
-        self.answer_progress(id);
+        self.send_progress(id);
     }
 }
 
 impl Memory {
     /// The memory needed for one encoded chunk of a large revision.
-    fn cost_of_large_revision(&self, event_len_max: usize, has_fragments: bool) -> usize {
+    fn large_revision_cost(&self, event_len_max: usize, has_fragments: bool) -> usize {
         let fragment = if has_fragments { self.limits.fragment_bytes } else { 0 };
-        (2 * (ENCODED_AT_ONCE + fragment + event_len_max)).min(self.limits.unsent_bytes_max / 2)
+        (2 * (ENCODE_CHUNK_BYTES + fragment + event_len_max)).min(self.limits.unsent_bytes_max / 2)
     }
 
-    fn limit_of_stream(&self, is_first_response: bool) -> usize {
+    fn stream_limit(&self, is_first_response: bool) -> usize {
         if is_first_response {
             self.limits.stream_bytes_max.saturating_mul(FIRST_RESPONSE_FACTOR).min(self.free() / 2)
         } else {

@@ -31,7 +31,7 @@ const KEY_TOO_LONG: &str = "etcdserver: request is too large";
 pub(super) enum Job {
     /// Creates a watcher with this ID, which may be [`ANY_ID`].
     Create(i64, Box<Watcher>),
-    Refuse(&'static str),
+    Reject(&'static str),
     Cancel(i64),
     Progress,
     /// Sends the periodic progress notifications.
@@ -46,7 +46,7 @@ impl Job {
     fn cost(&self) -> usize {
         match self {
             Self::Create(_, watcher) => watcher.bytes(),
-            Self::Refuse(_) | Self::Cancel(_) | Self::Progress | Self::Notify => RESPONSE_BYTES,
+            Self::Reject(_) | Self::Cancel(_) | Self::Progress | Self::Notify => RESPONSE_BYTES,
         }
     }
 
@@ -54,14 +54,14 @@ impl Job {
         // The empty key means the smallest valid key.
         let key: &[u8] = if request.key.is_empty() { &[0] } else { &request.key };
         if request.start_revision < 0 {
-            return Self::Refuse(COMPACTED);
+            return Self::Reject(COMPACTED);
         }
         if KeyRange::new(key, &request.range_end).is_empty() {
-            return Self::Refuse(RANGE_EMPTY);
+            return Self::Reject(RANGE_EMPTY);
         }
         // A range that starts just after the longest key needs one more byte.
         if key.len().max(request.range_end.len()) > KEY_BYTES_MAX + 1 {
-            return Self::Refuse(KEY_TOO_LONG);
+            return Self::Reject(KEY_TOO_LONG);
         }
         let passes = |filter: FilterType| !request.filters.contains(&filter.into());
         let options = WatchOptions {
@@ -110,7 +110,7 @@ impl Watchers {
 
     /// Queues the rejection of a create request.
     pub fn refuse(&mut self, id: StreamId, reason: &'static str) {
-        self.queue(id, Job::Refuse(reason));
+        self.queue(id, Job::Reject(reason));
     }
 
     pub(super) fn queue(&mut self, id: StreamId, job: Job) {
@@ -129,11 +129,11 @@ impl Watchers {
         let head = WatchResponse::at(store.revision());
         match job {
             Job::Create(watch_id, watcher) => self.create(id, watch_id, *watcher, store),
-            Job::Refuse(reason) => self.respond(id, head.refusing(reason)),
+            Job::Reject(reason) => self.respond(id, head.rejecting(reason)),
             Job::Cancel(watch_id) => self.cancel((id, watch_id), head),
             Job::Progress => {
                 stream.owes_progress = true;
-                self.answer_progress(id);
+                self.send_progress(id);
             }
             Job::Notify => self.notify(id),
         }
@@ -147,15 +147,15 @@ impl Watchers {
         let Some(stream) = self.streams.get_mut(&id) else { return };
         let head = WatchResponse::at(store.revision());
         if let Err(error) = store.check_upgraded() {
-            self.respond(id, head.refusing(&error.to_string()));
+            self.respond(id, head.rejecting(&error.to_string()));
             return;
         }
         if watch_id != ANY_ID && stream.watchers.contains_key(&watch_id) {
-            self.respond(id, head.refusing(ID_IN_USE));
+            self.respond(id, head.rejecting(ID_IN_USE));
             return;
         }
         if self.index.len() >= WATCHERS_MAX || !self.memory.reserve_for_watchers(watcher.bytes()) {
-            self.respond(id, head.refusing(TOO_MANY));
+            self.respond(id, head.rejecting(TOO_MANY));
             return;
         }
 
@@ -187,7 +187,7 @@ impl Watchers {
     }
 
     /// Responds to a pending progress request, unless one of the stream's watchers is behind.
-    pub(super) fn answer_progress(&mut self, id: StreamId) {
+    pub(super) fn send_progress(&mut self, id: StreamId) {
         let Some(stream) = self.streams.get_mut(&id) else { return };
         if stream.is_behind || !std::mem::take(&mut stream.owes_progress) {
             return;
@@ -239,7 +239,7 @@ impl WatchResponse {
         Self { compact_revision, ..Self::at(0) }
     }
 
-    fn refusing(self, reason: &str) -> Self {
+    fn rejecting(self, reason: &str) -> Self {
         let cancel_reason = reason.to_owned();
         Self { watch_id: NO_WATCHER, created: true, canceled: true, cancel_reason, ..self }
     }

@@ -20,7 +20,7 @@ const EVENT_BYTES: usize = 64;
 const HEAD_BYTES_MAX: usize = 64;
 
 /// A response encodes about this many bytes of a large revision at a time.
-pub(super) const ENCODED_AT_ONCE: usize = 32 << 10;
+pub(super) const ENCODE_CHUNK_BYTES: usize = 32 << 10;
 
 /// A watch response, encoded as `head` followed by all events.
 #[derive(Debug)]
@@ -57,7 +57,7 @@ impl EncodedResponse {
     }
 
     /// Creates a response for the watcher's next revision, whose events encode to `len` bytes.
-    pub(super) fn of_large_revision(
+    pub(super) fn for_large_revision(
         head: WatchResponse,
         store: &Store,
         watcher: &Watcher,
@@ -133,7 +133,7 @@ impl EncodedResponse {
         // A large revision is charged until its last fragment is sent.
         let cost = match self.rest {
             Some(_) => 0,
-            None => events.iter().map(|event| cost_of_event(event)).sum(),
+            None => events.iter().map(|event| event_cost(event)).sum(),
         };
         self.cost -= cost;
         Some(Self::new(WatchResponse { fragment: true, ..self.head.clone() }, events, cost))
@@ -146,7 +146,7 @@ impl EncodedResponse {
     /// Encodes the next chunk of a large revision, if any.
     fn encode_more(&mut self) {
         let Some(rest) = self.rest.as_mut().filter(|rest| rest.len > 0) else { return };
-        let left = rest.len.saturating_sub(ENCODED_AT_ONCE);
+        let left = rest.len.saturating_sub(ENCODE_CHUNK_BYTES);
         for change in rest.history.changes_after(rest.revision, rest.skipped) {
             rest.skipped += change.size();
             if KeyRange::new(&rest.key, &rest.range_end).contains(change.key)
@@ -168,6 +168,6 @@ pub(super) fn encode_event(change: &Change<'_>, prev_kv: bool) -> Bytes {
     response.encode_to_vec().into()
 }
 
-pub(super) fn cost_of_event(event: &[u8]) -> usize {
+pub(super) fn event_cost(event: &[u8]) -> usize {
     EVENT_BYTES + event.len()
 }

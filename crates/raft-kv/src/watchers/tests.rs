@@ -77,20 +77,20 @@ fn progress() -> WatchRequest {
 
 /// Summarizes a response: the watch ID, the header revision and the content.
 fn describe(response: &WatchResponse) -> String {
-    let mut words = vec![format!("{}@{}", response.watch_id, response.header.unwrap().revision)];
-    words.extend(response.created.then(|| "created".to_owned()));
-    words.extend(response.canceled.then(|| "canceled".to_owned()));
+    let mut fields = vec![format!("{}@{}", response.watch_id, response.header.unwrap().revision)];
+    fields.extend(response.created.then(|| "created".to_owned()));
+    fields.extend(response.canceled.then(|| "canceled".to_owned()));
     let compacted = response.compact_revision;
-    words.extend((compacted != 0).then(|| format!("compacted={compacted}")));
-    words.extend(response.fragment.then(|| "fragment".to_owned()));
+    fields.extend((compacted != 0).then(|| format!("compacted={compacted}")));
+    fields.extend(response.fragment.then(|| "fragment".to_owned()));
     for event in &response.events {
         let kv = event.kv.as_ref().unwrap();
         let sign = if event.r#type() == EventType::Put { '+' } else { '-' };
         let key = kv.key.escape_ascii();
         let old = event.prev_kv.as_ref().map(|old| format!("<{}", old.mod_revision));
-        words.push(format!("{sign}{key}{}{}", kv.mod_revision, old.unwrap_or_default()));
+        fields.push(format!("{sign}{key}{}{}", kv.mod_revision, old.unwrap_or_default()));
     }
-    words.join(" ")
+    fields.join(" ")
 }
 
 impl Member {
@@ -143,7 +143,7 @@ impl Member {
         self.receive_from(self.stream).iter().map(describe).collect()
     }
 
-    fn ask(&mut self, request: WatchRequest) -> Vec<String> {
+    fn round_trip(&mut self, request: WatchRequest) -> Vec<String> {
         self.send(request);
         self.receive()
     }
@@ -167,22 +167,22 @@ fn member() -> Member {
 }
 
 #[test]
-fn watch_ids_begin_at_zero_and_skip_ids_in_use() {
+fn watch_ids_start_at_zero_and_skip_ids_in_use() {
     let mut member = member();
     let with_id = |watch_id| create(WatchCreateRequest { watch_id, ..prefix("a", 0) });
     for watch_id in [1, 0, 0, 1] {
         member.watchers.request(member.stream, with_id(watch_id));
     }
-    let answers = ["1@1 created", "0@1 created", "2@1 created", "-1@1 created canceled"];
-    assert_eq!(member.receive(), answers);
-    assert_eq!(member.ask(cancel(0)), ["0@1 canceled"]);
-    assert!(member.ask(cancel(0)).is_empty());
+    let expected = ["1@1 created", "0@1 created", "2@1 created", "-1@1 created canceled"];
+    assert_eq!(member.receive(), expected);
+    assert_eq!(member.round_trip(cancel(0)), ["0@1 canceled"]);
+    assert!(member.round_trip(cancel(0)).is_empty());
     member.put(&["a", "b", "ab"], 1);
     assert_eq!(member.receive(), ["1@2 +a2", "2@2 +a2", "1@4 +ab4", "2@4 +ab4"]);
 }
 
 #[test]
-fn bad_create_requests_are_refused_with_a_reason() {
+fn bad_create_requests_are_rejected_with_a_reason() {
     let mut member = Member::new(WatchLimits { watchers_bytes_max: 6_000, ..Default::default() });
     let empty = WatchCreateRequest { range_end: "a".into(), ..prefix("a", 0) };
     for (request, reason) in [
@@ -197,9 +197,9 @@ fn bad_create_requests_are_refused_with_a_reason() {
         assert_eq!(response.cancel_reason, reason);
     }
     assert_eq!(member.watchers.open(), None);
-    assert_eq!(member.ask(create(prefix("a", 0))), ["0@1 created"]);
+    assert_eq!(member.round_trip(create(prefix("a", 0))), ["0@1 created"]);
     member.store = Store::new();
-    assert_eq!(member.ask(create(prefix("a", 0))), ["-1@1 created canceled"]);
+    assert_eq!(member.round_trip(create(prefix("a", 0))), ["-1@1 created canceled"]);
 }
 
 #[test]
@@ -208,7 +208,7 @@ fn watch_from_the_past_gets_the_history_and_then_new_events() {
     member.put(&["a", "b", "a", "a"], 1);
     let filters = vec![FilterType::Nodelete.into()];
     let request = WatchCreateRequest { prev_kv: true, filters, ..prefix("a", 3) };
-    assert_eq!(member.ask(create(request)), ["0@5 created", "0@5 +a4<2 +a5<4"]);
+    assert_eq!(member.round_trip(create(request)), ["0@5 created", "0@5 +a4<2 +a5<4"]);
     delete_prefix(&mut member.store, "a");
     member.put(&["a"], 1);
     assert_eq!(member.receive(), ["0@7 +a7"]);
@@ -217,13 +217,13 @@ fn watch_from_the_past_gets_the_history_and_then_new_events() {
 #[test]
 fn watch_from_the_future_gets_no_earlier_event_and_no_progress() {
     let mut member = member();
-    member.ask(create(WatchCreateRequest { progress_notify: true, ..prefix("a", 4) }));
+    member.round_trip(create(WatchCreateRequest { progress_notify: true, ..prefix("a", 4) }));
     member.put(&["a"], 1);
     member.tick(0);
     member.tick(5);
-    assert!(member.ask(progress()).is_empty());
+    assert!(member.round_trip(progress()).is_empty());
     member.put(&["a", "a"], 1);
-    assert_eq!(member.ask(progress()), ["0@4 +a4", "-1@4"]);
+    assert_eq!(member.round_trip(progress()), ["0@4 +a4", "-1@4"]);
 }
 
 #[test]
@@ -231,23 +231,26 @@ fn watch_from_compacted_revision_is_cancelled() {
     let mut member = member();
     member.put(&["a", "a", "a"], 1);
     compact(&mut member.store, 3);
-    assert_eq!(member.ask(create(prefix("a", 2))), ["0@4 created", "0@0 canceled compacted=3"]);
-    assert_eq!(member.ask(create(prefix("a", 3))), ["1@4 created", "1@4 +a3 +a4"]);
+    assert_eq!(
+        member.round_trip(create(prefix("a", 2))),
+        ["0@4 created", "0@0 canceled compacted=3"]
+    );
+    assert_eq!(member.round_trip(create(prefix("a", 3))), ["1@4 created", "1@4 +a3 +a4"]);
 }
 
 #[test]
 fn compaction_right_after_a_write_does_not_cancel_a_watcher() {
     let mut member = member();
-    member.ask(create(prefix("a", 0)));
+    member.round_trip(create(prefix("a", 0)));
     member.put(&["a", "a"], 1);
     compact(&mut member.store, 3);
     assert_eq!(member.receive(), ["0@2 +a2", "0@3 +a3"]);
 }
 
 #[test]
-fn watcher_that_reads_in_time_outlasts_compactions_and_large_deletions() {
+fn prompt_watcher_survives_compactions_and_large_deletions() {
     let mut member = member();
-    member.ask(create(prefix("a", 0)));
+    member.round_trip(create(prefix("a", 0)));
     member.write_and_compact();
     member.advance();
     member.tick(0);
@@ -268,7 +271,7 @@ fn watcher_that_reads_in_time_outlasts_compactions_and_large_deletions() {
 fn history_is_not_kept_for_a_late_stream_or_beyond_its_limit() {
     let started = || {
         let mut member = member();
-        member.ask(create(prefix("a", 0)));
+        member.round_trip(create(prefix("a", 0)));
         member.write_and_compact();
         member.advance();
         member.tick(0);
@@ -288,8 +291,8 @@ fn history_is_not_kept_for_a_late_stream_or_beyond_its_limit() {
 #[test]
 fn snapshot_cancels_only_the_watchers_whose_events_it_lacks() {
     let mut member = member();
-    member.ask(create(prefix("a", 0)));
-    member.ask(create(prefix("a", 4)));
+    member.round_trip(create(prefix("a", 0)));
+    member.round_trip(create(prefix("a", 4)));
     member.put(&["a", "a", "a"], 1);
     compact(&mut member.store, 4);
     member.store = restored(&member.store);
@@ -299,24 +302,24 @@ fn snapshot_cancels_only_the_watchers_whose_events_it_lacks() {
 #[test]
 fn store_with_a_lower_revision_repeats_no_event_and_reports_no_progress() {
     let mut member = member();
-    member.ask(create(prefix("a", 0)));
+    member.round_trip(create(prefix("a", 0)));
     member.put(&["a", "a"], 1);
     assert_eq!(member.receive().len(), 2);
     member.store = upgraded();
     member.put(&["a"], 1);
-    assert!(member.ask(progress()).is_empty());
+    assert!(member.round_trip(progress()).is_empty());
     member.put(&["a", "a"], 1);
     assert_eq!(member.receive(), ["0@4 +a4"]);
 }
 
 #[test]
-fn progress_answer_waits_for_the_events_of_a_full_stream() {
+fn progress_response_waits_for_a_full_stream() {
     let mut member = Member::new(WatchLimits { stream_bytes_max: 1, ..Default::default() });
-    assert!(member.ask(progress()).is_empty(), "the stream has no watcher");
-    member.ask(create(prefix("a", 0)));
+    assert!(member.round_trip(progress()).is_empty(), "the stream has no watcher");
+    member.round_trip(create(prefix("a", 0)));
     member.put(&["a", "a", "b"], 1);
     member.advance();
-    assert_eq!(member.ask(progress()), ["0@2 +a2", "0@4 +a3", "-1@4"]);
+    assert_eq!(member.round_trip(progress()), ["0@2 +a2", "0@4 +a3", "-1@4"]);
 }
 
 #[test]
@@ -328,12 +331,12 @@ fn change_reaches_exactly_the_watchers_whose_ranges_contain_its_key() {
         let watch_id = random.random_range(1..300);
         let first = random.random_range(1000..1900);
         if ranges.remove(&watch_id).is_some() {
-            member.ask(cancel(watch_id));
+            member.round_trip(cancel(watch_id));
         } else {
             let end = first + random.random_range(1..100);
             let key = first.to_string().into();
             let range_end = end.to_string().into();
-            member.ask(create(WatchCreateRequest {
+            member.round_trip(create(WatchCreateRequest {
                 key,
                 range_end,
                 watch_id,
@@ -354,7 +357,7 @@ fn change_reaches_exactly_the_watchers_whose_ranges_contain_its_key() {
 #[test]
 fn idle_streams_cause_no_work() {
     let mut member = member();
-    member.ask(create(prefix("a", 0)));
+    member.round_trip(create(prefix("a", 0)));
     for seconds in [0, 60] {
         member.watchers.tick(Duration::from_secs(seconds));
         assert!(!member.watchers.has_work());
@@ -366,8 +369,8 @@ fn idle_streams_cause_no_work() {
 #[test]
 fn progress_notification_follows_an_interval_without_events() {
     let mut member = member();
-    member.ask(create(WatchCreateRequest { progress_notify: true, ..prefix("a", 0) }));
-    member.ask(create(prefix("b", 0)));
+    member.round_trip(create(WatchCreateRequest { progress_notify: true, ..prefix("a", 0) }));
+    member.round_trip(create(prefix("b", 0)));
     member.tick(0);
     member.tick(4);
     assert!(member.receive().is_empty());
@@ -386,8 +389,8 @@ fn large_response_is_split_only_if_the_watcher_allows_it() {
     let mut member = Member::new(limits);
     member.put(&["a", "a", "a"], 1_000);
     member.put(&["a"], 3_000);
-    assert_eq!(member.ask(create(prefix("a", 1)))[1..], ["0@5 +a2 +a3 +a4 +a5"]);
-    let parts = member.ask(create(WatchCreateRequest { fragment: true, ..prefix("a", 1) }));
+    assert_eq!(member.round_trip(create(prefix("a", 1)))[1..], ["0@5 +a2 +a3 +a4 +a5"]);
+    let parts = member.round_trip(create(WatchCreateRequest { fragment: true, ..prefix("a", 1) }));
     assert_eq!(parts[1..], ["1@5 fragment +a2 +a3", "1@5 fragment +a4", "1@5 +a5"]);
 }
 
@@ -395,7 +398,7 @@ fn large_response_is_split_only_if_the_watcher_allows_it() {
 fn stream_that_waits_for_memory_continues_under_a_lower_limit() {
     let limits = |unsent_bytes_max| WatchLimits { unsent_bytes_max, ..Default::default() };
     let mut member = Member::new(limits(1_000_000));
-    member.ask(create(prefix("c", 0)));
+    member.round_trip(create(prefix("c", 0)));
     let others = ["a", "b"].map(|key| member.open(prefix(key, 0)));
     member.put(&["a", "b", "c"], 400_000);
     member.advance();
@@ -414,7 +417,7 @@ fn huge_revision_takes_many_calls_and_one_response() {
     for number in 0..10_000 {
         member.put(&[&format!("a{number}")], 1);
     }
-    member.ask(create(prefix("a", 0)));
+    member.round_trip(create(prefix("a", 0)));
     delete_prefix(&mut member.store, "a");
     assert!(member.advance() > 10_000 / WORK);
     let responses = member.receive_from(member.stream);
@@ -445,7 +448,7 @@ fn revision_that_cannot_fit_in_memory_is_encoded_as_the_client_reads() {
     let mut member = Member::new(limits);
     member.put(&["a1", "a2", "a3", "b"], 20_000);
     for (prev_kv, fragment) in [(true, false), (false, false), (true, true)] {
-        member.ask(create(WatchCreateRequest { prev_kv, fragment, ..prefix("a", 0) }));
+        member.round_trip(create(WatchCreateRequest { prev_kv, fragment, ..prefix("a", 0) }));
     }
     let idle = member.watchers.bytes();
     let delete = DeleteRangeRequest { key: "a".into(), range_end: "c".into(), prev_kv: false };
@@ -469,9 +472,9 @@ fn revision_that_cannot_fit_in_memory_is_encoded_as_the_client_reads() {
 }
 
 #[test]
-fn stalled_streams_stay_within_the_memory_and_end_when_it_is_short() {
+fn stalled_streams_are_bounded_and_closed_under_memory_pressure() {
     let mut member = Member::new(WatchLimits { unsent_bytes_max: 1 << 20, ..Default::default() });
-    member.ask(create(prefix("a", 0)));
+    member.round_trip(create(prefix("a", 0)));
     let stalled: Vec<_> = (0..40).map(|_| member.open(prefix("a", 0))).collect();
     let idle = member.watchers.bytes();
     for _ in 0..100 {
@@ -482,15 +485,15 @@ fn stalled_streams_stay_within_the_memory_and_end_when_it_is_short() {
     member.tick(0);
     assert_eq!(member.watchers.streams(), 41);
     member.tick(1);
-    let (open, ended): (Vec<_>, Vec<_>) =
+    let (open, closed): (Vec<_>, Vec<_>) =
         stalled.into_iter().partition(|&stream| member.watchers.is_open(stream));
-    assert!(!ended.is_empty() && member.watchers.bytes() <= idle + (1 << 19));
+    assert!(!closed.is_empty() && member.watchers.bytes() <= idle + (1 << 19));
     let events = member.receive_from(open[0]).into_iter().flat_map(|response| response.events);
     assert!(events.map(|event| event.kv.unwrap().mod_revision).eq(2..=101));
 }
 
 #[test]
-fn client_that_reads_no_answers_cannot_send_requests_without_end() {
+fn unread_responses_apply_backpressure_to_requests() {
     let mut member = Member::new(WatchLimits { stream_bytes_max: 5_000, ..Default::default() });
     let accepted = (0..1_000).take_while(|_| {
         member.send(create(prefix("a", -1)));
@@ -518,7 +521,7 @@ fn range_counts_from_the_request_until_the_last_response_is_taken() {
     while watchers.has_work() {
         watchers.advance(&store, WORK);
     }
-    for _created_refused_cancelled in 0..3 {
+    for _created_rejected_cancelled in 0..3 {
         assert_eq!(watchers.ranges(id).map(|range| range.key).collect::<Vec<_>>(), [b"a"]);
         watchers.receive(id).unwrap();
     }

@@ -70,7 +70,7 @@ fn run(store: &mut Store, who: &Identity, request: &Request) -> Result<(), Store
 }
 
 #[test]
-fn every_operation_of_a_nested_transaction_needs_its_rights() {
+fn every_nested_operation_is_authorized() {
     let (mut store, user) = guarded();
     let delete = |key: &'static str, range_end: &'static str, prev_kv| {
         Op::RequestDeleteRange(DeleteRangeRequest {
@@ -98,7 +98,7 @@ fn every_operation_of_a_nested_transaction_needs_its_rights() {
 }
 
 #[test]
-fn use_of_a_lease_needs_the_right_to_write_all_its_keys() {
+fn using_a_lease_requires_write_permission_on_all_its_keys() {
     let (mut store, user) = guarded();
     let listed = Identity::Listed(Rights::limited(&["a", "b"], &["a", "b"]));
     for (id, who, keys, expected) in [
@@ -232,13 +232,13 @@ fn users_roles_and_keys_have_limits_and_count_in_the_quota() {
             .unwrap();
     }
     let keys = store.auth().token_keys();
-    let of_first: Vec<_> =
+    let first_member_keys: Vec<_> =
         keys.iter().filter(|key| key.member == 1).map(|key| key.public_key[0]).collect();
-    assert_eq!((keys.len(), of_first), (256, vec![5, 6, 7, 8]));
+    assert_eq!((keys.len(), first_member_keys), (256, vec![5, 6, 7, 8]));
 }
 
 #[test]
-fn image_has_the_users_and_their_rights() {
+fn image_preserves_users_and_permissions() {
     let (mut store, user) = guarded();
     let token_key = Some(TokenKey { member: 1, public_key: "key".into() });
     apply(&mut store, &AuthChange { token_key, ..AuthChange::new(AddTokenKey, "", "") }).unwrap();
@@ -254,7 +254,7 @@ fn image_has_the_users_and_their_rights() {
 
 /// An older binary may apply the same log.
 #[test]
-fn older_rules_know_no_identities_and_no_users() {
+fn older_versions_reject_identities_and_users() {
     let mut store = upgraded();
     let (_, user) = guarded();
     let write = guarded().0.auth().command_for(&user, Request::Put(put("a", "")).encode()).unwrap();

@@ -45,14 +45,14 @@ fn answers() -> impl Strategy<Value = Answer> {
 
 /// A value of any of the four types, so that each test covers all of them.
 #[derive(Clone, Debug, PartialEq)]
-enum Word {
+enum Sample {
     Command(Command),
     Reply(Reply),
     Query(Query),
     Answer(Answer),
 }
 
-impl Word {
+impl Sample {
     fn encode(&self) -> Bytes {
         match self {
             Self::Command(command) => command.encode(),
@@ -73,55 +73,55 @@ impl Word {
     }
 }
 
-fn words() -> impl Strategy<Value = Word> {
+fn samples() -> impl Strategy<Value = Sample> {
     prop_oneof![
-        commands().prop_map(Word::Command),
-        replies().prop_map(Word::Reply),
-        queries().prop_map(Word::Query),
-        answers().prop_map(Word::Answer),
+        commands().prop_map(Sample::Command),
+        replies().prop_map(Sample::Reply),
+        queries().prop_map(Sample::Query),
+        answers().prop_map(Sample::Answer),
     ]
 }
 
 proptest! {
     #[test]
-    fn words_survive_their_encoding(word in words()) {
-        prop_assert_eq!(word.decode(&word.encode()), Ok(word));
+    fn values_round_trip(sample in samples()) {
+        prop_assert_eq!(sample.decode(&sample.encode()), Ok(sample));
     }
 
     /// Truncated input and trailing bytes are rejected.
     #[test]
-    fn cut_and_trailing_bytes_are_refused(word in words(), surplus in 1..9_usize) {
-        let bytes = word.encode();
+    fn truncated_and_trailing_bytes_are_rejected(sample in samples(), surplus in 1..9_usize) {
+        let bytes = sample.encode();
         for len in 0..bytes.len() {
-            prop_assert_eq!(word.decode(&bytes.slice(..len)), Err(DecodeError::Truncated));
+            prop_assert_eq!(sample.decode(&bytes.slice(..len)), Err(DecodeError::Truncated));
         }
         let longer = Bytes::from([&bytes[..], &vec![0; surplus]].concat());
-        prop_assert_eq!(word.decode(&longer), Err(DecodeError::Trailing(surplus)));
+        prop_assert_eq!(sample.decode(&longer), Err(DecodeError::Trailing(surplus)));
     }
 
     /// Mutated bytes decode to an error, or to another value with exactly this encoding.
     #[test]
-    fn each_value_has_one_encoding(word in words(), position: prop::sample::Index, byte: u8) {
-        let mut bytes = word.encode().to_vec();
+    fn each_value_has_one_encoding(sample in samples(), position: prop::sample::Index, byte: u8) {
+        let mut bytes = sample.encode().to_vec();
         let position = position.index(bytes.len());
         bytes[position] = byte;
         let bytes = Bytes::from(bytes);
-        if let Ok(other) = word.decode(&bytes) {
+        if let Ok(other) = sample.decode(&bytes) {
             prop_assert_eq!(other.encode(), bytes);
         }
     }
 
     /// No input makes a decoder panic, and only valid commands change the store.
     #[test]
-    fn garbage_is_survived(tag in 0..9_u8, garbage in prop::collection::vec(any::<u8>(), 0..40)) {
+    fn garbage_never_panics(tag in 0..9_u8, garbage in prop::collection::vec(any::<u8>(), 0..40)) {
         let bytes = Bytes::from([&[tag], &garbage[..]].concat());
-        for word in [
-            Word::Command(Command::Propose { data: Bytes::new() }),
-            Word::Reply(Reply::Put { replaced: true }),
-            Word::Query(Query::Get { key: Bytes::new() }),
-            Word::Answer(Answer::Value(None)),
+        for sample in [
+            Sample::Command(Command::Propose { data: Bytes::new() }),
+            Sample::Reply(Reply::Put { replaced: true }),
+            Sample::Query(Query::Get { key: Bytes::new() }),
+            Sample::Answer(Answer::Value(None)),
         ] {
-            if let Ok(other) = word.decode(&bytes) {
+            if let Ok(other) = sample.decode(&bytes) {
                 prop_assert_eq!(other.encode(), bytes.clone());
             }
         }
@@ -138,7 +138,7 @@ proptest! {
 
 /// A wrong count or length is rejected before any memory is allocated for it.
 #[test]
-fn lengths_that_lie_cost_nothing() {
+fn bogus_lengths_do_not_allocate() {
     let huge = [&[2, 0][..], &u32::MAX.to_le_bytes(), &[0; 16]].concat();
     assert_eq!(Answer::decode(&huge.into()), Err(DecodeError::Truncated));
     let huge = [&[2][..], &u32::MAX.to_le_bytes(), b"key"].concat();
@@ -165,7 +165,7 @@ fn stored_encodings_are_unchanged() {
 
 /// The limits apply to decoded and encoded commands alike. A command exactly at a limit is valid.
 #[test]
-fn limits_are_kept() {
+fn limits_are_enforced() {
     let key = |len| Bytes::from(vec![b'k'; len]);
     let value = |len| Bytes::from(vec![b'v'; len]);
     let put = |key, value| Command::Put { key, value };
@@ -187,18 +187,18 @@ fn limits_are_kept() {
         (Command::Propose { data: value(VALUE_BYTES_MAX + 1) }, Some("the value has")),
         (Command::Append { key: key(0), data: value(1) }, Some("the key is empty")),
     ];
-    for (command, complaint) in rows {
+    for (command, expected_error) in rows {
         let mut store = Store::new();
         let reply = store.apply(&command);
         assert_eq!(Store::new().apply_bytes(&command.encode()), reply.encode());
-        match (complaint, validate(&command.encode())) {
+        match (expected_error, validate(&command.encode())) {
             (None, Ok(())) => assert_eq!(store.len(), 1),
-            (Some(complaint), Err(error)) => {
-                assert!(error.contains(complaint), "{error}");
+            (Some(expected_error), Err(error)) => {
+                assert!(error.contains(expected_error), "{error}");
                 assert_eq!(reply, Reply::Invalid(error));
                 assert_eq!(store, Store::new());
             }
-            (complaint, verdict) => panic!("expected {complaint:?}, got {verdict:?}"),
+            (expected_error, verdict) => panic!("expected {expected_error:?}, got {verdict:?}"),
         }
     }
 }

@@ -20,7 +20,7 @@ fn put(store: &mut Store, key: &'static str, value: &'static str) {
 
 proptest! {
     #[test]
-    fn images_are_read_back(commands in prop::collection::vec(commands(), 0..40), after: [u8; 5]) {
+    fn images_round_trip(commands in prop::collection::vec(commands(), 0..40), after: [u8; 5]) {
         let mut store = Store::new();
         for command in &commands {
             store.apply(command);
@@ -44,7 +44,7 @@ proptest! {
 
     /// Every truncated image is rejected.
     #[test]
-    fn cut_images_are_refused(commands in prop::collection::vec(commands(), 0..20)) {
+    fn truncated_images_are_rejected(commands in prop::collection::vec(commands(), 0..20)) {
         let mut store = Store::new();
         for command in &commands {
             store.apply(command);
@@ -58,7 +58,7 @@ proptest! {
 
     /// A mutated image yields an error or a state with exactly this image, but never a panic.
     #[test]
-    fn altered_images_are_survived(position: prop::sample::Index, byte: u8) {
+    fn mutated_images_never_panic(position: prop::sample::Index, byte: u8) {
         let mut store = Store::new();
         put(&mut store, "a", "1");
         put(&mut store, "b", "2");
@@ -110,8 +110,8 @@ fn a_state_has_one_image() {
 
 /// Images with various types of corruption are rejected.
 #[test]
-fn garbage_is_refused() {
-    let refusal = |bytes: &[u8]| {
+fn garbage_is_rejected() {
+    let rejection = |bytes: &[u8]| {
         let error = Store::restore(&mut &bytes[..]).unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::InvalidData);
         error.to_string()
@@ -125,11 +125,11 @@ fn garbage_is_refused() {
         out
     };
     assert!(Store::restore(&mut &image(&[(b"a", b""), (b"b", b"")])[..]).is_ok());
-    assert!(refusal(b"something else altogether").contains("magic number"));
-    assert!(refusal(&image(&[(b"b", b""), (b"a", b"")])).contains("order"));
-    assert!(refusal(&image(&[(b"a", b""), (b"a", b"")])).contains("order"));
-    assert!(refusal(&image(&[(b"", b"")])).contains("order"));
-    assert!(refusal(&image(&[(&[1; 4097], b"")])).contains("too long"));
+    assert!(rejection(b"something else altogether").contains("magic number"));
+    assert!(rejection(&image(&[(b"b", b""), (b"a", b"")])).contains("order"));
+    assert!(rejection(&image(&[(b"a", b""), (b"a", b"")])).contains("order"));
+    assert!(rejection(&image(&[(b"", b"")])).contains("order"));
+    assert!(rejection(&image(&[(&[1; 4097], b"")])).contains("too long"));
     // If the count is too large, the reader stops at the end of the input.
     let mut endless = image(&[]);
     let at = endless.len() - 8;
@@ -156,8 +156,8 @@ fn a_full_disk_is_reported() {
     let mut store = Store::new();
     store.apply(&Command::Put { key: "k".into(), value: Bytes::from(vec![7; 200_000]) });
     let size = image_of(&store).len();
-    for room in [0, 1, 65_536, size - 1] {
-        let error = store.image().write_to(&mut Full(room)).unwrap_err();
+    for capacity in [0, 1, 65_536, size - 1] {
+        let error = store.image().write_to(&mut Full(capacity)).unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::StorageFull);
     }
     store.image().write_to(&mut Full(size)).unwrap();

@@ -130,7 +130,7 @@ fn all(start: Bytes) -> Query {
 
 /// Responses are bounded in pairs and bytes, but always contain at least one pair.
 #[test]
-fn answers_are_bounded() {
+fn responses_are_bounded() {
     let mut store = Store::new();
     let put = |store: &mut Store, key: String, len| {
         store.apply(&Command::Put { key: key.into(), value: vec![0; len].into() })

@@ -112,7 +112,7 @@ fn image_has_each_version_of_the_history_once() {
 }
 
 #[test]
-fn a_request_for_another_state_machine_is_refused_by_name() {
+fn error_for_a_foreign_request_mentions_the_store() {
     let store = Store::new();
     for (what, error) in [
         ("command", store.validate(b"{}").unwrap_err()),
@@ -124,7 +124,7 @@ fn a_request_for_another_state_machine_is_refused_by_name() {
 
 /// An older binary must be able to apply the same log and read the same snapshot.
 #[test]
-fn rules_1_know_no_requests() {
+fn version_1_rejects_requests() {
     let mut store = Store::new();
     store.apply(&Command::Put { key: "a".into(), value: "1".into() });
     let command = Request::Put(put("b", "2")).encode();
@@ -153,7 +153,7 @@ fn upgrade_keeps_the_keys_and_promises_no_events_for_them() {
 }
 
 #[test]
-fn expiry_does_not_end_a_renewed_or_newer_lease() {
+fn expiry_does_not_revoke_a_renewed_or_newer_lease() {
     let mut store = upgraded();
     run(&mut store, &grant(7)).unwrap();
     let first = Request::Revoke(Revoke::expiry(7, store.lease(7).unwrap().serial));
@@ -179,8 +179,8 @@ fn revoke_deletes_only_keys_that_still_have_the_lease_and_are_allowed() {
         let prefixes = prefixes.iter().map(|&prefix| prefix.into()).collect();
         Request::Revoke(Revoke { prefixes, ..Revoke::new(-7) })
     };
-    for refused in [revoke(&[]), revoke(&["web/"])] {
-        assert_eq!(run(&mut store, &refused), Err(StoreError::PermissionDenied));
+    for denied in [revoke(&[]), revoke(&["web/"])] {
+        assert_eq!(run(&mut store, &denied), Err(StoreError::PermissionDenied));
     }
     run(&mut store, &revoke(&["web/", "db/"])).unwrap();
     let deleted: Vec<_> =
@@ -225,7 +225,7 @@ fn transaction_may_change_a_key_only_once() {
 }
 
 #[test]
-fn decoder_refuses_too_many_or_too_deep_operations() {
+fn decoder_rejects_too_many_or_too_deep_operations() {
     let decoded = |txn| Request::decode(&Request::Txn(txn).encode()).map(drop);
     let empty = |count| TxnRequest { success: vec![RequestOp::default(); count], ..txn([]) };
     assert_eq!(decoded(empty(OPERATIONS_MAX)), Ok(()));
@@ -236,7 +236,7 @@ fn decoder_refuses_too_many_or_too_deep_operations() {
 }
 
 #[test]
-fn request_names_the_keys_of_both_branches() {
+fn request_lists_the_keys_of_both_branches() {
     let compare = vec![Compare { key: "c".into(), ..Compare::default() }];
     let nested = txn([Op::RequestPut(PutRequest { prev_kv: true, ..put("p", "") })]);
     let failure = txn([Op::RequestTxn(nested), Op::RequestRange(range("r", "s"))]).success;
@@ -274,7 +274,7 @@ proptest! {
 
     /// A panic would put every node into a crash loop.
     #[test]
-    fn garbage_is_answered(tag in 16..=22_u8, body in prop::collection::vec(0..36_u8, 0..24)) {
+    fn garbage_never_panics(tag in 16..=22_u8, body in prop::collection::vec(0..36_u8, 0..24)) {
         let mut store = upgraded();
         let command = Bytes::from([&[tag], &body[..]].concat());
         let is_valid = store.validate(&command).is_ok();

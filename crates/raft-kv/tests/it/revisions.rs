@@ -79,7 +79,7 @@ fn read(store: &Store, revision: i64) -> Result<Vec<KeyValue>, StoreError> {
 }
 
 /// Applies a command incrementally, deleting one key per batch.
-fn apply_in_parts(store: &mut Store, command: &Bytes) -> Bytes {
+fn apply_in_batches(store: &mut Store, command: &Bytes) -> Bytes {
     let mut long = LongCommands::default();
     while long.prepare(store, command, 1) > 0 {}
     long.finish(store, command).unwrap_or_else(|| store.apply_and_keep(command))
@@ -143,7 +143,7 @@ proptest! {
             let size = |store: &Store| store.bytes() + 100 * store.items() as u64;
             let size_max = size(&full) + full.growth_with(&command, 100);
             let before = full.revision();
-            prop_assert_eq!(full.apply_bytes(&command), apply_in_parts(&mut short, &command));
+            prop_assert_eq!(full.apply_bytes(&command), apply_in_batches(&mut short, &command));
             prop_assert!(size(&full) <= size_max && full.revision() <= before + 1);
             let state = read(&full, 0).unwrap();
             // Without a new revision, no key has changed.
@@ -225,7 +225,7 @@ fn limit_applies_after_sorting_the_whole_range() {
 }
 
 #[test]
-fn damaged_image_of_rules_2_never_panics() {
+fn corrupt_version_2_image_never_panics() {
     let mut store = upgraded();
     run(&mut store, &Request::Grant(LeaseGrantRequest { id: 1, ttl: 5 })).unwrap();
     for key in ["a", "b", "a"] {
